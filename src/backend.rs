@@ -5,7 +5,7 @@ use kvs_core::stores::primary_backup::{self, Form};
 use kvs_core::stores::{abd, local, paxos, rabia, raft, replicated, versioned};
 use kvs_process::store::component::engine::{EmbeddedDbOptions, EngineOptions, FlatFileOptions};
 use kvs_process::store::component::versioned::VersionedOptions;
-use kvs_process::store::{AnyProtocol, Architecture, Shards, StorageOptions};
+use kvs_process::store::{AnyProtocol, ClusterConfig, Shards, StorageOptions};
 
 #[cfg(doc)]
 use crate::Causal;
@@ -48,7 +48,7 @@ pub struct Local;
 
 impl Backend<KeyValue> for Local {
     fn blueprint(&self) -> Blueprint {
-        Blueprint::of(local::store().architecture())
+        Blueprint::of(local::store().config())
     }
 }
 
@@ -75,7 +75,7 @@ impl<V: Crdt> Backend<V> for Gossip {
     fn blueprint(&self) -> Blueprint {
         let delivery = if self.is_causal { Delivery::Causal } else { Delivery::Eventual };
         let protocol = AnyProtocol::new(GossipConfig { delivery, ..GossipConfig::default() });
-        crdt::add_to::<V>(Blueprint::of(Architecture { protocol, ..replicated::store().architecture() }))
+        crdt::add_to::<V>(Blueprint::of(ClusterConfig { protocol, ..replicated::store().config() }))
     }
 }
 
@@ -98,23 +98,23 @@ ordered! {
     /// Raft: an elected leader replicates its log.
     ///
     /// Ongaro and Ousterhout, *In Search of an Understandable Consensus Algorithm*, USENIX ATC 2014.
-    Raft = raft::store().architecture();
+    Raft = raft::store().config();
     /// Multi-Paxos, with a proxy `P1`, proposers `L1`…, acceptors `A1`… and replicas `R1`….
     ///
     /// Van Renesse and Altinbuken, *Paxos Made Moderately Complex*, ACM Computing Surveys 2015.
-    MultiPaxos = paxos::store().architecture();
+    MultiPaxos = paxos::store().config();
     /// Rabia: replicas agree on each slot with a common coin, without a leader.
     ///
     /// Pan et al., *Rabia: Simplifying State-Machine Replication Through Randomization*, SOSP 2021.
-    Rabia = rabia::store().architecture();
+    Rabia = rabia::store().config();
     /// A primary and its backups. A view service `VS` replaces servers that fail.
-    PrimaryBackup = primary_backup::store().architecture();
+    PrimaryBackup = primary_backup::store().config();
     /// Chain replication: writes enter at the head, and the tail replies.
     ///
     /// Van Renesse and Schneider, *Chain Replication for Supporting High Throughput and Availability*, OSDI 2004.
-    Chain = Architecture {
+    Chain = ClusterConfig {
         protocol: AnyProtocol::new(primary_backup::Options { form: Form::Chain, ..Default::default() }),
-        ..primary_backup::store().architecture()
+        ..primary_backup::store().config()
     };
 }
 
@@ -126,7 +126,7 @@ pub struct Abd;
 
 impl Backend<KeyValue> for Abd {
     fn blueprint(&self) -> Blueprint {
-        Blueprint::of(abd::store().architecture())
+        Blueprint::of(abd::store().config())
     }
 }
 
@@ -139,7 +139,7 @@ macro_rules! engines {
         impl Backend<Versioned> for $Name {
             fn blueprint(&self) -> Blueprint {
                 let storage = StorageOptions::Versioned(VersionedOptions { engine: $engine, ..Default::default() });
-                Blueprint::of(Architecture { storage, ..versioned::store().architecture() })
+                Blueprint::of(ClusterConfig { storage, ..versioned::store().config() })
             }
         }
     )*};
@@ -180,16 +180,16 @@ impl<S> Sharded<S> {
 impl<V, S: Backend<V>> Backend<V> for Sharded<S> {
     fn blueprint(&self) -> Blueprint {
         let mut blueprint = self.backend.blueprint();
-        if blueprint.store.sharding.is_some() {
+        if blueprint.config.sharding.is_some() {
             let why = "shards don't nest, because a store has one shard map: use one `Sharded` with more shards";
             return Blueprint { refusal: Some(why), ..blueprint };
         }
-        let properties = blueprint.store.properties();
-        let replicas = blueprint.store.servers - properties.nodes_without_copies;
+        let properties = blueprint.config.properties();
+        let replicas = blueprint.config.servers - properties.nodes_without_copies;
         let shards =
             Shards { shards: self.shards, replicas, spares: properties.moves_keys.into(), ..Shards::default() };
         // Shards of one server would have the backend's letter.
-        blueprint.store = Architecture { store: None, ..blueprint.store }.sharded(shards);
+        blueprint.config = ClusterConfig { store: None, ..blueprint.config }.sharded(shards);
         blueprint
     }
 }

@@ -1,7 +1,7 @@
 //! Collects the parts and options of a user's store, and turns them into a store of the simulator.
 
 use kvs_core::catalog;
-use kvs_process::store::{Architecture, Store, StoreInfo};
+use kvs_process::store::{ClusterConfig, Store, StoreInfo};
 
 use crate::Error;
 use crate::guard::protect;
@@ -14,7 +14,7 @@ pub(crate) const UNNAMED: &str = "composed";
 pub struct Blueprint {
     pub(crate) name: String,
     /// The composed store, with its default options.
-    pub(crate) store: Architecture,
+    pub(crate) config: ClusterConfig,
     /// The options that the user has set.
     pub(crate) options: Vec<(String, String)>,
     /// Why the parts don't fit together, if `store` can't show that.
@@ -22,28 +22,28 @@ pub struct Blueprint {
 }
 
 impl Blueprint {
-    pub(crate) fn of(store: Architecture) -> Self {
-        Self { name: String::new(), store, options: Vec::new(), refusal: None }
+    pub(crate) fn of(config: ClusterConfig) -> Self {
+        Self { name: String::new(), config, options: Vec::new(), refusal: None }
     }
 
     /// Returns the store for the simulator, with this number of clients. One that the catalog has gets its name.
-    pub(crate) fn architecture(&self, clients: u32) -> Result<Architecture, Error> {
+    pub(crate) fn config(&self, clients: u32) -> Result<ClusterConfig, Error> {
         // Reports name a built-in store that would prevent a failure.
         catalog::default_to_built_in();
         let composed = self.with_options(clients)?;
         // A program may have added stores to its catalog, which the usual page and `kvs` don't know.
-        let is_built_in = |known: &Architecture| catalog::built_in().iter().any(|store| store.name == known.name());
+        let is_built_in = |known: &ClusterConfig| catalog::built_in().iter().any(|store| store.name == known.name());
         let mut store = catalog::identify(&composed).filter(is_built_in).unwrap_or(composed);
         protect(&mut store);
         Ok(store)
     }
 
-    pub(crate) fn with_options(&self, clients: u32) -> Result<Architecture, Error> {
+    pub(crate) fn with_options(&self, clients: u32) -> Result<ClusterConfig, Error> {
         if let Some(why) = self.refusal {
             return Err(Error::Invalid(why.into()));
         }
-        let info = StoreInfo { letter: self.store.info().letter, ..StoreInfo::named(UNNAMED) };
-        let store = Store::new(info, Architecture { clients, ..self.store.clone() });
+        let info = StoreInfo { letter: self.config.info().letter, ..StoreInfo::named(UNNAMED) };
+        let store = Store::new(info, ClusterConfig { clients, ..self.config.clone() });
         store.with_options(&self.options).map_err(Error::Invalid)
     }
 }

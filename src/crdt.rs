@@ -69,11 +69,11 @@ use crate::{Guarantee, NodeId, Random};
 pub(crate) fn add_to<V: Crdt>(mut blueprint: Blueprint) -> Blueprint {
     // The page, the judge and the invariants know the built-in registers by their option.
     if let Some(values) = kvs_core::crdt::choice_of::<V>() {
-        blueprint.store.storage = StorageOptions::Lattice(values);
+        blueprint.config.storage = StorageOptions::Lattice(values);
         return blueprint;
     }
-    blueprint.store.custom.values = Some(Stored::new(V::default()));
-    blueprint.store.custom.specification = Some(specification(random_request::<V>, Guarantee::Convergence, || {
+    blueprint.config.custom.values = Some(Stored::new(V::default()));
+    blueprint.config.custom.specification = Some(specification(random_request::<V>, Guarantee::Convergence, || {
         Box::new(Laws::<V> {
             checked: BTreeMap::new(),
             seen: BTreeSet::new(),
@@ -102,7 +102,7 @@ struct Laws<V> {
 }
 
 fn values(runner: &Runner) -> impl Iterator<Item = (NodeId, &Key, &Stored)> {
-    let stores = runner.architecture().server_ids().filter_map(|node| {
+    let stores = runner.config().server_ids().filter_map(|node| {
         let StorageRef::Lattice(store) = runner.world().node(node).as_server()?.storage() else { return None };
         Some(store.iter().map(move |(key, stored)| (node, key, stored)))
     });
@@ -112,7 +112,7 @@ fn values(runner: &Runner) -> impl Iterator<Item = (NodeId, &Key, &Stored)> {
 /// Whether each update so far has taken effect exactly once, and is still at some replica.
 fn is_each_update_applied_once(runner: &Runner) -> bool {
     let may_lose = |input: &Input| match input {
-        Input::Crash(_) => !runner.architecture().server.journal,
+        Input::Crash(_) => !runner.config().server.journal,
         input => matches!(input, Input::Wipe(_) | Input::View { .. }),
     };
     let mut writes = runner.history().operations().iter().filter(|operation| operation.op().is_write());

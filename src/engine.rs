@@ -111,7 +111,7 @@ impl<E: Engine> Backend<Versioned> for OnDisk<E> {
         // In place of an engine that keeps its values on the disk, so that the checks expect this.
         let mut blueprint = FlatFile.blueprint();
         let engine: Part<dyn CustomEngine> = Part(Arc::new(Opener::<E>(PhantomData)));
-        blueprint.store.custom.engine = Some(Part(Arc::new(engine)));
+        blueprint.config.custom.engine = Some(Part(Arc::new(engine)));
         blueprint
     }
 }

@@ -79,14 +79,14 @@ use crate::{Guarantee, KVStoreSMR, KeyValue, Random};
 pub(crate) fn add_to<M: StateMachine>(mut blueprint: Blueprint) -> Blueprint {
     let machine = MachineState::new(M::default());
     if machine.get::<KVStoreSMR>().is_some() {
-        blueprint.store.storage = StorageOptions::Smr(blueprint.store.smr().copied().unwrap_or_default());
+        blueprint.config.storage = StorageOptions::Smr(blueprint.config.smr().copied().unwrap_or_default());
         return blueprint;
     }
-    blueprint.store.storage = StorageOptions::Core;
+    blueprint.config.storage = StorageOptions::Core;
     if !takes_operations::<M>() {
-        blueprint.store.custom.machine = Some(MachineState::new(PerKey::<M>::default()));
+        blueprint.config.custom.machine = Some(MachineState::new(PerKey::<M>::default()));
     } else if machine.get::<KeyValue>().is_none() {
-        blueprint.store.custom.machine = Some(machine);
+        blueprint.config.custom.machine = Some(machine);
     }
     specify::<M>(blueprint)
 }
@@ -94,7 +94,7 @@ pub(crate) fn add_to<M: StateMachine>(mut blueprint: Blueprint) -> Blueprint {
 /// Makes clients send the commands of this machine, and makes it the model for their responses.
 pub(crate) fn specify<M: StateMachine>(mut blueprint: Blueprint) -> Blueprint {
     if !takes_operations::<M>() {
-        blueprint.store.custom.specification =
+        blueprint.config.custom.specification =
             Some(specification(random_request::<M>, Guarantee::Linearizability, || Box::new(OneCopy::<M>::new())));
     }
     blueprint

@@ -53,7 +53,7 @@ pub(crate) fn of(counterexample: &Counterexample) -> Vec<String> {
     // A run that has failed because it never ends must not hang here.
     const EVENTS_MAX: u64 = 50_000;
     NOTES.set(Some(Notes::default()));
-    let mut authors = Authors(Names::new(&counterexample.recording.architecture));
+    let mut authors = Authors(Names::new(&counterexample.recording.config));
     let mut runner = Runner::new(counterexample.recording.clone(), &mut authors);
     while runner.world().events() < EVENTS_MAX && runner.has_step_by(counterexample.at) {
         runner.step(&mut authors);

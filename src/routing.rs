@@ -28,7 +28,7 @@ macro_rules! routers {
 
         impl Routing for $Name {
             fn add_to(self: Arc<Self>, blueprint: &mut Blueprint) {
-                blueprint.store = blueprint.store.clone().routed(RoutingOptions::$Name);
+                blueprint.config = blueprint.config.clone().routed(RoutingOptions::$Name);
             }
         }
     )*};
@@ -92,7 +92,7 @@ pub struct Route<'a> {
 
 impl<R: Router> Routing for R {
     fn add_to(self: Arc<Self>, blueprint: &mut Blueprint) {
-        blueprint.store.custom.router = Some(Part(Arc::new(Erased(self))));
+        blueprint.config.custom.router = Some(Part(Arc::new(Erased(self))));
     }
 }
 

@@ -6,7 +6,7 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kvs_process::store::{Architecture, Store, StoreInfo};
+use kvs_process::store::{ClusterConfig, Store, StoreInfo};
 
 use crate::blueprint::{Blueprint, UNNAMED};
 use crate::{Backend, Error, Routing, Span};
@@ -118,21 +118,21 @@ impl<V, S: Backend<V>, R: Routing> KVSServer<V, S, R> {
             return Err(Error::Invalid(format!("`{name}` can't name a store: use small letters, digits and hyphens")));
         }
         let blueprint = self.blueprint();
-        let mut defaults = blueprint.with_options(blueprint.store.clients)?;
+        let mut defaults = blueprint.with_options(blueprint.config.clients)?;
         defaults.custom.fixed_options = blueprint.options.into_iter().map(|(name, _)| name).collect();
         Ok(Store::new(info, defaults))
     }
 }
 
 /// Gives the store to the crates below this one, for example to `kvs-cli`, which runs it as real processes.
-impl<V, S: Backend<V>, R: Routing> TryFrom<KVSServer<V, S, R>> for Architecture {
+impl<V, S: Backend<V>, R: Routing> TryFrom<KVSServer<V, S, R>> for ClusterConfig {
     type Error = Error;
 
     fn try_from(store: KVSServer<V, S, R>) -> Result<Self, Error> {
-        let mut architecture = store.blueprint().architecture(1)?;
+        let mut config = store.blueprint().config(1)?;
         // A client of real processes looks up the name of a store in its catalog. Without one, it takes the protocol's.
-        architecture.store.take_if(|store| store.name == UNNAMED);
-        Ok(architecture)
+        config.store.take_if(|store| store.name == UNNAMED);
+        Ok(config)
     }
 }
 

@@ -12,7 +12,7 @@ mod my_engine;
 use std::env;
 use std::path::PathBuf;
 
-use kvs_cli::network::ClusterConfig;
+use kvs_cli::network::Deployment;
 use kvs_cli::server::Server;
 use kvs_zoo::prelude::*;
 
@@ -31,7 +31,7 @@ impl Engine for Redb {
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let store = KVSServer::<Versioned, _, _>::new(OnDisk::<Redb>::new(), Sticky);
     let (node, address) = (NodeId(0), env::args().nth(1).unwrap_or_else(|| "127.0.0.1:7000".into()));
-    let cluster = ClusterConfig { architecture: store.try_into()?, addresses: [(node, address)].into() };
+    let cluster = Deployment { config: store.try_into()?, addresses: [(node, address)].into() };
     let running = Server::new(cluster, [node].into(), folder()).start()?;
     println!("S1 accepts connections. Try `kvs --server {} put x 1`.", running.address());
     Err(running.wait().into())

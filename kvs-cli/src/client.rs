@@ -9,10 +9,10 @@ use std::{io, thread};
 use kvs_process::message::{Call, Message};
 use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, Node};
+use kvs_process::store::{ClusterConfig, Node};
 
 use crate::host::{Envelope, Host, Transport};
-use crate::network::{ClusterConfig, Inbox, Network};
+use crate::network::{Deployment, Inbox, Network};
 use crate::seal::{Secret, check_addresses};
 use crate::{Result, error, network, random};
 
@@ -106,7 +106,7 @@ impl Transport for ClientTransport {
 /// Asks one of these servers about the cluster, then connects a number of clients to all its servers.
 pub fn connect(addresses: &[String], secret: Option<Secret>, clients: usize, witness: &Witness) -> Result<Vec<Client>> {
     let (cluster, _) = find(addresses, secret.as_ref())?;
-    let nodes: Vec<_> = (0..clients).map(|_| new_client(&cluster.architecture, (random() >> 32) as u32)).collect();
+    let nodes: Vec<_> = (0..clients).map(|_| new_client(&cluster.config, (random() >> 32) as u32)).collect();
     let (network, inboxes) = Network::join(cluster, nodes.iter().map(|(id, _)| *id), secret, false);
     let start = |(node, inbox)| Client::start(node, inbox, network.clone(), witness.clone());
     Ok(nodes.into_iter().zip(inboxes).map(start).collect())
@@ -114,7 +114,7 @@ pub fn connect(addresses: &[String], secret: Option<Secret>, clients: usize, wit
 
 /// Asks all these servers about their cluster. Returns the reply of the first in the list that is up, with the nodes
 /// of its process.
-pub fn find(addresses: &[String], secret: Option<&Secret>) -> Result<(ClusterConfig, Vec<NodeId>)> {
+pub fn find(addresses: &[String], secret: Option<&Secret>) -> Result<(Deployment, Vec<NodeId>)> {
     check_addresses("--server", addresses, secret)?;
     let (sender, replies) = channel();
     for (place, address) in addresses.iter().enumerate() {
@@ -153,8 +153,8 @@ pub fn find(addresses: &[String], secret: Option<&Secret>) -> Result<(ClusterCon
 
 /// Creates a client that first asks the server with this index. Its ID is random, so that it differs from those of all
 /// other clients, also in other processes: 32 bits for the node and 31 for the session.
-pub(crate) fn new_client(architecture: &Architecture, server: u32) -> (NodeId, Node) {
-    (new_id(), Node::Client(architecture.new_client(server).in_session(new_session())))
+pub(crate) fn new_client(config: &ClusterConfig, server: u32) -> (NodeId, Node) {
+    (new_id(), Node::Client(config.new_client(server).in_session(new_session())))
 }
 
 pub(crate) fn new_id() -> NodeId {

@@ -10,7 +10,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, Names};
+use kvs_process::store::{ClusterConfig, Names};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::network::Fault;
@@ -26,7 +26,7 @@ const LINES: usize = 10;
 pub struct Cluster {
     program: PathBuf,
     store: Vec<String>,
-    architecture: Architecture,
+    config: ClusterConfig,
     data: PathBuf,
     members: Vec<Member>,
     settings: Settings,
@@ -64,8 +64,8 @@ impl Cluster {
     /// Like [`start`](Self::start), but doesn't [wait for](Self::wait_for) the processes.
     pub fn spawn(program: &Path, store: &[String], processes: usize, data: &Path, settings: Settings) -> Result<Self> {
         let secret = settings.secret.as_deref().map(Secret::read).transpose()?;
-        let architecture = parse_store(store)?;
-        let assigned = assign(&architecture, processes);
+        let config = parse_store(store)?;
+        let assigned = assign(&config, processes);
         // All ports are reserved at the same time, so that they differ.
         let ports = (0..).take(assigned.len()).map(|place| reserve(settings.first_port, place));
         let ports = ports.collect::<Result<Vec<_>>>()?;
@@ -77,7 +77,7 @@ impl Cluster {
         drop(ports);
         fs::create_dir_all(data).map_err(|why| error(format!("{}: {why}", data.display())))?;
         let (program, store, data) = (program.to_owned(), store.to_owned(), data.to_owned());
-        let mut cluster = Self { program, store, architecture, data, members, settings, secret };
+        let mut cluster = Self { program, store, config, data, members, settings, secret };
         (0..cluster.members.len()).try_for_each(|member| cluster.run(member))?;
         Ok(cluster)
     }
@@ -88,8 +88,8 @@ impl Cluster {
     }
 
     /// Returns the store and its options.
-    pub fn architecture(&self) -> &Architecture {
-        &self.architecture
+    pub fn config(&self) -> &ClusterConfig {
+        &self.config
     }
 
     /// Returns the secret of the cluster, if it has one.
@@ -118,13 +118,13 @@ impl Cluster {
 
     /// Returns the names of a process's nodes.
     pub fn names(&self, member: usize) -> String {
-        let names = Names::new(&self.architecture);
+        let names = Names::new(&self.config);
         self.members[member].nodes.iter().map(|node| names.name(*node)).collect::<Vec<_>>().join(",")
     }
 
     /// Returns the arguments for a process that a user could start, too.
     fn arguments(&self, member: usize) -> Vec<OsString> {
-        let names = Names::new(&self.architecture);
+        let names = Names::new(&self.config);
         let address = |member: &Member| {
             let address = member.address.clone();
             member.nodes.iter().map(|node| format!("{}={address}", names.name(*node))).collect::<Vec<_>>()

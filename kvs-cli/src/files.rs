@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use kvs_core::storage::engine::{self, Directory, Files};
 use kvs_process::disk::frame::records;
 use kvs_process::disk::{Disk, DiskWrite, Honesty, StorageFault};
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::component::engine::EngineOptions;
 
 /// The file that says which node of which store wrote the others. Nodes don't see it.
@@ -36,10 +36,10 @@ pub(crate) struct Opened {
 /// another node or store wrote the files, or if the directory was used and has lost all of them.
 ///
 /// Syncs them, because the process that wrote them may have ended before it could do so.
-pub(crate) fn open(path: &Path, name: &str, architecture: &Architecture) -> Result<Opened, StorageFault> {
+pub(crate) fn open(path: &Path, name: &str, config: &ClusterConfig) -> Result<Opened, StorageFault> {
     let used = mark_of_use(path)?;
     let mut directory = Directory::open(path)?;
-    check_store(&mut directory, &format!("{}, node {name}", store(architecture)))?;
+    check_store(&mut directory, &format!("{}, node {name}", store(config)))?;
     if !used.exists() {
         create_durably(&used)
             .map_err(|why| StorageFault::Io { file: used.display().to_string(), why: why.to_string() })?;
@@ -56,7 +56,7 @@ pub(crate) fn open(path: &Path, name: &str, architecture: &Architecture) -> Resu
     for file in files {
         let content = directory.read(&file)?.unwrap_or_default();
         let is_beyond_sync = content.len() as u64 > directory.synced_length(&file);
-        let torn = if is_beyond_sync { unreadable_bytes(&file, &content, architecture) } else { 0 };
+        let torn = if is_beyond_sync { unreadable_bytes(&file, &content, config) } else { 0 };
         if torn > 0 {
             warnings
                 .push(format!("drops the last {torn} bytes of {file}: they look like a write that a crash cut short"));
@@ -93,8 +93,8 @@ fn create_durably(path: &Path) -> io::Result<()> {
     File::open(path.with_file_name("."))?.sync_all()
 }
 
-fn unreadable_bytes(file: &str, content: &[u8], architecture: &Architecture) -> u64 {
-    match architecture.versioned().map(|options| &options.engine) {
+fn unreadable_bytes(file: &str, content: &[u8], config: &ClusterConfig) -> u64 {
+    match config.versioned().map(|options| &options.engine) {
         Some(EngineOptions::FlatFile(options)) if file == engine::STORE => {
             engine::unreadable_bytes(options.format, content)
         }
@@ -104,11 +104,11 @@ fn unreadable_bytes(file: &str, content: &[u8], architecture: &Architecture) -> 
 }
 
 /// Describes a store as far as its files depend on it.
-fn store(architecture: &Architecture) -> String {
+fn store(config: &ClusterConfig) -> String {
     let release = concat!(env!("CARGO_PKG_VERSION_MAJOR"), ".", env!("CARGO_PKG_VERSION_MINOR"));
-    let mut words = format!("kvs {release}: {}", architecture.name());
+    let mut words = format!("kvs {release}: {}", config.name());
     for name in OPTIONS {
-        if let Some(value) = architecture.option(name) {
+        if let Some(value) = config.option(name) {
             words += &format!(" {name}={value}");
         }
     }
@@ -209,8 +209,8 @@ mod tests {
     fn a_directory_gets_what_was_written_out_and_nothing_else() -> Result<(), Box<dyn std::error::Error>> {
         let data = tempfile::tempdir()?;
         let folder = data.path().join("S1");
-        let store = catalog::find("raft").ok_or("it is in the catalog")?.architecture();
-        let Opened { mut directory, mut disk, .. } = open(&folder, "S1", &store)?;
+        let config = catalog::find("raft").ok_or("it is in the catalog")?.config();
+        let Opened { mut directory, mut disk, .. } = open(&folder, "S1", &config)?;
         disk.append("log", b"one");
         disk.append("temp", b"old");
         disk.append("gone", b"!");
@@ -224,7 +224,7 @@ mod tests {
         disk.append("log", b"lost");
         drop((directory, disk));
 
-        let Opened { directory, disk, .. } = open(&folder, "S1", &store)?;
+        let Opened { directory, disk, .. } = open(&folder, "S1", &config)?;
         assert_eq!(directory.incarnation(), 1);
         assert_eq!(disk.files().collect::<Vec<_>>(), ["log", "store"]);
         assert_eq!((disk.read("log"), disk.read("store")), (Some(&b"onetwo"[..]), Some(&b"new"[..])));
@@ -235,15 +235,15 @@ mod tests {
     fn a_folder_of_another_node_or_store_is_refused() -> Result<(), Box<dyn std::error::Error>> {
         let data = tempfile::tempdir()?;
         let folder = data.path().join("S1");
-        let mut store = catalog::find("local").ok_or("it is in the catalog")?.architecture();
-        store.set("journal", "on")?;
-        drop(open(&folder, "S1", &store)?);
-        store.set("retries", "3")?;
-        drop(open(&folder, "S1", &store)?);
-        let why = open(&folder, "S2", &store).err().ok_or("it would have the votes of S1")?.to_string();
+        let mut config = catalog::find("local").ok_or("it is in the catalog")?.config();
+        config.set("journal", "on")?;
+        drop(open(&folder, "S1", &config)?);
+        config.set("retries", "3")?;
+        drop(open(&folder, "S1", &config)?);
+        let why = open(&folder, "S2", &config).err().ok_or("it would have the votes of S1")?.to_string();
         assert!(why.contains("node S1`, which"), "{why}");
-        store.set("journal", "off")?;
-        let why = open(&folder, "S1", &store).err().ok_or("it would ignore the journal")?.to_string();
+        config.set("journal", "off")?;
+        let why = open(&folder, "S1", &config).err().ok_or("it would ignore the journal")?.to_string();
         assert!(why.contains("start the former, or choose another folder"), "{why}");
         Ok(())
     }

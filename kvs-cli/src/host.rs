@@ -11,7 +11,7 @@ use kvs_process::disk::{Disk, Honesty, StorageFault};
 use kvs_process::message::{Message, Timer};
 use kvs_process::process::{Clocks, Effect, Event, Leaves, Mark, NodeId};
 use kvs_process::random::{Purpose, Stream};
-use kvs_process::store::{Architecture, Names, Node};
+use kvs_process::store::{ClusterConfig, Names, Node};
 use kvs_process::time::{Span, Time};
 use kvs_process::{process, time};
 
@@ -78,13 +78,13 @@ impl Host {
         me: NodeId,
         node: Node,
         path: &Path,
-        architecture: &Architecture,
+        config: &ClusterConfig,
         transport: Arc<dyn Transport>,
     ) -> Result<Self, StorageFault> {
-        let name = Names::new(architecture).name(me).to_owned();
-        let Opened { directory, disk, warnings } = files::open(path, &name, architecture)?;
+        let name = Names::new(config).name(me).to_owned();
+        let Opened { directory, disk, warnings } = files::open(path, &name, config)?;
         let (incarnation, disk, directory) = (directory.incarnation(), disk.into(), Some(directory));
-        let (is_alone, damage_marks) = (is_alone(me, architecture), architecture.properties().damage_marks);
+        let (is_alone, damage_marks) = (is_alone(me, config), config.properties().damage_marks);
         Ok(Self {
             incarnation,
             disk,
@@ -276,7 +276,7 @@ impl Host {
 }
 
 /// Whether a server is the only one with its role in its instance of the protocol.
-fn is_alone(me: NodeId, architecture: &Architecture) -> bool {
-    let mut group = architecture.groups().filter(|group| group.contains(&me.0)).flatten().map(NodeId);
-    group.all(|node| node == me || architecture.role(node) != architecture.role(me))
+fn is_alone(me: NodeId, config: &ClusterConfig) -> bool {
+    let mut group = config.groups().filter(|group| group.contains(&me.0)).flatten().map(NodeId);
+    group.all(|node| node == me || config.role(node) != config.role(me))
 }

@@ -13,7 +13,7 @@ use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Value};
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Purpose, Stream};
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Proof, judge_isolation};
@@ -109,7 +109,7 @@ impl Load {
     pub fn to_jepsen(&self) -> String {
         let mut text = String::new();
         // The load has only puts and gets, so the model of the single server fits the histories of all stores.
-        let simplest = stores::local::store().architecture();
+        let simplest = stores::local::store().config();
         // Writing to a string doesn't fail.
         let _ = export::jepsen(&mut text, &simplest, &self.history());
         text
@@ -141,8 +141,8 @@ impl Load {
     }
 
     /// Judges the isolation that the store claims. None: it claims none.
-    pub fn judge_isolation(&self, store: &Architecture) -> Option<Verdict<Proof>> {
-        judge_isolation(store, &self.history())
+    pub fn judge_isolation(&self, config: &ClusterConfig) -> Option<Verdict<Proof>> {
+        judge_isolation(config, &self.history())
     }
 
     /// Sends requests at a rate until `wait` returns, whether or not earlier ones were answered. Half of them are

@@ -16,7 +16,7 @@ use std::thread;
 use kvs_process::message::Message;
 use kvs_process::model::{KVSOperation, KVSResponse, KVStoreError, Kept, Key, Outcome, Value as StoreValue};
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, Names};
+use kvs_process::store::{ClusterConfig, Names};
 use serde_json::{Value, json};
 
 use crate::client::{Client, new_client};
@@ -65,7 +65,7 @@ const NO_MATCH: u32 = 22;
 
 /// Runs this process's share of a store, until the input ends. `data`: where its nodes keep their files; without it,
 /// they forget all in a crash.
-pub(crate) fn run(architecture: &Architecture, workload: Workload, data: Option<&Path>) -> Result<()> {
+pub(crate) fn run(config: &ClusterConfig, workload: Workload, data: Option<&Path>) -> Result<()> {
     let unreadable = |why| error(format!("standard input: {why}"));
     let mut lines = BufReader::new(text::decode(stdin()).map_err(unreadable)?).lines();
     let mut next = || {
@@ -76,16 +76,16 @@ pub(crate) fn run(architecture: &Architecture, workload: Workload, data: Option<
         Some(line.and_then(parse))
     };
     let first: Value = next().ok_or_else(|| error("the input ended before the message `init`"))??;
-    let (router, me) = Router::new(architecture, &first)?;
+    let (router, me) = Router::new(config, &first)?;
     let router = Arc::new(router);
-    let names = Names::new(architecture);
-    let built = architecture.build();
+    let names = Names::new(config);
+    let built = config.build();
     for node in &router.nodes[me] {
         let (sender, inbox) = sync_channel(QUEUE);
         router.add(*node, sender);
         let (node, program, post) = (*node, built[node.index()].clone(), router.clone());
         let host = match data {
-            Some(data) => Host::with_files(node, program, &data.join(names.name(node)), architecture, post),
+            Some(data) => Host::with_files(node, program, &data.join(names.name(node)), config, post),
             None => Ok(Host::new(node, program, post)),
         };
         let host = host.map_err(|why| error(why.to_string()))?;
@@ -106,7 +106,7 @@ pub(crate) fn run(architecture: &Architecture, workload: Workload, data: Option<
             continue;
         }
         let name = message["src"].as_str().unwrap_or_default().to_owned();
-        let client = clients.entry(name).or_insert_with(|| start_client(architecture, workload, me, &router));
+        let client = clients.entry(name).or_insert_with(|| start_client(config, workload, me, &router));
         // The client runs as long as this process.
         let _ = client.send(message);
     }
@@ -114,11 +114,11 @@ pub(crate) fn run(architecture: &Architecture, workload: Workload, data: Option<
 }
 
 /// Starts a client node for a client of Maelstrom. It handles one message after the other.
-fn start_client(architecture: &Architecture, workload: Workload, me: usize, router: &Arc<Router>) -> Sender<Value> {
+fn start_client(config: &ClusterConfig, workload: Workload, me: usize, router: &Arc<Router>) -> Sender<Value> {
     let (sender, messages) = channel::<Value>();
     let router = router.clone();
     // If possible with a server of this process, which a partition can't cut off.
-    let (id, node) = new_client(architecture, u32::try_from(me).unwrap_or(0));
+    let (id, node) = new_client(config, u32::try_from(me).unwrap_or(0));
     let id = router.own(id);
     let (calls, inbox) = sync_channel(QUEUE);
     router.add(id, calls.clone());
@@ -236,15 +236,15 @@ struct Router {
 
 impl Router {
     /// Reads the message `init`. Returns the router and this process's place among all.
-    fn new(architecture: &Architecture, init: &Value) -> Result<(Self, usize)> {
+    fn new(config: &ClusterConfig, init: &Value) -> Result<(Self, usize)> {
         let body = &init["body"];
         let processes = body["node_ids"].as_array().into_iter().flatten().filter_map(Value::as_str);
         let processes: Vec<String> = processes.map(str::to_owned).collect();
         let me = processes.iter().position(|process| body["node_id"] == **process);
         let me = me.ok_or_else(|| error(format!("the first message is not a valid `init`: {init}")))?;
-        let mut nodes = assign(architecture, processes.len());
+        let mut nodes = assign(config, processes.len());
         nodes.resize(processes.len(), Vec::new());
-        Ok((Self { processes, nodes, servers: architecture.servers, me, here: RwLock::default() }, me))
+        Ok((Self { processes, nodes, servers: config.servers, me, here: RwLock::default() }, me))
     }
 
     fn add(&self, node: NodeId, inbox: SyncSender<Envelope>) {

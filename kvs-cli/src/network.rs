@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 use kvs_process::message::Message;
 use kvs_process::process::NodeId;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use serde::{Deserialize, Serialize};
 
 use crate::connection::{Admission, Connection, PATIENCE};
@@ -36,9 +36,9 @@ const COMPLAINTS: usize = 1_000;
 
 /// What every process of a cluster knows.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ClusterConfig {
+pub struct Deployment {
     /// The store and its options.
-    pub architecture: Architecture,
+    pub config: ClusterConfig,
     /// The addresses of the servers.
     pub addresses: Addresses,
 }
@@ -48,7 +48,7 @@ enum Frame {
     /// The first frame of the side that has opened the connection, with the nodes of its process.
     Hello(Vec<NodeId>),
     /// The reply to it, also with the nodes of the process.
-    Welcome(Box<ClusterConfig>, Vec<NodeId>),
+    Welcome(Box<Deployment>, Vec<NodeId>),
     Envelope {
         from: NodeId,
         to: NodeId,
@@ -75,7 +75,7 @@ pub type Inbox = (SyncSender<Envelope>, Receiver<Envelope>);
 
 /// The network as a process sees it.
 pub struct Network {
-    cluster: ClusterConfig,
+    cluster: Deployment,
     secret: Option<Secret>,
     takes_faults: bool,
     here: BTreeMap<NodeId, SyncSender<Envelope>>,
@@ -92,7 +92,7 @@ impl Network {
     /// Creates the network of a process with these nodes, and opens connections to all servers. Returns it with the
     /// nodes' inboxes. `takes_faults`: whether other processes may cut links here, for tests.
     pub fn join(
-        cluster: ClusterConfig,
+        cluster: Deployment,
         nodes: impl IntoIterator<Item = NodeId>,
         secret: Option<Secret>,
         takes_faults: bool,
@@ -193,8 +193,7 @@ impl Network {
         connection.establish()?;
         self.complaints.forget(from);
 
-        let clients: Vec<NodeId> =
-            nodes.into_iter().filter(|node| !self.cluster.architecture.is_server(*node)).collect();
+        let clients: Vec<NodeId> = nodes.into_iter().filter(|node| !self.cluster.config.is_server(*node)).collect();
         if clients.is_empty() {
             return self.read(&mut incoming);
         }
@@ -247,7 +246,7 @@ impl Network {
             if let Err(why) = end {
                 // Only servers print this. A client asks another server instead, and reports to its user if none
                 // replies.
-                if self.here.keys().any(|node| self.cluster.architecture.is_server(*node)) {
+                if self.here.keys().any(|node| self.cluster.config.is_server(*node)) {
                     self.complaints.print(&name, &why);
                 }
                 // `Other`: not an error of the system. The other side refuses this process, probably until a person
@@ -263,7 +262,7 @@ impl Network {
     fn open(&self, address: &str, nodes: &[NodeId]) -> io::Result<(Connection, Incoming, Outgoing)> {
         let here = self.here.keys().copied().collect();
         let (connection, incoming, outgoing, cluster, there) = open(address, self.secret.as_ref(), here)?;
-        if cluster.architecture != self.cluster.architecture {
+        if cluster.config != self.cluster.config {
             return Err(io::Error::other("it runs a different store: start all nodes with the same STORE and options"));
         }
         if !nodes.iter().all(|node| there.contains(node)) {
@@ -334,7 +333,7 @@ impl Transport for Network {
 }
 
 /// Asks a server about its cluster. Also returns the nodes of its process.
-pub fn ask(address: &str, secret: Option<&Secret>) -> io::Result<(ClusterConfig, Vec<NodeId>)> {
+pub fn ask(address: &str, secret: Option<&Secret>) -> io::Result<(Deployment, Vec<NodeId>)> {
     open(address, secret, Vec::new()).map(|(_, _, _, cluster, nodes)| (cluster, nodes))
 }
 
@@ -345,7 +344,7 @@ pub fn inflict(address: &str, secret: Option<&Secret>, faults: &[Fault]) -> io::
     outgoing.flush()
 }
 
-type Opened = (Connection, Incoming, Outgoing, ClusterConfig, Vec<NodeId>);
+type Opened = (Connection, Incoming, Outgoing, Deployment, Vec<NodeId>);
 
 fn open(address: &str, secret: Option<&Secret>, nodes: Vec<NodeId>) -> io::Result<Opened> {
     let mut last = io::Error::other("this host name has no IP address");

@@ -6,17 +6,17 @@ use std::sync::mpsc::{Receiver, channel};
 use std::thread;
 
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, Names, Node};
+use kvs_process::store::{ClusterConfig, Names, Node};
 
 use crate::host::Host;
-use crate::network::{ClusterConfig, Network};
+use crate::network::{Deployment, Network};
 use crate::seal::{Secret, check_addresses};
 use crate::{Error, Result, error};
 
 /// The settings of a process. `kvs serve --id …` fills them from its arguments.
 pub struct Server {
     /// The store, and the addresses of all its servers.
-    pub cluster: ClusterConfig,
+    pub cluster: Deployment,
     /// The nodes that this process runs. They must have the same address.
     pub nodes: BTreeSet<NodeId>,
     /// The folder in which each node has a subfolder.
@@ -33,13 +33,13 @@ pub struct Server {
 
 impl Server {
     /// Returns the settings for these nodes, without encryption.
-    pub fn new(cluster: ClusterConfig, nodes: BTreeSet<NodeId>, data: PathBuf) -> Self {
+    pub fn new(cluster: Deployment, nodes: BTreeSet<NodeId>, data: PathBuf) -> Self {
         Self { cluster, nodes, data, listen: None, secret: None, allows_faults: false, prints_events: false }
     }
 
-    /// Starts the nodes that the architecture describes. See [`Self::start_with`] for errors.
+    /// Starts the nodes that the configuration describes. See [`Self::start_with`] for errors.
     pub fn start(self) -> Result<Running> {
-        let built = self.cluster.architecture.build();
+        let built = self.cluster.config.build();
         self.start_with(|node| built[node.index()].clone())
     }
 
@@ -48,15 +48,15 @@ impl Server {
     /// Fails if an address is missing or in use, or if a node can't use its folder: another process or store has it, or
     /// its files are damaged.
     pub fn start_with(self, mut build: impl FnMut(NodeId) -> Node) -> Result<Running> {
-        check_encoding(&self.cluster.architecture)?;
+        check_encoding(&self.cluster.config)?;
         let address = self.address()?;
         let Self { cluster, nodes, data, secret, allows_faults, prints_events, .. } = self;
-        let (architecture, names) = (cluster.architecture.clone(), Names::new(&cluster.architecture));
+        let (config, names) = (cluster.config.clone(), Names::new(&cluster.config));
         let (network, inboxes) = Network::join(cluster, nodes.iter().copied(), secret, allows_faults);
         let (ended, ends) = channel();
         for (node, (_, inbox)) in nodes.into_iter().zip(inboxes) {
             let folder = data.join(names.name(node));
-            let host = Host::with_files(node, build(node), &folder, &architecture, network.clone());
+            let host = Host::with_files(node, build(node), &folder, &config, network.clone());
             let fail = move |why| error(format!("{}: {why}", folder.display()));
             let mut host = host.map_err(&fail)?.printing_events(prints_events);
             host.boot().map_err(&fail)?;
@@ -72,9 +72,9 @@ impl Server {
 
     /// Checks all addresses. Returns the one to accept connections at.
     fn address(&self) -> Result<String> {
-        let ClusterConfig { architecture, addresses } = &self.cluster;
-        let names = Names::new(architecture);
-        if let Some(missing) = architecture.server_ids().find(|node| !addresses.contains_key(node)) {
+        let Deployment { config, addresses } = &self.cluster;
+        let names = Names::new(config);
+        if let Some(missing) = config.server_ids().find(|node| !addresses.contains_key(node)) {
             let name = names.name(missing);
             return Err(error(format!("--peers has no address for {name}: add {name}=HOST:PORT")));
         }
@@ -91,8 +91,8 @@ impl Server {
 }
 
 /// Checks that the messages of a store can travel over a real network.
-pub(crate) fn check_encoding(store: &Architecture) -> Result<()> {
-    if store.properties().lacks_serde {
+pub(crate) fn check_encoding(config: &ClusterConfig) -> Result<()> {
+    if config.properties().lacks_serde {
         return Err(error("real processes must encode their messages: use `Servers::new` or `Servers::with_serde`"));
     }
     Ok(())

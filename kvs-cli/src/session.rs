@@ -12,7 +12,7 @@ use kvs_process::client::Client;
 use kvs_process::message::{Call, Message, Watch};
 use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome};
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, Node, StorageOptions};
+use kvs_process::store::{ClusterConfig, Node, StorageOptions};
 use kvs_sim::{Input, Refusal, Sim};
 
 use crate::client::{find, new_id, new_session};
@@ -26,7 +26,7 @@ const PATIENCE: Duration = Duration::from_millis(300);
 
 /// A client that runs on the thread of its caller, and asks only servers that are up.
 pub(crate) struct Session {
-    architecture: Architecture,
+    config: ClusterConfig,
     id: NodeId,
     client: Client,
     network: Arc<Network>,
@@ -38,19 +38,19 @@ impl Session {
     /// Connects to the cluster of these servers. Requests go to the first of them that is up, if it has the key.
     pub(crate) fn open(addresses: &[String], secret: Option<Secret>) -> Result<Self> {
         let (cluster, contacted) = find(addresses, secret.as_ref())?;
-        let (architecture, id) = (cluster.architecture.clone(), new_id());
+        let (config, id) = (cluster.config.clone(), new_id());
         let (network, inboxes) = Network::join(cluster, [id], secret, false);
         let (calls, inbox) = inboxes.into_iter().next().ok_or_else(stopped)?;
         let reachable = network.reachable(PATIENCE);
         // The contacted server is up, even if the connection takes longer.
         let is_up = |node| reachable.contains(&node) || contacted.contains(&node);
-        let first = architecture.asked_ids().find(|node| contacted.contains(node)).unwrap_or(NodeId(0));
-        let client = architecture.new_client(0).in_session(new_session()).asking(first, is_up);
-        Ok(Self { architecture, id, client, network, calls, inbox })
+        let first = config.asked_ids().find(|node| contacted.contains(node)).unwrap_or(NodeId(0));
+        let client = config.new_client(0).in_session(new_session()).asking(first, is_up);
+        Ok(Self { config, id, client, network, calls, inbox })
     }
 
-    pub(crate) fn architecture(&self) -> &Architecture {
-        &self.architecture
+    pub(crate) fn config(&self) -> &ClusterConfig {
+        &self.config
     }
 
     /// Runs an operation. Fails if the store doesn't support it.
@@ -98,8 +98,8 @@ impl Session {
     /// Returns the servers from which a write must read its key first. The write goes to the first of them.
     fn servers_to_read_before(&self, op: &KVSOperation) -> Vec<NodeId> {
         let (KVSOperation::Put(key, _) | KVSOperation::Delete(key)) = op else { return Vec::new() };
-        let has_siblings = matches!(self.architecture.storage, StorageOptions::Lattice(_));
-        if !has_siblings && self.architecture.versioned().is_none() {
+        let has_siblings = matches!(self.config.storage, StorageOptions::Lattice(_));
+        if !has_siblings && self.config.versioned().is_none() {
             return Vec::new();
         }
         let (router, is_delete) = (self.client.router(), matches!(op, KVSOperation::Delete(_)));
@@ -117,8 +117,8 @@ impl Session {
 
     /// Refuses what the simulator refuses. Servers rely on that: they could say ok, and do nothing.
     fn check(&self, request: &str, input: impl FnOnce(NodeId) -> Input) -> Result<()> {
-        let client = self.architecture.client_ids().next().ok_or_else(stopped)?;
-        Sim::new(&self.architecture, 0, &mut ()).check(&input(client)).map_err(|refusal| {
+        let client = self.config.client_ids().next().ok_or_else(stopped)?;
+        Sim::new(&self.config, 0, &mut ()).check(&input(client)).map_err(|refusal| {
             let why = match refusal {
                 Refusal::NoKeys => "it keeps a counter or a set: use add and read".into(),
                 Refusal::NeedsKeyless => "that needs the store gossip with values=counter or values=set".into(),
@@ -128,7 +128,7 @@ impl Session {
                 }
                 other => other.to_string(),
             };
-            error(format!("{request}: the cluster runs {}, and {why}", self.architecture.info().common_name()))
+            error(format!("{request}: the cluster runs {}, and {why}", self.config.info().common_name()))
         })
     }
 

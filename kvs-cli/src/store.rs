@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 
 use kvs_core::catalog;
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, DistinctOptions, OptionError, Role, Sites, Store};
+use kvs_process::store::{ClusterConfig, DistinctOptions, OptionError, Role, Sites, Store};
 use kvs_web::model::author::is_rust;
 
 use crate::{Result, error};
@@ -31,47 +31,47 @@ pub(crate) fn suggestion<'a>(typed: &str, known: impl IntoIterator<Item = &'a st
 }
 
 /// Sets options that are written as `NAME=VALUE`, and checks that they fit together.
-pub(crate) fn set_options(mut architecture: Architecture, words: &[String]) -> Result<Architecture> {
-    let hint = format!("`kvs stores {}` lists the options", architecture.info().common_name());
+pub(crate) fn set_options(mut config: ClusterConfig, words: &[String]) -> Result<ClusterConfig> {
+    let hint = format!("`kvs stores {}` lists the options", config.info().common_name());
     let mut given = DistinctOptions::default();
     for word in words {
         let malformed = || error(format!("expected an option of the store as NAME=VALUE, not `{word}`; {hint}"));
         let (option, value) = word.split_once('=').ok_or_else(malformed)?;
-        given.take(option, value).and_then(|()| architecture.set(option, value)).map_err(|why| match why {
+        given.take(option, value).and_then(|()| config.set(option, value)).map_err(|why| match why {
             OptionError::Unknown { .. } => {
-                let close = suggestion(option, architecture.options().map(|(option, _)| option.name));
+                let close = suggestion(option, config.options().map(|(option, _)| option.name));
                 error(format!("{why}; {}", close.as_ref().unwrap_or(&hint)))
             }
             _ => error(why.to_string()),
         })?;
     }
-    given.check_effects(&architecture).and_then(|()| architecture.validate()).map_err(|why| error(why.to_string()))?;
-    Ok(architecture)
+    given.check_effects(&config).and_then(|()| config.validate()).map_err(|why| error(why.to_string()))?;
+    Ok(config)
 }
 
 /// Parses a store and its options, such as `raft replicas=5`, with the defaults for real processes.
-pub fn parse_store(words: &[String]) -> Result<Architecture> {
+pub fn parse_store(words: &[String]) -> Result<ClusterConfig> {
     let (name, options) = words.split_first().ok_or_else(|| error("the store is missing; see `kvs stores`"))?;
     if is_rust(name) {
         return Err(error(format!("{name} runs only in the simulator: real processes need a compiled store")));
     }
-    let mut architecture = find_store(name)?.architecture();
+    let mut config = find_store(name)?.config();
     // In a cluster of three real processes, any of them may die. So each process has a proxy. The view service has a
     // process of its own, because no server can be replaced without it.
-    let default = if architecture.has_role(Role::Proxy) && architecture.proxy().is_none() {
+    let default = if config.has_role(Role::Proxy) && config.proxy().is_none() {
         Some(("proxies", "3"))
     } else {
-        architecture.has_view_service().then_some(("replicas", "2"))
+        config.has_view_service().then_some(("replicas", "2"))
     };
     if let Some((option, value)) = default {
-        architecture.set(option, value).map_err(|why| error(why.to_string()))?;
+        config.set(option, value).map_err(|why| error(why.to_string()))?;
     }
-    set_options(architecture, options)
+    set_options(config, options)
 }
 
 /// Distributes the servers of each role evenly over at most this many processes. Returns the servers of each process.
-pub fn assign(architecture: &Architecture, processes: usize) -> Vec<Vec<NodeId>> {
-    let sites = Sites::new(architecture, processes);
+pub fn assign(config: &ClusterConfig, processes: usize) -> Vec<Vec<NodeId>> {
+    let sites = Sites::new(config, processes);
     sites.servers().iter().filter(|nodes| !nodes.is_empty()).cloned().collect()
 }
 

@@ -3,7 +3,7 @@
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Keyless, Outcome, Value};
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, LinkOptions, Names};
+use kvs_process::store::{ClusterConfig, LinkOptions, Names};
 use kvs_process::time::Span;
 use kvs_sim::{Input, Recording, Runner};
 
@@ -18,10 +18,10 @@ const KEYS_MAX: u32 = 1_000;
 
 /// Returns a sentence for each process whose death stops the store, or some of its shards. `processes` has the nodes of
 /// each process.
-pub(crate) fn warnings(architecture: &Architecture, processes: &[Vec<NodeId>]) -> Vec<String> {
-    let names = Names::new(architecture);
+pub(crate) fn warnings(config: &ClusterConfig, processes: &[Vec<NodeId>]) -> Vec<String> {
+    let names = Names::new(config);
     let warning = |nodes: &Vec<NodeId>| {
-        let Loss { is_total, loses_data } = Experiment::new(architecture).kill(nodes)?;
+        let Loss { is_total, loses_data } = Experiment::new(config).kill(nodes)?;
         let nodes = nodes.iter().map(|node| names.name(*node)).collect::<Vec<_>>().join(",");
         let stops = if is_total { "the store stops" } else { "some keys are unavailable" };
         let end = if loses_data { ", and its data is lost" } else { "" };
@@ -39,9 +39,9 @@ pub(crate) enum Availability {
 }
 
 /// Finds out what is left of a store if all its processes have ended, and these nodes don't start again.
-pub(crate) fn without(architecture: &Architecture, absent: &[NodeId]) -> Availability {
-    let (mut experiment, mut probes) = (Experiment::new(architecture), probes(architecture));
-    let mut servers: Vec<NodeId> = architecture.server_ids().collect();
+pub(crate) fn without(config: &ClusterConfig, absent: &[NodeId]) -> Availability {
+    let (mut experiment, mut probes) = (Experiment::new(config), probes(config));
+    let mut servers: Vec<NodeId> = config.server_ids().collect();
     experiment.fill(&probes);
     // A write that fails even now says nothing about the restart.
     probes.retain(|(write, _)| experiment.call(write).is_some());
@@ -70,16 +70,16 @@ struct Experiment {
 }
 
 impl Experiment {
-    fn new(architecture: &Architecture) -> Self {
+    fn new(config: &ClusterConfig) -> Self {
         // The options for links are about the simulated network, not the real one.
-        let architecture = Architecture { links: LinkOptions::default(), ..architecture.clone() };
-        let asked = architecture.asked_ids().collect();
-        Self { runner: Runner::new(Recording::new(architecture, 1), &mut ()), asked }
+        let config = ClusterConfig { links: LinkOptions::default(), ..config.clone() };
+        let asked = config.asked_ids().collect();
+        Self { runner: Runner::new(Recording::new(config, 1), &mut ()), asked }
     }
 
     /// Writes to each shard before and after these nodes crash. None if all writes succeed afterwards.
     fn kill(mut self, nodes: &[NodeId]) -> Option<Loss> {
-        let probes = probes(self.runner.architecture());
+        let probes = probes(self.runner.config());
         self.fill(&probes);
         let before: Vec<_> = probes.iter().map(|(_, read)| self.read(read)).collect();
         let all = self.asked.clone();
@@ -117,7 +117,7 @@ impl Experiment {
     }
 
     fn wait(&mut self) {
-        let reaction = self.runner.architecture().reacts_within().unwrap_or_default();
+        let reaction = self.runner.config().reacts_within().unwrap_or_default();
         self.runner.advance_to(self.runner.now() + RECOVERY_MIN + reaction + reaction, &mut ());
     }
 
@@ -128,7 +128,7 @@ impl Experiment {
 
     /// Asks one server after the other. Returns the first reply.
     fn call(&mut self, op: &KVSOperation) -> Option<Outcome> {
-        let client = self.runner.architecture().client_ids().next()?;
+        let client = self.runner.config().client_ids().next()?;
         self.asked.repeat(ATTEMPTS).into_iter().find_map(|server| {
             let (index, call) = (self.runner.history().operations().len(), Call { op: op.clone(), to: Some(server) });
             self.runner.act(Input::Call { client, call: call.into() }, &mut ()).ok()?;
@@ -144,12 +144,12 @@ impl Experiment {
 /// A write and a read of the same key.
 type Probe = (KVSOperation, KVSOperation);
 
-fn probes(architecture: &Architecture) -> Vec<Probe> {
+fn probes(config: &ClusterConfig) -> Vec<Probe> {
     let value = Value::abridged("1");
-    if !architecture.workload().has_keys() {
+    if !config.workload().has_keys() {
         return vec![(KVSOperation::Keyless(Keyless::Add(value)), KVSOperation::Keyless(Keyless::Read))];
     }
-    let client = architecture.new_client(0);
+    let client = config.new_client(0);
     let mut keys: Vec<Key> = (0..KEYS_MAX).map(|number| Key::abridged(&format!("k{number}"))).collect();
     keys.sort_by_key(|key| client.router().shard(key));
     keys.dedup_by_key(|key| client.router().shard(key));
@@ -177,10 +177,10 @@ mod tests {
             ("sharded journal=on", &["S2"], Partial),
             ("transactions", &["T1"], Stopped),
         ] {
-            let architecture = parse_store(&store.split(' ').map(String::from).collect::<Vec<_>>())?;
-            let names = Names::new(&architecture);
+            let config = parse_store(&store.split(' ').map(String::from).collect::<Vec<_>>())?;
+            let names = Names::new(&config);
             let nodes: Vec<NodeId> = absent.iter().map(|name| names.node(name).expect(name)).collect();
-            assert_eq!(without(&architecture, &nodes), left, "{store} without {absent:?}");
+            assert_eq!(without(&config, &nodes), left, "{store} without {absent:?}");
         }
         for name in catalog::stores().iter().map(|store| store.name) {
             let left = if name == "primary-backup" { Stopped } else { All };

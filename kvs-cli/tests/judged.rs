@@ -63,7 +63,7 @@ fn transfers_keep_the_sum_under_real_faults() -> Result<()> {
     drop(transfers);
     let sums = load.sums();
     assert!(sums.iter().all(|sum| *sum == sums[0]), "{faults:?}: {sums:?}");
-    let isolation = load.judge_isolation(cluster.architecture());
+    let isolation = load.judge_isolation(cluster.config());
     assert_eq!(isolation, Some(Verdict::Holds), "{faults:?}");
     assert_eq!(cluster.failure(), None);
     println!("transactions: {} times, all accounts had {} together, {faults:?}", sums.len(), sums[0]);

@@ -108,7 +108,7 @@ fn compare<V, S: Backend<V> + Clone, R: Routing>(
     broken: Option<&str>,
 ) {
     let words: Vec<&str> = words.split(' ').collect();
-    let (mut composed, mut listed) = (store.clone(), catalog::get(words[0]).architecture());
+    let (mut composed, mut listed) = (store.clone(), catalog::get(words[0]).config());
     for (name, value) in words[1..].iter().map(|option| option.split_once('=').unwrap()) {
         composed = composed.option(name, value);
         listed.set(name, value).unwrap();

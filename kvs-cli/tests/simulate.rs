@@ -36,7 +36,7 @@ fn every_name_of_a_store_runs_a_story_of_that_store() {
         for name in store.other_names.iter().copied().chain([store.name]) {
             catalog::default_to_built_in();
             let schedule = kvs_sim::schedule::Schedule::parse(&out(&kvs("run", &[name, "--source"]))).expect("a story");
-            assert_eq!(schedule.architecture.name(), store.name, "{name}");
+            assert_eq!(schedule.config.name(), store.name, "{name}");
             assert!(!schedule.lines.is_empty() && kvs("stores", &[name]).status.success(), "{name}");
         }
     }

@@ -30,7 +30,7 @@ fn stress_runs_are_linearizable_and_reproducible_on_every_engine() {
         let mut replay = Replay::new(&report.recording, &mut history);
         replay.advance_to(Time::ZERO + Span::from_secs(60), &report.recording, &mut history);
         let mut text = String::new();
-        export::jepsen(&mut text, &report.recording.architecture, &history).expect("writing to a string succeeds");
+        export::jepsen(&mut text, &report.recording.config, &history).expect("writing to a string succeeds");
         let mut reader = Reader::default();
         reader.read(text.as_bytes()).expect("it is a history");
         let foreign = reader.finish().expect("a complete history");

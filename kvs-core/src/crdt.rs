@@ -6,8 +6,8 @@ use alloc::vec::Vec;
 
 use kvs_process::data::SortedSet;
 use kvs_process::model::{
-    AnyCrdt, CausalVersion, Change, Compared, Crdt, Dependencies, HybridTimestamp, KVSOperation, KVStoreError, Keyless,
-    Merge, Replica, ReplicaId, Stored, Value, VectorClock,
+    CausalVersion, Crdt, Dependencies, HybridTimestamp, KVSOperation, KVStoreError, Keyless, Merge, Replica, ReplicaId,
+    Stored, Value, VectorClock,
 };
 use kvs_process::process::NodeId;
 use kvs_process::random::Random;

@@ -1,8 +1,8 @@
 //! Checks that each message of the built-in stores has a color and a meaning.
 
 use kvs_core::stores::{abd, paxos, primary_backup, rabia, raft};
-use kvs_core::{catalog, gossip, sharding};
-use kvs_process::message::{Message, MessageKind, subscriptions};
+use kvs_core::{catalog, gossip};
+use kvs_process::message::{Message, MessageKind, sharding, subscriptions};
 use strum::VariantNames;
 
 fn names(kinds: &[MessageKind]) -> Vec<&str> {

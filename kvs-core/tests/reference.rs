@@ -18,8 +18,7 @@ fn list_of_options() -> String {
     let (mut groups, mut listed): (Vec<(&str, String)>, _) = (Vec::new(), BTreeSet::new());
     for option in options().filter(|option| listed.insert((option.name, option.help))) {
         let with = stores.iter().filter_map(|store| {
-            let found =
-                store.architecture().options().find(|(each, _)| (each.name, each.help) == (option.name, option.help));
+            let found = store.config().options().find(|(each, _)| (each.name, each.help) == (option.name, option.help));
             Some((store.name, found?.1.to_string()))
         });
         let with: Vec<_> = with.collect();

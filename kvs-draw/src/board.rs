@@ -37,8 +37,8 @@ impl Board {
     pub const BUTTONS: [&str; 4] = ["data-deliver", "data-exchange", "data-offer", "data-more"];
 
     /// Returns the figure on which a puzzle is played. That of a disk has no place for messages that wait.
-    pub fn figure_of(Puzzle { front, store, .. }: &Puzzle) -> Figure {
-        let has_messages = store.servers > 1 || front.network.holds_clients(store);
+    pub fn figure_of(Puzzle { front, config, .. }: &Puzzle) -> Figure {
+        let has_messages = config.servers > 1 || front.network.holds_clients(config);
         if front.figure == Some(Figure::Disk) && !has_messages { Figure::Disk } else { Figure::Time }
     }
 
@@ -52,7 +52,7 @@ impl Board {
         let moves = Moves {
             instants: instants.clone(),
             set_up: attempt.set_up(),
-            shows_people: front.shows_people || play.network().holds_clients(play.runner().architecture()),
+            shows_people: front.shows_people || play.network().holds_clients(play.runner().config()),
             controls: (attempt.is_open() || is_locked).then_some(controls),
         };
         Self {
@@ -88,7 +88,7 @@ impl Board {
         let instants: Vec<Time> = story.steps.iter().map(|step| step.at.time).collect();
         let moves = report.play.as_ref().map(|play| Moves {
             instants: instants.clone(),
-            shows_people: play.network().holds_clients(&recording.architecture),
+            shows_people: play.network().holds_clients(&recording.config),
             ..Moves::default()
         });
         Some(Self { moves, ..Self::of_steps(recording.clone(), instants, story.culprit.clone(), shown) })

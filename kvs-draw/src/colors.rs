@@ -2,7 +2,7 @@
 
 use kvs_process::process::NodeId;
 use kvs_process::status::Term;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 
 /// The color of requests that wait at a server.
 pub(crate) const QUEUE_HUE: &str = "hue2";
@@ -13,8 +13,8 @@ pub fn hue(number: u64) -> &'static str {
 }
 
 /// Returns the color of a client. Servers have none.
-pub fn hue_of_client(store: &Architecture, node: NodeId) -> &'static str {
-    node.0.checked_sub(store.servers).map_or("", |index| hue(index.into()))
+pub fn hue_of_client(config: &ClusterConfig, node: NodeId) -> &'static str {
+    node.0.checked_sub(config.servers).map_or("", |index| hue(index.into()))
 }
 
 /// Returns the color of a term, a view or a ballot. No person has it.

@@ -1,6 +1,6 @@
 //! Every way to change the player, as one enum. Buttons, keys, links and scripts all send these commands.
 
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
 use kvs_sim::{Input, Recording};
 
@@ -31,9 +31,9 @@ pub enum Command {
     Undo,
     /// Redo what was undone last.
     Redo,
-    /// Start again with the same architecture and seed, without inputs.
+    /// Start again with the same configuration and seed, without inputs.
     Restart,
-    /// Start again with the same architecture and another seed, without inputs.
+    /// Start again with the same configuration and another seed, without inputs.
     Reseed(u64),
     /// Set one option from text, and repeat the requests and faults of the run with it.
     SetOption {
@@ -43,8 +43,8 @@ pub enum Command {
         value: String,
     },
     /// Repeat the run with other options. Another store starts without inputs, with the same seed.
-    Compose(Box<Architecture>),
-    /// Return to the run that a restart, a change of the architecture or [`Command::Open`] has replaced, at the instant
+    Compose(Box<ClusterConfig>),
+    /// Return to the run that a restart, a change of the configuration or [`Command::Open`] has replaced, at the instant
     /// where it was left.
     RestoreReplaced,
     /// Replace the recording by one that shares its beginning, and go to an instant in it. Can be undone.

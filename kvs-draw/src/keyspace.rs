@@ -70,10 +70,10 @@ fn turn(position: u64) -> f64 {
 
 /// Returns the servers that a key belongs to at the player's present: those of its shard, or else all.
 pub fn holders(player: &Player, key: &Key) -> Vec<NodeId> {
-    let store = player.architecture();
-    match store.sharding.as_ref().zip(player.sim().views().last()) {
+    let config = player.config();
+    match config.sharding.as_ref().zip(player.sim().views().last()) {
         Some((shards, view)) => ShardMap::new(shards.options.placement, view.clone()).shard_of(key).nodes.to_vec(),
-        None => store.server_ids().collect(),
+        None => config.server_ids().collect(),
     }
 }
 
@@ -82,7 +82,7 @@ impl Keyspace {
     pub fn new(player: &Player) -> Option<Self> {
         let views = player.sim().views();
         let newest = views.last()?;
-        let map = ShardMap::new(player.architecture().sharding.as_ref()?.options.placement, newest.clone());
+        let map = ShardMap::new(player.config().sharding.as_ref()?.options.placement, newest.clone());
         let before = views.iter().rev().nth(1).map(|view| map.of(view.clone()));
         let keys = keys(player);
         let mut shards: Vec<ShardShare> = newest
@@ -121,7 +121,7 @@ impl Keyspace {
 
 /// All keys stored on servers that are up, including those about to be handed over.
 fn keys(player: &Player) -> SortedSet<Key> {
-    let up = player.architecture().server_ids().filter(|server| player.world().is_up(*server));
+    let up = player.config().server_ids().filter(|server| player.world().is_up(*server));
     let servers = up.filter_map(|server| player.world().node(server).as_server());
     let stores = servers.flat_map(|server| {
         server.status().shards.and_then(|shards| shards.leaving).into_iter().chain([server.storage()])
@@ -155,8 +155,8 @@ fn arcs(map: &ShardMap) -> Vec<Stretch> {
 pub fn standing_by(player: &Player) -> SortedMap<ShardName, Vec<NodeId>> {
     let mut waiting: SortedMap<ShardName, Vec<_>> = SortedMap::new();
     if let Some(view) = player.sim().newest_view() {
-        for server in player.architecture().server_ids().filter(|server| view.shard_of(*server).is_none()) {
-            if let Some(home) = player.architecture().home(server) {
+        for server in player.config().server_ids().filter(|server| view.shard_of(*server).is_none()) {
+            if let Some(home) = player.config().home(server) {
                 waiting.entry(home).or_default().push(server);
             }
         }

@@ -129,7 +129,7 @@ fn hints_win_from_any_position_and_the_rule_repels_each_of_these_attacks() {
             }
         }
         assert!(attempt.is_won());
-        let mut store = attempt.puzzle().store.clone();
+        let mut store = attempt.puzzle().config.clone();
         store.set("vote-once", "on").unwrap();
         attempt.switch(&store);
         assert!(attempt.is_repelled());

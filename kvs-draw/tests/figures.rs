@@ -40,7 +40,7 @@ pub(crate) fn run(text: &str) -> Player {
 /// Returns a schedule whose nodes have the longer names that the page gives them.
 fn as_on_page(schedule: &Schedule) -> Schedule {
     let mut schedule = schedule.clone();
-    schedule.architecture.store = schedule.architecture.store.map(|store| store.with_plain_names());
+    schedule.config.store = schedule.config.store.map(|store| store.with_plain_names());
     schedule
 }
 
@@ -366,7 +366,7 @@ fn the_messages_of_every_store_have_their_own_look() {
 fn the_log_of_a_users_store_is_drawn() {
     let file = include_str!("../../kvs-web/templates/followers.rs");
     let store = kvs_interpreter::load("followers.rs", file).unwrap();
-    let player = played(&Schedule::parse_for("put x=1 expect ok\nrun 500ms", store.architecture()).unwrap());
+    let player = played(&Schedule::parse_for("put x=1 expect ok\nrun 500ms", store.config()).unwrap());
     let description = wide(Figure::Logs, &player).description;
     assert!(description.contains("S2, follower, term 1; 1: put x=1, committed"), "{description}");
 }

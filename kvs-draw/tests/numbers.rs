@@ -94,7 +94,7 @@ pub(crate) fn raft(world: &World, node: NodeId) -> &Raft {
 /// Compares each count in the logs with Raft's own. Returns how many counts there are.
 fn compare_with_raft(player: &Player) -> usize {
     let drawing = roomy(Figure::Logs, player);
-    let servers: Vec<NodeId> = player.architecture().server_ids().collect();
+    let servers: Vec<NodeId> = player.config().server_ids().collect();
     let mut world = player.world().clone();
     for server in &servers {
         world.restart(*server, &mut ());

@@ -16,7 +16,7 @@ use kvs_sim::{Fate, History, Input, Links, Recording, Replay, Trace, TraceEntry,
 use proptest::prelude::*;
 
 fn player(kind: usize) -> Player {
-    Player::new(Recording::new(catalog::stores()[kind].architecture(), 7))
+    Player::new(Recording::new(catalog::stores()[kind].config(), 7))
 }
 
 fn put(client: u32, value: &str) -> Command {
@@ -61,7 +61,7 @@ fn check(player: &Player) {
 fn a_step_back_reverts_an_event_and_a_step_forward_repeats_it() {
     for (kind, store) in catalog::stores().iter().enumerate() {
         let mut player = player(kind);
-        apply(&mut player, put(store.architecture().servers, "x"));
+        apply(&mut player, put(store.config().servers, "x"));
         let mut seen = vec![look(&player)];
         for _ in 0..60 {
             apply(&mut player, Command::StepForward);
@@ -167,9 +167,9 @@ proptest! {
 
 #[test]
 fn the_ring_marks_keys_moved_by_the_current_shard_map() {
-    let architecture = catalog::find("sharded").expect("it is in the catalog").architecture();
-    let first = architecture.first_map();
-    let mut player = Player::new(Recording::new(architecture, 7));
+    let config = catalog::find("sharded").expect("it is in the catalog").config();
+    let first = config.first_map();
+    let mut player = Player::new(Recording::new(config, 7));
     let seconds = |seconds: u64| Command::Seek(Time::from_us(seconds * 1_000_000));
     apply(&mut player, Command::Input(Input::Fill(40)));
     apply(&mut player, seconds(2));
@@ -194,10 +194,10 @@ fn replaced_runs_are_restored_one_by_one() {
     apply(&mut player, put(3, "x"));
     apply(&mut player, Command::Seek(Time::from_us(400_000)));
     let first = (player.recording().clone(), player.now());
-    let mut larger = player.architecture().clone();
+    let mut larger = player.config().clone();
     larger.servers = 5;
     apply(&mut player, Command::Compose(Box::new(larger.clone())));
-    assert_eq!((player.architecture(), player.recording().seed, player.now()), (&larger, 7, first.1));
+    assert_eq!((player.config(), player.recording().seed, player.now()), (&larger, 7, first.1));
     assert!(matches!(player.recording().inputs(), [(_, Input::Call { client: NodeId(5), .. })]), "C1 has another ID");
     apply(&mut player, Command::SetOption { name: "loss", value: "10%".into() });
     let mut refused = larger.clone();
@@ -214,13 +214,13 @@ fn replaced_runs_are_restored_one_by_one() {
     apply(&mut player, Command::Undo);
     assert_eq!(player.recording().inputs().len(), 1, "what was done before the restart can be undone, too");
     apply(&mut player, Command::RestoreReplaced);
-    assert_eq!(player.architecture(), &larger);
+    assert_eq!(player.config(), &larger);
     apply(&mut player, Command::RestoreReplaced);
     assert_eq!((player.recording().clone(), player.now()), first);
     assert!(!player.can_restore_replaced());
     assert!(!player.apply(Command::RestoreReplaced).expect("it may").any());
     (0..2).for_each(|_| apply(&mut player, Command::Redo));
-    assert_eq!(player.recording().architecture, lossy.architecture);
+    assert_eq!(player.recording().config, lossy.config);
     apply(&mut player, Command::Redo);
     assert_eq!(player.recording(), &lossy, "first comes what was undone in this run");
     (0..2).for_each(|_| apply(&mut player, Command::Redo));

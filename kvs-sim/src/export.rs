@@ -14,7 +14,7 @@ use kvs_process::model::{
     Outcome, Value, Version, Versioned, Workload,
 };
 use kvs_process::store::component::smr::Eviction;
-use kvs_process::store::{Architecture, StorageOptions};
+use kvs_process::store::{ClusterConfig, StorageOptions};
 
 use crate::check::observed::{Access, transactions};
 use crate::{Ended, History, HistoryEvent, Operation};
@@ -45,18 +45,18 @@ use crate::{Ended, History, HistoryEvent, Operation};
 ///   the outcome is unknown. A pending operation has no return.
 /// - A process is one session of a client. After an `:info`, the client continues as a new process.
 /// - `:time` is in nanoseconds.
-pub fn jepsen(out: &mut impl fmt::Write, architecture: &Architecture, history: &History) -> fmt::Result {
-    let model = model(architecture);
+pub fn jepsen(out: &mut impl fmt::Write, config: &ClusterConfig, history: &History) -> fmt::Result {
+    let model = model(config);
     writeln!(out, "{MODEL_COMMENT}{model}")?;
-    if architecture.has_transactions() {
+    if config.has_transactions() {
         return write_transactions(out, history);
     }
     let (mut processes, mut number, mut index) = (SortedMap::new(), 0, 0);
     for event in history.events() {
         let (operation, ended) = look_up(history, *event);
         let function = match operation.op() {
-            KVSOperation::Get(_) if architecture.has_cas() => "read",
-            KVSOperation::Put(..) if architecture.has_cas() => "write",
+            KVSOperation::Get(_) if config.has_cas() => "read",
+            KVSOperation::Put(..) if config.has_cas() => "write",
             op => name(op),
         };
         if !is_of(model, function, operation.op()) && !has_used_values(operation) {
@@ -70,7 +70,7 @@ pub fn jepsen(out: &mut impl fmt::Write, architecture: &Architecture, history: &
         if ended.is_some_and(|ended| ended.outcome == Outcome::MaybeClosed) {
             processes.remove(&client);
         }
-        write_event(out, architecture.workload(), process, function, operation, ended, index)?;
+        write_event(out, config.workload(), process, function, operation, ended, index)?;
         index += 1;
     }
     Ok(())
@@ -154,15 +154,15 @@ fn request(name: &str, key: &Key, value: Datum) -> Datum {
     Datum::List([keyword(name), text(key.as_str()), value].into())
 }
 
-fn model(architecture: &Architecture) -> ModelName {
-    match architecture.workload() {
+fn model(config: &ClusterConfig) -> ModelName {
+    match config.workload() {
         Workload::Set => ModelName::Set,
         Workload::Counter => ModelName::Counter,
-        Workload::Map => match architecture.storage {
-            _ if architecture.has_transactions() => ModelName::RwRegister,
-            _ if architecture.has_cas() => ModelName::CasRegister,
+        Workload::Map => match config.storage {
+            _ if config.has_transactions() => ModelName::RwRegister,
+            _ if config.has_cas() => ModelName::CasRegister,
             StorageOptions::Versioned(_) => ModelName::Versioned,
-            StorageOptions::Smr(config) if config.eviction == Eviction::None => ModelName::Store,
+            StorageOptions::Smr(smr) if smr.eviction == Eviction::None => ModelName::Store,
             StorageOptions::Smr(_) => ModelName::Cache,
             _ => ModelName::Map,
         },

@@ -7,10 +7,10 @@
 //! use kvs_core::catalog;
 //! use kvs_sim::{Recording, Sim};
 //!
-//! // A run is a value: an architecture, a seed, and the user's inputs with their times.
+//! // A run is a value: a configuration, a seed, and the user's inputs with their times.
 //! let store = catalog::find("replicated").expect("it is in the catalog");
-//! let recording = Recording::new(store.architecture(), 42);
-//! let mut sim = Sim::new(&recording.architecture, recording.seed, &mut ());
+//! let recording = Recording::new(store.config(), 42);
+//! let mut sim = Sim::new(&recording.config, recording.seed, &mut ());
 //! while sim.world().now() < Time::from_us(1_000_000) && sim.step(&mut ()) {}
 //! ```
 //!
@@ -18,7 +18,7 @@
 //! stepping back, share links, tests and scenes all rely on this.
 //!
 //! A [`Sim`] is a world of server and client nodes, together with the user's rules for messages. A [`Recording`] has
-//! all that is needed to repeat a run: the architecture, the seed, and the inputs with their moments. A [`Replay`]
+//! all that is needed to repeat a run: the configuration, the seed, and the inputs with their moments. A [`Replay`]
 //! follows a recording, and a [`Runner`] also keeps its [`History`]. A [`Trace`] has all events. [`first_difference`]
 //! compares two traces.
 //!

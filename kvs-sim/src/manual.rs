@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use kvs_process::random::Probability;
 use kvs_process::store::invariant::Sequence;
-use kvs_process::store::{Architecture, LoadOptions};
+use kvs_process::store::{ClusterConfig, LoadOptions};
 use kvs_process::time::Span;
 use serde::{Deserialize, Serialize};
 
@@ -38,20 +38,20 @@ pub struct Automatic {
 
 impl ManualNetwork {
     /// Whether a message from or to a client can wait.
-    pub fn holds_clients(&self, store: &Architecture) -> bool {
+    pub fn holds_clients(&self, config: &ClusterConfig) -> bool {
         let is_of_clients = |pattern: &Pattern| match (pattern.from, pattern.to) {
-            (Some(from), Some(to)) => !store.is_server(from) || !store.is_server(to),
+            (Some(from), Some(to)) => !config.is_server(from) || !config.is_server(to),
             _ => true,
         };
         self.manual.iter().any(is_of_clients)
     }
 
     /// Starts a run in which links lose nothing by themselves, and disks and servers take no time.
-    pub(crate) fn start(&self, store: &Architecture, seed: u64, observer: &mut dyn Observer) -> Runner {
-        let mut store = Architecture { load: LoadOptions::default(), ..store.clone() };
-        (store.links.loss, store.links.duplication) = (Probability::NEVER, Probability::NEVER);
-        store.disks.sync_latency = Span::ZERO;
-        let mut runner = Runner::new(Recording::new(store, seed), observer);
+    pub(crate) fn start(&self, config: &ClusterConfig, seed: u64, observer: &mut dyn Observer) -> Runner {
+        let mut config = ClusterConfig { load: LoadOptions::default(), ..config.clone() };
+        (config.links.loss, config.links.duplication) = (Probability::NEVER, Probability::NEVER);
+        config.disks.sync_latency = Span::ZERO;
+        let mut runner = Runner::new(Recording::new(config, seed), observer);
         let held = self.act(&mut runner, &[Input::Hold(Pattern::default())], observer);
         debug_assert!(held.is_ok(), "any run can hold its messages");
         runner
@@ -77,7 +77,7 @@ impl ManualNetwork {
                 runner.step(observer);
                 continue;
             }
-            let is_due = |(_, envelope): &(Sequence, &Envelope)| self.is_automatic(envelope, runner.architecture());
+            let is_due = |(_, envelope): &(Sequence, &Envelope)| self.is_automatic(envelope, runner.config());
             let Some((id, envelope)) = waiting(runner.world()).find(is_due) else {
                 runner.advance_to(now + TICK, observer);
                 break;
@@ -93,9 +93,9 @@ impl ManualNetwork {
         Ok(())
     }
 
-    fn is_automatic(&self, envelope: &Envelope, store: &Architecture) -> bool {
+    fn is_automatic(&self, envelope: &Envelope, config: &ClusterConfig) -> bool {
         let Envelope { from, to, ref message, .. } = *envelope;
-        let is_by_default = from == to || !store.is_server(from) || !store.is_server(to);
+        let is_by_default = from == to || !config.is_server(from) || !config.is_server(to);
         (is_by_default || self.listed(envelope).is_some())
             && !self.manual.iter().any(|pattern| pattern.matches(from, to, message))
     }

@@ -1,6 +1,6 @@
 use alloc::vec::Vec;
 
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
 use serde::{Deserialize, Serialize};
 
@@ -11,7 +11,7 @@ use crate::{Input, Refusal, Sim};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recording {
     /// The store and its environment.
-    pub architecture: Architecture,
+    pub config: ClusterConfig,
     /// The seed of all random streams.
     pub seed: u64,
     inputs: Vec<(Moment, Input)>,
@@ -19,8 +19,8 @@ pub struct Recording {
 
 impl Recording {
     /// A recording without inputs.
-    pub fn new(architecture: Architecture, seed: u64) -> Self {
-        Self { architecture, seed, inputs: Vec::new() }
+    pub fn new(config: ClusterConfig, seed: u64) -> Self {
+        Self { config, seed, inputs: Vec::new() }
     }
 
     /// Returns the inputs with their moments, in order.
@@ -63,7 +63,7 @@ pub struct Replay {
 impl Replay {
     /// Starts the run from its beginning.
     pub fn new(recording: &Recording, observer: &mut dyn Observer) -> Self {
-        Self { sim: Sim::new(&recording.architecture, recording.seed, observer), inputs_done: 0 }
+        Self { sim: Sim::new(&recording.config, recording.seed, observer), inputs_done: 0 }
     }
 
     /// Returns the simulation at the current moment.

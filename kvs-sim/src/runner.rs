@@ -1,7 +1,7 @@
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::process::NodeId;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
 
 use crate::world::{Moment, Observer, World};
@@ -40,8 +40,8 @@ impl Runner {
     }
 
     /// Returns the store and its options.
-    pub fn architecture(&self) -> &Architecture {
-        &self.recording.architecture
+    pub fn config(&self) -> &ClusterConfig {
+        &self.recording.config
     }
 
     /// Returns the inputs that were applied.
@@ -134,7 +134,7 @@ impl Runner {
     /// returns false.
     pub fn follow(&mut self, other: &Recording) -> bool {
         let done = self.inputs();
-        let has_same_past = (self.architecture(), self.recording.seed) == (&other.architecture, other.seed)
+        let has_same_past = (self.config(), self.recording.seed) == (&other.config, other.seed)
             && other.inputs().starts_with(done)
             && other.inputs().get(done.len()).is_none_or(|(at, _)| *at >= self.replay.moment());
         if has_same_past {

@@ -18,7 +18,7 @@ use kvs_process::process::{Clocks, Effect, Event, Host, NodeId};
 use kvs_process::random::{Purpose, Random, Stream};
 use kvs_process::store::component::smr::{Batches, Eviction, KVStoreConfig};
 use kvs_process::store::invariant::WorldEvent;
-use kvs_process::store::{Architecture, Guarantee, Role, StorageOptions};
+use kvs_process::store::{ClusterConfig, Guarantee, Role, StorageOptions};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Judge, Run, play};
 use kvs_sim::world::Observer;
@@ -66,8 +66,8 @@ fn request(client: u32, sequence: u32, op: KVSOperation) -> Request {
 
 // ---- the state machine
 
-fn machine(config: KVStoreConfig) -> Machine {
-    Machine::new(MachineState::new(KVStoreSMR::new(config.into())), true, None)
+fn machine(smr: KVStoreConfig) -> Machine {
+    Machine::new(MachineState::new(KVStoreSMR::new(smr.into())), true, None)
 }
 
 #[test]
@@ -136,7 +136,7 @@ fn server_refuses_to_start_on_the_disk_of_another_machine() {
         let mut runner = Runner::new(outcome.recording, &mut ());
         runner.advance_to(outcome.end, &mut ());
 
-        let mut other = schedule.architecture;
+        let mut other = schedule.config;
         other.storage =
             if other.smr().is_some() { StorageOptions::Core } else { StorageOptions::Smr(KVStoreConfig::default()) };
         let mut nodes = other.build();
@@ -184,8 +184,8 @@ fn command_that_cannot_be_decoded_is_refused() {
 
 #[test]
 fn simple_stores_refuse_state_machine_operations() {
-    let architecture = catalog::find("local").expect("a store").architecture();
-    let sim = Sim::new(&architecture, 1, &mut ());
+    let config = catalog::find("local").expect("a store").config();
+    let sim = Sim::new(&config, 1, &mut ());
     for op in [KVSOperation::Size, KVSOperation::Clear, batch(&[set("a", "1")]), KVSOperation::Exists(key("a"))] {
         let call = kvs_process::message::Call { op, to: None };
         assert!(sim.check(&Input::Call { client: NodeId(1), call: call.into() }).is_err());
@@ -269,9 +269,9 @@ fn snapshots_round_trip_with_and_without_compression() {
 
 // ---- the linearizability checker
 
-fn architecture(config: KVStoreConfig) -> Architecture {
-    let local = catalog::find("local").expect("a store").architecture();
-    Architecture { storage: StorageOptions::Smr(config), clients: 4, ..local }
+fn cluster_with(smr: KVStoreConfig) -> ClusterConfig {
+    let local = catalog::find("local").expect("a store").config();
+    ClusterConfig { storage: StorageOptions::Smr(smr), clients: 4, ..local }
 }
 
 /// A history under construction, with its clock.
@@ -310,12 +310,12 @@ impl HistoryBuilder {
         builder
     }
 
-    fn judge(&self, config: KVStoreConfig) -> Verdict<()> {
-        let architecture = architecture(config);
-        let mut sim = Sim::new(&architecture, 1, &mut ());
+    fn judge(&self, smr: KVStoreConfig) -> Verdict<()> {
+        let config = cluster_with(smr);
+        let mut sim = Sim::new(&config, 1, &mut ());
         while sim.world().now() < Time::from_us(self.now) && sim.step(&mut ()) {}
-        let run = Run::new(&architecture, sim.world(), &self.history, self.events, &[]);
-        let judgements = Judge::new(&architecture).judge(&run, Budget::PATIENT);
+        let run = Run::new(&config, sim.world(), &self.history, self.events, &[]);
+        let judgements = Judge::new(&config).judge(&run, Budget::PATIENT);
         let of =
             |guarantee| judgements.iter().find(|judgement| judgement.guarantee == guarantee).expect("it is judged");
         let linearizable = of(Guarantee::Linearizability).verdict.clone();

@@ -40,9 +40,9 @@ const VARIANTS: [&str; 22] = [
 fn assert_pass<'a>(stores: impl IntoIterator<Item = &'a str>, runs: u32) {
     let mut failures = Vec::new();
     for store in stores {
-        let architecture = parse_schedule(&format!("zoo {store}")).expect("a store").architecture;
+        let config = parse_schedule(&format!("zoo {store}")).expect("a store").config;
         let limits = Limits { runs: Some(runs), ..Limits::default() };
-        match Search::new(architecture, Target::Claims, &[]).run_on_threads(limits, &mut |_| {}) {
+        match Search::new(config, Target::Claims, &[]).run_on_threads(limits, &mut |_| {}) {
             Verdict::Passed(_) => {}
             Verdict::Invalid(why) => failures.push(format!("{store}: {why}")),
             Verdict::Failed { counterexample, seed, .. } => {

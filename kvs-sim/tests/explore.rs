@@ -5,7 +5,7 @@ use kvs_core::catalog;
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, Fault, Faults, Guarantee};
+use kvs_process::store::{ClusterConfig, Fault, Faults, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::check::{Judge, Run};
 use kvs_sim::explore::exhaustive::{Bounds, SearchLimits, Space, State, Transition, explore, search, standing_still};
@@ -15,17 +15,17 @@ use kvs_sim::{Input, Recording, Runner};
 
 use crate::support::parse_schedule;
 
-fn architecture(name: &str, options: &[(&str, &str)]) -> Architecture {
-    let mut architecture = catalog::find(name).expect("it is in the catalog").architecture();
+fn config(name: &str, options: &[(&str, &str)]) -> ClusterConfig {
+    let mut config = catalog::find(name).expect("it is in the catalog").config();
     for (name, value) in options {
-        architecture.set(name, value).unwrap_or_else(|error| panic!("{error}"));
+        config.set(name, value).unwrap_or_else(|error| panic!("{error}"));
     }
-    architecture
+    config
 }
 
 /// Returns a search that checks only the guarantees to clients, not the internal invariants.
 fn hunt(name: &str, options: &[(&str, &str)]) -> Hunt {
-    Hunt { watches_inside: false, ..Hunt::new(architecture(name, options)) }
+    Hunt { watches_inside: false, ..Hunt::new(config(name, options)) }
 }
 
 fn find(hunt: &Hunt, runs: u64) -> Counterexample {
@@ -83,7 +83,7 @@ fn disabled_safety_options_are_detected_and_shrunk_runs_replay() {
         for left_out in 0..inputs(&small) {
             let mut rest = small.recording.inputs().to_vec();
             rest.remove(left_out);
-            let mut recording = Recording::new(small.recording.architecture.clone(), small.recording.seed);
+            let mut recording = Recording::new(small.recording.config.clone(), small.recording.seed);
             recording.swap_tail(0, rest);
             let violation = first_violation(&recording, small.at, false).map(|found| found.violation.name());
             assert_ne!(violation, Some(small.violation.name()), "{left_out} of\n{text}");
@@ -99,8 +99,8 @@ fn incremental_and_final_verdicts_agree() {
         [("local", &[("dedupe", "off"), ("duplication", "25%")][..]), ("replicated", &[]), ("local", &[])]
     {
         for seed in 0..30 {
-            let architecture = architecture(name, options);
-            let mut hunt = Hunt::new(architecture.clone());
+            let config = config(name, options);
+            let mut hunt = Hunt::new(config.clone());
             // With hundreds of requests, judging after each return takes minutes.
             hunt.faults = hunt.faults.without(&[Fault::Overload]);
             let mut observer = ();
@@ -110,7 +110,7 @@ fn incremental_and_final_verdicts_agree() {
             let until = run.runner().now();
 
             let mut runner = Runner::new(recording, &mut ());
-            let mut follows = Judge::new(&architecture);
+            let mut follows = Judge::new(&config);
             let mut seen = 0;
             while runner.has_step_by(until) {
                 runner.step(&mut ());
@@ -121,7 +121,7 @@ fn incremental_and_final_verdicts_agree() {
                 }
             }
             let run = Run::so_far(&runner);
-            let late = Judge::new(&architecture).judge(&run, Budget::PATIENT);
+            let late = Judge::new(&config).judge(&run, Budget::PATIENT);
             for (followed, late) in follows.judge(&run, Budget::LIVE).into_iter().zip(late) {
                 assert_eq!(followed.guarantee, late.guarantee);
                 let kind = |verdict: &Verdict<_>| match verdict {
@@ -144,7 +144,7 @@ fn an_unknown_outcome_is_not_a_failure() {
     use kvs_sim::HistoryEvent;
     let hunt = Hunt {
         faults: Faults::INJECTABLE.without(&[Fault::Crash, Fault::Wipe, Fault::FlippedBit, Fault::DamagedFile]),
-        ..Hunt::new(architecture("local", &[("retries", "1"), ("loss", "25%")]))
+        ..Hunt::new(config("local", &[("retries", "1"), ("loss", "25%")]))
     };
     let mut accused = 0;
     for seed in 0..60 {
@@ -200,7 +200,7 @@ fn get(client: u32, key: &str, to: u32) -> (NodeId, Call) {
 fn every_run_of_a_small_single_server_is_linearizable() {
     let calls = [put(1, "k", "1", 0), put(2, "k", "2", 0), get(1, "k", 0), get(2, "k", 0)];
     let bounds = Bounds { duplicates: 1, drops: 1, timers: 1, ..Bounds::default() };
-    let explored = explore(&architecture("local", &[]), &calls, bounds, &mut |_| true);
+    let explored = explore(&config("local", &[]), &calls, bounds, &mut |_| true);
     assert!(explored.is_complete && explored.found.is_none(), "{explored:?}");
     assert!(explored.states > 500, "{}", explored.states);
 }
@@ -234,8 +234,8 @@ fn leaving_out_redundant_orders_misses_no_state() {
         ("primary-backup", [("replicas", "2"), clients], Bounds::default()),
         ("abd", [("replicas", "2"), clients], Bounds { duplicates: 1, ..Bounds::default() }),
     ] {
-        let architecture = standing_still(&architecture(store, &options));
-        let first = State::new(&architecture, &calls(architecture.servers), bounds);
+        let config = standing_still(&config(store, &options));
+        let first = State::new(&config, &calls(config.servers), bounds);
         let limits = SearchLimits { states: 40_000, breadth: 1 << 10 };
         let all = search(AllOrders(first.clone()), limits, |_| None::<()>, &mut |_| true);
         let fewer = search(first, limits, |_| None::<()>, &mut |_| true);
@@ -250,7 +250,7 @@ fn leaving_out_redundant_orders_misses_no_state() {
 #[test]
 fn without_dedupe_one_duplicate_breaks_linearizability() {
     let calls = [put(1, "k", "1", 0), put(2, "k", "2", 0), get(2, "k", 0), get(2, "k", 0)];
-    let without_dedupe = architecture("local", &[("dedupe", "off")]);
+    let without_dedupe = config("local", &[("dedupe", "off")]);
     let found = explore(&without_dedupe, &calls, Bounds { duplicates: 1, ..Bounds::default() }, &mut |_| true);
     let found = found.found.expect("it is there");
     assert_eq!(found.violation.name(), "reference map");
@@ -308,7 +308,7 @@ fn missing_dependency_breaks_causal_consistency() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn a_shrunk_run_lists_calls_in_the_order_in_which_they_begin() {
-    let gossip = architecture("gossip", &[]);
+    let gossip = config("gossip", &[]);
     let hunt = Hunt { target: Some(Guarantee::Linearizability).into(), ..Hunt::new(gossip) };
     let mut compared = 0;
     for found in (1..=16).filter_map(|seed| hunt.run(seed)) {
@@ -342,7 +342,7 @@ fn shrinking_keeps_what_the_predicate_needs_and_stops_at_its_budget() {
             later.find(|(_, input)| input.fault() == Some(Fault::Crash)).map(|(at, _)| at.time)
         };
         let (small, at) = kvs_sim::shrink::shrink(recording.clone(), Time::from_us(3_000_000), replays_max, &mut fails);
-        (small.inputs().len(), small.architecture.servers, at, replays)
+        (small.inputs().len(), small.config.servers, at, replays)
     };
     let (inputs, servers, at, _) = shrunk(u64::MAX);
     assert_eq!((inputs, servers, at), (2, 1, Time::ZERO));

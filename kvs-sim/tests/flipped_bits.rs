@@ -139,7 +139,7 @@ fn random_runs_catch_a_server_that_ignores_each_kind_of_lost_file() {
     let hunt = Hunt {
         faults: Faults::of(&[Fault::DamagedFile, Fault::Roaming]),
         target: Some(Guarantee::Linearizability).into(),
-        ..Hunt::new(parse("zoo local journal=on find-damage=off").architecture)
+        ..Hunt::new(parse("zoo local journal=on find-damage=off").config)
     };
     let mut missing = BTreeSet::from(["zero-file", "cut-file", "remove-file"]);
     for counterexample in (0..3_000).filter_map(|seed| hunt.run(seed)) {
@@ -157,6 +157,6 @@ fn random_runs_catch_a_server_that_ignores_each_kind_of_lost_file() {
 
 #[test]
 fn the_usual_search_damages_disks_if_servers_ignore_damage() {
-    let hunt = Hunt::new(parse("zoo raft find-damage=off").architecture);
+    let hunt = Hunt::new(parse("zoo raft find-damage=off").config);
     assert!((0..1_000).any(|seed| hunt.run(seed).is_some()));
 }

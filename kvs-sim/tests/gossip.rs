@@ -199,8 +199,8 @@ fn delete_without_effect_breaks_guarantees() {
         let mut replay = Replay::new(recording, &mut ());
         replay.advance_to(outcome.end, recording, &mut ());
         let (history, inputs) = (&outcome.history, recording.inputs());
-        let run = Run::new(&recording.architecture, replay.sim().world(), history, history.events().len(), inputs);
-        let judgements = Judge::new(&recording.architecture).judge(&run, Budget::PATIENT);
+        let run = Run::new(&recording.config, replay.sim().world(), history, history.events().len(), inputs);
+        let judgements = Judge::new(&recording.config).judge(&run, Budget::PATIENT);
         let judgement = judgements.into_iter().find(|judgement| judgement.guarantee == guarantee).expect("judged");
         match judgement.verdict {
             Verdict::Broken(proof) => Some(proof.operations),

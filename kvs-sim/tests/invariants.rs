@@ -47,7 +47,7 @@ impl Observer for Watch {
 
 /// Returns the invariants of the store `expected` that a run violates.
 fn violations(text: &str, expected: &str, misses_commits: bool) -> Vec<&'static str> {
-    let mut watch = Watch { invariants: Invariants::new(&parse(expected).architecture), misses_commits };
+    let mut watch = Watch { invariants: Invariants::new(&parse(expected).config), misses_commits };
     let (mut runner, end) = start(text, &mut watch);
     let mut violated = Vec::new();
     while runner.has_step_by(end) {
@@ -79,7 +79,7 @@ fn a_key_that_forgets_a_rollback_is_caught() {
             )
         };
         let found = ["on", "off"].map(|notes| {
-            let mut invariants = Invariants::new(&parse(&text("on")).architecture);
+            let mut invariants = Invariants::new(&parse(&text("on")).config);
             let ((mut runner, end), (mut twin, _)) =
                 (start(&text("on"), &mut invariants), start(&text(notes), &mut ()));
             while runner.has_step_by(end) {

@@ -151,7 +151,7 @@ fn exported_transactions_get_the_verdict_of_the_run() {
     ] {
         let schedule = parse_schedule(&text).expect("a schedule");
         let (mut export, mut reader) = (String::new(), Reader::default());
-        kvs_sim::export::jepsen(&mut export, &schedule.architecture, &schedule.run(&mut ()).history).expect("a text");
+        kvs_sim::export::jepsen(&mut export, &schedule.config, &schedule.run(&mut ()).history).expect("a text");
         let history = reader.read(export.as_bytes()).and_then(|()| reader.finish()).expect("a history");
         let report = history.report(&CheckOptions::default(), Budget::LIVE, &mut |_| {}).expect("transactions");
         assert!(report.to_string().contains(expected), "{report}\n{export}");

@@ -13,13 +13,13 @@ use kvs_sim::{Input, Recording, Replay};
 
 /// Returns the distinct states of each key that replicas reach while clients write over slow links.
 fn reached(values: &str) -> Vec<Vec<Stored>> {
-    let mut architecture = catalog::find("replicated").expect("a store").architecture();
+    let mut config = catalog::find("replicated").expect("a store").config();
     for (name, value) in [("values", values), ("clients", "3"), ("latency-max", "400ms"), ("loss", "10%")] {
-        architecture.set(name, value).expect("an option");
+        config.set(name, value).expect("an option");
     }
     let mut states: BTreeMap<Key, Vec<Stored>> = BTreeMap::new();
     for seed in 0..12 {
-        let mut recording = Recording::new(architecture.clone(), seed);
+        let mut recording = Recording::new(config.clone(), seed);
         let mut replay = Replay::new(&recording, &mut ());
         let traffic = Traffic { every: Span::from_ms(30), keys: 3, reads_percent: 40 };
         replay.act(&mut recording, Input::Traffic(Some(traffic)), &mut ()).expect("clients");

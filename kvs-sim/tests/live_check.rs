@@ -10,7 +10,7 @@ use kvs_check::model::{Access, Modification, Observed, StoreModel, StoreOp};
 use kvs_core::catalog;
 use kvs_process::model::{KVSOperation, Key, Outcome, Value};
 use kvs_process::store::invariant::WorldEvent;
-use kvs_process::store::{Architecture, Guarantee};
+use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::check::{AnomalyKind, LiveCheck};
 use kvs_sim::explore::Hunt;
@@ -33,9 +33,9 @@ struct Both {
 }
 
 impl Both {
-    fn new(architecture: &Architecture) -> Self {
+    fn new(config: &ClusterConfig) -> Self {
         Self {
-            live: LiveCheck::new(architecture),
+            live: LiveCheck::new(config),
             history: History::default(),
             fed: 0,
             whole: Linearizability::new(StoreModel { has_one_key: true }),
@@ -116,13 +116,13 @@ fn finds_the_same_first_wrong_reply_as_a_full_search() {
         ("replicated", &[("values", "lww")]),
         ("replicated", &[("values", "lww"), ("replicas", "2"), ("latency-max", "400ms")]),
     ] {
-        let mut architecture = catalog::find(store).expect("a store").architecture();
+        let mut config = catalog::find(store).expect("a store").config();
         for (name, value) in options {
-            architecture.set(name, value).expect("an option");
+            config.set(name, value).expect("an option");
         }
-        let hunt = Hunt { watches_inside: false, ..Hunt::new(architecture.clone()) };
+        let hunt = Hunt { watches_inside: false, ..Hunt::new(config.clone()) };
         for seed in 1..=RUNS {
-            let mut both = Both::new(&architecture);
+            let mut both = Both::new(&config);
             let _finding = hunt.run_seen_by(seed, &mut both);
             assert_eq!(both.found_live, both.found_whole, "{store} {options:?}, seed {seed}");
             broken += usize::from(both.found_live.is_some());
@@ -137,14 +137,14 @@ fn found(text: &str) -> Vec<(AnomalyKind, Guarantee, Vec<usize>, Time)> {
     let outcome = schedule.run(&mut ());
     assert_eq!(outcome.failure, None);
     let recording = outcome.recording;
-    let mut live = LiveCheck::new(&recording.architecture);
+    let mut live = LiveCheck::new(&recording.config);
     let mut replay = Replay::new(&recording, &mut live);
     let mut found = Vec::new();
     while replay.moment().time < outcome.end && replay.step(&recording, &mut live) {
         let inputs = &recording.inputs()[..replay.inputs_done()];
         let last = inputs.last().map_or(Time::ZERO, |(moment, _)| moment.time);
         live.look_for_missing_values(replay.sim().world(), inputs);
-        live.look_for_lost_writes(10, &recording.architecture, replay.sim().world(), last);
+        live.look_for_lost_writes(10, &recording.config, replay.sim().world(), last);
         found.extend(live.take().map(|found| (found.kind, found.guarantee, found.operations, found.at)));
     }
     found

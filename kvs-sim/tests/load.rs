@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use kvs_core::catalog;
 use kvs_process::model::Key;
 use kvs_process::process::NodeId;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
 use kvs_sim::explore::load_curve::{Capacity, LoadPoint, capacity, measure, with_service_times};
 use kvs_sim::{History, Operation, Replay};
@@ -71,8 +71,8 @@ fn server_answers_at_most_one_request_per_service_time() {
 }
 
 /// The share of requests for the busiest shard, in thousandths.
-fn share_of_the_busiest(store: &Architecture, history: &History) -> u64 {
-    let map = store.first_map();
+fn share_of_the_busiest(config: &ClusterConfig, history: &History) -> u64 {
+    let map = config.first_map();
     let mut requests = BTreeMap::new();
     for operation in history.operations() {
         *requests.entry(&map.shard_of(&operation.op().keys()[0]).name).or_insert(0) += 1_000;
@@ -83,16 +83,16 @@ fn share_of_the_busiest(store: &Architecture, history: &History) -> u64 {
 #[test]
 fn most_requests_a_second_follow_from_the_service_time_and_the_busiest_shard() {
     for (name, shards) in [("local", 1), ("sharded", 3), ("sharded", 6)] {
-        let mut store = catalog::find(name).expect("a store").architecture();
-        store.set("request-time", "5ms").expect("an option");
+        let mut config = catalog::find(name).expect("a store").config();
+        config.set("request-time", "5ms").expect("an option");
         if shards > 1 {
-            store.set("shards", &shards.to_string()).expect("an option");
+            config.set("shards", &shards.to_string()).expect("an option");
         }
-        let Capacity { rate, limit } = capacity(&store).expect("requests take time");
+        let Capacity { rate, limit } = capacity(&config).expect("requests take time");
         let mut history = History::default();
-        let LoadPoint { recording, until, .. } = measure(&store, rate);
+        let LoadPoint { recording, until, .. } = measure(&config, rate);
         Replay::new(&recording, &mut history).advance_to(until, &recording, &mut history);
-        let expected = 200_000 / share_of_the_busiest(&store, &history);
+        let expected = 200_000 / share_of_the_busiest(&config, &history);
         assert!(u64::from(rate).abs_diff(expected) * 50 <= expected, "{name}, {shards}: {rate}/s, not {expected}/s");
         assert_eq!(limit, if shards == 1 { "the server" } else { "one shard" });
     }
@@ -102,7 +102,7 @@ fn most_requests_a_second_follow_from_the_service_time_and_the_busiest_shard() {
 fn popular_key_keeps_its_shard_busy_and_no_other() {
     let options = "request-time=5ms retries=0 retry-after=60s";
     let history = run(&format!("zoo sharded {options}\nopen-traffic 500/s keys 100 popular 50%\nrun 20s"));
-    let map = catalog::find("sharded").expect("a store").architecture().first_map();
+    let map = catalog::find("sharded").expect("a store").config().first_map();
     let popular = map.shard_of(&Key::new("k1").expect("a key"));
     let (of_popular, others): (Vec<_>, Vec<_>) = (history.operations().iter())
         .filter(|operation| (5_000_000..15_000_000).contains(&operation.called.as_us()))
@@ -115,7 +115,7 @@ fn popular_key_keeps_its_shard_busy_and_no_other() {
 #[test]
 fn more_replicas_take_fewer_requests() {
     let rates = ["3", "5"].map(|replicas| {
-        let mut store = with_service_times(&catalog::find("raft").expect("a store").architecture());
+        let mut store = with_service_times(&catalog::find("raft").expect("a store").config());
         let options = [("latency-min", "1ms"), ("latency-max", "2ms"), ("replicas", replicas), ("retry-after", "60s")];
         options.into_iter().for_each(|(name, value)| store.set(name, value).expect("an option"));
         let Capacity { rate, limit } = capacity(&store).expect("requests take time");

@@ -46,7 +46,7 @@ fn check_moves(original: &Counterexample, report: &Report) {
 /// Checks that each caption tells the requests, deliveries, reboots and elections of its step, and no others.
 fn check_captions(report: &Report) {
     let (recording, story) = (&report.counterexample.recording, report.story.as_ref().expect("steps"));
-    let Recording { architecture: store, .. } = recording;
+    let Recording { config: store, .. } = recording;
     let (names, mut runner) = (Names::new(store), Runner::new(recording.clone(), &mut ()));
     for step in &story.steps {
         let (before, mut trace, text) = (runner.world().clone(), Trace::default(), &step.text);
@@ -121,7 +121,7 @@ fn failures_of_the_search_are_told_in_moves() {
         "paxos acceptor-journal=off",
         "abd ask-majority=off",
     ] {
-        let hunt = Hunt::new(parse_schedule(&format!("zoo {store}")).expect("a store").architecture);
+        let hunt = Hunt::new(parse_schedule(&format!("zoo {store}")).expect("a store").config);
         let found = shrink(&(1..2_000).find_map(|seed| hunt.run(seed)).expect(store), &mut |_| true);
         let report = Report::reduced(&found);
         check_moves(&found, &report);

@@ -12,7 +12,7 @@ use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
 use kvs_process::random::Probability;
 use kvs_process::store::invariant::WorldEvent;
-use kvs_process::store::{Architecture, LinkOptions};
+use kvs_process::store::{ClusterConfig, LinkOptions};
 use kvs_process::time::{Span, Time};
 use kvs_sim::world::Observer;
 use kvs_sim::{Input, Sim};
@@ -35,20 +35,20 @@ impl Observer for Told {
 }
 
 /// Spreads one rumor. Returns the residue and the traffic.
-fn rumor(config: &GossipConfig, seed: u64) -> (f64, f64) {
-    let architecture = Architecture {
+fn rumor(gossip: &GossipConfig, seed: u64) -> (f64, f64) {
+    let config = ClusterConfig {
         servers: SITES,
         clients: 1,
-        protocol: kvs_process::store::AnyProtocol::new(config.clone()),
+        protocol: kvs_process::store::AnyProtocol::new(gossip.clone()),
         links: LinkOptions {
             latency_min: Span::from_ms(1),
             latency_max: Span::from_ms(40),
-            ..catalog::get("replicated").architecture().links
+            ..catalog::get("replicated").config().links
         },
-        ..catalog::get("replicated").architecture()
+        ..catalog::get("replicated").config()
     };
     let mut told = Told::default();
-    let mut sim = Sim::new(&architecture, seed, &mut told);
+    let mut sim = Sim::new(&config, seed, &mut told);
     let (key, value) = (Key::new("rumor").expect("short"), Value::new("x").expect("short"));
     let call = Call { op: KVSOperation::Put(key.clone(), value), to: Some(NodeId(0)) };
     sim.apply(&Input::Call { client: NodeId(SITES), call: call.into() }, &mut told).expect("it is there");
@@ -73,7 +73,7 @@ type Row = (u32, f64, f64);
 
 fn reproduce(name: &str, contacts: Contacts, cooling: Cooling, runs: u64, rows: &[Row]) {
     for &(k, residue, traffic) in rows {
-        let config = GossipConfig {
+        let gossip = GossipConfig {
             gossip_interval: CYCLE,
             gossip_fanout: 1,
             ticks: Ticks::Together,
@@ -84,7 +84,7 @@ fn reproduce(name: &str, contacts: Contacts, cooling: Cooling, runs: u64, rows: 
             anti_entropy: false,
             ..GossipConfig::default()
         };
-        let seen: Vec<_> = (0..runs).map(|seed| rumor(&config, seed)).collect();
+        let seen: Vec<_> = (0..runs).map(|seed| rumor(&gossip, seed)).collect();
         let mean = |of: fn(&(f64, f64)) -> f64| seen.iter().map(of).sum::<f64>() / runs as f64;
         let (s, m) = (mean(|(s, _)| *s), mean(|(_, m)| *m));
         println!("{name}, k = {k}: residue {s:.4} ({residue}), traffic {m:.2} ({traffic})");

@@ -114,7 +114,7 @@ fn first_violation(text: &str) -> Option<Violation> {
 fn first_violation_in(schedule: &Schedule) -> Option<Violation> {
     let outcome = schedule.run(&mut ());
     assert_eq!(outcome.failure, None, "{schedule}");
-    let mut invariants = Invariants::new(&schedule.architecture);
+    let mut invariants = Invariants::new(&schedule.config);
     let mut replay = Replay::new(&outcome.recording, &mut invariants);
     while replay.moment().time < outcome.end {
         replay.step(&outcome.recording, &mut invariants);

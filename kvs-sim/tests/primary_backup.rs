@@ -123,11 +123,11 @@ fn store_is_stuck_when_every_copy_of_the_state_is_lost() {
              restart S2\nrun 2s\n"
         );
         let outcome = run(&both_crash);
-        assert_eq!(is_stuck(&outcome.recording.architecture, &world_of(&outcome)), stuck, "journal={journal}");
+        assert_eq!(is_stuck(&outcome.recording.config, &world_of(&outcome)), stuck, "journal={journal}");
         run(&format!("{both_crash}C1: get k expect {}\n", if stuck { "unavailable" } else { "1" }));
     }
     let one_crashes = run("zoo primary-backup\ncrash S1\nrun 2s\n");
-    assert!(!is_stuck(&one_crashes.recording.architecture, &world_of(&one_crashes)));
+    assert!(!is_stuck(&one_crashes.recording.config, &world_of(&one_crashes)));
 }
 
 /// Durability ends when the last server with the state crashes. It does not end as long as another server still has the
@@ -138,8 +138,8 @@ fn durability_ends_when_the_last_server_with_the_state_crashes() {
         let outcome = run(text);
         let (recording, world) = (&outcome.recording, world_of(&outcome));
         let (history, inputs) = (&outcome.history, recording.inputs());
-        let run = Run::new(&recording.architecture, &world, history, history.events().len(), inputs);
-        let judgements = Judge::new(&recording.architecture).judge(&run, Budget::PATIENT);
+        let run = Run::new(&recording.config, &world, history, history.events().len(), inputs);
+        let judgements = Judge::new(&recording.config).judge(&run, Budget::PATIENT);
         judgements.into_iter().find(|judgement| judgement.guarantee == Guarantee::Durability).expect("it is judged")
     };
     for form in ["primary-backup", "chain"] {
@@ -225,25 +225,25 @@ fn tail_answers_reads_alone_only_during_its_lease() {
 /// Leases need a view service that hears from the servers. Views from outside can't grant any.
 #[test]
 fn leases_need_a_view_service() {
-    let mut architecture = catalog::find("primary-backup").expect("it is there").architecture();
-    architecture.set("primary-reads", "lease").expect("a valid option");
-    assert_eq!(architecture.validate(), Ok(()));
-    architecture.set("views", "external").expect("a valid option");
-    assert!(architecture.validate().is_err());
+    let mut config = catalog::find("primary-backup").expect("it is there").config();
+    config.set("primary-reads", "lease").expect("a valid option");
+    assert_eq!(config.validate(), Ok(()));
+    config.set("views", "external").expect("a valid option");
+    assert!(config.validate().is_err());
 }
 
 /// A primary-backup store has 2 to 5 servers besides the view service.
 #[test]
 fn number_of_servers_is_limited() {
-    let mut architecture = catalog::find("primary-backup").expect("it is there").architecture();
+    let mut config = catalog::find("primary-backup").expect("it is there").config();
     for (replicas, servers) in [("2", 3), ("5", 6)] {
-        architecture.set("replicas", replicas).expect("a valid option");
-        assert_eq!((architecture.servers, architecture.validate()), (servers, Ok(())));
+        config.set("replicas", replicas).expect("a valid option");
+        assert_eq!((config.servers, config.validate()), (servers, Ok(())));
     }
-    architecture.set("views", "external").expect("a valid option");
-    assert_eq!((architecture.servers, architecture.has_view_service()), (5, false));
-    architecture.set("replicas", "6").expect("it is a number");
-    assert!(architecture.validate().is_err());
+    config.set("views", "external").expect("a valid option");
+    assert_eq!((config.servers, config.has_view_service()), (5, false));
+    config.set("replicas", "6").expect("it is a number");
+    assert!(config.validate().is_err());
 }
 
 /// Schedules can express views from outside in the same way as shard maps.

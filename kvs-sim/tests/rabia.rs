@@ -13,7 +13,7 @@ use kvs_process::model::{ClientId, KVSOperation, Key, Request, RequestId, Value}
 use kvs_process::process::{Clocks, Effect, Event, Host, NodeId, Server};
 use kvs_process::random::{Choose, Purpose, Stream};
 use kvs_process::replication::LogCommand;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
 use kvs_sim::world::Observer;
@@ -127,8 +127,8 @@ impl Alone {
             server.step(event, Host { me: NodeId(0), incarnation: 0, clocks, effects, disk, choices: &mut luck });
         };
         let server = self.0.get_or_insert_with(|| {
-            let store = Architecture { servers: 3, ..Architecture::new(self.1.clone()) };
-            let mut server = store.protocol.build(&store, &store.server_ids().collect()).remove(0);
+            let config = ClusterConfig { servers: 3, ..ClusterConfig::new(self.1.clone()) };
+            let mut server = config.protocol.build(&config, &config.server_ids().collect()).remove(0);
             step(&mut server, Event::Boot);
             server
         });

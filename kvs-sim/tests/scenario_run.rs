@@ -8,7 +8,7 @@ use kvs_core::catalog;
 use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::WorldEvent;
-use kvs_process::store::{Architecture, Guarantee, Names};
+use kvs_process::store::{ClusterConfig, Guarantee, Names};
 use kvs_process::time::{Span, Time};
 use kvs_sim::explore::{FaultScenario, Figures, Measure, PeriodFault, ScenarioRun};
 use kvs_sim::world::Observer;
@@ -19,8 +19,8 @@ use crate::support::parse_schedule;
 
 const EVERY: Span = Span::from_ms(500);
 
-fn architecture(name: &str) -> Architecture {
-    catalog::find(name).expect("a store").architecture()
+fn config(name: &str) -> ClusterConfig {
+    catalog::find(name).expect("a store").config()
 }
 
 fn horizon() -> Time {
@@ -42,9 +42,9 @@ fn run_schedule(text: &str) -> (Recording, Time) {
     (outcome.recording, outcome.end)
 }
 
-/// Returns the errors for inputs that were refused, such as a fault that an architecture can't have.
+/// Returns the errors for inputs that were refused, such as a fault that a configuration can't have.
 fn refusals(recording: &Recording) -> Vec<String> {
-    let mut lived = Recording::new(recording.architecture.clone(), recording.seed);
+    let mut lived = Recording::new(recording.config.clone(), recording.seed);
     let mut replay = Replay::new(&lived, &mut ());
     let mut refused = Vec::new();
     for (at, input) in recording.inputs() {
@@ -62,21 +62,21 @@ fn all_stores_get_the_same_requests_at_the_same_times() {
     for scenario in FaultScenario::ALL {
         let run = ScenarioRun::new(scenario, 7);
         let asked = |recording: &Recording| -> Vec<(Time, u32, KVSOperation)> {
-            let servers = recording.architecture.servers;
+            let servers = recording.config.servers;
             let calls = recording.inputs().iter().filter_map(|(at, input)| match input {
                 Input::Call { client, call } => Some((at.time, client.0 - servers, call.op.clone())),
                 _ => None,
             });
             calls.collect()
         };
-        let expected = asked(&run.recording(&architecture("local")));
+        let expected = asked(&run.recording(&config("local")));
         assert_eq!(expected.len(), run.requests());
         assert!(
             expected.iter().map(|(_, client, _)| client).collect::<BTreeSet<_>>().len()
                 == ScenarioRun::CLIENTS as usize
         );
         for store in catalog::stores() {
-            let recording = run.recording(&store.architecture());
+            let recording = run.recording(&store.config());
             assert_eq!(asked(&recording), expected, "{} under {}", store.name, scenario.name());
             let mut history = History::default();
             replay_until(&recording, horizon() + Span::from_secs(600), &mut history);
@@ -92,13 +92,13 @@ fn every_fault_can_be_applied_and_ends() {
         let run = ScenarioRun::new(FaultScenario::All, seed);
         assert!(run.periods().len() > 2 && run.periods().iter().all(|period| period.from < period.until));
         for store in catalog::stores() {
-            let recording = run.recording(&store.architecture());
+            let recording = run.recording(&store.config());
             assert_eq!(refusals(&recording), Vec::<String>::new(), "{} with seed {seed}", store.name);
             let replay = replay_until(&recording, horizon(), &mut ());
             let world = replay.sim().world();
             assert_eq!(world.cuts().count(), 0, "{} with seed {seed}", store.name);
             let is_well = |server: NodeId| world.is_up(server) && !world.is_paused(server);
-            assert!(recording.architecture.server_ids().all(is_well), "{} with seed {seed}", store.name);
+            assert!(recording.config.server_ids().all(is_well), "{} with seed {seed}", store.name);
         }
     }
 }
@@ -116,8 +116,8 @@ fn partition_isolates_a_site_with_its_servers_and_client() {
         ("primary-backup", [("S2", "S1"), ("S2", "VS"), ("C2", "S1")], [("S1", "VS"), ("C2", "S2")]),
         ("local", [("C2", "S1"), ("S1", "C2"), ("C2", "C1")], [("C1", "S1"), ("C3", "S1")]),
     ] {
-        let recording = run.recording(&architecture(name));
-        let names = Names::new(&recording.architecture);
+        let recording = run.recording(&config(name));
+        let names = Names::new(&recording.config);
         let node = |name: &str| names.node(name).unwrap_or_else(|| panic!("{name} is there"));
         let replay = replay_until(&recording, period.from + Span::from_ms(1), &mut ());
         let is_cut = |(from, to): &(&str, &str)| replay.sim().world().is_cut(node(from), node(to));
@@ -129,17 +129,17 @@ fn partition_isolates_a_site_with_its_servers_and_client() {
 #[test]
 fn one_of_two_data_centers_takes_the_majority_along() {
     let run = ScenarioRun::new(FaultScenario::DataCenterDown, 1);
-    let recording = run.recording(&architecture("raft"));
+    let recording = run.recording(&config("raft"));
     let replay = replay_until(&recording, run.periods()[0].from + Span::from_ms(1), &mut ());
     let is_up = |server| replay.sim().world().is_up(server);
-    assert_eq!(recording.architecture.server_ids().map(is_up).collect::<Vec<_>>(), [false, true, false]);
+    assert_eq!(recording.config.server_ids().map(is_up).collect::<Vec<_>>(), [false, true, false]);
 }
 
 #[test]
 fn crash_at_a_site_without_servers_hits_another_server() {
     for seed in 0..6 {
         let run = ScenarioRun::new(FaultScenario::OneDown, seed);
-        let recording = run.recording(&architecture("local"));
+        let recording = run.recording(&config("local"));
         let replay = replay_until(&recording, run.periods()[0].from + Span::from_ms(1), &mut ());
         assert!(!replay.sim().world().is_up(NodeId(0)), "seed {seed}");
     }
@@ -149,11 +149,11 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
     #[test]
     fn equal_seeds_give_equal_runs(seed: u64, scenario in 0..5_usize, kind in 0..catalog::stores().len()) {
-        let (scenario, architecture) = (FaultScenario::ALL[scenario], catalog::stores()[kind].architecture());
-        let recording = ScenarioRun::new(scenario, seed).recording(&architecture);
-        prop_assert_eq!(&recording, &ScenarioRun::new(scenario, seed).recording(&architecture));
+        let (scenario, config) = (FaultScenario::ALL[scenario], catalog::stores()[kind].config());
+        let recording = ScenarioRun::new(scenario, seed).recording(&config);
+        prop_assert_eq!(&recording, &ScenarioRun::new(scenario, seed).recording(&config));
         prop_assert!(recording.inputs().is_sorted_by_key(|(at, _)| *at));
-        prop_assert_eq!(recording.architecture.clients, ScenarioRun::CLIENTS);
+        prop_assert_eq!(recording.config.clients, ScenarioRun::CLIENTS);
         let end = Time::ZERO + Span::from_secs(5);
         prop_assert_eq!(Figures::of(&recording, end, EVERY), Figures::of(&recording, end, EVERY));
         let asked = recording.inputs().iter().filter(|(at, input)| at.time <= end && matches!(input, Input::Call { .. }));
@@ -173,7 +173,7 @@ fn scenarios_are_found_by_name() {
 #[test]
 fn without_faults_all_requests_succeed_and_no_read_is_stale() {
     for name in ["local", "sharded", "raft", "linearizable", "smr", "primary-backup", "abd", "versioned"] {
-        let recording = ScenarioRun::new(FaultScenario::Calm, 3).recording(&architecture(name));
+        let recording = ScenarioRun::new(FaultScenario::Calm, 3).recording(&config(name));
         let figures = Figures::of(&recording, horizon(), EVERY);
         let refused = if name == "versioned" { figures.failed } else { 0 };
         assert_eq!((figures.answered + refused, figures.unknown, figures.open()), (figures.asked, 0, 0), "{name}");
@@ -192,7 +192,7 @@ fn without_faults_all_requests_succeed_and_no_read_is_stale() {
 #[test]
 fn in_a_partition_raft_is_unavailable_and_gossip_is_stale() {
     let run = ScenarioRun::new(FaultScenario::Cut, 1);
-    let figures = |name: &str| Figures::of(&run.recording(&architecture(name)), horizon(), EVERY);
+    let figures = |name: &str| Figures::of(&run.recording(&config(name)), horizon(), EVERY);
     let (gossip, raft) = (figures("replicated"), figures("raft"));
     let worst = |figures: &Figures, measure| figures.series(measure).iter().flatten().map(|point| point.value).min();
     assert_eq!(worst(&gossip, Measure::Availability), Some(100));
@@ -290,7 +290,7 @@ fn first_difference_is_an_event_of_only_one_run() {
     assert_eq!(first_difference(one.entries(), other.entries()), None);
 
     // The same run, but the first message to a server is lost.
-    let mut changed = Recording::new(recording.architecture.clone(), recording.seed);
+    let mut changed = Recording::new(recording.config.clone(), recording.seed);
     let mut replay = Replay::new(&changed, &mut ());
     for (_, input) in recording.inputs() {
         replay.act(&mut changed, input.clone(), &mut ()).expect("it was done before");

@@ -92,9 +92,9 @@ fn input_of((which, a, b, _): Move, replay: &Replay, servers: u32) -> Option<Inp
 
 /// Applies random inputs to a store. Returns the recording and its end.
 fn play(kind: usize, seed: u64, moves: &[Move]) -> (Recording, Time) {
-    let architecture = catalog::stores()[kind].architecture();
-    let servers = architecture.servers;
-    let mut recording = Recording::new(architecture, seed);
+    let config = catalog::stores()[kind].config();
+    let servers = config.servers;
+    let mut recording = Recording::new(config, seed);
     let mut replay = Replay::new(&recording, &mut ());
     for &each in moves {
         let wait = each.3;
@@ -182,7 +182,7 @@ fn check_parser(text: &str) -> Result<(), TestCaseError> {
             let statements =
                 |schedule: &Schedule| schedule.lines.iter().map(|line| line.statement.clone()).collect::<Vec<_>>();
             prop_assert_eq!(statements(&again), statements(&schedule));
-            prop_assert_eq!((&again.architecture, again.seed), (&schedule.architecture, schedule.seed));
+            prop_assert_eq!((&again.config, again.seed), (&schedule.config, schedule.seed));
             prop_assert_eq!(&again.front, &schedule.front);
         }
         Err(error) => {
@@ -205,7 +205,7 @@ fn the_log_tells_texts_from_what_they_could_mean() {
     let mut trace = Trace::default();
     let outcome = schedule.run(&mut trace);
     assert_eq!(outcome.failure, None);
-    let names = Names::new(&schedule.architecture);
+    let names = Names::new(&schedule.config);
     let words = trace.entries().iter().filter_map(|entry| describe(entry, &names));
     let reads: Vec<String> = words.filter(|words| words.contains(" reads ")).collect();
     assert_eq!(reads, ["C1 reads \"none\"", "C1 reads none", "C1 reads \"{a, b}\"", "C1 reads {a, b}"]);

@@ -145,7 +145,7 @@ fn known(name: &str) -> Vec<ScheduleOutcome> {
 /// Returns the number of keys at the end of a run, and how many of them moved to each shard.
 fn moves(outcome: &ScheduleOutcome) -> (usize, BTreeMap<String, u32>) {
     let recording = &outcome.recording;
-    let first = recording.architecture.first_map();
+    let first = recording.config.first_map();
     let view = recording.inputs().iter().find_map(|(_, input)| match input {
         Input::View { view, .. } => Some(view.clone()),
         _ => None,
@@ -155,7 +155,7 @@ fn moves(outcome: &ScheduleOutcome) -> (usize, BTreeMap<String, u32>) {
     replay.advance_to(outcome.end, recording, &mut ());
     let world = replay.sim().world();
     let mut kept: BTreeMap<Key, BTreeSet<String>> = BTreeMap::new();
-    for server in recording.architecture.server_ids() {
+    for server in recording.config.server_ids() {
         let server = world.node(server).as_server().expect("a server");
         let map = server.status().shards.expect("shards").map;
         for key in server.storage().keys() {
@@ -331,9 +331,9 @@ fn reused_judge_ignores_an_undone_view() {
         replay.advance_to(outcome.end, recording, &mut ());
         let (history, inputs) = (&outcome.history, recording.inputs());
         let events = history.events().len();
-        judge.judge(&Run::new(&recording.architecture, replay.sim().world(), history, events, inputs), Budget::PATIENT)
+        judge.judge(&Run::new(&recording.config, replay.sim().world(), history, events, inputs), Budget::PATIENT)
     };
-    let fresh = || Judge::new(&joins.recording.architecture);
+    let fresh = || Judge::new(&joins.recording.config);
     let mut follows = fresh();
     judgements(&mut follows, &leaves);
     assert_eq!(judgements(&mut follows, &joins), judgements(&mut fresh(), &joins));

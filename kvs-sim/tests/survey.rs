@@ -10,13 +10,13 @@ use kvs_sim::explore::survey::{ConsistencyLevel, Trial, cost, trial, worst};
 use kvs_sim::{History, Replay};
 
 fn of(name: &str, scenario: FaultScenario) -> Trial {
-    trial(&catalog::find(name).expect("it is in the catalog").architecture(), scenario, 1)
+    trial(&catalog::find(name).expect("it is in the catalog").config(), scenario, 1)
 }
 
 /// The served time on each side, in thousandths.
 /// Returns the tenths of messages per operation and the median latency, without faults.
 fn cost_of(name: &str) -> (u64, Span) {
-    let figures = cost(&catalog::find(name).expect("a store").architecture(), FaultScenario::Calm, 1);
+    let figures = cost(&catalog::find(name).expect("a store").config(), FaultScenario::Calm, 1);
     (figures.tenths_of_messages_an_operation().expect("requests"), figures.latency.expect("replies").p50)
 }
 
@@ -43,7 +43,7 @@ fn single_server_is_linearizable_but_loses_data_in_a_crash() {
     assert_eq!((crashed.level, crashed.durable), (ConsistencyLevel::Nothing, Some(false)));
     assert!(served(&crashed)[0] < 100, "no server is up to reply");
     // With a journal, the server recovers everything.
-    let mut careful = catalog::get("local").architecture();
+    let mut careful = catalog::get("local").config();
     careful.set("journal", "on").expect("an option");
     let crashed = trial(&careful, FaultScenario::OneDown, 1);
     assert_eq!((crashed.level, crashed.durable), (ConsistencyLevel::Linearizable, Some(true)));
@@ -73,7 +73,7 @@ fn a_transaction_asks_for_a_timestamp_and_then_a_shard() {
 
 #[test]
 fn gossip_is_inconsistent_in_a_partition_but_loses_nothing() {
-    let replicated = catalog::get("replicated").architecture();
+    let replicated = catalog::get("replicated").config();
     let worst = worst(&replicated, FaultScenario::Cut, 1..4).expect("three runs");
     assert!(worst.level < ConsistencyLevel::Sequential, "{:?}", worst.level);
     assert_eq!(worst.durable, Some(true));
@@ -88,8 +88,8 @@ fn shown_run_has_the_reported_verdict() {
     replay.advance_to(Time::from_us(60_000_000), &trial.recording, &mut history);
     let recording = &trial.recording;
     let world = replay.sim().world();
-    let run = Run::new(&recording.architecture, world, &history, history.events().len(), recording.inputs());
-    let judgements = Judge::new(&recording.architecture).judge(&run, Budget::LIVE);
+    let run = Run::new(&recording.config, world, &history, history.events().len(), recording.inputs());
+    let judgements = Judge::new(&recording.config).judge(&run, Budget::LIVE);
     let linearizable = judgements.iter().find(|judgement| judgement.guarantee == Guarantee::Linearizability);
     assert_eq!(linearizable.expect("it is judged").verdict.is_broken(), trial.level < ConsistencyLevel::Linearizable);
     assert_eq!(trial, of("replicated", FaultScenario::Cut), "equal seeds give equal trials");

@@ -90,9 +90,9 @@ fn steps_end_where_a_replay_shows_them() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn shrinking_removes_time_in_which_nothing_happens() {
-    let mut store = kvs_core::catalog::find("raft").expect("a store").architecture();
-    store.set("reads", "local").expect("an option");
-    let hunt = Hunt { target: Some(Guarantee::Linearizability).into(), ..Hunt::new(store) };
+    let mut config = kvs_core::catalog::find("raft").expect("a store").config();
+    config.set("reads", "local").expect("an option");
+    let hunt = Hunt { target: Some(Guarantee::Linearizability).into(), ..Hunt::new(config) };
     for found in (1..50).filter_map(|seed| hunt.run(seed)).take(3) {
         let small = shrink(&found, &mut |_| true);
         let (story, events) = (Story::new(&small), Runner::until(small.recording.clone(), small.at).world().events());

@@ -47,7 +47,7 @@ fn engines_differ_only_after_a_crash() {
     let before = parse_schedule(before).expect("its beginning");
     let run_on = |engine: &str, schedule: &Schedule| {
         let mut schedule = schedule.clone();
-        schedule.architecture.set("engine", engine).expect("an engine");
+        schedule.config.set("engine", engine).expect("an engine");
         schedule.run(&mut ())
     };
     for (engine, left) in [("memory", "none"), ("flat-file", "b @2"), ("embedded", "b @2")] {

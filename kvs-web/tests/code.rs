@@ -49,9 +49,9 @@ fn every_message_of_every_store_has_a_line_that_sends_it() {
         ".refuse(",
     ];
     for store in catalog::stores() {
-        let architecture = store.architecture();
-        let first = architecture.server_ids().next().unwrap();
-        let mut player = Player::new(Recording::new(architecture, 1));
+        let config = store.config();
+        let first = config.server_ids().next().unwrap();
+        let mut player = Player::new(Recording::new(config, 1));
         let traffic = Traffic { every: Span::from_ms(200), keys: 3, reads_percent: 50 };
         for input in [Input::Traffic(Some(traffic)), Input::Crash(first), Input::Restart(first)] {
             let _changes = player.apply(Command::Input(input)).unwrap();

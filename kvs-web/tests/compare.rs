@@ -109,7 +109,7 @@ fn rows_show_the_figures_of_a_run() {
 fn a_comparison_and_the_survey_agree_on_who_is_served() {
     let comparison = computed("compare?scenario=partition&seed=1&store=replicated&store=raft");
     for lane in comparison.lanes() {
-        let store = lane.player().architecture().with_defaults();
+        let store = lane.player().config().with_defaults();
         let surveyed = survey::trial(&store, FaultScenario::Cut, 1).served;
         let compared = &lane.figures().expect("it is computed").served;
         assert_eq!((surveyed.len(), compared.len()), (2, 2), "a partition has two sides");
@@ -190,7 +190,7 @@ fn a_link_restores_the_comparison() {
             && ComparisonLink::is_one("compare?x")
             && !ComparisonLink::is_one("compared?x")
     );
-    let abd = catalog::find("abd").expect("a store").architecture();
+    let abd = catalog::find("abd").expect("a store").config();
     assert_eq!(ComparisonLink::with(&abd).stores.len(), 3);
     assert_eq!(ComparisonLink::with(&abd).stores[0], abd);
 }

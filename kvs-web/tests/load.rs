@@ -12,14 +12,14 @@ use kvs_web::model::work::load::load_curves;
 #[ignore = "slow: the second tier runs it"]
 fn each_store_has_a_limit_unless_its_clients_send_one_request_at_a_time() {
     for store in catalog::stores() {
-        let found = capacity(&with_service_times(&store.page_architecture()));
+        let found = capacity(&with_service_times(&store.page_config()));
         assert_eq!(found.is_some(), store.name != "transactions", "{}", store.name);
     }
 }
 
 #[test]
 fn load_curve_rises_until_the_server_is_overloaded() {
-    let local = catalog::find("local").expect("a store").architecture();
+    let local = catalog::find("local").expect("a store").config();
     let mut reports = Vec::new();
     load_curves(&[share::encode(&Recording::new(local, 1), Time::ZERO)], &mut |report| reports.push(report));
     let [Report::Load(curve)] = &reports[..] else { panic!("{reports:?}") };

@@ -17,11 +17,11 @@ use kvs_web::model::work::check::Checked;
 use kvs_web::model::work::{Explain, Report};
 
 fn player(store: &str, options: &[(&str, &str)]) -> Player {
-    let mut architecture = catalog::find(store).expect("a store").architecture();
+    let mut config = catalog::find(store).expect("a store").config();
     for (name, value) in options {
-        architecture.set(name, value).expect("an option");
+        config.set(name, value).expect("an option");
     }
-    Player::new(Recording::new(architecture, 7))
+    Player::new(Recording::new(config, 7))
 }
 
 fn apply(player: &mut Player, command: Command) {
@@ -281,7 +281,7 @@ fn a_rewound_run_can_be_judged_wherever_it_is() {
                 let events = run.operations().iter().filter(|operation| operation.called <= time).count();
                 assert_eq!(events, run.operations().len(), "{store} at {time}");
             }
-            let judged = Checked::at_once(&player, &mut Judge::new(player.architecture()));
+            let judged = Checked::at_once(&player, &mut Judge::new(player.config()));
             assert!(judged.is_none_or(|checked| !checked.guarantees.is_empty()), "{store} at {time}");
             check(&player);
         }

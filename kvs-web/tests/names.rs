@@ -10,7 +10,7 @@ use crate::support::parse_schedule;
 const TEXT: &str = "zoo raft\nnames C1=Ann\nsay \"C1 crashes S2, and C2 writes.\"\ncrash S2\nC2: put x=1 -> S3";
 
 fn on_page() -> Schedule {
-    Schedule::parse_for(TEXT, catalog::get("raft").with_plain_names().architecture()).expect("a schedule")
+    Schedule::parse_for(TEXT, catalog::get("raft").with_plain_names().config()).expect("a schedule")
 }
 
 #[test]

@@ -30,7 +30,7 @@ fn the_expectations_of_each_opening_hold() {
 fn each_store_opens_with_a_caption_and_buttons_that_get_replies() {
     for store in catalog::stores() {
         let mut run = open(store.name);
-        assert!(run.caption().is_some() && run.player.architecture().name() == store.name, "{store:?}");
+        assert!(run.caption().is_some() && run.player.config().name() == store.name, "{store:?}");
         let _changes = run.apply(Command::Input(Input::HealAll)).unwrap();
         for button in run.direction().buttons {
             assert_eq!(button.call.to, None, "{store:?}: an option can remove this server");

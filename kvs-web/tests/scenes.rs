@@ -113,7 +113,7 @@ fn a_story_stops_before_captions_and_at_questions_and_shows_nothing_early() {
     input(&mut reader, Input::HealAll);
     assert!(reader.run.player.is_playing(), "an action starts the clock");
     reader.step(SceneStep::Next).unwrap();
-    assert_eq!((reader.watch_passages().unwrap(), reader.run.player.architecture().servers), (Phase::End, 4));
+    assert_eq!((reader.watch_passages().unwrap(), reader.run.player.config().servers), (Phase::End, 4));
     assert!(reader.scene().is_finished() && reader.scene().foot().rule.is_some());
 }
 

@@ -32,9 +32,9 @@ fn page_and_schedule_give_the_same_verdict_for_a_quiet_store() {
         let outcome = play(&schedule, &mut ());
         assert_eq!(outcome.failure, None, "{text}");
 
-        let mut player = Player::new(Recording::new(schedule.architecture.clone(), 1));
+        let mut player = Player::new(Recording::new(schedule.config.clone(), 1));
         let _changes = player.apply(Command::Load(Box::new(outcome.recording.clone()), outcome.end)).expect("it loads");
-        let at_once = Checked::at_once(&player, &mut Judge::new(player.architecture())).expect("it is short");
+        let at_once = Checked::at_once(&player, &mut Judge::new(player.config())).expect("it is short");
         assert_eq!(at_once.of(guarantee).expect("it is judged").holds, Some(holds), "{text}");
 
         let run = share::encode(&outcome.recording, outcome.end);
@@ -47,9 +47,9 @@ fn page_and_schedule_give_the_same_verdict_for_a_quiet_store() {
 /// Raft with local reads no longer claims linearizability, so a search for what it claims finds nothing.
 #[test]
 fn a_search_can_break_a_guarantee_that_the_store_does_not_give() {
-    let mut architecture = catalog::find("raft").expect("a store").architecture();
-    architecture.set("reads", "local").expect("an option");
-    let run = share::encode(&Recording::new(architecture, 1), Time::ZERO);
+    let mut config = catalog::find("raft").expect("a store").config();
+    config.set("reads", "local").expect("an option");
+    let run = share::encode(&Recording::new(config, 1), Time::ZERO);
     let order = |goal, runs| Search {
         run: run.clone(),
         seed: 1,

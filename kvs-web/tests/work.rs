@@ -12,11 +12,11 @@ use kvs_web::model::share;
 use kvs_web::model::work::{Report, Search};
 
 fn run(name: &str, options: &[(&str, &str)]) -> String {
-    let mut architecture = catalog::find(name).expect("it is in the catalog").architecture();
+    let mut config = catalog::find(name).expect("it is in the catalog").config();
     for (name, value) in options {
-        architecture.set(name, value).unwrap_or_else(|error| panic!("{error}"));
+        config.set(name, value).unwrap_or_else(|error| panic!("{error}"));
     }
-    share::encode(&Recording::new(architecture, 1), Time::ZERO)
+    share::encode(&Recording::new(config, 1), Time::ZERO)
 }
 
 fn reports(order: &Search) -> Vec<Report> {
@@ -78,7 +78,7 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
             continue;
         }
         replayed += 1;
-        let mut player = Player::new(Recording::new(recording.architecture.clone(), 1));
+        let mut player = Player::new(Recording::new(recording.config.clone(), 1));
         player.set_stops(true);
         for command in [Command::Load(Box::new(recording), before), Command::Play] {
             let _changes = player.apply(command).expect("it can be done");
@@ -92,7 +92,7 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
             let _changes = player.advance(16.0);
         }
         let run = player.run().expect("it is short");
-        let judgements = kvs_sim::check::Judge::new(player.architecture()).judge(&run, Budget::LIVE);
+        let judgements = kvs_sim::check::Judge::new(player.config()).judge(&run, Budget::LIVE);
         assert!(judgements.iter().any(Judgement::is_breach), "{seed}: {found:?}");
     }
     assert!(replayed >= 3);

@@ -6,7 +6,7 @@ use kvs_core::catalog;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_draw::stage::{Point, Segment, Stage, to_bare_svg};
-use kvs_process::store::{Architecture, Guarantee};
+use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
 use kvs_sim::check::Judge;
@@ -47,7 +47,7 @@ impl Page {
     }
 
     fn choose(&mut self, part: &str) {
-        let store = offered(self.0.player.architecture(), part).unwrap();
+        let store = offered(self.0.player.config(), part).unwrap();
         self.apply(Command::Compose(Box::new(store)));
     }
 
@@ -71,18 +71,18 @@ impl Page {
 
     fn holds(&self, guarantee: Guarantee) -> Option<bool> {
         let player = &self.0.player;
-        Checked::at_once(player, &mut Judge::new(player.architecture())).unwrap().of(guarantee).unwrap().holds
+        Checked::at_once(player, &mut Judge::new(player.config())).unwrap().of(guarantee).unwrap().holds
     }
 }
 
-fn offered(store: &Architecture, part: &str) -> Result<Architecture, String> {
-    let own = StoreType::of(store).unwrap();
+fn offered(config: &ClusterConfig, part: &str) -> Result<ClusterConfig, String> {
+    let own = StoreType::of(config).unwrap();
     SLOTS.into_iter().flat_map(|slot| own.choices(slot)).find(|choice| choice.name == part).unwrap().store
 }
 
 /// Returns a store of each type that the menus lead to, by name. Other sizes don't count as other types.
-fn all_types() -> BTreeMap<String, Architecture> {
-    let (mut found, mut open) = (BTreeMap::new(), vec![catalog::default_store().architecture()]);
+fn all_types() -> BTreeMap<String, ClusterConfig> {
+    let (mut found, mut open) = (BTreeMap::new(), vec![catalog::default_store().config()]);
     while let Some(store) = open.pop() {
         let own = StoreType::of(&store).unwrap();
         for slot in SLOTS {
@@ -140,7 +140,7 @@ fn each_type_keeps_its_own_guarantees_in_a_short_search() {
 fn the_presets_have_the_types_of_the_original_zoo() {
     let types = PRESETS.map(|(name, _)| {
         let page = Page::open(name);
-        SLOTS.map(|slot| StoreType::of(page.0.player.architecture()).unwrap().name(slot)).join(", ")
+        SLOTS.map(|slot| StoreType::of(page.0.player.config()).unwrap().name(slot)).join(", ")
     });
     let expected = [
         "KeyValue, no shards, Local, Sticky, 1",
@@ -164,7 +164,7 @@ fn a_part_that_does_not_fit_says_why() {
         ("sharded-replicated", "UpDownCounter", "can't divide"),
         ("abd", "2 shards", "On this page"),
     ] {
-        let why = offered(&catalog::get(store).architecture(), part).unwrap_err();
+        let why = offered(&catalog::get(store).config(), part).unwrap_err();
         assert!(why.contains(words), "{store} with {part}: {why}");
     }
 }
@@ -225,11 +225,11 @@ fn only_a_broken_guarantee_of_the_store_is_red_and_pauses_the_run() {
 fn show_me_plays_a_run_without_each_guarantee_that_gossip_lacks_and_returns() {
     let mut page = Page::open("zoo");
     let own = page.0.player.recording().clone();
-    let lacks = lacking(&own.architecture);
+    let lacks = lacking(&own.config);
     assert_eq!(lacks, [Guarantee::Linearizability, Guarantee::CausalConsistency, Guarantee::Durability]);
     for guarantee in lacks {
         let mut last = None;
-        search_against(guarantee, &own.architecture).execute(&mut |report| last = Some(report));
+        search_against(guarantee, &own.config).execute(&mut |report| last = Some(report));
         let Some(Report::Found(found)) = last else { panic!("{guarantee:?}: {last:?}") };
         let _changes = page.0.step(GuideStep::Show(found)).unwrap();
         assert_ne!(page.holds(guarantee), Some(false));

@@ -71,7 +71,7 @@ impl<V> Cluster<V> {
     /// a server panics or breaks an invariant as it boots.
     pub fn new<S: Backend<V>, R: Routing>(store: &KVSServer<V, S, R>, seed: Seed) -> Result<Self, Error> {
         let blueprint = store.blueprint();
-        let store = blueprint.architecture(CLIENTS_MAX)?;
+        let store = blueprint.config(CLIENTS_MAX)?;
         let (mut checks, names) = (RunCheck::for_invariants(&store), Names::new(&store));
         let runner = watched(seed.0, || Runner::new(Recording::new(store, seed.0), &mut checks));
         let notices = Notices::default();
@@ -83,7 +83,7 @@ impl<V> Cluster<V> {
     /// Stops checking laws and invariants, so that a run can go on until a mistake reaches a client.
     #[must_use]
     pub fn without_invariants(self) -> Self {
-        Self { checks: RunCheck::of(Target::Assertions, self.runner.architecture(), false), ..self }
+        Self { checks: RunCheck::of(Target::Assertions, self.runner.config(), false), ..self }
     }
 
     /// Returns the client with this name. Choose any names, up to eight. Reports call the clients `C1`, `C2`, … in the
@@ -93,7 +93,7 @@ impl<V> Cluster<V> {
             self.clients.push(name.into());
             self.clients.len() - 1
         });
-        let node = self.runner.architecture().client_ids().nth(index);
+        let node = self.runner.config().client_ids().nth(index);
         let too_many = || Error::Invalid(format!("{name} is one client too many: a cluster has {CLIENTS_MAX}"));
         Client::new(self, node.ok_or_else(too_many))
     }
@@ -131,7 +131,7 @@ impl<V> Cluster<V> {
     /// with the highest term.
     pub fn leader(&self) -> Option<String> {
         let status = |server| self.status_of(server);
-        let leaders = self.runner.architecture().server_ids().filter(|server| status(*server).leads);
+        let leaders = self.runner.config().server_ids().filter(|server| status(*server).leads);
         Some(self.names.name(leaders.max_by_key(|server| status(*server).term)?).into())
     }
 
@@ -230,11 +230,11 @@ impl<V> Cluster<V> {
     /// [`Error::Failed`] if your code panics or breaks its laws or invariants.
     pub fn settle(&mut self) -> Result<(), Error> {
         const PAUSE: Span = Span::from_ms(500);
-        let store = self.runner.architecture();
-        if !store.has_comparable_replicas() && !store.is_one_copy() && !store.has_views() {
+        let config = self.runner.config();
+        if !config.has_comparable_replicas() && !config.is_one_copy() && !config.has_views() {
             return self.run_until(self.runner.now() + RECOVERY);
         }
-        let deadline = self.runner.now() + catching_up_time(self.runner.architecture());
+        let deadline = self.runner.now() + catching_up_time(self.runner.config());
         loop {
             self.run_until(self.runner.now() + PAUSE)?;
             if have_caught_up(&Run::so_far(&self.runner)) || self.runner.now() > deadline {
@@ -257,9 +257,9 @@ impl<V> Cluster<V> {
     }
 
     fn check_replay(&self, guarantee: Guarantee) -> Result<(), Error> {
-        let search = Search::new(self.runner.architecture().clone(), Target::Goal(guarantee), &["clients"]);
+        let search = Search::new(self.runner.config().clone(), Target::Goal(guarantee), &["clients"]);
         search.start().map_err(Error::Invalid)?;
-        let mut checks = RunCheck::of(Target::Goal(guarantee), self.runner.architecture(), false);
+        let mut checks = RunCheck::of(Target::Goal(guarantee), self.runner.config(), false);
         if let Err(why) = check_determinism(self.runner.recording(), self.runner.now()) {
             // Only the run itself can be judged then, and no replay of it.
             return Err(checks
@@ -293,7 +293,7 @@ impl<V> Cluster<V> {
 
     /// Returns the names of all servers, whatever their role.
     pub fn servers(&self) -> Vec<String> {
-        self.runner.architecture().server_ids().map(|node| self.names.name(node).into()).collect()
+        self.runner.config().server_ids().map(|node| self.names.name(node).into()).collect()
     }
 
     /// Returns the data of a server as text: a line such as `x = 1` for each key, or for each field if the server is a
@@ -307,12 +307,12 @@ impl<V> Cluster<V> {
     }
 
     pub(crate) fn server(&self, name: &str) -> Result<NodeId, Error> {
-        let node = self.names.node(name).filter(|node| self.runner.architecture().is_server(*node));
+        let node = self.names.node(name).filter(|node| self.runner.config().is_server(*node));
         node.ok_or_else(|| Error::Invalid(format!("there is no server {name}, only {}", self.servers().join(", "))))
     }
 
     pub(crate) fn first_server(&self) -> NodeId {
-        self.runner.architecture().asked_ids().next().unwrap_or(NodeId(0))
+        self.runner.config().asked_ids().next().unwrap_or(NodeId(0))
     }
 
     /// Lets a client call an operation, and waits for its end. The client's timeout ends it at the latest.

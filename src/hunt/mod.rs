@@ -246,7 +246,7 @@ impl Hunt {
             ));
         }
         let set_by_user: Vec<&str> = self.store.options.iter().map(|(name, _)| name.as_str()).collect();
-        let mut search = Search::new(self.store.architecture(CLIENTS)?, target, &set_by_user);
+        let mut search = Search::new(self.store.config(CLIENTS)?, target, &set_by_user);
         let hunt = &mut search.hunt;
         for &(fault, is_on) in &self.faults {
             hunt.faults = if is_on { hunt.faults.with(&[fault]) } else { hunt.faults.without(&[fault]) };

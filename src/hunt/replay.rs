@@ -6,7 +6,7 @@
 
 use std::fmt::Display;
 
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
 use kvs_sim::edit::PacedScript;
 use kvs_sim::explore::{Counterexample, Tally, first_found, stall_after};
@@ -43,9 +43,9 @@ struct SavedRun {
 /// How many runs are tried near one that no longer happens as it was saved.
 const NEARBY_RUNS: u64 = 300;
 
-pub(super) fn to_text(counterexample: &Counterexample, store: &Architecture) -> serde_json::Result<String> {
+pub(super) fn to_text(counterexample: &Counterexample, config: &ClusterConfig) -> serde_json::Result<String> {
     let Counterexample { recording, at, .. } = counterexample;
-    let changes = recording.architecture.changes_since(store);
+    let changes = recording.config.changes_since(config);
     let options = changes.map(|(option, value)| (option.name.into(), value.to_string())).collect();
     let mut text = serde_json::to_string(&Head { seed: recording.seed, until: *at, options })? + "\n";
     for input in recording.inputs() {
@@ -55,16 +55,16 @@ pub(super) fn to_text(counterexample: &Counterexample, store: &Architecture) -> 
     Ok(text + &serde_json::to_string(&tail)? + "\n")
 }
 
-fn parse(text: &str, mut store: Architecture) -> Result<SavedRun, Box<dyn std::error::Error>> {
+fn parse(text: &str, mut config: ClusterConfig) -> Result<SavedRun, Box<dyn std::error::Error>> {
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());
     let head: Head = serde_json::from_str(lines.next().unwrap_or_default())?;
     let tail: Tail = serde_json::from_str(lines.next_back().unwrap_or_default())?;
     for (name, value) in &head.options {
-        store.set(name, value)?;
+        config.set(name, value)?;
     }
-    store.validate()?;
+    config.validate()?;
     let inputs: Vec<(Moment, Input)> = lines.map(serde_json::from_str).collect::<Result<_, _>>()?;
-    let mut recording = Recording::new(store, head.seed);
+    let mut recording = Recording::new(config, head.seed);
     recording.swap_tail(0, inputs);
     Ok(SavedRun { recording, until: head.until, tail })
 }
@@ -85,10 +85,9 @@ fn trace_hash(recording: &Recording, until: Time) -> u64 {
 
 pub(super) fn check(text: &str, search: &Search, store: &Blueprint) -> Result<Summary, Error> {
     let invalid = |why: &dyn Display| Error::Invalid(format!("this is no saved run of this store: {why}"));
-    let SavedRun { recording, until, tail } =
-        parse(text, search.hunt.architecture.clone()).map_err(|why| invalid(&why))?;
+    let SavedRun { recording, until, tail } = parse(text, search.hunt.config.clone()).map_err(|why| invalid(&why))?;
     let mut search = search.clone();
-    search.hunt.architecture = recording.architecture.clone();
+    search.hunt.config = recording.config.clone();
     let mut tally = Tally::default();
     check_run(&recording, until, &search, store, &mut tally)?;
     let is_as_saved = trace_hash(&recording, until) == tail.trace;
@@ -96,7 +95,7 @@ pub(super) fn check(text: &str, search: &Search, store: &Blueprint) -> Result<Su
         // With other latencies and timeouts, the same steps can take longer.
         let until = until + until.since(Time::ZERO).max(Span::from_secs(1));
         for offset in 0..NEARBY_RUNS {
-            let play = || tail.script.play(&recording.architecture, recording.seed.wrapping_add(offset), until);
+            let play = || tail.script.play(&recording.config, recording.seed.wrapping_add(offset), until);
             check_run(&catch(play).map_err(|why| invalid(&why))?, until, &search, store, &mut tally)?;
         }
     }

@@ -19,7 +19,7 @@ impl Failure {
     /// Reports a run that a search has found with this seed. Its files keep it in real time, even if the report tells
     /// moves: faults at their moments still mean something when the code has changed, and single deliveries don't.
     pub(super) fn found(found: &Counterexample, seed: Seed, search: &Search, store: &Blueprint) -> Error {
-        let saved = replay::to_text(found, &search.hunt.architecture).ok();
+        let saved = replay::to_text(found, &search.hunt.config).ok();
         let told = Self::new(found, search.allows_moves(), seed, store, saved);
         Error::Failed(Box::new(Self { is_shrunk: true, varied: search.hunt.varied_in(found), ..told }))
     }
@@ -61,7 +61,7 @@ impl Failure {
         saved: Option<String>,
     ) -> Self {
         // Only a store of the catalog has a schedule, and options or relatives that the explanation can recommend.
-        let is_listed = counterexample.recording.architecture.name() != UNNAMED;
+        let is_listed = counterexample.recording.config.name() != UNNAMED;
         let is_explained = is_listed && counterexample.violation.property.guarantee().is_some();
         let tell = |as_moves| {
             catch(|| match (is_explained, as_moves) {

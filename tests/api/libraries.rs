@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_sim::{Input, Recording, Runner};
 use kvs_zoo::prelude::*;
 
@@ -117,7 +117,7 @@ fn a_sync_through_a_shared_disk_covers_the_writes_of_earlier_steps() {
 
 #[test]
 fn a_copy_of_a_world_repeats_the_steps_of_such_a_process() {
-    let store = Architecture::try_from(library::<RIGHT>()).unwrap();
+    let store = ClusterConfig::try_from(library::<RIGHT>()).unwrap();
     let client = store.client_ids().next().unwrap();
     let put = |run: &mut Runner, value: &str| {
         let op = KVSOperation::Put(Key::abridged("x"), Value::abridged(value));

@@ -1,6 +1,6 @@
 //! Settings mean the same in any order, and a pass says what was tested.
 
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_zoo::prelude::*;
 
 use crate::fails;
@@ -77,7 +77,7 @@ fn check_orders<V>(backend: impl Backend<V>) {
     let plain = KVSServer::new(backend, RoundRobin);
     let build = |settings: &[(&str, &str)]| {
         let store = settings.iter().fold(plain.clone(), |store, (name, value)| store.option(name, value));
-        Architecture::try_from(store).ok().map(|store| Architecture { custom: Default::default(), ..store })
+        ClusterConfig::try_from(store).ok().map(|store| ClusterConfig { custom: Default::default(), ..store })
     };
     let routing = build(&[]).unwrap().routing;
     for a in SETTINGS {

@@ -98,8 +98,8 @@ fn shards_of_the_causal_store_join_and_leave() {
 #[test]
 fn named_store_has_the_options_that_were_set_as_its_defaults() {
     let server = KVSServer::new(Sharded::new(2, Abd), Sticky).replicas(5);
-    let architecture = server.clone().into_store(StoreInfo::named("big-abd")).unwrap().architecture();
-    assert_eq!((architecture.name(), architecture.servers, architecture.changes().count()), ("big-abd", 10, 0));
+    let config = server.clone().into_store(StoreInfo::named("big-abd")).unwrap().config();
+    assert_eq!((config.name(), config.servers, config.changes().count()), ("big-abd", 10, 0));
     assert!(matches!(server.into_store(StoreInfo::named("Big ABD")), Err(Error::Invalid(_))));
 }
 

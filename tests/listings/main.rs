@@ -10,7 +10,7 @@ use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use kvs_interpreter::{PANIC, Program, listing};
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_sim::check::Violation;
 use kvs_sim::explore::{Hunt, RandomRun, first_violation};
 use kvs_sim::{Recording, TraceHash};
@@ -24,8 +24,8 @@ thread_local!(static MUTANT: Cell<Option<usize>> = const { Cell::new(None) });
 include!(concat!(env!("OUT_DIR"), "/schemata.rs"));
 
 /// Returns the hash of all events of a random run, and what it breaks.
-fn run(store: &Architecture, seed: u64) -> (u64, Option<Violation>) {
-    let (hunt, mut hash) = (Hunt { watches_inside: true, ..Hunt::new(store.clone()) }, TraceHash::default());
+fn run(config: &ClusterConfig, seed: u64) -> (u64, Option<Violation>) {
+    let (hunt, mut hash) = (Hunt { watches_inside: true, ..Hunt::new(config.clone()) }, TraceHash::default());
     let violation = RandomRun::new(&hunt, seed, &mut hash).faults().err();
     (hash.digest(), violation)
 }
@@ -34,8 +34,8 @@ fn assert_same(one: &(u64, Option<Violation>), other: &(u64, Option<Violation>),
     assert_eq!(format!("{one:?}"), format!("{other:?}"), "{case}");
 }
 
-fn edited(name: &str, edit: impl FnOnce(&mut String)) -> Architecture {
-    let store = kvs_book::stores().iter().find(|store| store.name == name).unwrap().architecture();
+fn edited(name: &str, edit: impl FnOnce(&mut String)) -> ClusterConfig {
+    let store = kvs_book::stores().iter().find(|store| store.name == name).unwrap().config();
     let mut text = listing(&store).unwrap().text.to_owned();
     edit(&mut text);
     Program::new(listing(&store).unwrap(), &text, &[]).unwrap().install(&store)
@@ -53,7 +53,7 @@ fn panic_of(violation: Option<&Violation>) -> Option<&str> {
 
 #[test]
 fn each_listing_runs_as_it_does_compiled_also_with_each_rule_off() {
-    let stores = kvs_book::stores().iter().map(Store::architecture).collect::<Vec<_>>();
+    let stores = kvs_book::stores().iter().map(Store::config).collect::<Vec<_>>();
     let editable: Vec<_> = stores.iter().filter(|store| listing(store).is_some()).collect();
     assert_eq!(editable.len(), 11);
     for store in editable {
@@ -75,7 +75,7 @@ fn each_listing_runs_as_it_does_compiled_also_with_each_rule_off() {
 fn each_mutant_runs_as_it_does_compiled() {
     let (mut compared, mut with_effect) = (0, 0);
     for (schema, changes) in schemata() {
-        let compiled = schema.architecture();
+        let compiled = schema.config();
         // Seed 249 has a long run, whose length depends on the speed of its store.
         for ((number, (range, new)), seed) in changes.into_iter().enumerate().zip((0..249).cycle()) {
             let case = format!("{} with `{new}` at {range:?}", schema.name);
@@ -100,7 +100,7 @@ fn each_mutant_runs_as_it_does_compiled() {
     assert!(compared >= 200 && with_effect * 2 >= compared);
 }
 
-fn raft_with(changes: &[(&str, &str)]) -> Architecture {
+fn raft_with(changes: &[(&str, &str)]) -> ClusterConfig {
     edited("small-raft", |text| {
         for (old, new) in changes {
             assert!(text.contains(old), "{old}");

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use kvs_interpreter::{DIFFERENCE, ERROR, PANIC, Program, StepRecord, last_step, listing};
-use kvs_process::store::{Architecture, Names};
+use kvs_process::store::{ClusterConfig, Names};
 use kvs_sim::TraceHash;
 use kvs_sim::check::Violation;
 use kvs_sim::explore::{Hunt, RandomRun};
@@ -13,23 +13,23 @@ const VOTE: &str = "self.send(candidate, Message::Vote, cx);";
 
 /// A text that is compared with its listing.
 struct Edit {
-    store: Architecture,
+    config: ClusterConfig,
     program: Program,
     own: Range<u32>,
 }
 
 impl Edit {
     /// Replaces `old` with the reader's lines, after some other changes.
-    fn new(store: &str, old: &str, own: &str, changes: &[(&str, &str)]) -> Self {
-        let store = kvs_book::stores().iter().find(|it| it.name == store).unwrap().architecture();
-        let listing = listing(&store).unwrap();
+    fn new(config: &str, old: &str, own: &str, changes: &[(&str, &str)]) -> Self {
+        let config = kvs_book::stores().iter().find(|it| it.name == config).unwrap().config();
+        let listing = listing(&config).unwrap();
         let text = changes.iter().fold(listing.text.to_owned(), |text, (old, new)| text.replacen(old, new, 1));
         let (before, after) = text.split_once(old).unwrap();
         let [first, count] = [before, own].map(|text| u32::try_from(text.split('\n').count()).unwrap());
         let lines = first..first + count;
         let program = Program::new(listing, &[before, own, after].concat(), std::slice::from_ref(&lines)).unwrap();
         let reference = Program::new(listing, listing.text, &[]).unwrap();
-        Self { store, program: program.compared_with(&reference).recording_steps(), own: lines }
+        Self { config, program: program.compared_with(&reference).recording_steps(), own: lines }
     }
 
     /// Replaces the line with which a Raft server votes. `VOTE` stands for that line.
@@ -39,10 +39,10 @@ impl Edit {
 
     /// Returns the violation of a random run, and a last step that differs.
     fn run(&self, program: &Program) -> (Option<Violation>, Option<StepRecord>) {
-        let (hunt, mut observer) = (Hunt { watches_inside: true, ..Hunt::new(program.install(&self.store)) }, ());
+        let (hunt, mut observer) = (Hunt { watches_inside: true, ..Hunt::new(program.install(&self.config)) }, ());
         let mut run = RandomRun::new(&hunt, 1, &mut observer);
         let (violation, world) = (run.faults().err(), run.runner().world());
-        let mut steps = (0..self.store.servers).filter_map(|node| last_step(world.node(NodeId(node)).as_server()?));
+        let mut steps = (0..self.config.servers).filter_map(|node| last_step(world.node(NodeId(node)).as_server()?));
         (violation, steps.find(|step| step.differs()).cloned())
     }
 
@@ -51,7 +51,7 @@ impl Edit {
     }
 
     fn sentence(&self) -> String {
-        let difference = self.first_difference().unwrap().difference(&Names::new(&self.store)).unwrap();
+        let difference = self.first_difference().unwrap().difference(&Names::new(&self.config)).unwrap();
         format!("{} / {}", difference.own, difference.reference)
     }
 }
@@ -90,7 +90,7 @@ fn steps_with_the_same_effects_are_alike() {
 
 #[test]
 fn a_comparison_leaves_the_run_as_it_is() {
-    for store in kvs_book::stores().iter().map(kvs_zoo::Store::architecture) {
+    for store in kvs_book::stores().iter().map(kvs_zoo::Store::config) {
         let Some(listing) = listing(&store) else { continue };
         let program = Program::new(listing, listing.text, std::slice::from_ref(&(1..2))).unwrap();
         let [compared, compiled] = [program.compared_with(&program).failing_at_difference().install(&store), store]
@@ -151,7 +151,7 @@ fn each_line_shows_its_values_up_to_a_trap() {
     .unzip();
     let edit = Edit::of_vote(&lines.join("\n"));
     let step = edit.first_difference().unwrap();
-    let own = step.values(&Names::new(&edit.store)).into_iter().filter(|line| edit.own.contains(&line.line));
+    let own = step.values(&Names::new(&edit.config)).into_iter().filter(|line| edit.own.contains(&line.line));
     let found = own.map(|line| {
         let texts: Vec<_> = line.values.into_iter().map(|shown| shown.text).collect();
         if line.has_run { texts.join(" | ") } else { "skipped".into() }
@@ -171,7 +171,7 @@ fn the_types_of_the_zoo_have_their_compiled_debug_text() {
 #[test]
 fn long_operands_show_where_they_differ() {
     let edit = Edit::of_vote("let a = vec![1000; 50]; let mut b = a.clone(); b[20] = 7;\nif a == b {}");
-    let lines = edit.first_difference().unwrap().values(&Names::new(&edit.store));
+    let lines = edit.first_difference().unwrap().values(&Names::new(&edit.config));
     let values = &lines.iter().find(|line| line.line == edit.own.end - 1).unwrap().values;
     assert_eq!(values[0].text, "[…20 more, 1000, 1000, …28 more] == […20 more, 7, 1000, …28 more] is false");
 }

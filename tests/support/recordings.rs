@@ -6,7 +6,7 @@ use kvs_core::catalog;
 use kvs_process::message::{Call, Traffic};
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::time::{Span, Time};
 use kvs_sim::schedule::Schedule;
@@ -45,7 +45,7 @@ pub(crate) struct Fixed {
 pub(crate) fn all() -> Vec<Fixed> {
     let runs = RUNS.map(|(name, seed, hash)| Fixed { name, recording: recording(name, seed), hash });
     for store in catalog::stores() {
-        assert!(runs.iter().any(|run| run.recording.architecture.name() == store.name), "{} has no run", store.name);
+        assert!(runs.iter().any(|run| run.recording.config.name() == store.name), "{} has no run", store.name);
     }
     runs.into()
 }
@@ -60,14 +60,14 @@ pub(crate) fn hash(recording: &Recording) -> u64 {
 
 fn recording(store: &str, seed: u64) -> Recording {
     catalog::default_to_built_in();
-    let architecture = Schedule::parse(&format!("zoo {store}")).expect("a store").architecture;
-    let servers = architecture.servers;
+    let config = Schedule::parse(&format!("zoo {store}")).expect("a store").config;
+    let servers = config.servers;
     let (first, last, client) = (NodeId(0), NodeId(servers - 1), NodeId(servers));
     let key = Key::new("🦓").expect("short");
     let put = KVSOperation::Put(key.clone(), Value::new("a long value, to be written twice").expect("short"));
     let call = |op: KVSOperation, to| Input::Call { client, call: Arc::new(Call { op, to }) };
-    let views = views(&architecture);
-    let mut recording = Recording::new(architecture, seed);
+    let views = views(&config);
+    let mut recording = Recording::new(config, seed);
     let traffic = Traffic { every: Span::from_ms(80), keys: 3, reads_percent: 40 };
     let inputs = [
         (0, call(put, Some(last))),
@@ -96,10 +96,10 @@ fn recording(store: &str, seed: u64) -> Recording {
 }
 
 /// In sharded stores: the last server joins, then the first one leaves.
-fn views(architecture: &Architecture) -> Vec<Input> {
-    let (first, last) = (NodeId(0), NodeId(architecture.servers - 1));
-    let Some(home) = architecture.home(last) else { return Vec::new() };
-    let joined = architecture.first_map().view().with(&home, last);
+fn views(config: &ClusterConfig) -> Vec<Input> {
+    let (first, last) = (NodeId(0), NodeId(config.servers - 1));
+    let Some(home) = config.home(last) else { return Vec::new() };
+    let joined = config.first_map().view().with(&home, last);
     let left = joined.without(first);
     [joined, left].map(|view| Input::View { view, to: Vec::new() }).into()
 }

@@ -74,9 +74,9 @@ fn locks_make_it_serializable_without_snapshots_and_checks() {
 #[test]
 fn the_search_of_the_page_finds_each_missing_rule_but_the_check_of_writes() {
     for rule in Rule::OPTIONS {
-        let mut store = kvs_book::database::store().unwrap().architecture();
-        store.set(rule.name, "off").unwrap();
-        let search = explore::Hunt::new(store);
+        let mut config = kvs_book::database::store().unwrap().config();
+        config.set(rule.name, "off").unwrap();
+        let search = explore::Hunt::new(config);
         let found = (1..=150).find_map(|seed| Some((seed, search.run(seed)?.violation)));
         println!("{}: {found:?}", rule.name);
         assert_eq!(found.is_some(), rule.name != "check-writes", "{}", rule.name);

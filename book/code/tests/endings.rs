@@ -72,7 +72,7 @@ fn other_attacks_than_the_authors_get_an_ending_and_can_be_restored_and_undone()
 fn the_ending_goes_and_comes_with_the_switch() {
     let mut attempt = open(&text_of("raft/who_may_lead"));
     attempt.take(Turn::ShowMe);
-    let mut store = attempt.puzzle().store.clone();
+    let mut store = attempt.puzzle().config.clone();
     // With the rule, there is no vote to deliver.
     for (value, moves, impossible) in [("on", 2, 1), ("off", 5, 0)] {
         store.set("compare-logs", value).unwrap();

@@ -7,7 +7,7 @@ use kvs_sim::schedule::Schedule;
 use kvs_zoo::prelude::*;
 
 fn run(options: &str, statements: &str) -> History {
-    let mut shop = store().unwrap().architecture();
+    let mut shop = store().unwrap().config();
     for option in options.split(' ').chain(["clients=1"]) {
         let (name, value) = option.split_once('=').unwrap();
         shop.set(name, value).unwrap();

@@ -61,7 +61,7 @@ fn invariants_see_more_than_clients() {
     const RUNS: u64 = 2_000;
     let [store, _] = stores().unwrap();
     let [inside, outside] = [true, false].map(|watches_inside| {
-        let search = explore::Hunt { watches_inside, ..explore::Hunt::new(store.architecture()) };
+        let search = explore::Hunt { watches_inside, ..explore::Hunt::new(store.config()) };
         (1..=RUNS).filter_map(|seed| search.run_seen_by(seed, &mut ())).count()
     });
     assert!(inside > 10 * outside && outside > 0, "{inside}, {outside}");
@@ -83,7 +83,7 @@ fn the_next_release_passes() {
 #[ignore = "slow: the second tier runs it"]
 fn a_longer_search_breaks_the_next_release() {
     let [_, store] = stores().unwrap();
-    let search = explore::Hunt::new(store.architecture());
+    let search = explore::Hunt::new(store.config());
     let found =
         crate::known_seed::find_from("noraft 0.5", 1_279, 1_001..=4_000, |seed| search.tiny_runs(seed)).unwrap();
     assert_eq!(found.violation.name(), "state machine safety");

@@ -67,7 +67,7 @@ fn compare_and_set_is_linearizable_unless_a_retry_is_executed_again() {
 #[test]
 fn only_a_store_that_takes_compare_and_set_gets_it_from_the_search() {
     for (store, takes_it) in [(kvs_book::one_server::store(), false), (kvs_book::one_server::store_with_cas(), true)] {
-        let (search, mut history) = (explore::Hunt::new(store.unwrap().architecture()), History::default());
+        let (search, mut history) = (explore::Hunt::new(store.unwrap().config()), History::default());
         assert!(search.run_seen_by(5, &mut history).is_none());
         let is_cas = |operation: &Operation| matches!(operation.op(), KVSOperation::Cas(..)) && operation.is_answered();
         assert_eq!(history.operations().iter().any(is_cas), takes_it);

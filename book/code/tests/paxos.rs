@@ -35,9 +35,9 @@ fn the_most_frequent_value_passes_with_three_servers() {
 #[ignore = "slow: the second tier runs it"]
 fn tiny_runs_find_an_acceptor_that_goes_back_to_a_lower_ballot() {
     use kvs_sim::explore::{Hunt, first_violation};
-    let mut store = kvs_book::paxos::store().unwrap().architecture();
-    store.set("accepting-promises", "off").unwrap();
-    let search = Hunt::new(store);
+    let mut config = kvs_book::paxos::store().unwrap().config();
+    config.set("accepting-promises", "off").unwrap();
+    let search = Hunt::new(config);
     let found =
         crate::known_seed::find_from("accepting-promises", 399, 1..=1_000, |seed| search.tiny_runs(seed)).unwrap();
     // The run may have gone on from the states of others, but its recording is complete.

@@ -49,7 +49,7 @@ fn no_correct_store_stalls() {
     let runs = std::env::var("KVS_RUNS").map_or(40, |runs| runs.parse().unwrap());
     let mut failures = Vec::new();
     for &(store, losses) in STORES {
-        let hunt = Hunt::new(kvs_sim::schedule::Schedule::parse(&format!("zoo {store}")).unwrap().architecture);
+        let hunt = Hunt::new(kvs_sim::schedule::Schedule::parse(&format!("zoo {store}")).unwrap().config);
         let (mut tally, mut observer) = (Tally::default(), ());
         for seed in 1..=runs {
             let mut run = RandomRun::new(&hunt, seed, &mut observer);

@@ -30,9 +30,9 @@ fn the_search_finds_each_missing_rule() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn the_search_of_the_page_is_slow_to_find_a_missing_write_back_among_majorities() {
-    let mut store = kvs_book::quorums::store().unwrap().architecture();
-    store.set("write-back-reads", "off").unwrap();
-    let search = kvs_sim::explore::Hunt::new(store);
+    let mut config = kvs_book::quorums::store().unwrap().config();
+    config.set("write-back-reads", "off").unwrap();
+    let search = kvs_sim::explore::Hunt::new(config);
     let first = (1..=1_000).find(|seed| search.run(*seed).is_some());
     assert!(matches!(first, Some(200..)), "{first:?}");
 }
@@ -47,9 +47,9 @@ fn reading_from_all_replicas_replaces_only_the_write_back() {
 
 #[test]
 fn the_search_of_the_page_finds_a_slow_clock() {
-    let mut store = kvs_book::quorums::store().unwrap().architecture();
-    store.set("count-versions", "off").unwrap();
-    let search = kvs_sim::explore::Hunt::new(store);
+    let mut config = kvs_book::quorums::store().unwrap().config();
+    config.set("count-versions", "off").unwrap();
+    let search = kvs_sim::explore::Hunt::new(config);
     assert!((1..=300).any(|seed| search.run(seed).is_some()));
 }
 

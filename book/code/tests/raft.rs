@@ -34,13 +34,13 @@ fn the_search_of_the_page_finds_each_missing_rule() {
     const CHECKS: [&str; 5] =
         ["election safety", "state machine safety", "commits stay", "leader completeness", "Linearizable"];
     for rule in Rule::OPTIONS {
-        let mut store = store().unwrap().architecture();
-        store.set(rule.name, "off").unwrap();
-        let search = explore::Hunt::new(store);
+        let mut config = store().unwrap().config();
+        config.set(rule.name, "off").unwrap();
+        let search = explore::Hunt::new(config);
         let found = (1..=500).find_map(|seed| search.run(seed)).map(|found| found.violation.name());
         assert!(found.is_some_and(|name| CHECKS.contains(&name)), "{}: {found:?}", rule.name);
     }
-    let search = explore::Hunt::new(store().unwrap().architecture());
+    let search = explore::Hunt::new(store().unwrap().config());
     assert_eq!((1..=200).find_map(|seed| search.run(seed)).map(|found| found.violation), None);
 }
 

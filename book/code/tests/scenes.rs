@@ -253,10 +253,7 @@ fn a_failure_is_a_solved_puzzle_and_a_switch_reaches_the_scenes_own() {
     reader.step(SceneStep::Trial(TrialStep::Switch("compare-logs", true))).unwrap();
     reader.step(SceneStep::Trial(TrialStep::Switch("vote-once", false))).unwrap();
     assert_eq!(trial_of(&reader).outcome(), None);
-    assert_eq!(
-        reader.attempt().unwrap().play().runner().architecture().option("vote-once").unwrap().to_string(),
-        "off"
-    );
+    assert_eq!(reader.attempt().unwrap().play().runner().config().option("vote-once").unwrap().to_string(), "off");
     assert!(matches!(search(&mut reader, RUNS_TO_FAIL), Outcome::Found(_)));
 }
 

@@ -28,9 +28,9 @@ fn it_is_linearizable() {
 
 /// Returns whether the search of the page breaks the store without this rule.
 fn is_found(rule: &str, runs: u64) -> bool {
-    let mut store = store().unwrap().architecture();
-    store.set(rule, "off").unwrap();
-    let search = explore::Hunt::new(store);
+    let mut config = store().unwrap().config();
+    config.set(rule, "off").unwrap();
+    let search = explore::Hunt::new(config);
     (1..=runs).any(|seed| search.run(seed).is_some())
 }
 

@@ -194,7 +194,7 @@ fn store() -> KVSServer<KeyValue, Servers<Server>, Leader> {
 /// Returns the first failure in as many runs as a hunt has by default.
 fn search(mistake: Option<Mistake>) -> Option<Counterexample> {
     PLANTED.set(mistake);
-    let hunt = explore::Hunt::new(store().into_store(StoreInfo::named("stalling")).unwrap().architecture());
+    let hunt = explore::Hunt::new(store().into_store(StoreInfo::named("stalling")).unwrap().config());
     (1..=500).find_map(|seed| hunt.run(seed))
 }
 

@@ -23,11 +23,11 @@ fn the_search_of_the_page_finds_each_missing_rule() {
         (&["dots", "vector-clocks", "lamport"], "has dropped"),
         (&["causal-delivery"], "is applied before"),
     ] {
-        let mut store = store().unwrap().architecture();
+        let mut config = store().unwrap().config();
         for rule in rules {
-            store.set(rule, "off").unwrap();
+            config.set(rule, "off").unwrap();
         }
-        let search = explore::Hunt::new(store);
+        let search = explore::Hunt::new(config);
         let found = (1..=50).find_map(|seed| search.run(seed)).map(|found| found.what());
         assert!(found.as_ref().is_some_and(|what| what.contains(words)), "{rules:?}: {found:?}");
     }
@@ -75,13 +75,13 @@ fn exactly_the_writes_stay_that_no_later_writer_had_seen() {
 /// The checker lets a write replace all that happened before it, also through other keys. So this needs one winner.
 #[test]
 fn with_causal_delivery_clients_that_stay_see_causes_first() {
-    let mut store = store().unwrap().architecture();
-    store.set("dots", "off").unwrap();
-    store.set("vector-clocks", "off").unwrap();
+    let mut config = store().unwrap().config();
+    config.set("dots", "off").unwrap();
+    config.set("vector-clocks", "off").unwrap();
     let roaming = explore::Hunt {
         target: Some(Guarantee::CausalConsistency).into(),
         watches_inside: false,
-        ..explore::Hunt::new(store)
+        ..explore::Hunt::new(config)
     };
     let staying = explore::Hunt { faults: roaming.faults.without(&[Fault::Roaming]), ..roaming.clone() };
     assert_eq!((1..=30).find_map(|seed| staying.run(seed)).map(|found| found.what()), None);

@@ -17,9 +17,9 @@ fn it_is_atomic_and_linearizable() {
 #[test]
 fn the_search_of_the_page_finds_each_missing_rule() {
     for rule in Rule::OPTIONS {
-        let mut store = store().unwrap().architecture();
-        store.set(rule.name, "off").unwrap();
-        let search = explore::Hunt::new(store);
+        let mut config = store().unwrap().config();
+        config.set(rule.name, "off").unwrap();
+        let search = explore::Hunt::new(config);
         let found = (1..=1_000).find_map(|seed| Some((seed, search.run(seed)?.violation)));
         println!("{}: {found:?}", rule.name);
         assert!(found.is_some(), "{}", rule.name);

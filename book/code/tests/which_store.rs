@@ -1,6 +1,6 @@
 //! The listings, the table and the links of the chapter "Which store when?".
 
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_web::model::route::Route;
 use kvs_zoo::prelude::*;
 
@@ -108,7 +108,7 @@ macro_rules! row {
             Err(_) => "is stuck",
         };
 
-        let claims = Architecture::try_from(store).unwrap().claims();
+        let claims = ClusterConfig::try_from(store).unwrap().claims();
         let is_linearizable = claims.iter().any(|claim| claim.guarantee == Guarantee::Linearizability);
         let linearizable = if is_linearizable { "yes" } else { "no" };
         format!("| {} | {linearizable} | {write} | {read} | {alone} | {after_reboot} |\n", $name)

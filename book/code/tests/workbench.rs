@@ -54,7 +54,7 @@ impl Page {
         let task = Task::Test { code: code.clone(), attack: self.attack.clone(), scenes: self.scenes.clone() };
         Job::Workbench(task).execute(&mut None, &mut |report| self.receive(&report));
         if let Verdict::Differs(_) = self.verdict() {
-            let search = Search { runs, ..Search::of_scene(&self.script, &self.bench.exercise().store, Some(code)) };
+            let search = Search { runs, ..Search::of_scene(&self.script, &self.bench.exercise().config, Some(code)) };
             search.execute(&mut |report| self.receive(&report));
         }
         self.verdict()
@@ -144,7 +144,7 @@ fn the_answer_of_a_hole_is_the_store_with_all_rules() {
     check_holes(&|Page { bench, .. }| {
         let exercise = bench.exercise();
         let answer = exercise.with_solution();
-        let seed = first_different_run(&exercise.store, exercise, &answer, effort(2, 8))?;
+        let seed = first_different_run(&exercise.config, exercise, &answer, effort(2, 8))?;
         seed.map_or(Ok(()), |seed| Err(format!("the runs of seed {seed} differ")))
     });
 }
@@ -388,7 +388,7 @@ fn an_ending_names_each_wrong_idea_among_rules_that_differ_harmlessly() {
             let bench = Workbench::in_chapter(&script, Chapter { open, ..bench.chapter().clone() }).unwrap();
             let (exercise, text) = (bench.exercise(), bench.draft().text());
             assert!(exercise.folds.iter().all(|(lines, _)| text.contains(lines)), "{}", rule.name);
-            assert_eq!(first_different_run(&exercise.store, exercise, bench.draft(), 1), Ok(None));
+            assert_eq!(first_different_run(&exercise.config, exercise, bench.draft(), 1), Ok(None));
             harmless.push((rule.number, typed(&format!("cx.disk().append(\"notes\", &[0]);\n{}", bench.draft().code))));
             let ideas = exercise.hole.ideas.iter().filter(|idea| !idea.answer.is_right);
             wrong.extend(ideas.map(|idea| (open, exercise.answer(&exercise.with_idea(idea)))));

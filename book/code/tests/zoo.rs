@@ -5,7 +5,7 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_web::model::share;
 use kvs_web::model::zoo::parts::{Slot, StoreType};
 
@@ -37,9 +37,9 @@ const LINKS: [&str; 22] = [
     "sharded-raft?ordering=chain",
 ];
 
-fn on_page() -> [Architecture; LINKS.len()] {
+fn on_page() -> [ClusterConfig; LINKS.len()] {
     crate::install_stores();
-    LINKS.map(|link| share::decode(link).expect(link).0.architecture)
+    LINKS.map(|link| share::decode(link).expect(link).0.config)
 }
 
 #[test]
@@ -52,7 +52,7 @@ fn the_compiled_programs_are_those_of_the_page_and_have_each_part() {
         writeln!(text, "\n{allow}\nmod program_{index} {{\n{}}}", own.program()).unwrap();
         writeln!(calls, "        program_{index}::store().try_into(),").unwrap();
     }
-    writeln!(text, "\nfn compiled() -> Vec<Result<Architecture, kvs_zoo::Error>> {{\n    vec![\n{calls}    ]\n}}")
+    writeln!(text, "\nfn compiled() -> Vec<Result<ClusterConfig, kvs_zoo::Error>> {{\n    vec![\n{calls}    ]\n}}")
         .unwrap();
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/snapshots/copied_programs.rs");
     if std::env::var_os("KVS_BLESS").is_some() {
@@ -78,7 +78,7 @@ fn each_program_builds_the_store_of_the_page() {
             assert!(built.custom.values.is_some(), "{link}");
             built.storage = shown.storage;
         }
-        let Architecture { store, clients, custom, .. } = shown.clone();
-        assert_eq!(Architecture { store, clients, custom, ..built }, shown, "{link}");
+        let ClusterConfig { store, clients, custom, .. } = shown.clone();
+        assert_eq!(ClusterConfig { store, clients, custom, ..built }, shown, "{link}");
     }
 }

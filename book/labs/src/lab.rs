@@ -1,7 +1,7 @@
 //! A lab with its stages and tests, and the two ways to run a test.
 
 use kvs_process::routing::RoutingOptions;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::guard::protect;
 use kvs_sim::search::{Limits, Search, Summary, Verdict};
 
@@ -65,8 +65,8 @@ impl Lab {
     /// # Errors
     ///
     /// Returns the run in which the script fails, or why the store doesn't fit the lab.
-    pub fn start(&self, test: &Test, store: &Architecture, seed: u32) -> Result<Option<Search>, Failure> {
-        let setup = Setup::new(store, self.routing, seed);
+    pub fn start(&self, test: &Test, config: &ClusterConfig, seed: u32) -> Result<Option<Search>, Failure> {
+        let setup = Setup::new(config, self.routing, seed);
         match test.kind {
             Kind::Script(play) => play(&setup).map(|()| None),
             Kind::Random(search) => search(&setup).map(Some),
@@ -83,14 +83,14 @@ impl Lab {
     pub fn judge(
         &self,
         test: &Test,
-        store: &Architecture,
+        config: &ClusterConfig,
         seed: u32,
         runs: Option<u32>,
     ) -> Result<Option<Summary>, Failure> {
         // The guard keeps the names of the servers, for its message about a hang.
-        let mut store = Architecture { servers: SERVERS_MAX, ..store.clone() };
-        protect(&mut store);
-        let Some(mut search) = self.start(test, &store, seed)? else { return Ok(None) };
+        let mut config = ClusterConfig { servers: SERVERS_MAX, ..config.clone() };
+        protect(&mut config);
+        let Some(mut search) = self.start(test, &config, seed)? else { return Ok(None) };
         search.runs = runs.unwrap_or(search.runs);
         match search.run_on_threads(Limits::default(), &mut |_| {}) {
             Verdict::Passed(summary) => Ok(Some(*summary)),

@@ -172,7 +172,7 @@ impl Run {
 
     /// Lets the client with this index send a request.
     fn call(&mut self, client: u32, server: Server, op: KVSOperation) -> Checked {
-        let client = NodeId(self.runner.architecture().servers + client);
+        let client = NodeId(self.runner.config().servers + client);
         self.act(Input::Call { client, call: Call { op, to: Some(server.0) }.into() })
     }
 

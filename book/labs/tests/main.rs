@@ -26,15 +26,15 @@ use std::fmt::Debug;
 use std::ops::RangeInclusive;
 
 use kvs_labs::{LABS, Lab, PAXOS, RAFT, Test};
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 
 use self::effort::effort;
 use self::solutions::planted::Change;
 
 const INDEPENDENT: &str = include_str!("solutions/independent.rs");
 
-fn load(text: &str) -> Architecture {
-    kvs_interpreter::load("solution.rs", text).unwrap().architecture()
+fn load(text: &str) -> ClusterConfig {
+    kvs_interpreter::load("solution.rs", text).unwrap().config()
 }
 
 fn replaced(text: &str, old: &str, new: &str) -> String {
@@ -42,17 +42,17 @@ fn replaced(text: &str, old: &str, new: &str) -> String {
     text.replace(old, new)
 }
 
-fn planted(text: &str, changes: &[impl Debug]) -> Architecture {
+fn planted(text: &str, changes: &[impl Debug]) -> ClusterConfig {
     println!("With {changes:?}:");
     let list: Vec<_> = changes.iter().map(|change| format!("Change::{change:?}")).collect();
     load(&replaced(text, "&[Change] = &[]", &format!("&[Change] = &[{}]", list.join(", "))))
 }
 
-fn raft_with(changes: &[Change]) -> Architecture {
+fn raft_with(changes: &[Change]) -> ClusterConfig {
     planted(include_str!("solutions/planted.rs"), changes)
 }
 
-fn paxos_with(changes: &[solutions::paxos::Change]) -> Architecture {
+fn paxos_with(changes: &[solutions::paxos::Change]) -> ClusterConfig {
     planted(include_str!("solutions/paxos.rs"), changes)
 }
 
@@ -61,26 +61,26 @@ fn named(lab: &Lab, name: &str) -> &'static Test {
 }
 
 #[track_caller]
-fn assert_passes_scripts(lab: &Lab, last_stage: usize, store: &Architecture, seeds: RangeInclusive<u32>) {
+fn assert_passes_scripts(lab: &Lab, last_stage: usize, config: &ClusterConfig, seeds: RangeInclusive<u32>) {
     for seed in seeds {
         for (_, test) in lab.tests().filter(|(stage, test)| *stage <= last_stage && !test.is_random()) {
-            assert_passes(lab, test, store, seed);
+            assert_passes(lab, test, config, seed);
         }
     }
 }
 
 #[track_caller]
-fn assert_passes(lab: &Lab, test: &Test, store: &Architecture, seed: u32) {
-    if let Err(failure) = lab.judge(test, store, seed, None) {
+fn assert_passes(lab: &Lab, test: &Test, config: &ClusterConfig, seed: u32) {
+    if let Err(failure) = lab.judge(test, config, seed, None) {
         panic!("{} fails with seed {seed}: {failure}", test.name);
     }
 }
 
 /// Checks that a test fails with these words in its reason.
 #[track_caller]
-fn assert_fails(lab: &Lab, name: &str, store: &Architecture, words: &str) {
+fn assert_fails(lab: &Lab, name: &str, config: &ClusterConfig, words: &str) {
     for seed in 1..=effort(1, 3) {
-        let Err(failure) = lab.judge(named(lab, name), store, seed, None) else {
+        let Err(failure) = lab.judge(named(lab, name), config, seed, None) else {
             panic!("{name} passes with seed {seed}")
         };
         assert!(failure.reason().contains(words), "{name}: {failure}");
@@ -157,9 +157,9 @@ fn a_stage_needs_nothing_of_later_ones() {
 }
 
 /// Tries more seeds in the slow step `long-book`.
-fn assert_passes_all(lab: &Lab, store: &Architecture) {
+fn assert_passes_all(lab: &Lab, config: &ClusterConfig) {
     for seed in 1..=effort(1, 5) {
-        lab.tests().for_each(|(_, test)| assert_passes(lab, test, store, seed));
+        lab.tests().for_each(|(_, test)| assert_passes(lab, test, config, seed));
     }
 }
 

@@ -86,7 +86,7 @@ impl Arguments {
 
 /// Parses a schedule as the page does, with Alice and Berlin in place of `C1` and `S1`.
 pub(super) fn parse(text: &str) -> std::result::Result<Schedule, ParseError> {
-    let mut architecture = Schedule::parse(text)?.architecture;
-    architecture.store = architecture.store.map(|store| store.with_plain_names());
-    Schedule::parse_for(text, architecture)
+    let mut config = Schedule::parse(text)?.config;
+    config.store = config.store.map(|store| store.with_plain_names());
+    Schedule::parse_for(text, config)
 }

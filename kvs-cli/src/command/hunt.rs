@@ -10,7 +10,7 @@ use clap::value_parser;
 use kvs_interpreter::LatticeListing;
 use kvs_process::message::{Call, Traffic};
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, Claim, Fault, Faults, Guarantee};
+use kvs_process::store::{Claim, ClusterConfig, Fault, Faults, Guarantee};
 use kvs_sim::explore::exhaustive::{Bounds, explore};
 use kvs_sim::explore::{Counterexample, RequestMix, Target, shrink};
 use kvs_sim::schedule::{Line, Schedule, Statement};
@@ -136,14 +136,14 @@ impl Arguments {
             }
             return lattice::hunt(&self.store, &text, format);
         }
-        let (architecture, calls) = self.target()?;
+        let (config, calls) = self.target()?;
         let (verdict, search, mut summary) = if self.exhaustive.exhaustive {
-            let search = Search::new(architecture.clone(), Target::Claims, &[]);
+            let search = Search::new(config.clone(), Target::Claims, &[]);
             search.start().map_err(|why| error(format!("{why} (--guarantee NAME, without --exhaustive)")))?;
-            let (found, summary) = self.exhaustive.search(&architecture, &calls)?;
+            let (found, summary) = self.exhaustive.search(&config, &calls)?;
             (found.map(|found| (if self.keep { found } else { shrink(&found, &mut |_| true) }, None)), search, summary)
         } else {
-            let search = self.search(architecture);
+            let search = self.search(config);
             let (found, summary) = self.random.run(&search)?;
             (found, search, summary)
         };
@@ -159,7 +159,7 @@ impl Arguments {
             None => self.report(&found, &search).to_string(),
         };
         // Schedules have no words for the requests of a user's type.
-        let has_schedule = found.recording.architecture.custom.specification.is_none();
+        let has_schedule = found.recording.config.custom.specification.is_none();
         let schedule = has_schedule.then(|| found.schedule().to_string());
         if format == Format::Json {
             let run = json!({ "seed": found.recording.seed, "inputs": found.recording.inputs() });
@@ -193,10 +193,10 @@ impl Arguments {
         self.store == "-" || (self.store.contains(['.', '/']) && !is_rust(&self.store))
     }
 
-    fn search(&self, store: Architecture) -> Search {
+    fn search(&self, config: ClusterConfig) -> Search {
         let RandomRuns { guarantee, moves, keys, reads, deletes, .. } = self.random;
         let set_by_user: Vec<&str> = self.options.iter().filter_map(|option| option.split('=').next()).collect();
-        let mut search = Search::new(store, guarantee.into(), &set_by_user);
+        let mut search = Search::new(config, guarantee.into(), &set_by_user);
         let hunt = &mut search.hunt;
         if let Some(names) = &self.random.faults {
             hunt.faults =
@@ -207,23 +207,23 @@ impl Arguments {
         hunt.workload = RequestMix { moves, keys, reads_percent: reads, deletes_percent };
         (hunt.watches_inside, hunt.checks_progress) = (!self.random.claims_only, !self.random.safety_only);
         // A file is slower, and gets the runs that it has under `cargo test`.
-        let runs = if file_named(hunt.architecture.name()).is_some() { search.runs } else { DEFAULT_RUNS };
+        let runs = if file_named(hunt.config.name()).is_some() { search.runs } else { DEFAULT_RUNS };
         Search { runs, shrinks: !self.keep, ..search }
     }
 
     /// Returns the store, and the requests of its schedule if it has one.
-    fn target(&self) -> Result<(Architecture, Vec<(NodeId, Call)>)> {
+    fn target(&self) -> Result<(ClusterConfig, Vec<(NodeId, Call)>)> {
         let Self { store, options, .. } = self;
         if !self.names_schedule() {
-            return Ok((set_options(source::store(store)?.architecture(), options)?, Vec::new()));
+            return Ok((set_options(source::store(store)?.config(), options)?, Vec::new()));
         }
         let schedule = run::parse(store, options)?;
-        if file_named(schedule.architecture.name()).is_some_and(|file| file.running_text() != file.text) {
+        if file_named(schedule.config.name()).is_some_and(|file| file.running_text() != file.text) {
             return Err(error(format!(
                 "{store} runs the starting code of its hole: use `kvs scenes`, or hunt its FILE.rs"
             )));
         }
-        Ok((schedule.architecture.clone(), calls(&schedule)))
+        Ok((schedule.config.clone(), calls(&schedule)))
     }
 }
 
@@ -290,8 +290,8 @@ fn check_faults(summary: &Summary, faults: Faults) -> Result<()> {
 
 impl EveryOrder {
     /// Returns the first violation, and a summary for `--json`.
-    fn search(&self, architecture: &Architecture, calls: &[(NodeId, Call)]) -> Result<(Option<Counterexample>, Value)> {
-        if architecture.properties().lacks_clone {
+    fn search(&self, config: &ClusterConfig, calls: &[(NodeId, Call)]) -> Result<(Option<Counterexample>, Value)> {
+        if config.properties().lacks_clone {
             return Err(error("--exhaustive must clone the process: use `Servers::new` or `Servers::with_clone`"));
         }
         let writes = calls.iter().filter(|(_, call)| call.op.is_write()).count();
@@ -301,7 +301,7 @@ impl EveryOrder {
         let Self { drops, duplicates, crashes, timers, states, .. } = *self;
         let bounds = Bounds { drops, duplicates, crashes, timers, states };
         let bar = progress(states, "{spinner} {human_pos} states");
-        let explored = explore(architecture, calls, bounds, &mut |states| {
+        let explored = explore(config, calls, bounds, &mut |states| {
             bar.set_position(states);
             true
         });
@@ -314,8 +314,8 @@ impl EveryOrder {
         let faults = [("drops", drops), ("duplicates", duplicates), ("crashes", crashes), ("timers", timers)];
         let faults =
             faults.into_iter().filter(|(_, most)| *most > 0).map(|(name, most)| format!("{name} up to {most}"));
-        let setting = setting(architecture.servers, &faults.collect::<Vec<_>>());
-        let claims: Vec<String> = architecture.own_claims().iter().map(Claim::title).collect();
+        let setting = setting(config.servers, &faults.collect::<Vec<_>>());
+        let claims: Vec<String> = config.own_claims().iter().map(Claim::title).collect();
         let checked = [claims, vec!["invariants".into()]].concat().join(", ");
         let result = match (&explored.found, explored.is_complete) {
             (Some(_), _) if explored.is_nearest => "found a violation on one of the shortest paths",

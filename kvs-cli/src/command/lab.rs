@@ -8,7 +8,7 @@ use std::{env, thread};
 
 use clap::Args;
 use kvs_labs::{LABS, Lab, Test};
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use serde::Serialize;
 use serde_json::json;
 
@@ -203,14 +203,14 @@ fn find_lab(name: &str) -> Result<&'static Lab> {
     kvs_labs::find(name).ok_or_else(|| error(format!("the labs are {}", LABS.map(|lab| lab.name).join(" and "))))
 }
 
-fn load(file: &str) -> Result<Architecture> {
+fn load(file: &str) -> Result<ClusterConfig> {
     let text = output::open(file).and_then(|source| io::read_to_string(source.take(FILE_BYTES_MAX + 1)));
     let text = text.map_err(|why| error(format!("{file}: {why}")))?;
     if text.len() as u64 > FILE_BYTES_MAX {
         return Err(error(format!("{file}: a solution may have at most {FILE_BYTES_MAX} bytes")));
     }
     match kvs_interpreter::load(file, &text) {
-        Ok(store) => Ok(store.architecture()),
+        Ok(store) => Ok(store.config()),
         Err(why) => Err(error(format!("{file}:{}:{}: {}", why.line, why.column, why.message))),
     }
 }

@@ -45,7 +45,7 @@ pub(super) struct Arguments {
 impl Arguments {
     pub(super) fn execute(self, before: Connection, format: Format) -> Result<Status> {
         let (servers, secret) = self.connection.resolve(before)?;
-        let store = find(&servers, secret.as_ref())?.0.architecture;
+        let store = find(&servers, secret.as_ref())?.0.config;
         if !store.workload().has_keys() {
             return Err(error("load sends puts and gets, but this store keeps a counter or a set"));
         }

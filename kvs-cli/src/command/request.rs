@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use kvs_process::model::{KVSOperation, Key, Keyless, Outcome, Value, Version};
 use kvs_process::options::parse_span;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::time::Span;
 use kvs_sim::schedule::{Schedule, Statement};
 use serde_json::json;
@@ -161,7 +161,7 @@ impl Command {
         let outcomes = match order {
             Order::Call(op) => vec![session.call(op)?],
             Order::Line(line) => {
-                let operations = parse_line(&line, session.architecture())?;
+                let operations = parse_line(&line, session.config())?;
                 session.call_all(operations)?
             }
             Order::Subscribe(prefix) => {
@@ -255,11 +255,11 @@ fn parse_version(text: &str) -> std::result::Result<Version, &'static str> {
 }
 
 /// Returns the operations of a line of a schedule. A transaction has several.
-fn parse_line(line: &str, store: &Architecture) -> Result<Vec<KVSOperation>> {
-    if line.starts_with("txn") && !store.has_transactions() {
+fn parse_line(line: &str, config: &ClusterConfig) -> Result<Vec<KVSOperation>> {
+    if line.starts_with("txn") && !config.has_transactions() {
         return Err(error("this store has no transactions: start one with `kvs serve transactions`"));
     }
-    let parsed = Schedule::parse_for(line, store.clone()).map_err(|why| error(format!("{line}: {}", why.problem)))?;
+    let parsed = Schedule::parse_for(line, config.clone()).map_err(|why| error(format!("{line}: {}", why.problem)))?;
     let operations = parsed.lines.into_iter().map(|parsed| match parsed.statement {
         Statement::Call { call, expect: None, .. } if parsed.number == 1 && call.to.is_none() => Ok(call.op.clone()),
         _ => Err(error(format!("{line}: this works only in a schedule; see kvs run --help"))),

@@ -5,7 +5,7 @@ use std::path::Path;
 use clap::ValueEnum;
 use kvs_check::Budget;
 use kvs_process::data::quotes::quoted;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
 use kvs_sim::check::explain::Experiment;
 use kvs_sim::check::{Anomaly, LiveCheck, play};
@@ -101,13 +101,13 @@ impl Arguments {
 
     fn replay(&self, name: &str, schedule: &Schedule, format: Format) -> Result<Status> {
         let schedule = &mut schedule.clone();
-        kvs_process::store::guard::protect(&mut schedule.architecture);
+        kvs_process::store::guard::protect(&mut schedule.config);
         let spinner = progress(0, "{spinner} simulating, {elapsed}");
         let mut trace = Trace::default();
         let outcome = if self.quiet { verify(schedule, &mut ()) } else { verify(schedule, &mut trace) };
         let steps = if self.quiet { Vec::new() } else { self.steps(schedule, &trace, &outcome) };
         drop(spinner);
-        let store = store_words(&schedule.architecture);
+        let store = store_words(&schedule.config);
         if format == Format::Json {
             let (findings, failure) = (findings(&outcome), outcome.failure.as_ref().map(ToString::to_string));
             let object = json!({
@@ -196,7 +196,7 @@ impl Explained {
             kind,
             at_us: report.counterexample.at.as_us(),
             sentences: lines(report),
-            prevented_by: fixed.map(|fixed| store_words(&fixed.recording.architecture)),
+            prevented_by: fixed.map(|fixed| store_words(&fixed.recording.config)),
             replay: fixed
                 .map(|Experiment { recording, at, .. }| format!("{}at {at}\n", Schedule::from_recording(recording))),
             small_run: small.map(|small| SmallRun {
@@ -232,7 +232,7 @@ const UNDECIDED: &str = "undecided";
 /// Explains the first violation of what the store guarantees, and the first anomaly unless that is the same.
 fn findings(outcome: &ScheduleOutcome) -> Vec<Explained> {
     let _spinner = progress(0, "{spinner} checking the guarantees, {elapsed}");
-    let mut check = RunCheck::new(&outcome.recording.architecture, true);
+    let mut check = RunCheck::new(&outcome.recording.config, true);
     let violation = first_found(&mut check, &outcome.recording, outcome.end);
     let explained = violation.as_ref().and_then(Counterexample::anomaly).map(|anomaly| anomaly.subject);
     let mut findings = Vec::from_iter(violation.iter().map(|found| Explained::new(VIOLATION, &Report::of_run(found))));
@@ -253,12 +253,12 @@ fn first_anomaly(ScheduleOutcome { recording, history, end, .. }: &ScheduleOutco
     if history.operations().len() <= SHORT_MAX {
         return Anomaly::first(recording, *end, Budget::GLANCE);
     }
-    let mut check = LiveCheck::new(&recording.architecture);
+    let mut check = LiveCheck::new(&recording.config);
     let mut runner = Runner::new(recording.clone(), &mut check);
     while runner.has_step_by(*end) && runner.step(&mut check) {
         let last_input = runner.inputs().last().map_or(Time::ZERO, |(at, _)| at.time);
         check.look_for_missing_values(runner.world(), runner.inputs());
-        check.look_for_lost_writes(1, &recording.architecture, runner.world(), last_input);
+        check.look_for_lost_writes(1, &recording.config, runner.world(), last_input);
         if let Some(anomaly) = check.take() {
             return Some(anomaly);
         }
@@ -273,13 +273,13 @@ pub(super) fn parse(name: &str, options: &[String]) -> Result<Schedule> {
     if options.is_empty() {
         return Ok(schedule);
     }
-    Schedule::parse_for(&text, set_options(schedule.architecture, options)?).map_err(invalid)
+    Schedule::parse_for(&text, set_options(schedule.config, options)?).map_err(invalid)
 }
 
 /// Returns a store with the options that differ from its defaults, as in the first line of a schedule.
-fn store_words(architecture: &Architecture) -> String {
-    let options = architecture.changes().map(|(option, value)| format!(" {}={value}", option.name));
-    let name = file_named(architecture.name()).map_or(architecture.info().common_name(), |file| &file.path);
+fn store_words(config: &ClusterConfig) -> String {
+    let options = config.changes().map(|(option, value)| format!(" {}={value}", option.name));
+    let name = file_named(config.name()).map_or(config.info().common_name(), |file| &file.path);
     quoted(name).into_owned() + &options.collect::<String>()
 }
 
@@ -287,7 +287,7 @@ fn print_export(name: &str, options: &[String], export: Export) -> Result<Status
     let ScheduleOutcome { recording, history, failure, .. } = play(&parse(name, options)?, &mut ());
     let mut text = String::new();
     let written = match export {
-        Export::Jepsen => export::jepsen(&mut text, &recording.architecture, &history),
+        Export::Jepsen => export::jepsen(&mut text, &recording.config, &history),
     };
     written.map_err(|why| error(format!("{name}: can't export this run: {why}")))?;
     print(text)?;

@@ -7,13 +7,13 @@ use std::{io, thread};
 
 use clap::value_parser;
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, Names};
+use kvs_process::store::{ClusterConfig, Names};
 use serde_json::json;
 
 use super::output::{BOLD, Format, Status, paint, say, warn};
 use crate::cluster::{Cluster, Settings};
 use crate::maelstrom::{self, Workload};
-use crate::network::ClusterConfig;
+use crate::network::Deployment;
 use crate::seal::Secret;
 use crate::server::{Server, check_encoding};
 use crate::survival::Availability;
@@ -91,10 +91,10 @@ struct Member {
 impl Arguments {
     pub(super) fn execute(self, format: Format) -> Result<Status> {
         let words = [std::slice::from_ref(&self.store), &self.options].concat();
-        let architecture = parse_store(&words)?;
-        check_encoding(&architecture)?;
+        let config = parse_store(&words)?;
+        check_encoding(&config)?;
         if let Some(workload) = self.maelstrom {
-            return maelstrom::run(&architecture, workload, self.data.as_deref()).map(|()| Status::Success);
+            return maelstrom::run(&config, workload, self.data.as_deref()).map(|()| Status::Success);
         }
         if self.until_eof {
             thread::spawn(|| {
@@ -105,14 +105,14 @@ impl Arguments {
         }
         let data = self.data.clone().unwrap_or_else(|| Path::new("kvs-data").join(&self.store));
         match self.member.id.as_deref().zip(self.member.peers.as_deref()) {
-            Some((id, peers)) => self.run_member(&architecture, id, peers, data),
-            None => check_restart(&architecture, &data).and_then(|()| self.run_cluster(&words, &data, format)),
+            Some((id, peers)) => self.run_member(&config, id, peers, data),
+            None => check_restart(&config, &data).and_then(|()| self.run_cluster(&words, &data, format)),
         }
     }
 
-    fn run_member(&self, architecture: &Architecture, id: &str, peers: &str, data: PathBuf) -> Result<Status> {
-        let nodes = id.split(',').map(|name| node(architecture, "--id", name)).collect::<Result<BTreeSet<_>>>()?;
-        let addresses = parse_peers(architecture, peers)?;
+    fn run_member(&self, config: &ClusterConfig, id: &str, peers: &str, data: PathBuf) -> Result<Status> {
+        let nodes = id.split(',').map(|name| node(config, "--id", name)).collect::<Result<BTreeSet<_>>>()?;
+        let addresses = parse_peers(config, peers)?;
         let mut processes = BTreeMap::<String, Vec<NodeId>>::new();
         for (node, address) in &addresses {
             processes.entry(address.clone()).or_default().push(*node);
@@ -122,12 +122,12 @@ impl Arguments {
             secret: self.secret.as_deref().map(Secret::read).transpose()?,
             allows_faults: self.member.allow_faults,
             prints_events: self.events,
-            ..Server::new(ClusterConfig { architecture: architecture.clone(), addresses }, nodes, data)
+            ..Server::new(Deployment { config: config.clone(), addresses }, nodes, data)
         }
         .start()?;
         if !self.member.quiet {
             log(format_args!("{id} accepts connections at {}", running.address()));
-            survival::warnings(architecture, &processes.into_values().collect::<Vec<_>>()).iter().for_each(warn);
+            survival::warnings(config, &processes.into_values().collect::<Vec<_>>()).iter().for_each(warn);
         }
         Err(running.wait())
     }
@@ -153,7 +153,7 @@ impl Arguments {
 
     /// Prints where the processes run, which of them must not die, and how to send a request.
     fn announce(&self, cluster: &Cluster, data: &Path, format: Format) -> Result<()> {
-        let (store, addresses) = (cluster.architecture(), cluster.addresses());
+        let (store, addresses) = (cluster.config(), cluster.addresses());
         for (member, address) in addresses.iter().enumerate() {
             let Some(process) = cluster.process_id(member) else { continue };
             let names = cluster.names(member);
@@ -186,10 +186,10 @@ impl Arguments {
 }
 
 /// Fails if the store has run in this folder, and would never answer again.
-fn check_restart(architecture: &Architecture, data: &Path) -> Result<()> {
-    let names = Names::new(architecture);
-    let has_run = architecture.server_ids().all(|node| files::has_run(&data.join(names.name(node))));
-    if has_run && survival::without(architecture, &[]) == Availability::Stopped {
+fn check_restart(config: &ClusterConfig, data: &Path) -> Result<()> {
+    let names = Names::new(config);
+    let has_run = config.server_ids().all(|node| files::has_run(&data.join(names.name(node))));
+    if has_run && survival::without(config, &[]) == Availability::Stopped {
         return Err(error(format!(
             "this store has run in {}, and stops for good when all its processes end, because its data is only in \
              their memory. Remove that folder, or choose another --data",
@@ -209,7 +209,7 @@ fn wait_for_start(cluster: &mut Cluster) -> Result<()> {
     let absent: Vec<usize> = (0..cluster.size()).filter(|member| !cluster.is_up(*member)).collect();
     let nodes: Vec<NodeId> = absent.iter().flat_map(|member| cluster.nodes(*member)).copied().collect();
     let names = absent.iter().map(|member| cluster.names(*member)).collect::<Vec<_>>().join(" and ");
-    let rest = match survival::without(cluster.architecture(), &nodes) {
+    let rest = match survival::without(cluster.config(), &nodes) {
         Availability::All => "the store goes on",
         Availability::Partial => "some keys are unavailable",
         Availability::Stopped => {
@@ -225,20 +225,20 @@ fn wait_for_start(cluster: &mut Cluster) -> Result<()> {
     Ok(())
 }
 
-fn node(architecture: &Architecture, option: &str, name: &str) -> Result<NodeId> {
-    let names = Names::new(architecture);
-    names.node(name).filter(|node| architecture.is_server(*node)).ok_or_else(|| {
-        let servers: Vec<_> = architecture.server_ids().map(|node| names.name(node)).collect();
+fn node(config: &ClusterConfig, option: &str, name: &str) -> Result<NodeId> {
+    let names = Names::new(config);
+    names.node(name).filter(|node| config.is_server(*node)).ok_or_else(|| {
+        let servers: Vec<_> = config.server_ids().map(|node| names.name(node)).collect();
         error(format!("{option}: there is no node `{name}`; this store has {}", servers.join(", ")))
     })
 }
 
-fn parse_peers(architecture: &Architecture, peers: &str) -> Result<BTreeMap<NodeId, String>> {
+fn parse_peers(config: &ClusterConfig, peers: &str) -> Result<BTreeMap<NodeId, String>> {
     let mut addresses = BTreeMap::new();
     for peer in peers.split(',') {
         let malformed = || error(format!("--peers: expected NODE=HOST:PORT, not `{peer}`"));
         let (name, address) = peer.split_once('=').ok_or_else(malformed)?;
-        if addresses.insert(node(architecture, "--peers", name)?, address.to_owned()).is_some() {
+        if addresses.insert(node(config, "--peers", name)?, address.to_owned()).is_some() {
             return Err(error(format!("--peers has two addresses for {name}: leave one out")));
         }
     }

@@ -2,7 +2,7 @@
 
 use kvs_core::catalog::stores;
 use kvs_process::message::MessageKind;
-use kvs_process::store::{Architecture, Store};
+use kvs_process::store::{ClusterConfig, Store};
 use kvs_sim::schedule::{message_kinds, timer_names};
 use serde_json::{Value, json};
 
@@ -28,7 +28,7 @@ impl Arguments {
             (None, Format::Json) => stores().iter().try_for_each(|store| say!("{}", to_json(store)))?,
             (Some(name), _) => {
                 let store = source::store(&name)?;
-                describe(store, &set_options(store.architecture(), &self.options)?, format)?;
+                describe(store, &set_options(store.config(), &self.options)?, format)?;
             }
         }
         Ok(Status::Success)
@@ -53,14 +53,14 @@ fn to_json(store: &Store) -> Value {
     json!({ "names": names(store), "title": store.title, "summary": store.summary })
 }
 
-fn describe(store: &Store, architecture: &Architecture, format: Format) -> Result<()> {
-    let claims = architecture.claims();
+fn describe(store: &Store, config: &ClusterConfig, format: Format) -> Result<()> {
+    let claims = config.claims();
     if format == Format::Json {
         let guarantees = claims.iter().map(|claim| {
             let conditions: Vec<_> = claim.ended_by.iter().map(|fault| fault.condition()).collect();
             json!({ "name": claim.guarantee.name(), "conditions": conditions })
         });
-        let options = architecture.options().map(|(option, value)| {
+        let options = config.options().map(|(option, value)| {
             let (value, values) = (value.to_string(), option.kind.to_string());
             json!({ "name": option.name, "value": value, "values": values, "help": option.help })
         });
@@ -68,8 +68,8 @@ fn describe(store: &Store, architecture: &Architecture, format: Format) -> Resul
         object["guarantees"] = guarantees.collect();
         object["options"] = options.collect();
         let describe = |kind: &MessageKind| json!({ "name": kind.name, "meaning": kind.meaning });
-        object["messages"] = message_kinds(architecture).iter().map(describe).collect();
-        object["timers"] = timer_names(architecture).into();
+        object["messages"] = message_kinds(config).iter().map(describe).collect();
+        object["timers"] = timer_names(config).into();
         return say!("{object}");
     }
     say!("{}", paint(BOLD, store.title))?;
@@ -86,12 +86,12 @@ fn describe(store: &Store, architecture: &Architecture, format: Format) -> Resul
         say!("  none with these options")?;
     }
     say!("\n{}, for `deliver`, `hold`, `drop` and `hide` in a schedule", paint(BOLD, "Messages"))?;
-    for kind in message_kinds(architecture) {
+    for kind in message_kinds(config) {
         say!("  {:<17}{}", kind.name, kind.meaning)?;
     }
-    say!("\n{}, for `fire`\n  {}", paint(BOLD, "Timers"), timer_names(architecture).join(", "))?;
+    say!("\n{}, for `fire`\n  {}", paint(BOLD, "Timers"), timer_names(config).join(", "))?;
     say!("\n{}", paint(BOLD, "Options"))?;
-    for (option, value) in architecture.options() {
+    for (option, value) in config.options() {
         let setting = paint(BOLD, format_args!("{}={value}", option.name));
         say!("  {setting}  {}\n      {}", paint(DIM, format_args!("({})", option.kind)), option.help)?;
     }

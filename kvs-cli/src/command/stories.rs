@@ -79,5 +79,5 @@ pub(super) fn linked(name: &str) -> Result<String> {
 
 /// Whether a schedule is one of this store.
 fn is_of(text: &str, store: &Store) -> bool {
-    Schedule::parse(text).is_ok_and(|schedule| schedule.architecture.name() == store.name)
+    Schedule::parse(text).is_ok_and(|schedule| schedule.config.name() == store.name)
 }

@@ -41,7 +41,7 @@ pub(super) struct Arguments {
 }
 
 fn engines() -> impl Iterator<Item = &'static str> {
-    let choices = match versioned::store().architecture().options().find(|(option, _)| option.name == "engine") {
+    let choices = match versioned::store().config().options().find(|(option, _)| option.name == "engine") {
         Some((OptionSpec { kind: Kind::Choice(choices), .. }, _)) => *choices,
         _ => &[],
     };
@@ -101,7 +101,7 @@ fn describe(config: &StressConfig, report: &StressReport) -> String {
     let requests = config.clients.iter().any(|client| client.packet_loss != Probability::NEVER);
     let faults = [("lost requests", requests), ("lost replies", config.server_packet_loss != Probability::NEVER)];
     let faults: Vec<_> = faults.into_iter().filter(|(_, is_on)| *is_on).map(|(name, _)| name).collect();
-    setting(report.recording.architecture.servers, &faults)
+    setting(report.recording.config.servers, &faults)
 }
 
 fn mean_latency(client: &ClientReport) -> Span {

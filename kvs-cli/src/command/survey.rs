@@ -63,10 +63,8 @@ struct Measured {
 
 impl Measured {
     fn new(store: &Store, seeds: &Range<u64>) -> Self {
-        let architecture = store.architecture();
-        let trial = |faults| {
-            Some((faults, worst(&architecture, faults, seeds.clone())?, cost(&architecture, faults, seeds.start)))
-        };
+        let config = store.config();
+        let trial = |faults| Some((faults, worst(&config, faults, seeds.clone())?, cost(&config, faults, seeds.start)));
         Self { trials: SURVEYED.into_iter().filter_map(trial).collect() }
     }
 

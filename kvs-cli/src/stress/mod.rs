@@ -12,7 +12,7 @@ use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Value};
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Purpose, Stream};
 use kvs_process::store::component::versioned::VersionedOptions;
-use kvs_process::store::{Architecture, Guarantee, LinkOptions, OptionError, StorageOptions};
+use kvs_process::store::{ClusterConfig, Guarantee, LinkOptions, OptionError, StorageOptions};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Judge, Proof, Run};
 use kvs_sim::explore::{Counterexample, first_violation_of};
@@ -92,7 +92,7 @@ impl StressReport {
 
 /// Runs clients against a server of versioned values.
 pub struct ServerRunner<'a> {
-    config: &'a StressConfig,
+    stress: &'a StressConfig,
     random: Stream,
     runner: Runner,
     /// The number of history events that have been counted.
@@ -110,42 +110,42 @@ struct ClientState {
 
 impl<'a> ServerRunner<'a> {
     /// Creates the clients and a server with this engine, a value of the option `engine`.
-    pub fn new(config: &'a StressConfig, engine: &str, seed: u64) -> Result<Self, OptionError> {
-        Ok(Self::of(config, architecture(config, engine)?, seed))
+    pub fn new(stress: &'a StressConfig, engine: &str, seed: u64) -> Result<Self, OptionError> {
+        Ok(Self::of(stress, cluster_for(stress, engine)?, seed))
     }
 
-    fn of(config: &'a StressConfig, architecture: Architecture, seed: u64) -> Self {
-        let nodes = architecture.client_ids();
-        let runner = Runner::new(Recording::new(architecture, seed), &mut ());
+    fn of(stress: &'a StressConfig, config: ClusterConfig, seed: u64) -> Self {
+        let nodes = config.client_ids();
+        let runner = Runner::new(Recording::new(config, seed), &mut ());
         let worker = |(node, client): (NodeId, &StressClient)| ClientState {
             node,
             next: Some(Time::ZERO),
             values: 0,
             report: ClientReport { name: client.name.clone(), ..ClientReport::default() },
         };
-        let clients = nodes.zip(&config.clients).map(worker).collect();
+        let clients = nodes.zip(&stress.clients).map(worker).collect();
         let random = Stream::new(seed, Purpose::Workload);
-        Self { config, random, runner, counted: 0, clients }
+        Self { stress, random, runner, counted: 0, clients }
     }
 
     /// Returns a fresh runner with one more option of the store set.
     pub fn with(self, name: &str, value: &str) -> Result<Self, OptionError> {
-        let mut architecture = self.runner.architecture().clone();
-        architecture.set(name, value)?;
+        let mut config = self.runner.config().clone();
+        config.set(name, value)?;
         // Each client has its own options, which need the new value, too.
-        if let Some(clerk) = &architecture.client.clerk {
-            for own in &mut architecture.own_clients {
+        if let Some(clerk) = &config.client.clerk {
+            for own in &mut config.own_clients {
                 let request_loss = own.clerk.as_ref().map_or(clerk.request_loss, |clerk| clerk.request_loss);
                 own.clerk = Some(ClerkOptions { request_loss, ..clerk.clone() });
             }
         }
-        Ok(Self::of(self.config, architecture, self.runner.recording().seed))
+        Ok(Self::of(self.stress, config, self.runner.recording().seed))
     }
 
     /// Lets clients work for the configured duration, reads every key, and checks the history. Calls `progress` with
     /// the simulated time about every 100 ms.
     pub fn run(mut self, mut progress: impl FnMut(Span)) -> StressReport {
-        let end = Time::ZERO + self.config.duration;
+        let end = Time::ZERO + self.stress.duration;
         let mut reported = Time::ZERO;
         while self.now() < end {
             self.begin(end);
@@ -155,11 +155,11 @@ impl<'a> ServerRunner<'a> {
                 progress(reported.since(Time::ZERO));
             }
         }
-        progress(self.config.duration);
+        progress(self.stress.duration);
         self.finish_operations();
         let kept = self.read_all();
         let run = Run::so_far(&self.runner);
-        let judgement = Judge::new(run.architecture).judge_only(Guarantee::Linearizability, &run, Budget::PATIENT);
+        let judgement = Judge::new(run.config).judge_only(Guarantee::Linearizability, &run, Budget::PATIENT);
         let linearizable = judgement.map_or(Verdict::Undecided(Undecided::Unknown), |judgement| judgement.verdict);
         StressReport {
             clients: self.clients.into_iter().map(|client| client.report).collect(),
@@ -187,7 +187,7 @@ impl<'a> ServerRunner<'a> {
     }
 
     fn draw(&mut self, index: usize) -> Option<KVSOperation> {
-        let keys = &self.config.clients.get(index)?.keys;
+        let keys = &self.stress.clients.get(index)?.keys;
         let key = keys.get(self.random.choose(u32::try_from(keys.len()).ok()?) as usize)?.clone();
         if self.random.choose(2) == 0 {
             return Some(KVSOperation::Get(key));
@@ -222,13 +222,13 @@ impl<'a> ServerRunner<'a> {
             let HistoryEvent::Returned(index) = *event else { continue };
             let operation = &self.runner.history().operations()[index];
             let Some(at) = self.clients.iter().position(|client| client.node == operation.client()) else { continue };
-            let (worker, config) = (&mut self.clients[at], &self.config.clients[at]);
+            let (worker, client) = (&mut self.clients[at], &self.stress.clients[at]);
             let (ended, failed) = match &operation.ended {
                 Some(ended) => (ended.at, !ended.outcome.is_success()),
                 None => continue,
             };
             worker.report.count(operation);
-            worker.next = Some(ended + if failed { config.error_sleep } else { config.success_sleep });
+            worker.next = Some(ended + if failed { client.error_sleep } else { client.success_sleep });
         }
         self.counted = self.runner.history().events().len();
     }
@@ -246,7 +246,7 @@ impl<'a> ServerRunner<'a> {
     /// Reads every key with the first client, and retries each read up to 100 times.
     fn read_all(&mut self) -> Vec<(Key, Option<KVSResponse>)> {
         const TRIES: u32 = 100;
-        let mut keys: Vec<Key> = self.config.clients.iter().flat_map(|client| client.keys.iter().cloned()).collect();
+        let mut keys: Vec<Key> = self.stress.clients.iter().flat_map(|client| client.keys.iter().cloned()).collect();
         keys.sort_unstable();
         keys.dedup();
         let Some(reader) = self.clients.first().map(|client| client.node) else { return Vec::new() };
@@ -259,28 +259,28 @@ impl<'a> ServerRunner<'a> {
     }
 }
 
-fn architecture(config: &StressConfig, engine: &str) -> Result<Architecture, OptionError> {
-    let defaults = versioned::store().architecture();
+fn cluster_for(stress: &StressConfig, engine: &str) -> Result<ClusterConfig, OptionError> {
+    let defaults = versioned::store().config();
     let clerk = defaults.client.clerk.clone().unwrap_or_default();
     let of_client = |client: &StressClient| ClientOptions {
         retry_after: REPLY_TIMEOUT + client.error_sleep,
-        retries: config.max_retries,
+        retries: stress.max_retries,
         clerk: Some(ClerkOptions { request_loss: client.packet_loss, ..clerk.clone() }),
         ..defaults.client.clone()
     };
     let storage = match defaults.storage {
         StorageOptions::Versioned(options) => {
-            StorageOptions::Versioned(VersionedOptions { reply_loss: config.server_packet_loss, ..options })
+            StorageOptions::Versioned(VersionedOptions { reply_loss: stress.server_packet_loss, ..options })
         }
         other => other,
     };
-    let mut architecture = Architecture {
-        clients: u32::try_from(config.clients.len()).unwrap_or(u32::MAX),
-        own_clients: config.clients.iter().map(of_client).collect(),
+    let mut config = ClusterConfig {
+        clients: u32::try_from(stress.clients.len()).unwrap_or(u32::MAX),
+        own_clients: stress.clients.iter().map(of_client).collect(),
         storage,
         links: LinkOptions { latency_min: Span::from_ms(1), latency_max: Span::from_ms(5), ..defaults.links },
         ..defaults
     };
-    architecture.set("engine", engine)?;
-    Ok(architecture)
+    config.set("engine", engine)?;
+    Ok(config)
 }

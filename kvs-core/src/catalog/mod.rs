@@ -10,7 +10,7 @@ use alloc::vec::Vec;
 
 use kvs_process::options::OptionSpec;
 pub use kvs_process::store::catalog::{InstallError, add, install};
-use kvs_process::store::{Architecture, Store, catalog};
+use kvs_process::store::{ClusterConfig, Store, catalog};
 
 use crate::stores;
 
@@ -87,20 +87,20 @@ pub fn timer_names() -> Vec<&'static str> {
     catalog::timer_names()
 }
 
-/// Returns this architecture as a variant of the store from which the fewest options lead to it, so that a link or a
+/// Returns this configuration as a variant of the store from which the fewest options lead to it, so that a link or a
 /// schedule can name it. None if no store leads to it.
-pub fn identify(architecture: &Architecture) -> Option<Architecture> {
+pub fn identify(config: &ClusterConfig) -> Option<ClusterConfig> {
     let variant = |store: &Store| {
-        let mut variant = store.architecture();
+        let mut variant = store.config();
         if let Some(choice) = store.protocols {
-            variant.set(choice.option.name, architecture.protocol.part().name).ok()?;
+            variant.set(choice.option.name, config.protocol.part().name).ok()?;
         }
         // Twice, because an option can bring others, or reset them.
-        for (option, value) in architecture.options().chain(architecture.options()) {
+        for (option, value) in config.options().chain(config.options()) {
             // The comparison below shows whether an option that the store lacks makes a difference.
             let _is_set = variant.set(option.name, &value.to_string());
         }
-        (variant == Architecture { store: Some(store.clone()), ..architecture.clone() }).then_some(variant)
+        (variant == ClusterConfig { store: Some(store.clone()), ..config.clone() }).then_some(variant)
     };
     stores().iter().filter_map(variant).min_by_key(|variant| variant.changes().count())
 }

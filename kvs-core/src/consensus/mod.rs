@@ -10,5 +10,4 @@ mod replica_context;
 pub(crate) mod test_host;
 
 pub use agreement::{Agreement, Progress, Unasked};
-use kvs_process::replication::{LogCommand, Members, ReadMode};
 pub use replica_context::{FOREIGN_SNAPSHOT, ReplicaContext, Reply};

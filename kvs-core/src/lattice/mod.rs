@@ -32,9 +32,7 @@ pub use causal_wrapper::CausalWrapper;
 pub use counter::{GrowOnlyCounter, UpDownCounter};
 pub use dom_pair::DomPair;
 pub use joined_clock::JoinedClock;
-use kvs_process::model::{
-    BrokenLaw, CausalVersion, Dependencies, Dot, HybridTimestamp, Merge, ReplicaId, VectorClock, check_laws, is_at_most,
-};
+use kvs_process::model::{CausalVersion, Dependencies, Dot, HybridTimestamp, Merge, ReplicaId, VectorClock};
 pub use lww::{Lww, LwwWrapper};
 pub use map_union::{MapUnion, MapUnionWithTombstones};
 pub use mv_register::MvRegister;

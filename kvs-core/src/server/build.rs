@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use kvs_process::model::MachineState;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::component::values::Values;
-use kvs_process::store::{Architecture, StorageOptions};
+use kvs_process::store::{ClusterConfig, StorageOptions};
 
 use super::proxy::ShardProxy;
 use super::{DirectServer, ReplicatedLog};
@@ -18,57 +18,62 @@ use crate::storage::transactions::Records;
 use crate::storage::{Entries, Group, KVSCore, LatticeKVSCore, Machine};
 
 /// Creates servers that execute requests as they arrive, and their proxy if they have one.
-pub fn direct_servers(store: &Architecture, gossip: Option<&GossipConfig>) -> Vec<Server> {
-    let map = Arc::new(store.first_map());
-    let entries = match store.storage {
+pub fn direct_servers(config: &ClusterConfig, gossip: Option<&GossipConfig>) -> Vec<Server> {
+    let map = Arc::new(config.first_map());
+    let entries = match config.storage {
         StorageOptions::Lattice(values) => {
-            Entries::Lattice(LatticeKVSCore::new(values, store.custom.values.clone(), store.server.timestamps))
+            Entries::Lattice(LatticeKVSCore::new(values, config.custom.values.clone(), config.server.timestamps))
         }
         _ => Entries::Core(KVSCore::default()),
     };
-    let (servers, options): (Arc<[NodeId]>, _) = (store.server_ids().collect(), Arc::new(store.server.clone()));
-    let gossip = gossip.map(|config| Arc::new(config.clone()));
-    let sharding = store.sharding.as_ref().map(|shards| Arc::new(shards.options.clone()));
+    let (servers, options): (Arc<[NodeId]>, _) = (config.server_ids().collect(), Arc::new(config.server.clone()));
+    let gossip = gossip.map(|gossip| Arc::new(gossip.clone()));
+    let sharding = config.sharding.as_ref().map(|shards| Arc::new(shards.options.clone()));
     let server = |me: NodeId| {
-        if let Some(shards) = &store.sharding
-            && store.proxy() == Some(me)
+        if let Some(shards) = &config.sharding
+            && config.proxy() == Some(me)
         {
             let proxy = ShardProxy::new(shards, map.clone());
             return Server::new::<ShardProxy, _>(Arc::new(proxy), servers.clone()).without_values();
         }
-        let gossip = gossip.as_ref().map(|config| EpidemicGossip::new(config.clone(), servers.clone(), me));
+        let gossip = gossip.as_ref().map(|gossip| EpidemicGossip::new(gossip.clone(), servers.clone(), me));
         let sharding =
             sharding.as_ref().map(|options| Sharding::new(options.clone(), map.clone(), me, entries.clone()));
         let server = DirectServer::new(options.clone(), entries.clone(), gossip, sharding);
         let server = match &entries {
-            Entries::Lattice(empty) if checks_dependencies(store) => server.checking_dependencies(empty.clone()),
+            Entries::Lattice(empty) if checks_dependencies(config) => server.checking_dependencies(empty.clone()),
             _ => server,
         };
         Server::new::<DirectServer, _>(Arc::new(server), servers.clone())
     };
-    store.server_ids().map(server).collect()
+    config.server_ids().map(server).collect()
 }
 
 /// Whether replicas hold a write back until its dependencies are at their site. A single site always has them.
-pub fn checks_dependencies(store: &Architecture) -> bool {
-    store.storage == StorageOptions::Lattice(Values::CausalWrapper) && store.sites() > 1
+pub fn checks_dependencies(config: &ClusterConfig) -> bool {
+    config.storage == StorageOptions::Lattice(Values::CausalWrapper) && config.sites() > 1
 }
 
 /// Creates a server that executes requests in the order on which a protocol agrees.
-pub fn replicated_log<A: Agreement>(store: &Architecture, me: NodeId, servers: &Arc<[NodeId]>, agreement: A) -> Server {
-    let state = match store.storage {
-        _ if let Some(machine) = &store.custom.machine => machine.clone(),
-        StorageOptions::Smr(config) => MachineState::new(KVStoreSMR::new(Arc::new(config))),
+pub fn replicated_log<A: Agreement>(
+    config: &ClusterConfig,
+    me: NodeId,
+    servers: &Arc<[NodeId]>,
+    agreement: A,
+) -> Server {
+    let state = match config.storage {
+        _ if let Some(machine) = &config.custom.machine => machine.clone(),
+        StorageOptions::Smr(smr) => MachineState::new(KVStoreSMR::new(Arc::new(smr))),
         StorageOptions::Transactions(options) => MachineState::new(Records::new(options)),
         _ => MachineState::new(KVSCore::default()),
     };
-    let machine = Machine::new(state, store.server.dedupe, first_group(store, me));
+    let machine = Machine::new(state, config.server.dedupe, first_group(config, me));
     Server::new::<ReplicatedLog<A>, _>(Arc::new(ReplicatedLog::new(machine, agreement)), servers.clone())
 }
 
 /// Returns the keys that a server's group owns at the start. None if all servers store all keys.
-pub fn first_group(store: &Architecture, server: NodeId) -> Option<Group> {
-    let shards = store.sharding.as_ref().filter(|_| store.is_ordered())?;
-    let servers = store.servers - u32::from(store.timestamp_server().is_some());
-    Some(Group::new(shards.moves.clone(), servers, store.home(server)?, Arc::new(store.first_map())))
+pub fn first_group(config: &ClusterConfig, server: NodeId) -> Option<Group> {
+    let shards = config.sharding.as_ref().filter(|_| config.is_ordered())?;
+    let servers = config.servers - u32::from(config.timestamp_server().is_some());
+    Some(Group::new(shards.moves.clone(), servers, config.home(server)?, Arc::new(config.first_map())))
 }

@@ -2,7 +2,7 @@
 
 use kvs_process::store::component::sharding::{Misrouted, ShardingOptions};
 use kvs_process::store::component::values::Values;
-use kvs_process::store::{Architecture, Figure, Shards, StorageOptions, Store, StoreInfo};
+use kvs_process::store::{ClusterConfig, Figure, Shards, StorageOptions, Store, StoreInfo};
 use kvs_process::time::Span;
 
 use crate::gossip::GossipConfig;
@@ -31,5 +31,5 @@ pub fn store() -> Store {
         ..GossipConfig::default()
     };
     let storage = StorageOptions::Lattice(Values::CausalWrapper);
-    Store::new(INFO, Architecture { clients: 3, storage, ..Architecture::new(gossip) }.sharded(shards))
+    Store::new(INFO, ClusterConfig { clients: 3, storage, ..ClusterConfig::new(gossip) }.sharded(shards))
 }

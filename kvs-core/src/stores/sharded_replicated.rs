@@ -15,5 +15,5 @@ const INFO: StoreInfo = StoreInfo {
 /// Returns the store with its default options.
 pub fn store() -> Store {
     let shards = Shards { replicas: 3, spares: 0, ..Shards::default() };
-    Store::new(INFO, super::replicated::store().architecture().sharded(shards))
+    Store::new(INFO, super::replicated::store().config().sharded(shards))
 }

@@ -32,7 +32,7 @@ struct Version<'a> {
 fn versions<'a>(run: Run<'a>, states: &'a [ServerState], key: &str) -> Vec<Version<'a>> {
     let mut versions: Vec<Version<'_>> = Vec::new();
     for state in states.iter().rev() {
-        if let Some(client) = state.from.filter(|from| !run.store.is_server(*from))
+        if let Some(client) = state.from.filter(|from| !run.config.is_server(*from))
             && let Some(held) = state.held.iter().find(|held| held.key == key && !held.clock.is_empty())
         {
             // A write of another key leaves this one as it was.
@@ -86,7 +86,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
             canvas.arrow("muted", (from + aside, above + CARD.0), (x - aside, y), 1.0);
         }
         let mut clock = Vec::new();
-        for node in run.store.server_ids().filter(|node| writes(&held.clock, *node) > 0) {
+        for node in run.config.server_ids().filter(|node| writes(&held.clock, *node) > 0) {
             clock.push(format!("{} {}", run.name(node), writes(&held.clock, node)));
         }
         let (hue, clock) = (run.hue_of(*client), format!("[{}]", clock.join(", ")));

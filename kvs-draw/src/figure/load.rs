@@ -73,14 +73,14 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
     let idle = samples.partition_point(|sample| sample.requests.called == 0).min(samples.len().saturating_sub(3) + 1);
     let samples = &samples[samples.len().saturating_sub(SAMPLES_MAX).max(idle.saturating_sub(1))..];
     let [first, _, .., last] = samples else { return canvas.empty("The chart begins after a second of traffic.") };
-    let servers = run.store.server_ids().take(last.servers.len()).filter(|node| !run.hides(*node));
+    let servers = run.config.server_ids().take(last.servers.len()).filter(|node| !run.hides(*node));
     let rows: Vec<NodeId> = servers.take(ROWS_MAX).collect();
     let names = rows.iter().map(|node| breadth("strong", run.name(*node)) + 2.0 * MARGIN);
     let (left, right) = (names.fold(38.0, f64::max), canvas.width - if canvas.is_narrow() { MARGIN } else { GUTTER });
     let span = last.time.since(first.time).as_us().max(5_000_000) as f64;
     let x = |time: Time| (left + (right - left) * time.since(first.time).as_us() as f64 / span).min(right);
     let leader = rows.iter().find(|node| last.servers[node.index()].leads);
-    let leader = leader.filter(|_| run.store.load.message_time.as_us() > 0);
+    let leader = leader.filter(|_| run.config.load.message_time.as_us() > 0);
     let height = run.view.height - if leader.is_some() { LEADER } else { 0.0 };
     let pitch = (height * 0.38 / rows.len().max(1) as f64).clamp(19.0, 76.0);
     // Below the chart are its times, and on a phone the names of its curves.
@@ -105,10 +105,10 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
     let called = curve(&|sample| sample.requests.called);
     let sent = curve(&|sample| sample.requests.called + sample.requests.retried);
     let answered = curve(&|sample| sample.requests.answered);
-    let request_us = run.store.load.request_time.as_us();
+    let request_us = run.config.load.request_time.as_us();
     // Servers that also work for each other have no limit that is this simple.
-    let has_peers = run.store.shard_size().unwrap_or(run.store.servers) > 1;
-    let shares = if run.store.is_ordered() || has_peers { 0 } else { run.store.asked_ids().count() as u64 };
+    let has_peers = run.config.shard_size().unwrap_or(run.config.servers) > 1;
+    let shares = if run.config.is_ordered() || has_peers { 0 } else { run.config.asked_ids().count() as u64 };
     let capacity = (shares * 1_000_000).checked_div(request_us).filter(|capacity| *capacity > 0);
     let top = sent.iter().chain(&answered).map(|point| point.1).fold(capacity.unwrap_or(0).max(10) as f64, f64::max);
     let top = rounded_up(top);
@@ -201,8 +201,8 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
             let (middle, load) = ((x(first.time) + x(last.time)) / 2.0, busy(phase.samples));
             let queue = phase.samples.iter().map(|sample| of(sample).queue).max().unwrap_or(0);
             let mut words = vec![format!("{load} % busy")];
-            let is_popular = phase.traffic.is_some_and(|(_, popular)| popular > 0) && run.store.sharding.is_some();
-            if is_popular && Key::new("k1").is_ok_and(|key| run.store.first_map().owns(*node, &key)) {
+            let is_popular = phase.traffic.is_some_and(|(_, popular)| popular > 0) && run.config.sharding.is_some();
+            if is_popular && Key::new("k1").is_ok_and(|key| run.config.first_map().owns(*node, &key)) {
                 words.push("has the popular key".into());
             }
             words.extend((queue > of(last).queue.max(2)).then(|| format!("queue up to {queue}")));
@@ -231,8 +231,8 @@ fn rounded_up(number: f64) -> f64 {
 fn divide_time(run: Run<'_>, canvas: &mut Canvas, leader: NodeId, samples: &[LoadSample], top: f64) {
     let busy = whole(rate(samples, &|sample| sample.servers[leader.index()].worked.as_us()) / 1e4).min(100);
     let requests = rate(samples, &|sample| sample.requests.handled[leader.index()]);
-    let asked = whole(requests * run.store.load.request_time.as_us() as f64 / 1e4).min(busy);
-    let others = run.store.groups().find(|group| group.contains(&leader.0)).map_or(0, |group| group.len() - 1);
+    let asked = whole(requests * run.config.load.request_time.as_us() as f64 / 1e4).min(busy);
+    let others = run.config.groups().find(|group| group.contains(&leader.0)).map_or(0, |group| group.len() - 1);
     canvas.text(
         "muted",
         (MARGIN, top + 14.0),

@@ -96,8 +96,8 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
     let states = &states[..states.partition_point(|state| state.step <= run.player.progress())];
     // Of several groups, the one that has changed last.
     let last = states.last().map_or(0, |state| state.node.0);
-    let group = run.store.groups().find(|group| group.contains(&last)).or(run.store.groups().next());
-    let has_log = |node: &NodeId| matches!(run.store.role(*node), Role::Server | Role::Replica);
+    let group = run.config.groups().find(|group| group.contains(&last)).or(run.config.groups().next());
+    let has_log = |node: &NodeId| matches!(run.config.role(*node), Role::Server | Role::Replica);
     let servers = group.into_iter().flatten().map(NodeId).filter(has_log);
     // Hidden servers have no row, but their copies count.
     let all: Vec<Row<'_>> = servers.filter_map(|node| Row::new(run, node, states)).collect();

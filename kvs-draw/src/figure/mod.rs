@@ -24,7 +24,7 @@ pub use diagram::{Axis, Circle, Controls, Cursor, Moves, Stop, Tone, is_plain};
 use kvs_process::model::Outcome;
 use kvs_process::process::NodeId;
 use kvs_process::status::LogEntry;
-use kvs_process::store::{Architecture, Figure};
+use kvs_process::store::{ClusterConfig, Figure};
 use kvs_process::time::Time;
 use kvs_sim::Operation;
 use kvs_sim::schedule::Front;
@@ -99,7 +99,7 @@ pub struct Drawing {
 
 /// Draws the present of a player.
 pub fn draw(figure: Figure, player: &Player, view: &View<'_>) -> Drawing {
-    let run = Run { player, view, store: player.architecture(), world: player.world() };
+    let run = Run { player, view, config: player.config(), world: player.world() };
     let anomaly = culprit::sentence(run);
     let note = anomaly.clone().filter(|_| culprit::is_noted(run, figure));
     let view = &View { height: view.height - if note.is_some() { canvas::NOTE } else { 0.0 }, ..*view };
@@ -134,8 +134,7 @@ pub fn draw(figure: Figure, player: &Player, view: &View<'_>) -> Drawing {
 pub fn draw_time_bar(player: &Player, width: f64) -> Drawing {
     let view = &View::new(width, 0.0);
     let mut canvas = Canvas::new(width.max(WIDTH_MIN));
-    let axis =
-        diagram::bar::draw(Run { player, view, store: player.architecture(), world: player.world() }, &mut canvas);
+    let axis = diagram::bar::draw(Run { player, view, config: player.config(), world: player.world() }, &mut canvas);
     let (root, description) = canvas.finish(Figure::Time, axis.height);
     Drawing { root, height: axis.height, description, axis: Some(axis) }
 }
@@ -168,7 +167,7 @@ impl Drawing {
 struct Run<'a> {
     player: &'a Player,
     view: &'a View<'a>,
-    store: &'a Architecture,
+    config: &'a ClusterConfig,
     world: &'a World,
 }
 
@@ -192,7 +191,7 @@ impl<'a> Run<'a> {
 
     /// Returns the color of a client. Servers have none.
     fn hue_of(self, node: NodeId) -> &'static str {
-        hue_of_client(self.store, node)
+        hue_of_client(self.config, node)
     }
 
     /// Returns the color of the person whose request an entry is.

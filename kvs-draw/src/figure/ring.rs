@@ -18,7 +18,7 @@ const TOKENS_MAX: usize = 20;
 const NAMED_MAX: usize = 12;
 
 fn color(run: Run<'_>, shard: &Shard) -> &'static str {
-    hue(shard.nodes.first().and_then(|node| run.store.shard_index(*node)).unwrap_or(0).into())
+    hue(shard.nodes.first().and_then(|node| run.config.shard_index(*node)).unwrap_or(0).into())
 }
 
 /// Draws dots as one path: a line of length 0 with round ends is a dot.
@@ -132,7 +132,7 @@ fn spare(run: Run<'_>, canvas: &mut Canvas, middle: Pair, is_middle_taken: bool)
         return;
     };
     let y = middle.1 + if is_middle_taken { 30.0 } else { -8.0 };
-    let (at, color) = ((middle.0 + right, y + down), hue(run.store.shard_index(nodes[0]).unwrap_or(0).into()));
+    let (at, color) = ((middle.0 + right, y + down), hue(run.config.shard_index(nodes[0]).unwrap_or(0).into()));
     canvas.dot(&format!("outline thick grip {color}"), at, 20.0);
     canvas.tag("data-spare", nodes[0].0.into());
     canvas.text(&format!("strong {color}"), at, MIDDLE, shard_name(run, &name, &nodes));
@@ -144,7 +144,7 @@ fn spare(run: Run<'_>, canvas: &mut Canvas, middle: Pair, is_middle_taken: bool)
 /// Returns the name of a shard, or that of its server if it has only one.
 fn shard_name<'a>(run: Run<'a>, name: &'a ShardName, nodes: &[NodeId]) -> &'a str {
     match nodes {
-        [server] if run.store.shard_size() == Some(1) => run.name(*server),
+        [server] if run.config.shard_size() == Some(1) => run.name(*server),
         _ => name.as_str(),
     }
 }

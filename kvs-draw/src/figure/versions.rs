@@ -34,7 +34,7 @@ struct Card<'a> {
 impl Card<'_> {
     /// Returns the client that has written it to this replica.
     fn writer(&self, run: Run<'_>) -> Option<NodeId> {
-        self.from.filter(|from| !run.store.is_server(*from))
+        self.from.filter(|from| !run.config.is_server(*from))
     }
 
     /// Returns its value, or its siblings or elements.
@@ -81,10 +81,10 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
             cards.push(Card { node: state.node, held, since, from: state.from, source, before, column });
         }
     }
-    let shard = cards.last().and_then(|card| run.store.home(card.node));
+    let shard = cards.last().and_then(|card| run.config.home(card.node));
     let is_replica =
-        |node: &NodeId| run.store.home(*node) == shard && run.store.takes_requests(*node) && !run.hides(*node);
-    let rows: Vec<NodeId> = run.store.server_ids().filter(is_replica).take(ROWS_MAX).collect();
+        |node: &NodeId| run.config.home(*node) == shard && run.config.takes_requests(*node) && !run.hides(*node);
+    let rows: Vec<NodeId> = run.config.server_ids().filter(is_replica).take(ROWS_MAX).collect();
 
     let has_clocks = cards.iter().any(|card| !card.held.clock.is_empty());
     let left = rows.iter().map(|node| breadth("strong", run.name(*node))).fold(44.0, f64::max) + 2.0 * MARGIN;
@@ -148,7 +148,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
         let (middle, room) = (x + (size.0 - side) / 2.0, size.0 - side);
         let (look, cause) = match card.from {
             _ if is_merge => ("", if values.len() == 2 { "keeps both" } else { "merged" }.into()),
-            Some(from) if run.store.is_server(from) => ("muted", format!("from {}", run.name(from))),
+            Some(from) if run.config.is_server(from) => ("muted", format!("from {}", run.name(from))),
             Some(from) => written_by(run, from, card.since),
             None => ("", String::new()),
         };

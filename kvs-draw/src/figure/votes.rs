@@ -152,9 +152,9 @@ fn rounds(run: Run<'_>, most: usize) -> Vec<Round> {
 }
 
 pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
-    let has_acceptors = run.store.has_role(Role::Acceptor);
-    let votes = |node: &NodeId| !has_acceptors || run.store.role(*node) == Role::Acceptor;
-    let names = run.store.server_ids().filter(votes).map(|node| breadth("strong", run.name(node)) + 2.0 * MARGIN);
+    let has_acceptors = run.config.has_role(Role::Acceptor);
+    let votes = |node: &NodeId| !has_acceptors || run.config.role(*node) == Role::Acceptor;
+    let names = run.config.server_ids().filter(votes).map(|node| breadth("strong", run.name(node)) + 2.0 * MARGIN);
     let left = names.fold(if canvas.is_narrow() { 34.0 } else { 64.0 }, f64::max);
     let most = count((canvas.width - left) / if canvas.is_narrow() { 74.0 } else { 88.0 }).max(1);
     let shown = if run.view.is_file { most.max(ROUNDS_IN_FILE) } else { most };
@@ -162,11 +162,11 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
     let Some(last) = rounds.last().map(|round| round.leader.0) else {
         return canvas.empty("No server has asked for votes yet.");
     };
-    let group = run.store.groups().find(|group| group.contains(&last)).unwrap_or_default();
+    let group = run.config.groups().find(|group| group.contains(&last)).unwrap_or_default();
     rounds.retain(|round| group.contains(&round.leader.0));
     let voters: Vec<NodeId> = group.map(NodeId).filter(votes).collect();
     let majority = voters.len() / 2 + 1;
-    let (read_quorum, write_quorum) = run.store.protocol.quorums(u32::try_from(voters.len()).unwrap_or(u32::MAX));
+    let (read_quorum, write_quorum) = run.config.protocol.quorums(u32::try_from(voters.len()).unwrap_or(u32::MAX));
     // A no-op that was chosen tells nothing.
     let is_chosen = |round: &Round| voters.iter().filter(|voter| round.has_yes(**voter)).count() >= majority;
     rounds.retain(|round| !round.is_no_op || !is_chosen(round));

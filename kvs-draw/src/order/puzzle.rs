@@ -68,16 +68,16 @@ impl Puzzle {
         if !(2..=BARS_MAX).contains(&operations.len()) {
             return None;
         }
-        let proof = match Judge::new(run.architecture).judge_only(task.guarantee, &run, Budget::LIVE)?.verdict {
+        let proof = match Judge::new(run.config).judge_only(task.guarantee, &run, Budget::LIVE)?.verdict {
             Verdict::Holds => Vec::new(),
             Verdict::Broken(proof) => proof.operations,
             Verdict::Undecided(_) => return None,
         };
         let mut puzzle =
             Self { task: task.clone(), lanes: Vec::new(), keys: Vec::new(), bars: Vec::new(), width: 0, proof };
-        for client in run.architecture.client_ids() {
+        for client in run.config.client_ids() {
             if operations.iter().any(|operation| operation.client() == client) {
-                puzzle.lanes.push((player.names().name(client).into(), hue_of_client(run.architecture, client)));
+                puzzle.lanes.push((player.names().name(client).into(), hue_of_client(run.config, client)));
             }
         }
         for operation in operations {

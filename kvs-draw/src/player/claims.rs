@@ -36,10 +36,10 @@ impl Player {
 
     /// Whether the store claims the guarantee that an anomaly breaks, and no fault has ended that claim.
     fn breaks_claim(&self, anomaly: &Anomaly) -> bool {
-        let store = self.architecture();
-        let mut judge = Judge::new(store);
+        let config = self.config();
+        let mut judge = Judge::new(config);
         let (nothing, inputs) = (History::default(), &self.recording().inputs()[..self.inputs_done()]);
-        let run = self.run().unwrap_or_else(|| Run::new(store, self.world(), &nothing, 0, inputs));
+        let run = self.run().unwrap_or_else(|| Run::new(config, self.world(), &nothing, 0, inputs));
         if !judge.is_claimed(anomaly.guarantee, &run) {
             return false;
         }

@@ -70,7 +70,7 @@ impl Present {
     /// Starts a run and records it in a new story.
     pub(super) fn new(recording: &Recording, story: &mut Story) -> Self {
         let mut seen = Totals {
-            check: LiveCheck::new(&recording.architecture),
+            check: LiveCheck::new(&recording.config),
             entries: 0,
             operations: 0,
             requests: RequestCounts::default(),
@@ -123,7 +123,7 @@ impl Present {
         let (world, last_input) = (self.replay.sim().world(), self.seen.last_input);
         let inputs = recording.inputs().get(..self.replay.inputs_done()).unwrap_or_default();
         self.seen.check.look_for_missing_values(world, inputs);
-        self.seen.check.look_for_lost_writes(keys, &recording.architecture, world, last_input);
+        self.seen.check.look_for_lost_writes(keys, &recording.config, world, last_input);
         if let Some(story) = story {
             story.note_step();
         }

@@ -20,7 +20,7 @@ use std::cell::{Ref, RefCell};
 pub use claims::Standard;
 use kvs_process::client::Client;
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, Names, Node, OptionError};
+use kvs_process::store::{ClusterConfig, Names, Node, OptionError};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Anomaly, AnomalyKind, Run};
 use kvs_sim::world::{Moment, World};
@@ -159,7 +159,7 @@ impl Player {
     /// Starts a run at time 0.
     pub fn new(recording: Recording) -> Self {
         Self {
-            names: Names::new(&recording.architecture),
+            names: Names::new(&recording.config),
             timeline: Timeline::new(recording),
             playing: false,
             speed: Speed::default(),
@@ -205,12 +205,12 @@ impl Player {
         self.timeline.sim().world()
     }
 
-    /// The architecture of the simulated store.
-    pub fn architecture(&self) -> &Architecture {
-        &self.recording().architecture
+    /// The configuration of the simulated store.
+    pub fn config(&self) -> &ClusterConfig {
+        &self.recording().config
     }
 
-    /// The architecture, seed and inputs that reproduce this run.
+    /// The configuration, seed and inputs that reproduce this run.
     pub fn recording(&self) -> &Recording {
         self.timeline.recording()
     }
@@ -370,7 +370,7 @@ impl Player {
     pub fn run(&self) -> Option<Run<'_>> {
         let inputs = &self.recording().inputs()[..self.timeline.inputs_done()];
         let history = self.history().whole()?;
-        Some(Run::new(self.architecture(), self.world(), history, self.timeline.history_events(), inputs))
+        Some(Run::new(self.config(), self.world(), history, self.timeline.history_events(), inputs))
     }
 
     /// Returns a node's state before the last event or input.
@@ -431,19 +431,19 @@ impl Player {
             Command::Redo if self.undone.is_empty() => self.return_to_replacing(),
             Command::Redo => self.swap_recording(false),
             Command::Restart => {
-                let Recording { architecture, seed, .. } = self.recording().clone();
-                self.replace(Recording::new(architecture, seed))
+                let Recording { config, seed, .. } = self.recording().clone();
+                self.replace(Recording::new(config, seed))
             }
-            Command::Reseed(seed) => self.replace(Recording::new(self.architecture().clone(), seed)),
-            Command::Compose(architecture) => {
-                architecture.validate()?;
-                self.compose(*architecture)
+            Command::Reseed(seed) => self.replace(Recording::new(self.config().clone(), seed)),
+            Command::Compose(config) => {
+                config.validate()?;
+                self.compose(*config)
             }
             Command::SetOption { name, value } => {
-                let mut architecture = self.architecture().clone();
-                architecture.set(name, &value)?;
-                architecture.validate()?;
-                self.compose(architecture)
+                let mut config = self.config().clone();
+                config.set(name, &value)?;
+                config.validate()?;
+                self.compose(config)
             }
             Command::RestoreReplaced => self.restore_replaced(),
             Command::Continue(recording, time) => self.change_recording(*recording, time),
@@ -466,7 +466,7 @@ impl Player {
     /// Whether no client waits for a reply, and all messages on their way are routine, such as heartbeats.
     pub fn is_quiet(&self) -> bool {
         let is_idle = |client: NodeId| self.world().node(client).as_client().is_none_or(Client::is_idle);
-        self.architecture().client_ids().all(is_idle) && News::new(self).activity() <= Activity::Routine
+        self.config().client_ids().all(is_idle) && News::new(self).activity() <= Activity::Routine
     }
 
     /// The simulated time that passes in `elapsed_ms` of real time. The speed is that of messages which a reader should
@@ -662,16 +662,16 @@ impl Player {
     }
 
     /// Repeats the run in the same store with other options. Another store starts a new run with the same seed.
-    fn compose(&mut self, architecture: Architecture) -> Changes {
-        if architecture.name() != self.architecture().name() {
-            return self.replace(Recording::new(architecture, self.recording().seed));
+    fn compose(&mut self, config: ClusterConfig) -> Changes {
+        if config.name() != self.config().name() {
+            return self.replace(Recording::new(config, self.recording().seed));
         }
         let mut renamed = self.recording().clone();
-        renamed.architecture.names.clone_from(&architecture.names);
-        let (recording, at) = if renamed.architecture == architecture {
+        renamed.config.names.clone_from(&config.names);
+        let (recording, at) = if renamed.config == config {
             (renamed, self.now())
         } else {
-            kvs_sim::edit::with_options(self.recording(), self.now(), &architecture)
+            kvs_sim::edit::with_options(self.recording(), self.now(), &config)
         };
         let changes = self.replace(recording);
         self.go(Goal::Time(at));

@@ -77,7 +77,7 @@ impl<'a> News<'a> {
 
     /// Whether a server keeps a value beside others, as in a set, so that a later write hasn't replaced it.
     fn is_added(&self, key: &Key, value: &Value) -> bool {
-        let servers = self.player.architecture().server_ids().take(SERVERS_MAX);
+        let servers = self.player.config().server_ids().take(SERVERS_MAX);
         let mut reads = servers.filter_map(|server| Some(self.player.world().node(server).as_server()?.read(key)));
         reads.any(|read| read.values().is_some_and(|values| values.len() > 1 && values.contains(value)))
     }

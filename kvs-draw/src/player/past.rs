@@ -193,16 +193,14 @@ impl Past {
                 let is_busy = is_playing && is_behind;
                 let start = if is_busy || now - keyframe.progress() > REPLAYED_MAX { present } else { keyframe };
                 all.clear();
-                recording.architecture.server_ids().for_each(|node| note_state(all, &start.replay, node, None));
+                recording.config.server_ids().for_each(|node| note_state(all, &start.replay, node, None));
                 (start.replay.clone(), start.progress())
             });
             let mut stepping = Stepping::default();
             while replay.progress() < last_step.clamp(now, now + REPLAYED_MAX / 3)
                 && replay.step(recording, &mut stepping)
             {
-                if let Some((node, from)) =
-                    stepping.0.take().filter(|(node, _)| recording.architecture.is_server(*node))
-                {
+                if let Some((node, from)) = stepping.0.take().filter(|(node, _)| recording.config.is_server(*node)) {
                     note_state(all, replay, node, from);
                 }
             }

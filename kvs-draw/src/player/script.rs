@@ -49,10 +49,10 @@ fn continued(player: &Player, text: &str) -> Result<(Recording, Time), String> {
 /// Parses the text. Returns its statements and the number of its first line.
 fn parsed(player: &Player, text: &str) -> Result<(u32, Vec<Line>), String> {
     let recording = player.recording();
-    let head = Schedule::from_recording(&Recording::new(recording.architecture.clone(), recording.seed));
+    let head = Schedule::from_recording(&Recording::new(recording.config.clone(), recording.seed));
     // The parser refuses `txn` inside a transaction, so it has to know those that are open.
     let has_begun = |client: &NodeId| player.world().node(*client).as_client().is_some_and(Client::has_begun);
-    let open = recording.architecture.client_ids().filter(has_begun);
+    let open = recording.config.client_ids().filter(has_begun);
     let begins: Vec<String> = open.map(|client| format!("{}: begin\n", player.names().name(client))).collect();
     let head = head.to_string() + PRESENT + &begins.concat();
     let first = u32::try_from(head.lines().count()).unwrap_or(u32::MAX).saturating_add(1);
@@ -118,7 +118,7 @@ mod tests {
     use super::*;
 
     fn player() -> Player {
-        Player::new(Recording::new(catalog::stores()[1].architecture(), 7))
+        Player::new(Recording::new(catalog::stores()[1].config(), 7))
     }
 
     fn run(player: &mut Player, text: &str) {

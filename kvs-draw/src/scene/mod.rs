@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use kvs_process::model::{KVSOperation, Key};
 use kvs_process::process::NodeId;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
 use kvs_sim::check::play_lines;
 use kvs_sim::puzzle::{Puzzle, requests_of};
@@ -140,8 +140,8 @@ impl Script {
     }
 
     /// Returns the store as the author has set it. The run of a puzzle has other links and disks.
-    pub fn store(&self) -> &Architecture {
-        self.puzzle.as_ref().map_or(&self.first_run().0.architecture, |puzzle| &puzzle.store)
+    pub fn config(&self) -> &ClusterConfig {
+        self.puzzle.as_ref().map_or(&self.first_run().0.config, |puzzle| &puzzle.config)
     }
 
     /// Returns the author's run of the first part, and its end.
@@ -157,7 +157,7 @@ impl Script {
         for button in &self.front.buttons {
             if let [Statement::Call { client, call, .. }] = &button.statements[..] {
                 // A fix or a setting may have changed the number of servers, after which clients are numbered.
-                let client = NodeId(client.0 - self.first_run().0.architecture.servers + player.architecture().servers);
+                let client = NodeId(client.0 - self.first_run().0.config.servers + player.config().servers);
                 buttons.push(Button { client, call: call.clone(), label: button.label.clone() });
             }
         }
@@ -198,7 +198,7 @@ impl Script {
 
     /// Whether the second part is another ending of the first, and no fix.
     pub fn has_other_ending(&self) -> bool {
-        self.parts.get(1).is_some_and(|part| part.last().recording.architecture == self.first_run().0.architecture)
+        self.parts.get(1).is_some_and(|part| part.last().recording.config == self.first_run().0.config)
     }
 
     /// Whether a part has a task.
@@ -215,7 +215,7 @@ impl Script {
 
 impl Part {
     fn new(schedule: &Schedule, front: &Front) -> Result<Self, LineError> {
-        let empty = Recording::new(schedule.architecture.clone(), schedule.seed);
+        let empty = Recording::new(schedule.config.clone(), schedule.seed);
         let (mut passages, mut last_question) = (vec![Passage::new(Text::None, Time::ZERO, &empty)], None);
         let mut after_line = |statement: &Statement, runner: &Runner| {
             let last = passages.len() - 1;

@@ -49,16 +49,16 @@ pub struct Button {
 impl Direction {
     /// Returns the direction of a store's page: the first two people can write and read.
     pub fn for_play(player: &Player) -> Self {
-        let store = player.architecture();
+        let config = player.config();
         let calls = u32::try_from(player.inputs_done()).unwrap_or(u32::MAX);
-        let requests = [false, true].map(|reads| store.workload().request(reads, calls + 1).or_else(|| usual(reads)));
+        let requests = [false, true].map(|reads| config.workload().request(reads, calls + 1).or_else(|| usual(reads)));
         let mut requests: Vec<_> = requests.into_iter().flatten().collect();
-        if store.properties().takes_transactions {
+        if config.properties().takes_transactions {
             requests.insert(0, KVSOperation::Transaction(TransactionOp::Begin));
             requests.push(KVSOperation::Transaction(TransactionOp::Commit));
         }
         let mut buttons = Vec::new();
-        for client in store.client_ids().take(2) {
+        for client in config.client_ids().take(2) {
             for op in &requests {
                 buttons.push(Button { client, call: Arc::new(Call { op: op.clone(), to: None }), label: None });
             }

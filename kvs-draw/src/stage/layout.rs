@@ -4,7 +4,7 @@
 use std::f64::consts::{FRAC_PI_2, PI, TAU};
 
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, Role};
+use kvs_process::store::{ClusterConfig, Role};
 
 use crate::geometry::{Area, Point, point};
 
@@ -72,7 +72,7 @@ pub(super) struct Seat {
 impl Layout {
     /// Places these servers, and these clients with their numbers of buttons.
     pub(super) fn new(
-        store: &Architecture,
+        config: &ClusterConfig,
         prefers_rows: bool,
         servers: &[NodeId],
         people: &[(NodeId, usize)],
@@ -85,8 +85,8 @@ impl Layout {
             shards: Vec::new(),
             has_rows: false,
             seats: Vec::new(),
-            positions: vec![None; (store.servers + store.clients) as usize],
-            servers: store.servers as usize,
+            positions: vec![None; (config.servers + config.clients) as usize],
+            servers: config.servers as usize,
         };
         if !layout.seat_at_the_sides(people) {
             layout.seat_below(people);
@@ -94,8 +94,8 @@ impl Layout {
         for seat in &layout.seats {
             layout.positions[seat.client.index()] = Some(seat.at);
         }
-        if !(prefers_rows && layout.place_in_rows(store, servers)) {
-            layout.place_servers(store, servers);
+        if !(prefers_rows && layout.place_in_rows(config, servers)) {
+            layout.place_servers(config, servers);
         }
         layout
     }
@@ -170,9 +170,9 @@ impl Layout {
     }
 
     /// Gives each shard a row. Returns false if there are no shards of several servers, or if they don't fit.
-    fn place_in_rows(&mut self, store: &Architecture, servers: &[NodeId]) -> bool {
-        let (mut groups, mut area) = (groups(store, servers), self.cluster);
-        let proxy = groups.pop_if(|last| last.first().copied() == store.proxy()).and(store.proxy());
+    fn place_in_rows(&mut self, config: &ClusterConfig, servers: &[NodeId]) -> bool {
+        let (mut groups, mut area) = (groups(config, servers), self.cluster);
+        let proxy = groups.pop_if(|last| last.first().copied() == config.proxy()).and(config.proxy());
         if proxy.is_some() {
             area.left += area.width() * PROXY_SHARE;
         }
@@ -188,7 +188,7 @@ impl Layout {
                 height - MARGIN,
             )
         };
-        let crown = if store.is_ordered() { ABOVE } else { MARGIN };
+        let crown = if config.is_ordered() { ABOVE } else { MARGIN };
         for radius in RADII.into_iter().chain(DOT_RADII) {
             let (above, below) = if DOT_RADII.contains(&radius) { (MARGIN, 0.0) } else { (crown, BELOW) };
             let spare = height - MARGIN - above - 2.0 * radius - below;
@@ -203,7 +203,7 @@ impl Layout {
             let mut placed = Vec::from_iter(proxy);
             for (index, group) in groups.iter().enumerate() {
                 let room = Area::around(row(index).middle() + point(0.0, (above - below) / 2.0), width, dip);
-                placed.extend(by_site(store, group, room));
+                placed.extend(by_site(config, group, room));
             }
             if dip <= spare && are_apart(&placed, radius) {
                 self.shards = groups.iter().enumerate().map(|(index, group)| (group[0], row(index))).collect();
@@ -216,8 +216,8 @@ impl Layout {
     }
 
     /// Gives the servers the largest radius at which there is room for messages between them.
-    fn place_servers(&mut self, store: &Architecture, servers: &[NodeId]) {
-        let groups = groups(store, servers);
+    fn place_servers(&mut self, config: &ClusterConfig, servers: &[NodeId]) {
+        let groups = groups(config, servers);
         let cells = grid(self.cluster, groups.len());
         let has_boxes = groups.len() > 1;
         if has_boxes {
@@ -236,7 +236,7 @@ impl Layout {
                 if room.width() < 0.0 || room.height() < 0.0 {
                     return None;
                 }
-                placed.extend(arranged(store, group, room));
+                placed.extend(arranged(config, group, room));
             }
             Some(placed)
         };
@@ -262,9 +262,10 @@ impl Layout {
 }
 
 /// Places a shard's servers from left to right by site. The first two sites are at the ends, near the first two people.
-fn by_site(store: &Architecture, servers: &[NodeId], room: Area) -> Vec<(NodeId, Point)> {
+fn by_site(config: &ClusterConfig, servers: &[NodeId], room: Area) -> Vec<(NodeId, Point)> {
     let order = |server: NodeId| {
-        let site = servers.iter().filter(|other| **other < server && store.role(**other) == store.role(server)).count();
+        let site =
+            servers.iter().filter(|other| **other < server && config.role(**other) == config.role(server)).count();
         (if site == 0 { 0 } else { servers.len() - site }, server)
     };
     let last = servers.len() - 1;
@@ -289,8 +290,8 @@ fn are_apart(placed: &[(NodeId, Point)], radius: f64) -> bool {
 }
 
 /// Divides the servers into their shards, if those have several servers. A timestamp server or a proxy is apart.
-fn groups(store: &Architecture, servers: &[NodeId]) -> Vec<Vec<NodeId>> {
-    let size = store.shard_size().filter(|size| *size > 1).unwrap_or(u32::MAX);
+fn groups(config: &ClusterConfig, servers: &[NodeId]) -> Vec<Vec<NodeId>> {
+    let size = config.shard_size().filter(|size| *size > 1).unwrap_or(u32::MAX);
     servers.chunk_by(|one, next| one.0 / size == next.0 / size).map(<[NodeId]>::to_vec).collect()
 }
 
@@ -315,14 +316,14 @@ fn grid(area: Area, cells: usize) -> Vec<Area> {
 }
 
 /// Whether the servers form one chain, which stands in a row. The box of a shard is too narrow for that.
-pub(super) fn is_chain(store: &Architecture) -> bool {
-    store.protocol.part().name == "chain" && store.sharding.is_none()
+pub(super) fn is_chain(config: &ClusterConfig) -> bool {
+    config.protocol.part().name == "chain" && config.sharding.is_none()
 }
 
 /// Returns the centers of a group's servers, all within `room`.
-fn arranged(store: &Architecture, servers: &[NodeId], room: Area) -> Vec<(NodeId, Point)> {
-    let mut tiers = tiers(store, servers);
-    if is_chain(store) {
+fn arranged(config: &ClusterConfig, servers: &[NodeId], room: Area) -> Vec<(NodeId, Point)> {
+    let mut tiers = tiers(config, servers);
+    if is_chain(config) {
         // The chain is the top row, so that the people's links don't lie on its own.
         tiers.reverse();
         return in_rows(&tiers, room);
@@ -365,10 +366,10 @@ fn disc(count: usize) -> Vec<Point> {
 }
 
 /// Divides servers into rows by their roles, from top to bottom.
-fn tiers(store: &Architecture, servers: &[NodeId]) -> Vec<Vec<NodeId>> {
-    let tier_of = |server: NodeId| match store.role(server) {
+fn tiers(config: &ClusterConfig, servers: &[NodeId]) -> Vec<Vec<NodeId>> {
+    let tier_of = |server: NodeId| match config.role(server) {
         Role::ViewService | Role::TimestampServer => 0,
-        Role::Proxy if store.proxy().is_some() => 4,
+        Role::Proxy if config.proxy().is_some() => 4,
         Role::Acceptor => 1,
         Role::Proposer => 2,
         Role::Proxy | Role::Server | Role::Replica | Role::Client => 3,
@@ -377,7 +378,7 @@ fn tiers(store: &Architecture, servers: &[NodeId]) -> Vec<Vec<NodeId>> {
     for &server in servers {
         tiers[tier_of(server)].push(server);
     }
-    tiers[3].sort_by_key(|server| store.role(*server) != Role::Proxy);
+    tiers[3].sort_by_key(|server| config.role(*server) != Role::Proxy);
     tiers.retain(|tier| !tier.is_empty());
     tiers
 }

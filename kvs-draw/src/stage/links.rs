@@ -34,7 +34,7 @@ impl Stage<'_> {
     /// gets the next request.
     pub(super) fn server_of(&self, person: NodeId) -> Option<NodeId> {
         let client = self.world.node(person).as_client()?;
-        if let Some(proxy) = self.store.proxy() {
+        if let Some(proxy) = self.config.proxy() {
             return Some(proxy);
         }
         if let Some((_, server)) = client.pending() {
@@ -48,7 +48,7 @@ impl Stage<'_> {
             TraceEvent::Delivered { from, to, .. } if to == person && self.servers.contains(&from) => Some(from),
             _ => None,
         });
-        let first = || client.router().server(0).filter(|_| self.store.sharding.is_none());
+        let first = || client.router().server(0).filter(|_| self.config.sharding.is_none());
         last.or_else(|| self.direction.servers_of(person).next()).or_else(first)
     }
 
@@ -73,28 +73,28 @@ impl Stage<'_> {
     /// Whether two servers exchange messages as a rule. Different shards do so only when keys move, so they
     /// have links only if they have no others.
     fn are_wired(&self, one: NodeId, other: NodeId) -> bool {
-        if self.store.proxy() == Some(other) {
+        if self.config.proxy() == Some(other) {
             // It forwards the requests of each client to that client's site.
-            return one.0 % self.store.sites() < self.store.clients;
+            return one.0 % self.config.sites() < self.config.clients;
         }
-        let has_other_links = !self.layout.shards.is_empty() || self.store.proxy().is_some();
-        if self.store.shard_index(one) != self.store.shard_index(other) && has_other_links {
+        let has_other_links = !self.layout.shards.is_empty() || self.config.proxy().is_some();
+        if self.config.shard_index(one) != self.config.shard_index(other) && has_other_links {
             return false;
         }
-        match (self.store.role(one), self.store.role(other)) {
+        match (self.config.role(one), self.config.role(other)) {
             (Role::Acceptor, other) | (other, Role::Acceptor) => other == Role::Proposer,
             (Role::Proposer, other) | (other, Role::Proposer) => other != Role::Proposer,
             (Role::Proxy, other) | (other, Role::Proxy) => other == Role::Replica,
             (Role::ViewService, _) | (_, Role::ViewService) => true,
             // In a row, a longer link would cover the short ones, and take their clicks.
-            _ if is_chain(self.store) => !self.servers.iter().any(|between| one < *between && *between < other),
+            _ if is_chain(self.config) => !self.servers.iter().any(|between| one < *between && *between < other),
             _ => true,
         }
     }
 
     fn link(&self, (a, b): (NodeId, NodeId), is_stop: bool, interaction: &Interaction) -> Option<Element> {
         let (mut lane, name_a, name_b) = (self.lane(a, b, 0.0)?, self.name(a), self.name(b));
-        if !self.store.is_server(b) {
+        if !self.config.is_server(b) {
             // Unlike messages, a link goes on behind a person's bubble.
             lane.to = self.layout.position_of(b)? - lane.direction() * 27.0;
         }
@@ -105,7 +105,7 @@ impl Stage<'_> {
             (true, false) => ("cut one-way", format!("cut from {name_a} to {name_b} only"), "heal"),
             (false, true) => ("cut one-way", format!("cut from {name_b} to {name_a} only"), "heal"),
         };
-        let kind = if self.store.is_server(b) { String::new() } else { format!(" client f-{}", self.hue_of(b)) };
+        let kind = if self.config.is_server(b) { String::new() } else { format!(" client f-{}", self.hue_of(b)) };
         let lit = if interaction.lit == Lit::Link(a, b) { " lit" } else { "" };
         let bright = if interaction.spotlight.as_ref().is_some_and(|it| it.shows_link(a, b)) { " bright" } else { "" };
         let name = format!("{name_a}-{name_b}");
@@ -118,7 +118,7 @@ impl Stage<'_> {
             .with("aria-pressed", (there || back).to_string())
             .child(line("reach", lane))
             .child(line("wire", lane));
-        if !self.store.is_server(b) && !self.layout.has_dots() {
+        if !self.config.is_server(b) && !self.layout.has_dots() {
             // It may pass behind another server, so a dot shows where it ends.
             link = link.child(group("", lane.from + lane.direction() * PLUG).child(circle("plug", PLUG)));
         }

@@ -20,7 +20,7 @@ mod words;
 
 pub use direction::{Button, Direction};
 use kvs_process::process::NodeId;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_sim::world::World;
 use layout::Layout;
 pub use messages::{MESSAGES_MAX, kind_of};
@@ -64,7 +64,7 @@ pub struct Interaction {
 pub struct Stage<'a> {
     player: &'a Player,
     world: &'a World,
-    store: &'a Architecture,
+    config: &'a ClusterConfig,
     direction: &'a Direction,
     news: News<'a>,
     layout: Layout,
@@ -76,15 +76,15 @@ pub struct Stage<'a> {
 impl<'a> Stage<'a> {
     /// Lays out the present of a player in a width and height, in pixels.
     pub fn new(player: &'a Player, direction: &'a Direction, width: f64, height: f64) -> Self {
-        let (store, world) = (player.architecture(), player.world());
+        let (config, world) = (player.config(), player.world());
         let hidden: Vec<NodeId> = direction.hidden.iter().filter_map(|name| player.names().node(name)).collect();
-        let servers: Vec<NodeId> = store.server_ids().filter(|server| !hidden.contains(server)).collect();
-        let clients = store.client_ids().filter(|client| !hidden.contains(client));
+        let servers: Vec<NodeId> = config.server_ids().filter(|server| !hidden.contains(server)).collect();
+        let clients = config.client_ids().filter(|client| !hidden.contains(client));
         let people: Vec<_> = clients.map(|client| (client, direction.buttons_of(client).count())).collect();
         let bottom = height.max(SIZE_MIN) - if direction.shows_quorums { quorums::LABELS } else { 0.0 };
         let top = card::headroom(world, direction, &servers);
         let mut layout = Layout::new(
-            store,
+            config,
             direction.shows_sites,
             &servers,
             &people,
@@ -92,7 +92,7 @@ impl<'a> Stage<'a> {
         );
         layout.whole = Area { top: 0.0, bottom: height.max(SIZE_MIN), ..layout.whole };
         let wall = Wall::new(world, &layout, &servers);
-        Self { player, world, store, direction, news: News::new(player), layout, servers, wall }
+        Self { player, world, config, direction, news: News::new(player), layout, servers, wall }
     }
 
     /// Returns its height in pixels.

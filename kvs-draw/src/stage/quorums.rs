@@ -20,7 +20,7 @@ impl Stage<'_> {
         if !self.direction.shows_quorums {
             return Vec::new();
         }
-        let (read_quorum, write_quorum) = self.store.protocol.quorums(self.store.servers);
+        let (read_quorum, write_quorum) = self.config.protocol.quorums(self.config.servers);
         let mut outlines = Vec::new();
         for (is_write, most, padding, verb) in
             [(true, write_quorum, 13.0, "stored"), (false, read_quorum, 7.0, "answered")]

@@ -40,7 +40,7 @@ impl Stage<'_> {
         let view = self.player.sim().newest_view();
         let mut boxes = Vec::new();
         for &(first, area) in &self.layout.shards {
-            let Some(name) = self.store.home(first) else { continue };
+            let Some(name) = self.config.home(first) else { continue };
             let is_spare = view.is_some_and(|view| view.shards.iter().all(|shard| shard.name != name));
             let label = if is_spare { format!("Shard {name}: spare") } else { format!("Shard {name}") };
             // In a row, the first server has the corner.
@@ -104,7 +104,7 @@ impl Stage<'_> {
         let state = match &status {
             _ if !is_up => "down",
             _ if self.world.is_paused(server) => "up paused",
-            Some(status) if status.leads && self.store.group_size() > 1 => "up leads",
+            Some(status) if status.leads && self.config.group_size() > 1 => "up leads",
             Some(status) if status.votes.is_some() => "up campaigns",
             Some(status) if !status.is_member() => "up outside",
             _ => "up",
@@ -140,7 +140,7 @@ impl Stage<'_> {
         }
         if let Some(status) = &status {
             parts.elements.extend(self.timer(server, status));
-            if self.store.group_size() > 1 || !status.leads {
+            if self.config.group_size() > 1 || !status.leads {
                 self.heading(status, &mut parts);
             }
         }
@@ -314,7 +314,7 @@ impl Stage<'_> {
                 ("fault", format!("clock at {}%", self.world.clock_speed(server)))
             }
             // With several servers, the disk is seldom the subject.
-            None if self.store.servers == 1
+            None if self.config.servers == 1
                 && disk_view::unsynced(self.world.disk(server)).is_some()
                 && has_values() =>
             {
@@ -331,7 +331,7 @@ impl Stage<'_> {
 
     /// Says how many rumors a server spreads. They go cold after a while, and its values stay.
     fn rumors(&self, server: NodeId) -> String {
-        if !self.direction.shows_rumors || !self.store.properties().gossips() {
+        if !self.direction.shows_rumors || !self.config.properties().gossips() {
             return String::new();
         }
         match self.world.node(server).status().spreading {

@@ -55,7 +55,7 @@ impl Token {
 
 impl Stage<'_> {
     pub(super) fn hue_of(&self, client: NodeId) -> &'static str {
-        hue_of_client(self.store, client)
+        hue_of_client(self.config, client)
     }
 
     /// Returns `x=1`, or `1` if the story has only this key.
@@ -90,7 +90,7 @@ impl Stage<'_> {
     /// Returns ` v2` where clients name versions. Those of transactions are timestamps, which only their protocol
     /// needs.
     pub(super) fn version_words(&self, version: Version) -> String {
-        if self.store.versioned().is_some() { format!(" v{version}") } else { String::new() }
+        if self.config.versioned().is_some() { format!(" v{version}") } else { String::new() }
     }
 
     /// Returns `x=1` for a put, and `read x` for a get.

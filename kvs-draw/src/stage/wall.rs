@@ -219,7 +219,7 @@ impl Stage<'_> {
             for person in people {
                 let mut homes: Vec<NodeId> = self.direction.servers_of(person).collect();
                 if homes.is_empty() {
-                    homes.push(self.server_of(person).filter(|_| !self.store.is_ordered()).unwrap_or(person));
+                    homes.push(self.server_of(person).filter(|_| !self.config.is_ordered()).unwrap_or(person));
                 }
                 if homes.iter().all(is_right) {
                     right.push(person);

@@ -2,7 +2,7 @@
 
 use kvs_process::process::{NodeId, Server};
 use kvs_process::status::{EntryState, LogEntry, ShardStatus, StatusSnapshot};
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 
 use crate::disk_view;
 use crate::player::{Player, term_or_activity};
@@ -10,7 +10,7 @@ use crate::player::{Player, term_or_activity};
 /// Says in a word or three what keeps a server busy. Empty if nothing does.
 pub(super) fn activity(player: &Player, server: NodeId) -> String {
     let status = player.world().node(server).status();
-    match (status.shards.and_then(|shards| resharding(player.architecture(), server, shards)), status.waiting) {
+    match (status.shards.and_then(|shards| resharding(player.config(), server, shards)), status.waiting) {
         (Some(words), _) => words,
         (None, 0) => String::new(),
         (None, waiting) => format!("{waiting} waiting"),
@@ -18,7 +18,7 @@ pub(super) fn activity(player: &Player, server: NodeId) -> String {
 }
 
 /// Describes the work that is left from a change of the shard map.
-fn resharding(store: &Architecture, server: NodeId, shards: ShardStatus<'_>) -> Option<String> {
+fn resharding(config: &ClusterConfig, server: NodeId, shards: ShardStatus<'_>) -> Option<String> {
     if shards.waits_for.is_some() {
         return Some("waits for keys".into());
     }
@@ -27,14 +27,14 @@ fn resharding(store: &Architecture, server: NodeId, shards: ShardStatus<'_>) -> 
     }
     let view = shards.map.view();
     // Of a group, the map lists only the servers that clients ask.
-    let shard = if store.has_groups() { view.shard(&store.home(server)?) } else { view.shard_of(server) };
+    let shard = if config.has_groups() { view.shard(&config.home(server)?) } else { view.shard_of(server) };
     shard.is_none().then(|| "spare".into())
 }
 
 /// Describes a server in sentences, for screen readers.
 pub(super) fn server(player: &Player, server: NodeId) -> String {
     let (world, node) = (player.world(), player.world().node(server));
-    let (name, role) = (player.names().name(server), player.architecture().role(server).title());
+    let (name, role) = (player.names().name(server), player.config().role(server).title());
     if !world.is_up(server) {
         return format!("{name}, {role}, down. Its memory is gone.");
     }

@@ -22,7 +22,7 @@ use kvs_process::options::{OptionSpec, OptionValue, Options};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::invariant::{ClusterView, InvariantList};
 use kvs_process::store::{
-    AnyProtocol, Architecture, Claim, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, Survives,
+    AnyProtocol, Claim, ClusterConfig, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, Survives,
 };
 
 pub use self::difference::Difference;
@@ -62,14 +62,14 @@ pub fn complete(text: &str, offset: usize) -> Vec<Completion> {
 ///
 /// The store's protocol must be [`Servers`](kvs_process::store::Servers) of the listing's process.
 pub fn editable(store: &Store, listing: &'static Listing) -> Store {
-    let mut defaults = store.architecture();
+    let mut defaults = store.config();
     defaults.protocol = AnyProtocol::new(Editable { original: defaults.protocol, listing, program: None });
     Store::new(**store, defaults)
 }
 
 /// Returns the listing of a store, if it is [`editable`].
-pub fn listing(store: &Architecture) -> Option<&'static Listing> {
-    Some(store.protocol.downcast_ref::<Editable>()?.listing)
+pub fn listing(config: &ClusterConfig) -> Option<&'static Listing> {
+    Some(config.protocol.downcast_ref::<Editable>()?.listing)
 }
 
 #[derive(Clone)]
@@ -86,30 +86,30 @@ impl StoreProtocol for Editable {
         self.original.part()
     }
 
-    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
-        let Some(program) = &self.program else { return self.original.build(store, servers) };
-        store.servers_running::<Interpreted, KeyValue>(Setup::new(program, self), servers)
+    fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
+        let Some(program) = &self.program else { return self.original.build(config, servers) };
+        config.servers_running::<Interpreted, KeyValue>(Setup::new(program, self), servers)
     }
 
-    fn claims(&self, store: &Architecture) -> Vec<Claim> {
-        self.original.claims(store)
+    fn claims(&self, config: &ClusterConfig) -> Vec<Claim> {
+        self.original.claims(config)
     }
 
-    fn survives(&self, store: &Architecture) -> Option<Survives> {
-        self.original.survives(store)
+    fn survives(&self, config: &ClusterConfig) -> Option<Survives> {
+        self.original.survives(config)
     }
 
     fn eventually(&self, servers: &[NodeId], cluster: &dyn ClusterView) -> Option<Result<(), String>> {
         self.original.eventually(servers, cluster)
     }
 
-    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
+    fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
         if self.program.is_some() {
             list.add(StepInvariant);
         }
-        self.original.invariants(store, list);
+        self.original.invariants(config, list);
         if let (Some(_), Some(twin)) = (&self.program, self.listing.twin) {
-            for servers in store.groups() {
+            for servers in config.groups() {
                 let protocol = Arc::new(self.original.clone());
                 list.add_for(servers.clone(), CompiledInvariant { servers, twin, protocol });
             }
@@ -121,8 +121,8 @@ impl StoreProtocol for Editable {
         if self.program.is_some() { Properties { lacks_serde: true, slowdown: Some(20), ..original } } else { original }
     }
 
-    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
-        self.original.validate(store)
+    fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
+        self.original.validate(config)
     }
 }
 

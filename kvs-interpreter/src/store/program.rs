@@ -5,7 +5,7 @@ use core::fmt;
 use core::ops::Range;
 use core::sync::atomic::{AtomicU32, Ordering};
 
-use kvs_process::store::{AnyProtocol, Architecture};
+use kvs_process::store::{AnyProtocol, ClusterConfig};
 
 use super::Editable;
 use super::record::StepId;
@@ -91,7 +91,7 @@ impl Program {
 
     /// Returns the store with servers that run this program. One that isn't [`editable`](super::editable) with the
     /// program's listing stays as it is.
-    pub fn install(&self, store: &Architecture) -> Architecture {
+    pub fn install(&self, store: &ClusterConfig) -> ClusterConfig {
         let mut store = store.clone();
         if let Some(editable) = store.protocol.downcast_ref::<Editable>()
             && core::ptr::eq(editable.listing, self.code.listing)

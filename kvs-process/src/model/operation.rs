@@ -9,10 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::data::Encoded;
 use crate::model::transaction::{Answer, TransactionOp};
-use crate::model::{
-    BatchResult, CausalVersion, ClientId, KVStoreError, Key, RequestId, Sender, TooLong, Value, VectorClock, Version,
-    Versioned, write_list,
-};
+use crate::model::{BatchResult, CausalVersion, KVStoreError, Key, Value, VectorClock, Version, Versioned, write_list};
 use crate::time::Span;
 
 /// An operation on a store. `B` is the content of a batch.
@@ -43,7 +40,7 @@ pub enum OperationOf<B> {
     /// Store a value only if the key has this version, or, with [`Version::ABSENT`], only if the key does not exist.
     PutIf(Key, Value, Version),
     /// Compare and set: store the second value only if the key has the first. In simulations, only
-    /// [some stores](crate::store::Architecture::has_cas) get it.
+    /// [some stores](crate::store::ClusterConfig::has_cas) get it.
     Cas(Key, Value, Value),
     /// An operation on a set or a counter. See [`workload`](crate::model).
     Keyless(Keyless),

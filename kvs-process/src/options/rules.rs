@@ -179,7 +179,7 @@ mod tests {
     use crate::model::Request;
     use crate::process::{Clocks, Context, Effect, Event, Host, NodeId, Process};
     use crate::random::{Purpose, Stream};
-    use crate::store::{Architecture, Servers};
+    use crate::store::{ClusterConfig, Servers};
 
     rules! {
         enum Rule {
@@ -210,14 +210,14 @@ mod tests {
     }
 
     /// Returns the results of the calls, and the rules that the marks name.
-    fn boot(store: &Architecture) -> ([bool; 4], Vec<&'static str>) {
-        let (mut node, mut effects) = (store.build().remove(0), Vec::new());
+    fn boot(config: &ClusterConfig) -> ([bool; 4], Vec<&'static str>) {
+        let (mut node, mut effects) = (config.build().remove(0), Vec::new());
         let (disk, choices) = (&mut Arc::new(Disk::new(Honesty::Honest)), &mut Stream::new(1, Purpose::Workload));
         let clocks = Clocks::default();
         node.step(Event::Boot, Host { me: NodeId(0), incarnation: 0, clocks, effects: &mut effects, disk, choices });
         effects.retain(|effect| !matches!(effect, Effect::RuleApplied(_)));
         let rule = |effect: &Effect| match effect {
-            Effect::Mark { mark, .. } => store.rule_of(*mark).unwrap().name,
+            Effect::Mark { mark, .. } => config.rule_of(*mark).unwrap().name,
             _ => panic!("{effect:?} is no mark"),
         };
         (node.get::<Asker>().unwrap().0, effects.iter().map(rule).collect())
@@ -225,7 +225,7 @@ mod tests {
 
     #[test]
     fn a_rule_that_is_off_is_false_and_leaves_one_mark() {
-        let mut store = Architecture::without_retries(Servers::<Asker>::new());
+        let mut store = ClusterConfig::without_retries(Servers::<Asker>::new());
         let (first, value) = store.options().find(|(option, _)| option.name == "first").unwrap();
         assert_eq!((first.group, first.help, value), ("Safety", "The first rule.", OptionValue::Switch(true)));
         assert_eq!(boot(&store), ([true, false, true, true], vec![]));

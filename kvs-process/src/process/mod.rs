@@ -25,10 +25,7 @@ pub use server::{Server, fields};
 pub use shared_disk::SharedDisk;
 
 pub use crate::mark::Mark;
-use crate::message::{
-    Color, Label, Message, MessageKind, Payload, PeerMessage, PlainMessage, RoundId, RoundStep, Routine, Timer,
-    TimerName,
-};
+use crate::message::{Label, Message, PeerMessage, PlainMessage, Timer, TimerName};
 use crate::model::{KeyValue, Request, StateMachine};
 pub use crate::node_id::NodeId;
 use crate::status::{ServerStatus, ServerValues};

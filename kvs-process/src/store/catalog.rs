@@ -19,7 +19,7 @@ use crate::client::ClientTimer;
 use crate::data::SortedSet;
 use crate::message::{Message, sharding};
 use crate::options::{Kind, OptionSpec};
-use crate::store::{AnyProtocol, Architecture, Store};
+use crate::store::{AnyProtocol, ClusterConfig, Store};
 
 static STORES: OnceBox<Vec<Store>> = OnceBox::new();
 static DEFAULT: OnceBox<Vec<Store>> = OnceBox::new();
@@ -129,12 +129,12 @@ fn distinct(names: impl Iterator<Item = &'static str>) -> Vec<&'static str> {
 }
 
 /// Returns a store with its defaults, and with each value of each option that has a few.
-pub fn variants(store: &Store) -> Vec<Architecture> {
-    let mut variants = vec![store.architecture()];
-    for (option, _) in store.architecture().options() {
+pub fn variants(store: &Store) -> Vec<ClusterConfig> {
+    let mut variants = vec![store.config()];
+    for (option, _) in store.config().options() {
         let Kind::Choice(values) = option.kind else { continue };
         for (value, _) in values {
-            let mut variant = store.architecture();
+            let mut variant = store.config();
             if variant.set(option.name, value).is_ok() {
                 variants.push(variant);
             }
@@ -150,15 +150,14 @@ impl<'de> Deserialize<'de> for Store {
     }
 }
 
-/// The protocol of an architecture as it is encoded: its name, and the values of its options.
+/// The protocol of a configuration as it is encoded: its name, and the values of its options.
 type EncodedProtocol = (String, Vec<(String, String)>);
 
 /// Returns the protocol of this store, or of an unnamed one, that has been encoded like this.
 fn decode_protocol(store: Option<&Store>, (name, values): &EncodedProtocol) -> Option<AnyProtocol> {
     let chosen = store.and_then(|store| (store.protocols?.protocol)(name));
-    let named =
-        || stores().iter().map(|store| store.architecture().protocol).find(|protocol| protocol.part().name == name);
-    let mut protocol = chosen.or_else(|| Some(store?.architecture().protocol)).or_else(named)?;
+    let named = || stores().iter().map(|store| store.config().protocol).find(|protocol| protocol.part().name == name);
+    let mut protocol = chosen.or_else(|| Some(store?.config().protocol)).or_else(named)?;
     for option in protocol.specs() {
         let (_, text) = values.iter().find(|(name, _)| name == option.name)?;
         protocol.set(option.name, option.kind.parse(text)?);
@@ -167,23 +166,23 @@ fn decode_protocol(store: Option<&Store>, (name, values): &EncodedProtocol) -> O
 }
 
 /// Writes the store and the protocol by name, and the other fields as they are.
-impl Serialize for Architecture {
+impl Serialize for ClusterConfig {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         (&self.store, &self.protocol, Fields(self.clone())).serialize(serializer)
     }
 }
 
 /// Takes the protocol and the parts that are written in Rust from the store of the catalog.
-impl<'de> Deserialize<'de> for Architecture {
+impl<'de> Deserialize<'de> for ClusterConfig {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let (store, protocol, Fields(fields)) = <(Option<Store>, EncodedProtocol, _)>::deserialize(deserializer)?;
         let unknown = || D::Error::custom(format!("the store has no protocol `{}` with these options", protocol.0));
         let protocol = decode_protocol(store.as_ref(), &protocol).ok_or_else(unknown)?;
-        let custom = store.as_ref().map(|store| store.architecture().custom).unwrap_or_default();
+        let custom = store.as_ref().map(|store| store.config().custom).unwrap_or_default();
         Ok(Self { store, protocol, custom, ..fields })
     }
 }
 
-/// The fields of an architecture that are plain data.
+/// The fields of a configuration that are plain data.
 #[derive(Serialize, Deserialize)]
-struct Fields(#[serde(with = "Architecture")] Architecture);
+struct Fields(#[serde(with = "ClusterConfig")] ClusterConfig);

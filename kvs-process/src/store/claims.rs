@@ -1,11 +1,11 @@
-//! The guarantees of an architecture, and the faults that end them.
+//! The guarantees of a configuration, and the faults that end them.
 
 use alloc::string::String;
 use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Architecture, Names};
+use super::{ClusterConfig, Names};
 use crate::data::SortedSet;
 use crate::replication::ReadMode;
 use crate::store::Fault;
@@ -108,9 +108,9 @@ impl Guarantee {
     }
 
     /// Whether the guarantee means something for a store.
-    pub fn applies_to(self, store: &Architecture) -> bool {
-        let has_keys = store.workload().has_keys();
-        let has_transactions = store.has_transactions();
+    pub fn applies_to(self, config: &ClusterConfig) -> bool {
+        let has_keys = config.workload().has_keys();
+        let has_transactions = config.has_transactions();
         match self {
             Self::Replies => !has_keys,
             _ if !has_keys => false,
@@ -119,7 +119,7 @@ impl Guarantee {
             Self::StrictSerializability | Self::SnapshotIsolation | Self::ReadCommitted => has_transactions,
             _ if has_transactions => false,
             Self::Convergence => {
-                store.has_comparable_replicas() || store.stated_claims().iter().any(|claim| claim.guarantee == self)
+                config.has_comparable_replicas() || config.stated_claims().iter().any(|claim| claim.guarantee == self)
             }
             _ => true,
         }
@@ -195,7 +195,7 @@ impl Guarantee {
     }
 }
 
-/// A guarantee of an architecture.
+/// A guarantee of a configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Claim {
     /// The guarantee.
@@ -231,7 +231,7 @@ impl Claim {
     }
 }
 
-impl Architecture {
+impl ClusterConfig {
     /// Returns the guarantees of the store, including those that follow from others.
     ///
     /// Switching off a safety option does not remove a guarantee, so that a run can show how it breaks.
@@ -258,7 +258,7 @@ impl Architecture {
             }
         }
         // A store that evicts entries loses writes.
-        if self.smr().is_some_and(|config| config.eviction != Eviction::None) {
+        if self.smr().is_some_and(|smr| smr.eviction != Eviction::None) {
             claims.retain(|claim| claim.guarantee != Guarantee::Durability);
         }
         claims

@@ -1,13 +1,13 @@
-//! Compares the guarantees of two architectures.
+//! Compares the guarantees of two configurations.
 
 use alloc::vec::Vec;
 use core::fmt;
 
-use super::{Architecture, Claim, Guarantee};
+use super::{Claim, ClusterConfig, Guarantee};
 use crate::data::SortedSet;
 use crate::store::Fault;
 
-/// A difference between the guarantees of two architectures.
+/// A difference between the guarantees of two configurations.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClaimChange {
     /// The guarantee is new.
@@ -38,8 +38,8 @@ impl fmt::Display for ClaimChange {
     }
 }
 
-impl Architecture {
-    /// Returns the guarantees that the architecture makes, without those that follow from another one.
+impl ClusterConfig {
+    /// Returns the guarantees that the configuration makes, without those that follow from another one.
     pub fn own_claims(&self) -> Vec<Claim> {
         let claims = self.claims();
         let implied: SortedSet<Guarantee> =
@@ -47,12 +47,12 @@ impl Architecture {
         claims.into_iter().filter(|claim| !implied.contains(&claim.guarantee)).collect()
     }
 
-    /// Returns how the guarantees change with the architecture `instead`. Leaves out guarantees that follow from
+    /// Returns how the guarantees change with the configuration `instead`. Leaves out guarantees that follow from
     /// another one.
     pub fn changes_of_claims(&self, instead: &Self) -> Vec<ClaimChange> {
         let (before, after) = (self.claims(), instead.claims());
         let of = |claims: &[Claim], guarantee| claims.iter().find(|claim| claim.guarantee == guarantee).cloned();
-        let own = |architecture: &Self| architecture.own_claims().into_iter().map(|claim| claim.guarantee);
+        let own = |config: &Self| config.own_claims().into_iter().map(|claim| claim.guarantee);
         let named: SortedSet<Guarantee> = own(self).chain(own(instead)).collect();
         let mut changes = Vec::new();
         for guarantee in named {

@@ -5,7 +5,7 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use super::options::Component;
-use super::{Architecture, OptionError};
+use super::{ClusterConfig, OptionError};
 use crate::options::{Condition, OptionSpec, OptionValue};
 
 /// An option that has conditions, and that differs from its default.
@@ -15,7 +15,7 @@ pub(super) struct ConditionalChange {
     default: OptionValue,
 }
 
-impl Architecture {
+impl ClusterConfig {
     /// Whether the other options let this one have an effect.
     pub fn has_effect(&self, option: &OptionSpec) -> bool {
         self.unmet(option).is_none()

@@ -2,7 +2,7 @@
 
 use strum::IntoStaticStr;
 
-use super::Architecture;
+use super::ClusterConfig;
 
 /// A way to draw a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, IntoStaticStr)]
@@ -69,12 +69,12 @@ impl Figure {
     }
 
     /// Returns the figure that shows the idea of a store.
-    pub fn of(store: &Architecture) -> Self {
-        match store.info().figure {
-            _ if store.has_transactions() => Self::Lanes,
+    pub fn of(config: &ClusterConfig) -> Self {
+        match config.info().figure {
+            _ if config.has_transactions() => Self::Lanes,
             Some(figure) => figure,
-            None if store.sharding.is_some() => Self::Ring,
-            None => store.properties().figure,
+            None if config.sharding.is_some() => Self::Ring,
+            None => config.properties().figure,
         }
     }
 }

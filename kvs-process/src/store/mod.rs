@@ -1,9 +1,9 @@
-//! A store as a value: a [`Store`] has a name, and an [`Architecture`] has its protocol, components and options.
+//! A store as a value: a [`Store`] has a name, and a [`ClusterConfig`] has its protocol, components and options.
 
-mod architecture;
 pub mod catalog;
 mod claims;
 pub mod component;
+mod config;
 mod custom;
 mod difference;
 mod effects;
@@ -28,8 +28,8 @@ mod sites;
 mod survives;
 mod validate;
 
-pub use architecture::{Architecture, StorageOptions};
 pub use claims::{Claim, Guarantee};
+pub use config::{ClusterConfig, StorageOptions};
 pub use custom::{CustomParts, Guard, Specification};
 pub use difference::ClaimChange;
 pub use environment::{DiskOptions, LinkOptions, LoadOptions};
@@ -47,5 +47,3 @@ pub use servers::{ProcessOptions, Servers};
 pub use shards::Shards;
 pub use sites::Sites;
 pub use survives::Survives;
-
-use crate::options::{Condition, Kind, OptionSpec, OptionValue, parse_span};

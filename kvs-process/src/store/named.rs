@@ -8,13 +8,13 @@ use core::ops::Deref;
 
 use serde::{Serialize, Serializer};
 
-use super::{Architecture, DistinctOptions, Figure, OptionError, Properties, ProtocolChoice};
+use super::{ClusterConfig, DistinctOptions, Figure, OptionError, Properties, ProtocolChoice};
 use crate::status::DecodeFile;
 
 /// A store that has a name, so that links, schedules, the page and `kvs` can refer to it. Stores with equal names are
 /// equal, and copies are cheap.
 #[derive(Clone)]
-pub struct Store(Arc<(StoreInfo, Architecture)>);
+pub struct Store(Arc<(StoreInfo, ClusterConfig)>);
 
 /// The names and texts of a store.
 #[derive(Clone, Copy, Debug)]
@@ -76,24 +76,24 @@ impl StoreInfo {
 }
 
 impl Store {
-    /// Creates a store whose default options are those of this architecture.
-    pub fn new(info: StoreInfo, defaults: Architecture) -> Self {
-        Self(Arc::new((info, Architecture { store: None, ..defaults })))
+    /// Creates a store whose default options are those of this configuration.
+    pub fn new(info: StoreInfo, defaults: ClusterConfig) -> Self {
+        Self(Arc::new((info, ClusterConfig { store: None, ..defaults })))
     }
 
     /// Returns the store's components with the default options.
-    pub fn architecture(&self) -> Architecture {
-        Architecture { store: Some(self.clone()), ..self.0.1.clone() }
+    pub fn config(&self) -> ClusterConfig {
+        ClusterConfig { store: Some(self.clone()), ..self.0.1.clone() }
     }
 
     /// Returns the store's components with the [options](StoreInfo::page_options) with which the page opens it.
-    pub fn page_architecture(&self) -> Architecture {
-        let mut architecture = self.architecture();
+    pub fn page_config(&self) -> ClusterConfig {
+        let mut config = self.config();
         for (option, value) in self.page_options {
-            let result = architecture.set(option, value);
+            let result = config.set(option, value);
             debug_assert_eq!(result, Ok(()));
         }
-        architecture
+        config
     }
 
     /// Returns the store's components with the options that its author has set, as names and values.
@@ -101,8 +101,8 @@ impl Store {
     /// # Errors
     ///
     /// Returns a sentence if an option is unknown, or if they don't fit together.
-    pub fn with_options(&self, options: &[(String, String)]) -> Result<Architecture, String> {
-        let (mut store, mut given) = (self.architecture(), DistinctOptions::default());
+    pub fn with_options(&self, options: &[(String, String)]) -> Result<ClusterConfig, String> {
+        let (mut store, mut given) = (self.config(), DistinctOptions::default());
         for (name, value) in options {
             match given.take(name, value).and_then(|()| store.set(name, value)) {
                 Err(OptionError::Unknown { .. }) => {
@@ -157,8 +157,8 @@ impl Serialize for Store {
     }
 }
 
-impl Architecture {
-    /// Returns the names and texts of the store that this architecture is a variant of.
+impl ClusterConfig {
+    /// Returns the names and texts of the store that this configuration is a variant of.
     pub fn info(&self) -> &StoreInfo {
         const UNNAMED: StoreInfo = StoreInfo::named("unnamed");
         self.store.as_deref().unwrap_or(&UNNAMED)
@@ -172,12 +172,12 @@ impl Architecture {
     /// Returns the store with its default options. Those of a store without a name are its present ones.
     #[must_use]
     pub fn with_defaults(&self) -> Self {
-        self.store.as_ref().map_or_else(|| self.clone(), Store::architecture)
+        self.store.as_ref().map_or_else(|| self.clone(), Store::config)
     }
 
     /// Returns the store with the options with which the page opens it.
     #[must_use]
     pub fn with_page_options(&self) -> Self {
-        self.store.as_ref().map_or_else(|| self.clone(), Store::page_architecture)
+        self.store.as_ref().map_or_else(|| self.clone(), Store::page_config)
     }
 }

@@ -6,7 +6,7 @@ use core::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use super::shards::shard_letter;
-use super::{Architecture, OptionError, Role};
+use super::{ClusterConfig, OptionError, Role};
 use crate::data::SortedMap;
 use crate::process::NodeId;
 
@@ -22,7 +22,7 @@ const CITIES: [&str; 12] =
 pub struct GivenNames(Vec<(String, String)>);
 
 impl GivenNames {
-    /// The name under which [`Architecture::set`] and links take them.
+    /// The name under which [`ClusterConfig::set`] and links take them.
     pub const OPTION: &str = "names";
 
     /// Gives a name to the node with this standard name.
@@ -91,7 +91,7 @@ impl fmt::Display for GivenNames {
     }
 }
 
-/// The names of an architecture's nodes. Each node has up to three, and is shown with the first one that it has:
+/// The names of a configuration's nodes. Each node has up to three, and is shown with the first one that it has:
 ///
 /// 1. A [given name](GivenNames).
 /// 2. A plain name, shown only if the store [asks for it](super::Store::with_plain_names). Clients are `Alice`, `Bob`,
@@ -111,29 +111,29 @@ pub struct Names {
 }
 
 impl Names {
-    /// The names of an architecture's nodes.
-    pub fn new(architecture: &Architecture) -> Self {
-        let standard = Self::standard_names(architecture);
+    /// The names of a configuration's nodes.
+    pub fn new(config: &ClusterConfig) -> Self {
+        let standard = Self::standard_names(config);
         let mut plain = vec![String::new(); standard.len()];
-        for (node, given) in architecture.names.iter() {
+        for (node, given) in config.names.iter() {
             if let Some(index) = position(&standard, node) {
                 plain[index] = given.into();
             }
         }
         let are_given: Vec<bool> = plain.iter().map(|name| !name.is_empty()).collect();
-        Self::add_plain_names(architecture, &mut plain);
-        let has_plain_names = architecture.info().has_plain_names;
+        Self::add_plain_names(config, &mut plain);
+        let has_plain_names = config.info().has_plain_names;
         let is_shown = |(name, is_given): (&String, bool)| is_given || (has_plain_names && !name.is_empty());
         Self { standard, is_plain: plain.iter().zip(are_given).map(is_shown).collect(), plain }
     }
 
-    fn standard_names(architecture: &Architecture) -> Vec<String> {
-        let letter = architecture.info().letter;
+    fn standard_names(config: &ClusterConfig) -> Vec<String> {
+        let letter = config.info().letter;
         let mut counts: SortedMap<(Role, Option<char>), u32> = SortedMap::new();
-        let has_groups = architecture.shard_size().is_some_and(|size| size > 1);
+        let has_groups = config.shard_size().is_some_and(|size| size > 1);
         let server = |node: NodeId| {
-            let role = architecture.role(node);
-            let shard = architecture.shard_index(node).filter(|_| has_groups).map(shard_letter);
+            let role = config.role(node);
+            let shard = config.shard_index(node).filter(|_| has_groups).map(shard_letter);
             let count = counts.entry((role, shard)).or_default();
             *count += 1;
             let of_shard = shard.map(String::from).unwrap_or_default();
@@ -149,15 +149,15 @@ impl Names {
                 _ => format!("{letter}{count}"),
             }
         };
-        let servers = architecture.server_ids().map(server);
-        let clients = (1..=architecture.clients).map(|index| format!("C{index}"));
+        let servers = config.server_ids().map(server);
+        let clients = (1..=config.clients).map(|index| format!("C{index}"));
         servers.chain(clients).collect()
     }
 
     /// Names the nodes that have no given name. A node gets the name of its position among those of its role if that
     /// is free, so the second server is Tokyo whatever the first one is called.
-    fn add_plain_names(architecture: &Architecture, names: &mut [String]) {
-        let roles: Vec<Role> = (0..).zip(&*names).map(|(node, _)| architecture.role(NodeId(node))).collect();
+    fn add_plain_names(config: &ClusterConfig, names: &mut [String]) {
+        let roles: Vec<Role> = (0..).zip(&*names).map(|(node, _)| config.role(NodeId(node))).collect();
         let count = |role: Role, roles: &[Role]| roles.iter().filter(|other| **other == role).count();
         let has_few_servers = count(Role::Server, &roles) + count(Role::Replica, &roles) <= CITIES.len();
         let mut displaced = Vec::new();
@@ -177,14 +177,14 @@ impl Names {
                 Role::Acceptor => (numbered("Acceptor"), &[]),
                 Role::Proxy => (numbered("Proxy"), &[]),
             };
-            if architecture.names.has(&name) {
+            if config.names.has(&name) {
                 displaced.push((index, others));
             } else {
                 names[index] = name;
             }
         }
         for (index, others) in displaced {
-            let is_free = |name: &&&str| !architecture.names.has(name) && position(names, name).is_none();
+            let is_free = |name: &&&str| !config.names.has(name) && position(names, name).is_none();
             names[index] = others.iter().find(is_free).copied().unwrap_or_default().into();
         }
     }

@@ -3,7 +3,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use super::Architecture;
+use super::ClusterConfig;
 use crate::client::{Client, TimestampServer};
 use crate::process::{NodeId, Server};
 use crate::routing::hash::HashOf;
@@ -12,7 +12,7 @@ use crate::routing::view::{Shard, ShardName, View};
 use crate::routing::{Router, RoutingOptions};
 use crate::store::Node;
 
-impl Architecture {
+impl ClusterConfig {
     /// Creates the nodes: servers first, then clients.
     pub fn build(&self) -> Vec<Node> {
         let mut servers: Vec<Server> =

@@ -1,12 +1,12 @@
 //! The options of all stores. The page's form, share links, schedules and examples use them by name.
 //!
-//! Each component declares its own ([`options!`](crate::options)). [`COMPONENTS`] says where an architecture keeps
+//! Each component declares its own ([`options!`](crate::options)). [`COMPONENTS`] says where a configuration keeps
 //! them.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use super::{Architecture, OptionError, Shards, StorageOptions};
+use super::{ClusterConfig, OptionError, Shards, StorageOptions};
 use crate::client::ClientOptions;
 use crate::data::SortedMap;
 use crate::options::{CLUSTER, Needs, OptionSpec, OptionValue, Options, Setting, switched_off};
@@ -18,10 +18,10 @@ use crate::store::component::sharding::ShardingOptions;
 use crate::store::component::values::Values;
 use crate::store::component::versioned::VersionedOptions;
 
-/// The place of a component's options in an architecture. None: the store does not have the component.
+/// The place of a component's options in a configuration. None: the store does not have the component.
 pub(super) struct Component {
-    pub(super) get: fn(&Architecture) -> Option<&dyn Options>,
-    pub(super) get_mut: fn(&mut Architecture) -> Option<&mut dyn Options>,
+    pub(super) get: fn(&ClusterConfig) -> Option<&dyn Options>,
+    pub(super) get_mut: fn(&mut ClusterConfig) -> Option<&mut dyn Options>,
 }
 
 /// Makes a [`Component`] from the field and the pattern that find its options.
@@ -62,7 +62,7 @@ const COMPONENTS: &[Component] = &[
     component!(load: it => it),
 ];
 
-impl Architecture {
+impl ClusterConfig {
     /// The options that don't belong to a component.
     const OPTIONS: &[OptionSpec] = &[
         CLUSTER
@@ -118,7 +118,7 @@ impl Architecture {
     }
 
     /// Sets an option by name, from text. Options that lose their effect by this return to their defaults. On an error,
-    /// the architecture is unchanged.
+    /// the configuration is unchanged.
     pub fn set(&mut self, name: &str, text: &str) -> Result<(), OptionError> {
         if name == super::GivenNames::OPTION {
             self.names = text.parse()?;
@@ -215,7 +215,7 @@ impl Architecture {
         self.changes_since(&self.with_defaults())
     }
 
-    /// Returns the options that have other values than in another architecture.
+    /// Returns the options that have other values than in another configuration.
     pub fn changes_since<'a>(
         &'a self,
         other: &Self,
@@ -225,7 +225,7 @@ impl Architecture {
     }
 }
 
-impl Options for Architecture {
+impl Options for ClusterConfig {
     fn specs(&self) -> Vec<&'static OptionSpec> {
         Self::OPTIONS.iter().chain(self.info().protocols.map(|choice| &choice.option)).collect()
     }
@@ -282,12 +282,12 @@ impl DistinctOptions {
 
     /// Checks a store in which all these options were set: a later one may not have removed or changed an earlier one.
     /// So the order of the options can decide whether they are refused, but never which store they give.
-    pub fn check_effects(&self, store: &Architecture) -> Result<(), OptionError> {
+    pub fn check_effects(&self, config: &ClusterConfig) -> Result<(), OptionError> {
         let mut options = self.0.iter().filter(|(name, _)| *name != super::GivenNames::OPTION);
-        options.try_for_each(|(name, text)| match store.options().find(|(option, _)| option.name == *name) {
-            None => Err(store.missing_option(name)),
+        options.try_for_each(|(name, text)| match config.options().find(|(option, _)| option.name == *name) {
+            None => Err(config.missing_option(name)),
             Some((option, value)) if option.kind.parse(text) != Some(value) => {
-                store.check_effect(option)?;
+                config.check_effect(option)?;
                 Err(OptionError::Replaced { name: option.name, given: text.clone(), now: value.to_string() })
             }
             Some(_) => Ok(()),

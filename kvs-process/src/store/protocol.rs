@@ -10,7 +10,7 @@ use core::ops::{Deref, DerefMut, Range};
 
 use serde::{Serialize, Serializer};
 
-use super::{Architecture, Claim, Figure, OptionError, Part, Role, Survives};
+use super::{Claim, ClusterConfig, Figure, OptionError, Part, Role, Survives};
 use crate::message::MessageKind;
 use crate::options::{OptionSpec, Options};
 use crate::process::{Mark, NodeId, Server};
@@ -25,20 +25,20 @@ pub trait StoreProtocol: Options + ErasedOptions {
     fn part(&self) -> Part;
 
     /// Creates the servers of one instance of the protocol: all servers, or those of one shard.
-    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server>;
+    fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server>;
 
     /// Returns the guarantees with these options, without those that follow from them.
-    fn claims(&self, store: &Architecture) -> Vec<Claim>;
+    fn claims(&self, config: &ClusterConfig) -> Vec<Claim>;
 
     /// Returns how many servers it can lose for good with these options. None if it promises nothing.
-    fn survives(&self, store: &Architecture) -> Option<Survives> {
-        let _ = store;
+    fn survives(&self, config: &ClusterConfig) -> Option<Survives> {
+        let _ = config;
         None
     }
 
     /// Adds the protocol's invariants, for all of its instances. The search checks them after every step.
-    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
-        let _ = (store, list);
+    fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
+        let _ = (config, list);
     }
 
     /// Checks the protocol's own conditions of liveness on those servers of an instance that are up and connected.
@@ -50,8 +50,8 @@ pub trait StoreProtocol: Options + ErasedOptions {
 
     /// Whether the instance with these servers has stopped by design, because crashes have erased the state on all
     /// servers that may lead. It then need not reply.
-    fn is_stuck(&self, store: &Architecture, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
-        let _ = (store, servers, cluster);
+    fn is_stuck(&self, config: &ClusterConfig, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
+        let _ = (config, servers, cluster);
         false
     }
 
@@ -77,8 +77,8 @@ pub trait StoreProtocol: Options + ErasedOptions {
     }
 
     /// Checks that the options fit together.
-    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
-        let _ = store;
+    fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
+        let _ = config;
         Ok(())
     }
 }
@@ -88,11 +88,11 @@ impl StoreProtocol for () {
         Part { name: "nothing", label: "None" }
     }
 
-    fn build(&self, _store: &Architecture, _servers: &Arc<[NodeId]>) -> Vec<Server> {
+    fn build(&self, _config: &ClusterConfig, _servers: &Arc<[NodeId]>) -> Vec<Server> {
         Vec::new()
     }
 
-    fn claims(&self, _store: &Architecture) -> Vec<Claim> {
+    fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
         Vec::new()
     }
 }
@@ -243,7 +243,7 @@ impl AnyProtocol {
         Self(Box::new(options))
     }
 
-    /// Returns a protocol without servers. It stands in an architecture that is being decoded.
+    /// Returns a protocol without servers. It stands in a configuration that is being decoded.
     pub(super) fn none() -> Self {
         Self::new(())
     }

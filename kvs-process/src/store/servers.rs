@@ -6,7 +6,7 @@ use core::marker::PhantomData;
 use core::ops::Range;
 
 use super::error::check;
-use super::{Architecture, Claim, OptionError, Part, Properties, StoreProtocol, Survives};
+use super::{Claim, ClusterConfig, OptionError, Part, Properties, StoreProtocol, Survives};
 use crate::client::ClientOptions;
 use crate::data::Data;
 use crate::message::Codec;
@@ -191,18 +191,18 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> StoreProtocol for 
         Part::PROCESS
     }
 
-    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
-        store.copies_of(
+    fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
+        config.copies_of(
             Server::with_capabilities::<P, M>(Arc::new(self.options.clone()), servers.clone(), self.can),
             servers,
         )
     }
 
-    fn claims(&self, _store: &Architecture) -> Vec<Claim> {
+    fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
         self.claims.clone()
     }
 
-    fn survives(&self, _store: &Architecture) -> Option<Survives> {
+    fn survives(&self, _config: &ClusterConfig) -> Option<Survives> {
         (self.survives)(&self.options).or((!self.eventually.is_empty()).then_some(Survives::TransientFaults))
     }
 
@@ -211,8 +211,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> StoreProtocol for 
         self.eventually.iter().map(|condition| condition(&states)).reduce(Result::and)
     }
 
-    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
-        for servers in store.groups() {
+    fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
+        for servers in config.groups() {
             list.add_for(servers.clone(), ConsensusInvariants::default());
             if let Some(check) = self.invariant {
                 list.add_for(servers.clone(), ProcessInvariant { servers, check });
@@ -229,8 +229,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> StoreProtocol for 
         }
     }
 
-    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
-        store.check_process_count()
+    fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
+        config.check_process_count()
     }
 }
 
@@ -301,7 +301,7 @@ impl<P: 'static> Invariant for ProcessInvariant<P> {
     }
 }
 
-impl Architecture {
+impl ClusterConfig {
     /// Creates a store of three servers, whose clients wait for a second and don't retry. Its protocol then needs no
     /// client table.
     pub fn without_retries(protocol: impl StoreProtocol) -> Self {

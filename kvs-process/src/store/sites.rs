@@ -1,29 +1,29 @@
 use alloc::vec::Vec;
 
-use super::{Architecture, Role};
+use super::{ClusterConfig, Role};
 use crate::data::SortedMap;
 use crate::process::NodeId;
 
-/// The servers of an architecture by site.
+/// The servers of a configuration by site.
 ///
 /// The servers of each role are assigned to sites round-robin. So "site 2 is cut off" applies to any number of servers,
 /// and different stores can get the same fault. If shards have replicas, each shard begins at the first site: site 2
-/// has `A2`, `B2` and so on. With [as many sites as replicas](Architecture::sites), each site thus has every shard, and
+/// has `A2`, `B2` and so on. With [as many sites as replicas](ClusterConfig::sites), each site thus has every shard, and
 /// the n-th sticky client stays at the n-th site.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sites(Vec<Vec<NodeId>>);
 
 impl Sites {
-    /// Assigns the servers of an architecture to a number of sites.
-    pub fn new(architecture: &Architecture, sites: usize) -> Self {
+    /// Assigns the servers of a configuration to a number of sites.
+    pub fn new(config: &ClusterConfig, sites: usize) -> Self {
         let mut servers = vec![Vec::new(); sites.max(1)];
         let mut counts: SortedMap<Role, usize> = SortedMap::new();
-        let replicated_shard_size = if architecture.sites() > 1 { architecture.shard_size() } else { None };
-        for server in architecture.server_ids() {
+        let replicated_shard_size = if config.sites() > 1 { config.shard_size() } else { None };
+        for server in config.server_ids() {
             if replicated_shard_size.is_some_and(|size| server.0.is_multiple_of(size)) {
                 counts.clear();
             }
-            let role = architecture.role(server);
+            let role = config.role(server);
             let count = counts.entry(role).or_default();
             let mut site = *count % servers.len();
             *count += 1;

@@ -1,8 +1,8 @@
 use super::error::check;
-use super::{Architecture, OptionError};
+use super::{ClusterConfig, OptionError};
 use crate::routing::RoutingOptions;
 
-impl Architecture {
+impl ClusterConfig {
     /// Checks that the options fit together.
     pub fn validate(&self) -> Result<(), OptionError> {
         let (min, max) = (self.links.latency_min, self.links.latency_max);

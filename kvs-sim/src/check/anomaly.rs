@@ -45,8 +45,8 @@ impl Anomaly {
     /// Finds the first anomaly of a recording up to an instant. Misses anomalies that the budget doesn't suffice for.
     pub fn first(recording: &Recording, until: Time, budget: Budget) -> Option<Self> {
         let mut runner = Runner::new(recording.clone(), &mut ());
-        let mut judge = Judge::new(&recording.architecture);
-        let settling = replicas::settling_time(&recording.architecture);
+        let mut judge = Judge::new(&recording.config);
+        let settling = replicas::settling_time(&recording.config);
         // The state at the last check, and whether that check came after a quiet time.
         let (mut judged, mut events, mut was_quiet) = (runner.replay().clone(), runner.history().events().len(), false);
         loop {
@@ -82,7 +82,7 @@ impl Anomaly {
 fn when_lost(recording: &Recording, mut replay: Replay, history: &History, events: usize, until: Time) -> Option<Time> {
     while replay.step(recording, &mut ()) && replay.moment().time <= until {
         let inputs = &recording.inputs()[..replay.inputs_done()];
-        if lost_write(&Run::new(&recording.architecture, replay.sim().world(), history, events, inputs)).is_some() {
+        if lost_write(&Run::new(&recording.config, replay.sim().world(), history, events, inputs)).is_some() {
             return Some(replay.moment().time);
         }
     }
@@ -91,7 +91,7 @@ fn when_lost(recording: &Recording, mut replay: Replay, history: &History, event
 
 /// Finds an acknowledged write that is gone. Returns None for stores that may evict values.
 fn lost_write(run: &Run<'_>) -> Option<Vec<usize>> {
-    let may_evict = run.architecture.smr().is_some_and(|config| config.eviction != Eviction::None);
+    let may_evict = run.config.smr().is_some_and(|smr| smr.eviction != Eviction::None);
     match replicas::durability(run, Time::ZERO) {
         Verdict::Broken(lost) if !may_evict => Some(lost.operations),
         _ => None,
@@ -104,7 +104,7 @@ impl Judge {
     ///
     /// A wrong answer is found by any later call. A lost write is found only until another write of its key is called.
     pub fn anomaly(&mut self, run: &Run<'_>, budget: Budget) -> Option<Anomaly> {
-        if run.architecture.has_transactions() {
+        if run.config.has_transactions() {
             return broken_isolation(run);
         }
         let wrong = self.wrong_answer(run, budget);
@@ -114,7 +114,7 @@ impl Judge {
         };
         let lost = || found(AnomalyKind::LostWrite, Guarantee::Durability, lost_write(run)?);
         let apart = || match replicas::convergence(run, Time::ZERO) {
-            Verdict::Broken(apart) if run.architecture.properties().gossips() => {
+            Verdict::Broken(apart) if run.config.properties().gossips() => {
                 found(AnomalyKind::Divergence, Guarantee::Convergence, apart.operations)
             }
             _ => None,
@@ -162,7 +162,7 @@ impl Judge {
 }
 
 fn broken_isolation(run: &Run<'_>) -> Option<Anomaly> {
-    let (guarantee, found) = isolation::broken(run.history, run.events, &Names::new(run.architecture))?;
+    let (guarantee, found) = isolation::broken(run.history, run.events, &Names::new(run.config))?;
     let operations = found.proof.operations;
     let (_, subject) = last_answer(run.events_so_far(), &operations)?;
     let at = run.history.operations()[subject].ended.as_ref()?.at;

@@ -10,7 +10,7 @@ use kvs_check::transactions::{
 };
 use kvs_check::{Budget, Verdict};
 use kvs_process::model::{Key, Value};
-use kvs_process::store::{Architecture, Guarantee, Names};
+use kvs_process::store::{ClusterConfig, Guarantee, Names};
 
 use super::observed::{Access, ObservedTransaction, transactions};
 use super::proof::Proof;
@@ -37,12 +37,12 @@ const LEVELS: [(Guarantee, IsolationLevel); 3] = [
 
 /// Judges the isolation that a store claims, on the whole history of a new cluster. It needs nothing else of the run,
 /// so it also judges real processes. None: the store claims no isolation.
-pub fn judge_isolation(store: &Architecture, history: &History) -> Option<Verdict<Proof>> {
-    let claims = store.claims();
+pub fn judge_isolation(config: &ClusterConfig, history: &History) -> Option<Verdict<Proof>> {
+    let claims = config.claims();
     let is_claimed =
         |(guarantee, _): &&(Guarantee, IsolationLevel)| claims.iter().any(|claim| claim.guarantee == *guarantee);
     let (_, level) = LEVELS.iter().rfind(is_claimed)?;
-    Some(judge(history, usize::MAX, &Names::new(store), *level, Budget::PATIENT).map(|found| found.proof))
+    Some(judge(history, usize::MAX, &Names::new(config), *level, Budget::PATIENT).map(|found| found.proof))
 }
 
 /// Returns the weakest level that is broken after the first `events` events of a history.

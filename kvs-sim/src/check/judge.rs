@@ -12,7 +12,7 @@ use kvs_process::data::SortedSet;
 use kvs_process::model::{KVSOperation, Request};
 use kvs_process::routing::map::ShardMap;
 use kvs_process::store::component::smr::Eviction;
-use kvs_process::store::{Architecture, Claim, Fault, Guarantee, Names, Role};
+use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee, Names, Role};
 use kvs_process::time::{Span, Time};
 
 use super::history::RunHistory;
@@ -67,17 +67,17 @@ pub struct Judge {
 
 impl Judge {
     /// Creates a judge for a run that has not begun.
-    pub fn new(architecture: &Architecture) -> Self {
-        let first = Arc::new(architecture.first_map());
-        let smr = architecture.smr();
-        let evicts = smr.is_some_and(|config| config.eviction != Eviction::None);
+    pub fn new(config: &ClusterConfig) -> Self {
+        let first = Arc::new(config.first_map());
+        let smr = config.smr();
+        let evicts = smr.is_some_and(|smr| smr.eviction != Eviction::None);
         Self {
-            claims: architecture.claims(),
+            claims: config.claims(),
             fed: 0,
             newest: None,
             is_atomic: smr.is_some(),
             history: RunHistory::new(Semantics { is_atomic: smr.is_some(), evicts }),
-            sessions: SessionChecks::new(architecture, first.clone()),
+            sessions: SessionChecks::new(config, first.clone()),
             first,
             mistake: None,
             out_of_budget: Vec::new(),
@@ -102,7 +102,7 @@ impl Judge {
     /// Judges every guarantee that applies to this run, in the order of [`Guarantee::ALL`].
     pub fn judge(&mut self, run: &Run<'_>, budget: Budget) -> Vec<Judgement> {
         self.follow(run);
-        let guarantees = Guarantee::ALL.into_iter().filter(|guarantee| guarantee.applies_to(run.architecture));
+        let guarantees = Guarantee::ALL.into_iter().filter(|guarantee| guarantee.applies_to(run.config));
         guarantees.filter_map(|guarantee| self.judgement(guarantee, run, budget)).collect()
     }
 
@@ -114,7 +114,7 @@ impl Judge {
 
     fn judgement(&mut self, guarantee: Guarantee, run: &Run<'_>, budget: Budget) -> Option<Judgement> {
         let needs_read_of_several = guarantee == Guarantee::SnapshotReads && !has_reads_of_several(run);
-        if !can_judge(guarantee, run.architecture) || needs_read_of_several {
+        if !can_judge(guarantee, run.config) || needs_read_of_several {
             return None;
         }
         let (claim, mut ended_by) = self.claim(run, guarantee).unzip();
@@ -203,7 +203,7 @@ impl Judge {
             Guarantee::StrictSerializability => isolation_of(run, IsolationLevel::StrictSerializable, budget),
             Guarantee::SnapshotIsolation => isolation_of(run, IsolationLevel::StrongSnapshot, budget),
             Guarantee::ReadCommitted => isolation_of(run, IsolationLevel::ReadCommitted, budget),
-            Guarantee::Convergence if !run.architecture.has_comparable_replicas() => reads::convergence(run),
+            Guarantee::Convergence if !run.config.has_comparable_replicas() => reads::convergence(run),
             Guarantee::Convergence => replicas::convergence(run, self.excused_until(run)).map(of_replicas),
             Guarantee::Durability => replicas::durability(run, self.excused_until(run)).map(of_replicas),
         }
@@ -221,9 +221,7 @@ impl Judge {
         let just_after = |time: Time| time + Span::from_us(1);
         let excuses = run.inputs.iter().filter_map(|(at, input)| match input {
             Input::Crash(_) if ended_by.contains(&Fault::Crash) => Some(just_after(at.time)),
-            Input::Crash(node) if is_lost && run.architecture.role(*node) != Role::ViewService => {
-                Some(just_after(at.time))
-            }
+            Input::Crash(node) if is_lost && run.config.role(*node) != Role::ViewService => Some(just_after(at.time)),
             Input::Wipe(_) if ended_by.contains(&Fault::Wipe) => Some(just_after(at.time)),
             // The server notices the damage at its next start, and then has no writes any more.
             Input::FlipBit { .. } | Input::DamageFile { .. } if ended_by.contains(&Fault::DamagedDisk) => {
@@ -257,7 +255,7 @@ impl Judge {
         };
         let is_same = run.events >= self.fed && self.newest.as_ref().is_none_or(is_here);
         if !is_same {
-            *self = Self::new(run.architecture);
+            *self = Self::new(run.config);
         }
         self.sessions.learn_views(&self.first, run.inputs);
         for event in run.events_so_far().iter().skip(self.fed) {
@@ -279,23 +277,23 @@ impl Judge {
 
     /// Checks a reply by the rule of the workload.
     fn check_reply(&mut self, run: &Run<'_>, index: usize) {
-        if self.mistake.is_some() || run.architecture.workload().has_keys() {
+        if self.mistake.is_some() || run.config.workload().has_keys() {
             return;
         }
-        self.mistake = Mistake::of(run.architecture.workload(), run.history.operations(), index)
+        self.mistake = Mistake::of(run.config.workload(), run.history.operations(), index)
             .filter(|mistake| !is_excused(mistake, run.world, run.inputs));
     }
 }
 
 /// Whether a guarantee can be judged on request. Any servers with keys can be asked whether they converge.
-pub(crate) fn can_judge(guarantee: Guarantee, store: &Architecture) -> bool {
-    let has_copies = || store.shard_size().unwrap_or(store.servers) > 1 && !store.is_one_copy();
-    guarantee.applies_to(store)
-        || (guarantee == Guarantee::Convergence && has_copies() && Guarantee::Linearizability.applies_to(store))
+pub(crate) fn can_judge(guarantee: Guarantee, config: &ClusterConfig) -> bool {
+    let has_copies = || config.shard_size().unwrap_or(config.servers) > 1 && !config.is_one_copy();
+    guarantee.applies_to(config)
+        || (guarantee == Guarantee::Convergence && has_copies() && Guarantee::Linearizability.applies_to(config))
 }
 
 fn isolation_of(run: &Run<'_>, level: IsolationLevel, budget: Budget) -> Verdict<Proof> {
-    isolation::judge(run.history, run.events, &Names::new(run.architecture), level, budget).map(|found| found.proof)
+    isolation::judge(run.history, run.events, &Names::new(run.config), level, budget).map(|found| found.proof)
 }
 
 fn of_replicas(missing: replicas::Missing) -> Proof {

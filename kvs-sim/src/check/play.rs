@@ -30,13 +30,13 @@ pub fn play_lines(
     after_line: &mut dyn FnMut(&Statement, &Runner),
 ) -> ScheduleOutcome {
     let mut interpreter = Interpreter::new(schedule, observer).within(limits);
-    let mut judge = Judge::new(&schedule.architecture);
+    let mut judge = Judge::new(&schedule.config);
     let (mut judged, mut wrong) = (0, None);
     while let Some(line) = interpreter.line()
         && interpreter.next_line(observer)
     {
         if let Statement::Set { .. } = line.statement {
-            judge = Judge::new(interpreter.runner().architecture());
+            judge = Judge::new(interpreter.runner().config());
         }
         // A wrong verdict doesn't end the run, so that readers can see all of it.
         if let Some(expected) = interpreter.verdicts().get(judged) {

@@ -67,7 +67,7 @@ fn must_have_value(run: &Run<'_>, key: &Key) -> bool {
 
 /// Returns when the last fault ended; None if one is still going on.
 fn calm_since(run: &Run<'_>) -> Option<Time> {
-    let (world, usual) = (run.world, run.architecture.links);
+    let (world, usual) = (run.world, run.config.links);
     let (mut since, mut links, mut holds) = (Time::ZERO, usual, Vec::new());
     for (moment, input) in run.inputs {
         match input {
@@ -79,7 +79,7 @@ fn calm_since(run: &Run<'_>) -> Option<Time> {
         }
         since = moment.time;
     }
-    let is_calm = run.architecture.server_ids().all(|server| world.is_up(server) && !world.is_paused(server))
+    let is_calm = run.config.server_ids().all(|server| world.is_up(server) && !world.is_paused(server))
         && world.cuts().next().is_none()
         && holds.is_empty()
         && world.in_flight().iter().all(|(_, status, _)| *status != MessageStatus::Held)

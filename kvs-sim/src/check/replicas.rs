@@ -15,7 +15,7 @@ use kvs_process::routing::view::Shard;
 use kvs_process::status::{MergedValues, ServerRole, ServerStatus, ShardStatus, StorageRef};
 use kvs_process::store::component::values::Values;
 use kvs_process::store::component::versioned::VersionedOptions;
-use kvs_process::store::{Architecture, Names, Properties, StorageOptions};
+use kvs_process::store::{ClusterConfig, Names, Properties, StorageOptions};
 use kvs_process::time::{Span, Time};
 
 use super::Run;
@@ -37,15 +37,15 @@ pub(super) struct Missing {
 /// Checks whether all replicas have equal data once they had enough time, and whether that data includes every
 /// acknowledged write that was called after `excused_until`.
 pub(super) fn convergence(run: &Run<'_>, excused_until: Time) -> Verdict<Missing> {
-    let Run { world, architecture, .. } = run;
+    let Run { world, config, .. } = run;
     if hides_values(world) {
         return Verdict::Undecided(HIDDEN_VALUES);
     }
-    let mut servers = architecture.server_ids();
+    let mut servers = config.server_ids();
     if servers.any(|server| !world.is_up(server) || world.is_paused(server)) {
         return Verdict::Undecided(Undecided::NotYet("a server is down"));
     }
-    if architecture.server_ids().any(|server| is_resharding(world, server)) {
+    if config.server_ids().any(|server| is_resharding(world, server)) {
         return Verdict::Undecided(Undecided::NotYet("keys are still moving"));
     }
     let Some((one, other, key)) = groups(world).iter().find_map(|group| difference(world, group)) else {
@@ -54,13 +54,13 @@ pub(super) fn convergence(run: &Run<'_>, excused_until: Time) -> Verdict<Missing
             None => Verdict::Holds,
         };
     };
-    if world.cuts().any(|(from, to)| architecture.is_server(from) && architecture.is_server(to)) {
+    if world.cuts().any(|(from, to)| config.is_server(from) && config.is_server(to)) {
         return Verdict::Undecided(Undecided::NotYet("replicas are cut off from each other"));
     }
     if may_be_converging(run) {
         return Verdict::Undecided(Undecided::NotYet("replicas still differ: updates take time"));
     }
-    let names = Names::new(architecture);
+    let names = Names::new(config);
     let what = format!(
         "{} and {} have different data for {key}, although they have been connected for {}",
         names.name(one),
@@ -77,7 +77,7 @@ pub(super) fn durability(run: &Run<'_>, excused_until: Time) -> Verdict<Missing>
         return Verdict::Undecided(HIDDEN_VALUES);
     }
     // Acknowledged writes are in the logs of a majority. Servers may take some time to execute them.
-    if run.architecture.is_one_copy() && may_lag(run) {
+    if run.config.is_one_copy() && may_lag(run) {
         return Verdict::Undecided(Undecided::NotYet("some servers may have to catch up"));
     }
     match lost(run, excused_until) {
@@ -93,9 +93,9 @@ fn hides_values(world: &World) -> bool {
 /// Whether there is nothing left to wait for: all servers run and have equal data, which includes every acknowledged
 /// write.
 pub fn have_caught_up(run: &Run<'_>) -> bool {
-    let Run { world, architecture, .. } = run;
+    let Run { world, config, .. } = run;
     let is_busy = |server| !world.is_up(server) || world.is_paused(server) || is_resharding(world, server);
-    !architecture.server_ids().any(|server| is_busy(server) || holds_back(world, server))
+    !config.server_ids().any(|server| is_busy(server) || holds_back(world, server))
         && groups(world).iter().all(|group| difference(world, group).is_none())
         && states(world) <= 1
         && lost(run, Time::ZERO).is_none()
@@ -197,39 +197,39 @@ fn read_copy(world: &World, node: NodeId) -> Option<&dyn MergedValues> {
 /// Whether some server may not have executed all decided writes: a server is down or paused, a link is cut, or too
 /// little time has passed.
 fn may_lag(run: &Run<'_>) -> bool {
-    let Run { world, architecture, .. } = run;
+    let Run { world, config, .. } = run;
     let is_away = |server: NodeId| !world.is_up(server) || world.is_paused(server);
-    architecture.server_ids().any(is_away) || world.cuts().next().is_some() || may_be_converging(run)
+    config.server_ids().any(is_away) || world.cuts().next().is_some() || may_be_converging(run)
 }
 
 /// Whether updates may still be in flight, because not enough time has passed since the last disturbance.
 fn may_be_converging(run: &Run<'_>) -> bool {
-    run.world.now().since(run.quiet_since) < catching_up_time(run.architecture)
+    run.world.now().since(run.quiet_since) < catching_up_time(run.config)
 }
 
 /// Returns how long servers may take until all of them have what one of them has, if nothing disturbs them. In an
 /// ordered store, that is a few elections at most, since it doesn't depend on random contacts.
-pub fn catching_up_time(architecture: &Architecture) -> Span {
-    let settling = settling_time(architecture);
-    if architecture.has_groups() {
+pub fn catching_up_time(config: &ClusterConfig) -> Span {
+    let settling = settling_time(config);
+    if config.has_groups() {
         // Many shard maps may follow each other, and each takes several agreements.
         return settling.saturating_mul(3);
     }
-    if architecture.is_one_copy() { Span::from_us(settling.as_us() / 3) } else { settling }
+    if config.is_one_copy() { Span::from_us(settling.as_us() / 3) } else { settling }
 }
 
 /// Returns how long replicas may take to converge if nothing disturbs them: some rounds of the slowest protocol that is
 /// switched on.
-pub fn settling_time(architecture: &Architecture) -> Span {
+pub fn settling_time(config: &ClusterConfig) -> Span {
     /// With random contacts, an update reaches all of 1,000 replicas in about 20 rounds.
     const ROUNDS: u64 = 30;
-    let Properties { gossip_round, reacts_within, .. } = architecture.properties();
-    let round = gossip_round.max(reacts_within).max(architecture.sharding.is_some().then_some(HANDOFF_RESEND));
-    let has_copies = gossip_round.is_some() || architecture.is_one_copy() || architecture.servers > 1;
-    if !has_copies && architecture.sharding.is_none() {
+    let Properties { gossip_round, reacts_within, .. } = config.properties();
+    let round = gossip_round.max(reacts_within).max(config.sharding.is_some().then_some(HANDOFF_RESEND));
+    let has_copies = gossip_round.is_some() || config.is_one_copy() || config.servers > 1;
+    if !has_copies && config.sharding.is_none() {
         return Span::ZERO;
     }
-    let latency = architecture.links.latency_max;
+    let latency = config.links.latency_max;
     (round.unwrap_or(Span::ZERO) + latency + latency).saturating_mul(ROUNDS)
 }
 
@@ -271,10 +271,10 @@ fn lost_put(run: &Run<'_>, excused_until: Time) -> Option<Missing> {
 /// the deletion.
 fn lost_delete(run: &Run<'_>, excused_until: Time) -> Option<Missing> {
     let operations = run.operations();
-    let lifetime = run.architecture.properties().tombstone_lifetime;
+    let lifetime = run.config.properties().tombstone_lifetime;
     // Without a journal, a crash erases dormant death certificates.
     let erases = |input: &Input| match input {
-        Input::Crash(_) => !run.architecture.server.journal,
+        Input::Crash(_) => !run.config.server.journal,
         Input::Wipe(_) => true,
         _ => false,
     };
@@ -329,7 +329,7 @@ pub(super) fn has_lost(run: &Run<'_>, index: usize) -> bool {
 
 /// Whether an acknowledged write is gone, although servers had enough time to learn of it.
 pub(super) fn is_lost(run: &Run<'_>, key: &Key, value: &Value) -> bool {
-    let may_be_learnt = run.architecture.is_one_copy() && may_lag(run);
+    let may_be_learnt = run.config.is_one_copy() && may_lag(run);
     !may_be_learnt && !is_kept(run, key, value)
 }
 
@@ -363,7 +363,7 @@ fn may_be_overwritten(run: &Run<'_>, index: usize, put: &Operation, key: &Key, e
 
 /// Whether a write may lose to one that had ended before it began. With timestamps, that requires clock skew.
 fn is_ordered_by_causes(run: &Run<'_>) -> bool {
-    match run.architecture.storage {
+    match run.config.storage {
         StorageOptions::Lattice(Values::CausalWrapper | Values::JoinedClock) => true,
         StorageOptions::Lattice(Values::Lww) => {
             run.inputs.iter().any(|(_, input)| matches!(input, Input::Clock { offset_us, .. } if *offset_us != 0))
@@ -374,7 +374,7 @@ fn is_ordered_by_causes(run: &Run<'_>) -> bool {
 
 /// Whether a server or a message in flight knows that this value was deleted or replaced.
 fn is_known_as_replaced(run: &Run<'_>, key: &Key, value: &Value) -> bool {
-    let Run { world, architecture, .. } = run;
+    let Run { world, config, .. } = run;
     let is_replaced = |stored: &Stored| !stored.values().contains(value);
     let is_replaced_in = |store: &dyn MergedValues| store.get(key).is_some_and(is_replaced);
     let knows = |node: NodeId| match server(world, node) {
@@ -391,7 +391,7 @@ fn is_known_as_replaced(run: &Run<'_>, key: &Key, value: &Value) -> bool {
             };
             tombstones.contains(&key) || is_leaving || is_replaced_here
         }
-        Some(_) => architecture.server.journal && !recovers(world, node, key, value),
+        Some(_) => config.server.journal && !recovers(world, node, key, value),
         None => false,
     };
     let is_on_its_way = || {
@@ -405,7 +405,7 @@ fn is_known_as_replaced(run: &Run<'_>, key: &Key, value: &Value) -> bool {
             message => message.as_request().is_some_and(|request| request.op.writes(key)),
         })
     };
-    architecture.server_ids().any(knows) || is_on_its_way()
+    config.server_ids().any(knows) || is_on_its_way()
 }
 
 /// Whether a server has this value: among its own, among those that it hands over, or in an entry of its log that it
@@ -433,11 +433,11 @@ fn recovers(world: &World, node: NodeId, key: &Key, value: &Value) -> bool {
 /// Whether a server has this value and may return it. In a sharded store without copies, servers that have not reached
 /// the newest view or still give the key away have old values of it, in vain if the new owner has gone on without them.
 fn may_be_served(run: &Run<'_>, key: &Key, value: &Value) -> bool {
-    let Run { world, architecture, .. } = run;
-    if architecture.sharding.is_none() || architecture.storage != StorageOptions::Core {
+    let Run { world, config, .. } = run;
+    if config.sharding.is_none() || config.storage != StorageOptions::Core {
         return is_kept(run, key, value);
     }
-    let servers = || architecture.server_ids().filter_map(|node| server(world, node));
+    let servers = || config.server_ids().filter_map(|node| server(world, node));
     let epoch = |server: &Server| server.status().shards.map(|shards| shards.map.view().epoch);
     let newest = servers().filter_map(epoch).max();
     servers().any(|server| epoch(server) == newest && server.storage().kept(key).values.contains(value))
@@ -445,17 +445,13 @@ fn may_be_served(run: &Run<'_>, key: &Key, value: &Value) -> bool {
 
 /// Whether a server has this value, or will have it after a restart or after a message in flight.
 pub(super) fn is_kept(run: &Run<'_>, key: &Key, value: &Value) -> bool {
-    let Run { world, architecture, .. } = run;
+    let Run { world, config, .. } = run;
     let keeps = |node: NodeId| match server(world, node) {
         Some(server) if world.is_up(node) => has(server, key, value),
         // The server is down: look at what it will recover from its disk.
-        Some(_) if architecture.versioned().is_some_and(VersionedOptions::is_to_survive) => {
-            recovers(world, node, key, value)
-        }
-        Some(_) if architecture.is_one_copy() => false,
-        Some(_) if architecture.server.journal || architecture.properties().has_own_journal => {
-            recovers(world, node, key, value)
-        }
+        Some(_) if config.versioned().is_some_and(VersionedOptions::is_to_survive) => recovers(world, node, key, value),
+        Some(_) if config.is_one_copy() => false,
+        Some(_) if config.server.journal || config.properties().has_own_journal => recovers(world, node, key, value),
         _ => false,
     };
     let is_on_its_way = || {
@@ -464,7 +460,7 @@ pub(super) fn is_kept(run: &Run<'_>, key: &Key, value: &Value) -> bool {
                 parcels.iter().any(|(k, parcel)| k == key && parcel.values().contains(value))
             }
             // In a single copy, a confirmed write must be on the servers already.
-            Message::Peer(message) if !architecture.is_one_copy() => {
+            Message::Peer(message) if !config.is_one_copy() => {
                 message.label().carries(&Write { key: key.clone(), value: Some(value.clone()) })
             }
             // A copy of the request itself may still arrive.
@@ -472,5 +468,5 @@ pub(super) fn is_kept(run: &Run<'_>, key: &Key, value: &Value) -> bool {
             message => message.as_request().is_some_and(|request| request.op.puts().contains(&(key, value))),
         })
     };
-    architecture.server_ids().any(keeps) || is_on_its_way()
+    config.server_ids().any(keeps) || is_on_its_way()
 }

@@ -6,7 +6,7 @@ use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 use kvs_process::routing::map::ShardMap;
-use kvs_process::store::{Architecture, Fault, Role};
+use kvs_process::store::{ClusterConfig, Fault, Role};
 use kvs_process::time::{Span, Time, go_alike};
 
 use super::invariants::is_stuck;
@@ -18,7 +18,7 @@ use crate::{Ended, Fate, History, HistoryEvent, Input, Operation, Runner};
 #[derive(Clone, Copy)]
 pub struct Run<'a> {
     /// The store and its options.
-    pub architecture: &'a Architecture,
+    pub config: &'a ClusterConfig,
     /// The world as it is now.
     pub world: &'a World,
     /// Calls and returns. May include events after the present.
@@ -34,7 +34,7 @@ pub struct Run<'a> {
 impl<'a> Run<'a> {
     /// Creates a run whose present is after the first `events` events of the history.
     pub fn new(
-        architecture: &'a Architecture,
+        config: &'a ClusterConfig,
         world: &'a World,
         history: &'a History,
         events: usize,
@@ -49,13 +49,13 @@ impl<'a> Run<'a> {
         });
         let last_input = inputs.last().map(|(moment, _)| moment.time);
         let quiet_since = last_event.max(last_input).unwrap_or(Time::ZERO);
-        Self { architecture, world, history, events, inputs, quiet_since }
+        Self { config, world, history, events, inputs, quiet_since }
     }
 
     /// Creates a run whose present is that of its runner, even if nothing has happened for a long time.
     pub fn so_far(runner: &'a Runner) -> Self {
         let history = runner.history();
-        Self::new(runner.architecture(), runner.world(), history, history.events().len(), runner.inputs())
+        Self::new(runner.config(), runner.world(), history, history.events().len(), runner.inputs())
     }
 
     /// Returns the calls and returns that have happened.
@@ -68,10 +68,10 @@ impl<'a> Run<'a> {
     /// that, the reply to the first and the request of the second must both take no time.
     pub(super) fn may_have_tie(&self) -> bool {
         // A store says that its clocks order the writes by naming this fault.
-        if !self.architecture.claims().iter().any(|claim| claim.ended_by.contains(&Fault::Tie)) {
+        if !self.config.claims().iter().any(|claim| claim.ended_by.contains(&Fault::Tie)) {
             return false;
         }
-        let mut has_instant_links = self.architecture.links.latency_min == Span::ZERO;
+        let mut has_instant_links = self.config.links.latency_min == Span::ZERO;
         let mut delivered_by_hand = SortedSet::new();
         for (at, input) in self.inputs {
             match input {
@@ -122,28 +122,28 @@ impl<'a> Run<'a> {
     pub(super) fn faults(&self, first: &ShardMap) -> SortedSet<Fault> {
         let mut faults = SortedSet::new();
         let mut targets: SortedMap<NodeId, SortedSet<NodeId>> = SortedMap::new();
-        let map = self.architecture.sharding.as_ref().map(|_| first);
+        let map = self.config.sharding.as_ref().map(|_| first);
         // The server that a client contacts by default.
         let own = |client: NodeId, key: Option<&Key>| {
-            let index = client.0.saturating_sub(self.architecture.servers);
+            let index = client.0.saturating_sub(self.config.servers);
             match map {
                 Some(map) => {
                     let nodes = key.map_or(&map.view().shards[0].nodes, |key| &map.shard_of(key).nodes);
                     nodes[index as usize % nodes.len().max(1)]
                 }
                 // Servers of an ordered store count as one: a client may switch between them.
-                None if self.architecture.is_one_copy() => NodeId(0),
-                None => NodeId(index % self.architecture.servers.max(1)),
+                None if self.config.is_one_copy() => NodeId(0),
+                None => NodeId(index % self.config.servers.max(1)),
             }
         };
         if self.may_have_tie() {
             faults.insert(Fault::Tie);
         }
-        let mut speeds: SortedMap<NodeId, u32> = self.architecture.server_ids().map(|server| (server, 100)).collect();
+        let mut speeds: SortedMap<NodeId, u32> = self.config.server_ids().map(|server| (server, 100)).collect();
         for (_, input) in self.inputs {
             match input {
                 // The view service stores no values, and its view is on disk.
-                Input::Crash(node) if self.architecture.role(*node) == Role::ViewService => {}
+                Input::Crash(node) if self.config.role(*node) == Role::ViewService => {}
                 Input::Crash(_) => {
                     faults.insert(Fault::Crash);
                 }
@@ -170,23 +170,23 @@ impl<'a> Run<'a> {
                     let asked = call.to.unwrap_or(own);
                     if map.is_none() {
                         targets.entry(*client).or_default().insert(asked);
-                    } else if asked != own && Some(asked) != self.architecture.proxy() {
+                    } else if asked != own && Some(asked) != self.config.proxy() {
                         faults.insert(Fault::Roaming);
                     }
                 }
                 // Random traffic goes to each client's default server.
                 Input::Traffic(Some(_)) | Input::OpenTraffic(Some(_)) | Input::Fill(_) if map.is_none() => {
-                    for client in self.architecture.client_ids() {
+                    for client in self.config.client_ids() {
                         targets.entry(client).or_default().insert(own(client, None));
                     }
                 }
                 _ => {}
             }
         }
-        if !self.architecture.is_one_copy() && targets.values().any(|targets| targets.len() > 1) {
+        if !self.config.is_one_copy() && targets.values().any(|targets| targets.len() > 1) {
             faults.insert(Fault::Roaming);
         }
-        if faults.contains(&Fault::Crash) && is_stuck(self.architecture, self.world) {
+        if faults.contains(&Fault::Crash) && is_stuck(self.config, self.world) {
             faults.insert(Fault::LostMemory);
         }
         faults

@@ -13,7 +13,7 @@ use kvs_process::model::{ClientId, KVSOperation, KVSResponse, Key, Outcome, Valu
 use kvs_process::routing::map::ShardMap;
 use kvs_process::store::component::smr::Eviction;
 use kvs_process::store::component::values::Values;
-use kvs_process::store::{Architecture, StorageOptions};
+use kvs_process::store::{ClusterConfig, StorageOptions};
 
 use super::proof::Proof;
 use super::translation::{answered, called};
@@ -48,13 +48,13 @@ pub(super) struct SessionChecks {
 
 impl SessionChecks {
     /// `first` is the shard map at the start.
-    pub(super) fn new(architecture: &Architecture, first: Arc<ShardMap>) -> Self {
-        let may_evict = architecture.smr().is_some_and(|config| config.eviction != Eviction::None);
+    pub(super) fn new(config: &ClusterConfig, first: Arc<ShardMap>) -> Self {
+        let may_evict = config.smr().is_some_and(|smr| smr.eviction != Eviction::None);
         Self {
-            is_plain: !may_evict && architecture.versioned().is_none(),
-            is_atomic: architecture.smr().is_some(),
-            deletes_what_it_knew: architecture.storage == StorageOptions::Lattice(Values::MvRegister),
-            reads_are_closed: architecture.storage == StorageOptions::Lattice(Values::CausalWrapper),
+            is_plain: !may_evict && config.versioned().is_none(),
+            is_atomic: config.smr().is_some(),
+            deletes_what_it_knew: config.storage == StorageOptions::Lattice(Values::MvRegister),
+            reads_are_closed: config.storage == StorageOptions::Lattice(Values::CausalWrapper),
             keys: Numbers::new(),
             values: Numbers::new(),
             sessions: Numbers::new(),

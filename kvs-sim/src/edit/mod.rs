@@ -12,7 +12,7 @@ mod traffic;
 
 use alloc::vec::Vec;
 
-use kvs_process::store::{Architecture, Names};
+use kvs_process::store::{ClusterConfig, Names};
 use kvs_process::time::{Span, Time};
 
 pub use self::paced::PacedScript;
@@ -60,8 +60,8 @@ pub(crate) fn events(recording: &Recording, until: Time) -> u64 {
 }
 
 /// Plays steps in a new run. A step about a message waits a while for that message. Leaves out impossible steps.
-pub(crate) fn play(steps: &[Step], store: &Architecture, seed: u64) -> Recording {
-    let mut run = Rerun::guarded(Recording::new(store.clone(), seed));
+pub(crate) fn play(steps: &[Step], config: &ClusterConfig, seed: u64) -> Recording {
+    let mut run = Rerun::guarded(Recording::new(config.clone(), seed));
     for step in steps {
         run.advance(step.at, &step.after);
         if run.is_cut_short() {
@@ -79,9 +79,9 @@ pub(crate) fn play(steps: &[Step], store: &Architecture, seed: u64) -> Recording
 ///
 /// An input waits for the replies that came before it. In a long run, or one with random traffic, inputs keep their
 /// times instead, and those about single messages are left out.
-pub fn with_options(recording: &Recording, now: Time, changed: &Architecture) -> (Recording, Time) {
-    let (before, after) = (Names::new(&recording.architecture), Names::new(changed));
-    let is_same_size = recording.architecture.servers == changed.servers;
+pub fn with_options(recording: &Recording, now: Time, changed: &ClusterConfig) -> (Recording, Time) {
+    let (before, after) = (Names::new(&recording.config), Names::new(changed));
+    let is_same_size = recording.config.servers == changed.servers;
     let same = |node| if is_same_size { Some(node) } else { after.node(before.standard(node)) };
     let has_traffic =
         recording.inputs().iter().any(|(_, input)| input.makes_requests() && !matches!(input, Input::Call { .. }));
@@ -102,7 +102,7 @@ pub fn with_options(recording: &Recording, now: Time, changed: &Architecture) ->
 fn step_by_step(
     recording: &Recording,
     now: Time,
-    changed: &Architecture,
+    changed: &ClusterConfig,
     same: Renumbering<'_>,
 ) -> Option<(Recording, Time)> {
     const EVENTS_MAX: u64 = 20_000;

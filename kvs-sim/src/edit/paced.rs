@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use kvs_process::message::Message;
 use kvs_process::process::NodeId;
 use kvs_process::status::Term;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::{Span, Time};
 use serde::{Deserialize, Serialize};
@@ -47,8 +47,8 @@ impl PacedScript {
 
     /// Plays the script with the latencies and timeouts of this seed, but not beyond an instant. Leaves out the steps
     /// that are impossible in the new run.
-    pub fn play(&self, store: &Architecture, seed: u64, until: Time) -> Recording {
-        play_paced(&self.0, store, seed, until)
+    pub fn play(&self, config: &ClusterConfig, seed: u64, until: Time) -> Recording {
+        play_paced(&self.0, config, seed, until)
     }
 }
 
@@ -97,7 +97,7 @@ pub(crate) fn paced_script(recording: &Recording, until: Time) -> Vec<PacedStep>
     let mut sent = Vec::new();
     while let Some(patterns) = step_and_watch(&mut run, until) {
         sent.extend(patterns.into_iter().map(|pattern| (run.world().moment(), pattern)));
-        if let Some((new, leader)) = newer_leader(run.world(), &recording.architecture, term) {
+        if let Some((new, leader)) = newer_leader(run.world(), &recording.config, term) {
             cues.push((run.world().moment(), Cue::Election(leader)));
             term = Some(new);
         }
@@ -135,19 +135,19 @@ fn message_before(step: &Step, previous: Moment, sent: &[(Moment, Pattern)]) -> 
 }
 
 /// Plays steps in a new run, but not beyond an instant. Leaves out impossible steps.
-pub(crate) fn play_paced(steps: &[PacedStep], store: &Architecture, seed: u64, until: Time) -> Recording {
-    let mut run = Rerun::guarded(Recording::new(store.clone(), seed));
+pub(crate) fn play_paced(steps: &[PacedStep], config: &ClusterConfig, seed: u64, until: Time) -> Recording {
+    let mut run = Rerun::guarded(Recording::new(config.clone(), seed));
     // For each server of the script: the one that plays its part.
-    let mut cast: Vec<NodeId> = store.server_ids().collect();
+    let mut cast: Vec<NodeId> = config.server_ids().collect();
     let mut term = None;
     for PacedStep { gap, cue } in steps {
         let due = run.world().now() + *gap;
         match cue {
             Cue::Election(original) => {
-                while newer_leader(run.world(), store, term).is_none() && run.step(until.into()) {}
-                let Some((new, winner)) = newer_leader(run.world(), store, term) else { break };
+                while newer_leader(run.world(), config, term).is_none() && run.step(until.into()) {}
+                let Some((new, winner)) = newer_leader(run.world(), config, term) else { break };
                 term = Some(new);
-                give_part(&mut cast, *original, winner, store);
+                give_part(&mut cast, *original, winner, config);
             }
             Cue::Sent { pattern, nth } => {
                 // Until the first input, all servers are alike, so any of them can send the message.
@@ -163,7 +163,7 @@ pub(crate) fn play_paced(steps: &[PacedStep], store: &Architecture, seed: u64, u
                 }
                 let Some(sent) = found.pop() else { break };
                 for (part, server) in [pattern.from.zip(sent.from), pattern.to.zip(sent.to)].into_iter().flatten() {
-                    give_part(&mut cast, part, server, store);
+                    give_part(&mut cast, part, server, config);
                 }
             }
             Cue::Input { .. } if due > until || run.is_cut_short() => break,
@@ -184,19 +184,19 @@ pub(crate) fn play_paced(steps: &[PacedStep], store: &Architecture, seed: u64, u
 }
 
 /// Lets a server play the part of one in the script, if they have the same role. That one gets its former part.
-fn give_part(cast: &mut [NodeId], part: NodeId, server: NodeId, store: &Architecture) {
+fn give_part(cast: &mut [NodeId], part: NodeId, server: NodeId, config: &ClusterConfig) {
     if let Some(former) = cast.iter().position(|other| *other == server)
-        && store.role(server) == store.role(part)
-        && store.sharding.is_none()
+        && config.role(server) == config.role(part)
+        && config.sharding.is_none()
     {
         cast.swap(former, part.index());
     }
 }
 
 /// Returns the leader with the highest term, if that is after this one. Shards have their own terms, and so none.
-fn newer_leader(world: &World, store: &Architecture, known: Option<Term>) -> Option<(Term, NodeId)> {
+fn newer_leader(world: &World, config: &ClusterConfig, known: Option<Term>) -> Option<(Term, NodeId)> {
     let mut newest = None;
-    for server in store.server_ids().filter(|_| store.sharding.is_none()) {
+    for server in config.server_ids().filter(|_| config.sharding.is_none()) {
         let status = world.node(server).status();
         if status.leads && status.term > known {
             newest = newest.max(status.term.zip(Some(server)));

@@ -23,7 +23,7 @@ pub(crate) fn without_traffic(recording: &Recording, until: Time) -> Recording {
     const CLIENTS_MAX: u32 = 8;
     let mut inputs = inputs_with_calls(recording, until);
     inputs.retain(|(at, input)| at.time <= until && !matches!(input, Input::Traffic(_) | Input::OpenTraffic(_)));
-    let (mut store, mut servers) = (recording.architecture.clone(), FirstServers::default());
+    let (mut store, mut servers) = (recording.config.clone(), FirstServers::default());
     let mut runner = Runner::new(recording.clone(), &mut servers);
     runner.advance_to(until, &mut servers);
     // By further client: when its last call ends.

@@ -57,7 +57,7 @@ impl Counterexample {
             add(Statement::ExpectVerdict { guarantee, holds: false });
         }
         // The run can also have violated an invariant that the search didn't watch.
-        let mut watch = RunCheck::for_invariants(&self.recording.architecture);
+        let mut watch = RunCheck::for_invariants(&self.recording.config);
         if let Some(found) = first_found(&mut watch, &self.recording, self.at) {
             add(Statement::ExpectViolation(found.violation.name().into()));
         }
@@ -67,7 +67,7 @@ impl Counterexample {
     /// Returns the broken guarantee as an anomaly that can be explained. None if the violation is of another kind, or
     /// if only the store's author knows what its requests or states mean.
     pub fn anomaly(&self) -> Option<Anomaly> {
-        let (guarantee, store) = (self.violation.property.guarantee()?, &self.recording.architecture);
+        let (guarantee, store) = (self.violation.property.guarantee()?, &self.recording.config);
         let kind = match guarantee {
             _ if store.custom.specification.is_some() => return None,
             Guarantee::Convergence if !store.has_comparable_replicas() => return None,
@@ -101,7 +101,7 @@ impl Counterexample {
                 format!("not {}: {}", guarantee.title().to_lowercase(), self.what())
             }
         };
-        let names = Names::new(&self.recording.architecture);
+        let names = Names::new(&self.recording.config);
         for operation in &self.evidence {
             let end = match operation.ended.as_ref().map(|ended| &ended.outcome) {
                 None => "still waits".to_string(),
@@ -117,7 +117,7 @@ impl Counterexample {
     /// Describes the violation, mostly in one sentence.
     pub fn what(&self) -> String {
         let Some(node) = self.violation.node else { return self.violation.what.clone() };
-        let names = Names::new(&self.recording.architecture);
+        let names = Names::new(&self.recording.config);
         let Violation { property, what, .. } = &self.violation;
         // The message of a panic may have data that looks like the ID of a node.
         let what = if property.name() == PANIC { what.clone() } else { names.replace_ids(what) };

@@ -45,7 +45,7 @@ impl Coverage {
 
     /// Counts a run that has ended, with the checks that have followed it.
     pub(super) fn add(&mut self, runner: &Runner, checks: &RunCheck) {
-        let (store, world) = (runner.architecture(), runner.world());
+        let (store, world) = (runner.config(), runner.world());
         let has_actions = world.actions() > 0 || store.server_ids().any(|id| !world.node(id).actions().is_empty());
         let mut rules = Vec::new();
         for option in store.protocol.specs() {

@@ -7,7 +7,7 @@ use kvs_check::Verdict;
 use kvs_process::data::Part;
 use kvs_process::model::KVSOperation;
 use kvs_process::random::{Choose, Random};
-use kvs_process::store::{Architecture, Guarantee, Specification};
+use kvs_process::store::{ClusterConfig, Guarantee, Specification};
 
 use crate::Runner;
 use crate::check::{Proof, Violation};
@@ -42,13 +42,13 @@ pub fn specification(
 }
 
 /// Creates the checks of a store's specification, if it has one.
-pub(super) fn checks(store: &Architecture) -> Option<Box<dyn CustomCheck>> {
-    let new_check = store.custom.specification.as_ref()?.checks.downcast_ref::<NewCheck>();
+pub(super) fn checks(config: &ClusterConfig) -> Option<Box<dyn CustomCheck>> {
+    let new_check = config.custom.specification.as_ref()?.checks.downcast_ref::<NewCheck>();
     debug_assert!(new_check.is_some(), "it must come from `specification`");
     Some(new_check?())
 }
 
 /// Draws a request of a store's specification, if it has one. `number` is unique in the run.
-pub(super) fn request(store: &Architecture, number: u32, source: &mut dyn Choose) -> Option<KVSOperation> {
-    Some((store.custom.specification.as_ref()?.request)(&mut Random { source, number }))
+pub(super) fn request(config: &ClusterConfig, number: u32, source: &mut dyn Choose) -> Option<KVSOperation> {
+    Some((config.custom.specification.as_ref()?.request)(&mut Random { source, number }))
 }

@@ -27,7 +27,7 @@ pub(super) struct EventRate {
 impl EventRate {
     /// Checks the run after a step.
     pub(super) fn check(&mut self, runner: &Runner) -> Result<(), Violation> {
-        let (world, servers) = (runner.world(), runner.architecture().servers as usize);
+        let (world, servers) = (runner.world(), runner.config().servers as usize);
         // Only events count, so that a replay fails at the same one: it lacks the inputs that were refused.
         if world.events() == self.in_run {
             return Ok(());
@@ -51,7 +51,7 @@ impl EventRate {
     }
 
     fn describe(runner: &Runner) -> String {
-        let (store, world) = (runner.architecture(), runner.world());
+        let (store, world) = (runner.config(), runner.world());
         let running = store.server_ids().filter(|server| !world.is_paused(*server));
         let timers = running.flat_map(|server| world.timers(server).into_iter().map(move |timer| (server, timer)));
         let cause = match timers.min_by_key(|(_, (_, due))| *due) {

@@ -23,7 +23,7 @@ use kvs_check::linearizable::memo::{Memo, fingerprint};
 use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::random::Probability;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::time::Span;
 use serde::Serialize;
@@ -219,10 +219,10 @@ pub struct Transition {
 impl State {
     /// Creates the first state, in which the clients have submitted these calls. Each client runs its calls one after
     /// another.
-    pub fn new(architecture: &Architecture, calls: &[(NodeId, Call)], bounds: Bounds) -> Self {
+    pub fn new(config: &ClusterConfig, calls: &[(NodeId, Call)], bounds: Bounds) -> Self {
         let mut history = History::default();
-        let mut invariants = Invariants::new(architecture);
-        let sim = Sim::new(architecture, 0, &mut (&mut history, &mut invariants));
+        let mut invariants = Invariants::new(config);
+        let sim = Sim::new(config, 0, &mut (&mut history, &mut invariants));
         let (nodes, envelopes) = (Vec::new(), Vec::new());
         let mut state =
             Self { sim, history, left: bounds, invariants, broken: None, told: 0, last: None, nodes, envelopes };
@@ -266,7 +266,7 @@ impl State {
     }
 
     /// Returns the violation in this state, if there is one. `judged` has the histories that were judged before.
-    fn violation(&self, architecture: &Architecture, bounds: Bounds, judged: &RefCell<Memo>) -> Option<Violation> {
+    fn violation(&self, config: &ClusterConfig, bounds: Bounds, judged: &RefCell<Memo>) -> Option<Violation> {
         if self.broken.is_some() {
             return self.broken.clone();
         }
@@ -281,8 +281,8 @@ impl State {
         }
         let events = self.history.events().len();
         let inputs = self.inputs();
-        let run = Run::new(architecture, self.sim.world(), &self.history, events, &inputs);
-        Judge::new(architecture).violation(&run, Budget::LIVE)
+        let run = Run::new(config, self.sim.world(), &self.history, events, &inputs);
+        Judge::new(config).violation(&run, Budget::LIVE)
     }
 }
 
@@ -401,13 +401,13 @@ pub fn fingerprint_of(value: &impl Serialize) -> u128 {
     }
 }
 
-/// Returns the architecture with reliable links, slow enough that no message arrives by itself, and with disks that
+/// Returns the configuration with reliable links, slow enough that no message arrives by itself, and with disks that
 /// sync at once.
-pub fn standing_still(architecture: &Architecture) -> Architecture {
-    let mut still = architecture.clone();
+pub fn standing_still(config: &ClusterConfig) -> ClusterConfig {
+    let mut still = config.clone();
     (still.links.latency_min, still.links.latency_max) = (STILL, STILL);
     (still.links.loss, still.links.duplication) = (Probability::NEVER, Probability::NEVER);
-    if architecture.options().any(|(option, _)| option.name == "sync-latency" && architecture.has_effect(option)) {
+    if config.options().any(|(option, _)| option.name == "sync-latency" && config.has_effect(option)) {
         still.disks.sync_latency = Span::ZERO;
     }
     still
@@ -422,25 +422,25 @@ const STILL: Span = Span::from_secs(10);
 /// Explores reachable states until a guarantee or an invariant breaks. Calls `may_go_on` with the number of states
 /// after every `1 << 10` of them; false stops the search.
 pub fn explore(
-    architecture: &Architecture,
+    config: &ClusterConfig,
     calls: &[(NodeId, Call)],
     bounds: Bounds,
     may_go_on: &mut impl FnMut(u64) -> bool,
 ) -> Searched<Counterexample> {
-    let architecture = &standing_still(architecture);
-    let first = State::new(architecture, calls, bounds);
+    let config = &standing_still(config);
+    let first = State::new(config, calls, bounds);
     let limits = SearchLimits { states: bounds.states, breadth: BREADTH };
     let judged = RefCell::default();
     let has_answer = Cell::new(false);
     let violation = |state: &State| {
         has_answer.set(has_answer.get() || state.history.operations().iter().any(Operation::is_answered));
-        state.violation(architecture, bounds, &judged)
+        state.violation(config, bounds, &judged)
     };
     let searched = search(first, limits, violation, may_go_on);
     let Searched { states, steps, deepest, is_complete, found, is_nearest, .. } = searched;
     let found = found.map(|(state, violation)| {
         let at = state.sim.world().now();
-        let mut recording = Recording::new(architecture.clone(), 0);
+        let mut recording = Recording::new(config.clone(), 0);
         recording.swap_tail(0, state.inputs());
         Counterexample::with_history(violation, recording, at, &state.history)
     });

@@ -112,7 +112,7 @@ impl Figures {
             runner.advance_to(at, &mut watch);
             convergence.push(Some(Sample { value: states(runner.world()) as u64, at }));
         }
-        let judgements = Judge::new(runner.architecture()).judge(&Run::so_far(&runner), Budget::LIVE);
+        let judgements = Judge::new(runner.config()).judge(&Run::so_far(&runner), Budget::LIVE);
         let (asked, reads) = (asked(runner.inputs(), runner.history()), reads(runner.history()));
         let mut series = Measure::ALL.map(|_| vec![None; convergence.len()]);
         series[Measure::Availability as usize] = availability(&asked, every, until, convergence.len());

@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use kvs_process::client::ClientOptions;
 use kvs_process::message::OpenTraffic;
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, LoadOptions};
+use kvs_process::store::{ClusterConfig, LoadOptions};
 use kvs_process::time::{Span, Time};
 
 use super::figures::Percentiles;
@@ -64,7 +64,7 @@ struct Effort {
 
 /// Returns the store with servers that need time: as long as its options say, or 5 ms for a request and 1 ms for
 /// another message.
-pub fn with_service_times(store: &Architecture) -> Architecture {
+pub fn with_service_times(store: &ClusterConfig) -> ClusterConfig {
     let mut store = store.clone();
     if store.load.request_time == Span::ZERO && store.load.message_time == Span::ZERO {
         store.load = LoadOptions { request_time: Span::from_ms(5), message_time: Span::from_ms(1), ..store.load };
@@ -73,16 +73,16 @@ pub fn with_service_times(store: &Architecture) -> Architecture {
 }
 
 /// Runs a store at one rate and measures it. Half of the requests are reads.
-pub fn measure(store: &Architecture, rate: u32) -> LoadPoint {
+pub fn measure(config: &ClusterConfig, rate: u32) -> LoadPoint {
     let traffic =
         OpenTraffic { rate: rate.clamp(1, OpenTraffic::RATE_MAX), keys: 100, reads_percent: 50, popular_percent: 0 };
-    let mut recording = Recording::new(store.clone(), 1);
+    let mut recording = Recording::new(config.clone(), 1);
     recording.record(Moment { time: Time::ZERO + BEGINS, events: 0 }, Input::OpenTraffic(Some(traffic)));
     let from = Time::ZERO + BEGINS + GROWS;
     let mut runner = Runner::until(recording, from);
-    let mut efforts = efforts(store, &runner);
+    let mut efforts = efforts(config, &runner);
     runner.advance_to(from + MEASURED, &mut ());
-    for (before, after) in efforts.iter_mut().zip(self::efforts(store, &runner)) {
+    for (before, after) in efforts.iter_mut().zip(self::efforts(config, &runner)) {
         *before = Effort { worked: after.worked - before.worked, ..after };
     }
     let (recording, history) = runner.finish();
@@ -114,19 +114,19 @@ fn a_second(count: u64) -> u32 {
 }
 
 /// Returns how long each server has worked so far.
-fn efforts(store: &Architecture, runner: &Runner) -> Vec<Effort> {
+fn efforts(config: &ClusterConfig, runner: &Runner) -> Vec<Effort> {
     let world = runner.world();
     let effort =
         |server| Effort { server, worked: world.time_worked(server), leads: world.node(server).status().leads };
-    store.server_ids().map(effort).collect()
+    config.server_ids().map(effort).collect()
 }
 
 /// Measures the highest rate that the servers of a store can take. None if they need no time.
 ///
 /// Clients that retry too early can overload a store at a lower rate, so here they wait.
-pub fn capacity(store: &Architecture) -> Option<Capacity> {
+pub fn capacity(store: &ClusterConfig) -> Option<Capacity> {
     let client = ClientOptions { retries: 0, retry_after: Span::from_secs(60), ..store.client.clone() };
-    let store = &Architecture { client, own_clients: Vec::new(), ..store.clone() };
+    let store = &ClusterConfig { client, own_clients: Vec::new(), ..store.clone() };
     let mut point = measure(store, 20);
     let mut most = busiest(&point)?;
     let mut requests = (point.requests * MEASURED.as_us()).checked_div(most.worked.as_us())?;
@@ -150,23 +150,23 @@ fn busiest(point: &LoadPoint) -> Option<Effort> {
 }
 
 /// Names the servers that limit a store, if this one has the most work.
-fn limit(store: &Architecture, most: Effort, efforts: &[Effort]) -> String {
+fn limit(config: &ClusterConfig, most: Effort, efforts: &[Effort]) -> String {
     // Servers that do nearly nothing are spares. Small differences are chance.
     let percent = |effort: &Effort| effort.worked.as_us() * 100 / most.worked.as_us().max(1);
-    let alike = efforts.iter().filter(|effort| store.role(effort.server) == store.role(most.server));
+    let alike = efforts.iter().filter(|effort| config.role(effort.server) == config.role(most.server));
     let are_all = alike.map(percent).all(|percent| !(2..90).contains(&percent));
     if most.leads {
         "the leader".into()
-    } else if store.sharding.is_some() && !are_all {
+    } else if config.sharding.is_some() && !are_all {
         "one shard".into()
     } else {
-        let which = if store.servers == 1 {
+        let which = if config.servers == 1 {
             "the"
         } else if are_all {
             "every"
         } else {
             "one"
         };
-        format!("{which} {}", store.role(most.server).title())
+        format!("{which} {}", config.role(most.server).title())
     }
 }

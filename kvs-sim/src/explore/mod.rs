@@ -4,8 +4,8 @@
 //! it, the run is a [`Counterexample`], which [`shrink()`] makes smaller. A [`search`](crate::search) does that for
 //! many seeds. [`exhaustive`] tries every order of deliveries, and faults up to a bound.
 //!
-//! A [`ScenarioRun`] is one workload and one fault scenario for any architecture. [`Figures`] measure a run. Together
-//! they compare architectures: side by side on the page, or all of them in a [`survey`].
+//! A [`ScenarioRun`] is one workload and one fault scenario for any configuration. [`Figures`] measure a run. Together
+//! they compare configurations: side by side on the page, or all of them in a [`survey`].
 
 mod counterexample;
 mod coverage;

@@ -20,7 +20,7 @@ pub fn with_plain_data(counterexample: &Counterexample) -> Counterexample {
     for renames_keys in [true, false] {
         let Some(recording) = renamed(&counterexample.recording, renames_keys) else { continue };
         let found = first_found(
-            &mut RunCheck::for_property(counterexample.violation.property, &recording.architecture),
+            &mut RunCheck::for_property(counterexample.violation.property, &recording.config),
             &recording,
             counterexample.at,
         );
@@ -47,7 +47,7 @@ fn renamed(recording: &Recording, renames_keys: bool) -> Option<Recording> {
         true => Value::new(&(number_of(old.as_str(), &mut values) + 1).to_string()).ok(),
         false => Some(old.clone()),
     };
-    let mut new = Recording::new(recording.architecture.clone(), recording.seed);
+    let mut new = Recording::new(recording.config.clone(), recording.seed);
     for (moment, input) in recording.inputs() {
         let input = match input {
             Input::Call { client, call } => {

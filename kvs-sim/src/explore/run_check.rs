@@ -4,7 +4,7 @@ use alloc::boxed::Box;
 
 use kvs_check::{Budget, Verdict};
 use kvs_process::store::invariant::WorldEvent;
-use kvs_process::store::{Architecture, Guarantee};
+use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Time;
 
 use super::endless::EventRate;
@@ -59,19 +59,19 @@ pub struct RunCheck {
 
 impl RunCheck {
     /// Creates the checks of a store's claims, and with `watches_inside` also of its invariants.
-    pub fn new(store: &Architecture, watches_inside: bool) -> Self {
-        Self::of(Target::Claims, store, watches_inside)
+    pub fn new(config: &ClusterConfig, watches_inside: bool) -> Self {
+        Self::of(Target::Claims, config, watches_inside)
     }
 
     /// Creates the checks of these guarantees, and with `watches_inside` also of the store's invariants.
-    pub fn of(target: Target, store: &Architecture, watches_inside: bool) -> Self {
+    pub fn of(target: Target, config: &ClusterConfig, watches_inside: bool) -> Self {
         Self {
             target,
-            invariants: Invariants::new(store),
+            invariants: Invariants::new(config),
             watches_inside,
-            custom: custom::checks(store),
+            custom: custom::checks(config),
             rate: EventRate::default(),
-            judge: Judge::new(store),
+            judge: Judge::new(config),
             judged: 0,
             due: 0,
             steps: 0,
@@ -80,22 +80,22 @@ impl RunCheck {
     }
 
     /// Creates the check of invariants alone, which goes on after a guarantee has broken.
-    pub fn for_invariants(store: &Architecture) -> Self {
-        Self::of(Target::Invariants, store, true)
+    pub fn for_invariants(config: &ClusterConfig) -> Self {
+        Self::of(Target::Invariants, config, true)
     }
 
     /// Creates the checks that find violations of a property of safety.
-    pub(crate) fn for_property(property: Property, store: &Architecture) -> Self {
+    pub(crate) fn for_property(property: Property, config: &ClusterConfig) -> Self {
         match property {
-            Property::Invariant(_) | Property::Progress => Self::for_invariants(store),
-            Property::Claim(_) => Self::new(store, false),
-            Property::Goal(goal) => Self::of(Target::Goal(goal), store, false),
+            Property::Invariant(_) | Property::Progress => Self::for_invariants(config),
+            Property::Claim(_) => Self::new(config, false),
+            Property::Goal(goal) => Self::of(Target::Goal(goal), config, false),
         }
     }
 
     /// Copies the checks, for a copy of their run. Those of the store's specification start anew.
-    pub(super) fn fork(&self, store: &Architecture) -> Self {
-        Self { invariants: self.invariants.clone(), judge: self.judge.clone(), custom: custom::checks(store), ..*self }
+    pub(super) fn fork(&self, config: &ClusterConfig) -> Self {
+        Self { invariants: self.invariants.clone(), judge: self.judge.clone(), custom: custom::checks(config), ..*self }
     }
 
     /// The invariants.
@@ -146,7 +146,7 @@ impl RunCheck {
             guarded(runner, || custom.after_return(runner))?;
         }
         let run = Run::so_far(runner);
-        let is_out_of_budget = match (self.target, &run.architecture.custom.specification) {
+        let is_out_of_budget = match (self.target, &run.config.custom.specification) {
             (Target::Goal(goal), _) => self.judge_one(goal, Property::Goal, runner)?,
             (Target::Claims, Some(specification)) if self.judge.is_claimed(specification.guarantee, &run) => {
                 self.judge_one(specification.guarantee, Property::Claim, runner)?
@@ -160,7 +160,7 @@ impl RunCheck {
         };
         self.due = match run.events {
             events if is_out_of_budget => events + events / 2,
-            events @ SHORT_HISTORY.. if run.architecture.has_transactions() => events + events / 8,
+            events @ SHORT_HISTORY.. if run.config.has_transactions() => events + events / 8,
             _ => 0,
         };
         Ok(())
@@ -206,7 +206,7 @@ pub(super) fn check_for_panic(runner: &Runner) -> Result<(), Violation> {
 
 /// Makes a check that calls the store's code, which may panic as its steps may.
 pub(super) fn guarded(runner: &Runner, mut check: impl FnMut() -> Result<(), Violation>) -> Result<(), Violation> {
-    let Some(guard) = &runner.architecture().custom.guard else { return check() };
+    let Some(guard) = &runner.config().custom.guard else { return check() };
     let mut checked = Ok(());
     guard.catch(None, &mut || checked = check()).map_err(|what| Violation::of_invariant(PANIC, what))?;
     checked
@@ -215,13 +215,13 @@ pub(super) fn guarded(runner: &Runner, mut check: impl FnMut() -> Result<(), Vio
 /// Replays a recording up to an instant and returns the first violation: of a claim or, with `watches_inside`, also
 /// of an invariant.
 pub fn first_violation(recording: &Recording, until: Time, watches_inside: bool) -> Option<Counterexample> {
-    first_found(&mut RunCheck::new(&recording.architecture, watches_inside), recording, until)
+    first_found(&mut RunCheck::new(&recording.config, watches_inside), recording, until)
 }
 
 /// Replays a recording up to an instant and returns the first violation of this guarantee, whether or not the store
 /// claims it.
 pub fn first_violation_of(goal: Guarantee, recording: &Recording, until: Time) -> Option<Counterexample> {
-    first_found(&mut RunCheck::of(Target::Goal(goal), &recording.architecture, false), recording, until)
+    first_found(&mut RunCheck::of(Target::Goal(goal), &recording.config, false), recording, until)
 }
 
 /// Replays a recording up to an instant and returns the first violation that a new check finds. Afterwards, the check

@@ -1,8 +1,8 @@
-//! Fault scenarios for any architecture: the same requests and the same faults at the same instants.
+//! Fault scenarios for any configuration: the same requests and the same faults at the same instants.
 //!
 //! Faults hit *sites*, not servers. The servers of each role, and the clients, are assigned to sites round-robin. So
 //! "site 2 is cut off" applies to any number of servers. [`ScenarioRun::recording`] translates them into the nodes of
-//! an architecture.
+//! a configuration.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -12,7 +12,7 @@ use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Probability, Purpose, Stream};
-use kvs_process::store::{Architecture, LinkOptions, Sites};
+use kvs_process::store::{ClusterConfig, LinkOptions, Sites};
 use kvs_process::time::{Span, Time};
 
 use super::FaultScenario;
@@ -66,7 +66,7 @@ impl FaultPeriod {
     }
 }
 
-/// Requests and faults with their times, for any architecture.
+/// Requests and faults with their times, for any configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScenarioRun {
     seed: u64,
@@ -110,23 +110,23 @@ impl ScenarioRun {
         self.asks.len()
     }
 
-    /// Returns the run of an architecture, which gets as many clients.
-    pub fn recording(&self, architecture: &Architecture) -> Recording {
+    /// Returns the run of a configuration, which gets as many clients.
+    pub fn recording(&self, config: &ClusterConfig) -> Recording {
         let requests = self.asks.iter().map(|ask| {
-            let client = NodeId(architecture.servers + ask.client);
+            let client = NodeId(config.servers + ask.client);
             (ask.at, Input::Call { client, call: Call { op: ask.op.clone(), to: None }.into() })
         });
-        self.recording_with(architecture, requests)
+        self.recording_with(config, requests)
     }
 
     /// Returns the same run with other requests.
     pub(super) fn recording_with(
         &self,
-        architecture: &Architecture,
+        config: &ClusterConfig,
         requests: impl Iterator<Item = (Time, Input)>,
     ) -> Recording {
-        let architecture = Architecture { clients: Self::CLIENTS, ..architecture.clone() };
-        let mut sites = SiteFaults::new(&architecture, self.sites);
+        let config = ClusterConfig { clients: Self::CLIENTS, ..config.clone() };
+        let mut sites = SiteFaults::new(&config, self.sites);
         let begins = self.periods.iter().map(|period| (period.from, true, period.fault));
         let ends = self.periods.iter().map(|period| (period.until, false, period.fault));
         let mut changes: Vec<(Time, bool, PeriodFault)> = begins.chain(ends).collect();
@@ -139,7 +139,7 @@ impl ScenarioRun {
         inputs.extend(requests);
         // The sort is stable: at one instant, faults come before requests.
         inputs.sort_by_key(|(at, _)| *at);
-        let mut recording = Recording::new(architecture, self.seed);
+        let mut recording = Recording::new(config, self.seed);
         for (time, input) in inputs {
             recording.record(Moment { time, events: 0 }, input);
         }
@@ -209,7 +209,7 @@ fn draw_faults(scenario: FaultScenario, random: &mut Stream) -> Vec<FaultPeriod>
     }
 }
 
-/// The nodes of an architecture by site, and the faults that are active.
+/// The nodes of a configuration by site, and the faults that are active.
 struct SiteFaults {
     links: LinkOptions,
     /// The servers at each site.
@@ -222,14 +222,14 @@ struct SiteFaults {
 }
 
 impl SiteFaults {
-    fn new(architecture: &Architecture, sites: usize) -> Self {
-        let servers = Sites::new(architecture, sites).servers().to_vec();
+    fn new(config: &ClusterConfig, sites: usize) -> Self {
+        let servers = Sites::new(config, sites).servers().to_vec();
         let mut nodes = servers.clone();
-        for (index, client) in architecture.client_ids().enumerate() {
+        for (index, client) in config.client_ids().enumerate() {
             nodes[index % sites].push(client);
         }
         Self {
-            links: architecture.links,
+            links: config.links,
             servers,
             nodes,
             cut: SortedSet::new(),

@@ -5,7 +5,7 @@ use core::fmt;
 
 use kvs_process::model::Outcome;
 use kvs_process::process::NodeId;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
 
 use crate::{History, Input, Links, Recording};
@@ -53,22 +53,22 @@ pub fn served(recording: &Recording, history: &History, until: Time) -> Vec<Shar
 
 /// Returns when the first fault began and the last one ended.
 fn faults(recording: &Recording, end: Time) -> Option<(Time, Time)> {
-    let architecture = &recording.architecture;
-    let is_fault = |input: &Input| input.fault().is_some() && !is_repair(input, architecture);
+    let config = &recording.config;
+    let is_fault = |input: &Input| input.fault().is_some() && !is_repair(input, config);
     let mut inputs = recording.inputs().iter().filter(|(at, _)| at.time <= end);
     let (from, _) = inputs.clone().find(|(_, input)| is_fault(input))?;
-    let (last, input) = inputs.rfind(|(_, input)| is_fault(input) || is_repair(input, architecture))?;
+    let (last, input) = inputs.rfind(|(_, input)| is_fault(input) || is_repair(input, config))?;
     Some((from.time, if is_fault(input) { end } else { last.time }))
 }
 
-fn is_repair(input: &Input, architecture: &Architecture) -> bool {
+fn is_repair(input: &Input, config: &ClusterConfig) -> bool {
     match input {
         Input::Heal(_) | Input::HealAll | Input::Restart(_) | Input::Resume(_) | Input::Release(_) => true,
         Input::Clock { offset_us, .. } => *offset_us == 0,
         Input::ClockSpeed { percent, .. } => *percent == 100,
         Input::Slow { by, .. } => *by == Span::ZERO,
-        Input::LinksEverywhere(options) | Input::LinksBetween(_, options) => *options == architecture.links,
-        Input::PacketLoss(loss) => architecture.packet_loss() == Some(*loss),
+        Input::LinksEverywhere(options) | Input::LinksBetween(_, options) => *options == config.links,
+        Input::PacketLoss(loss) => config.packet_loss() == Some(*loss),
         _ => false,
     }
 }
@@ -83,7 +83,7 @@ fn requests(history: &History, end: Time) -> Option<(Time, Time)> {
 
 /// Returns the clients on each side of the run's only partition, or all clients.
 fn sides(recording: &Recording) -> Vec<Vec<NodeId>> {
-    let architecture = &recording.architecture;
+    let config = &recording.config;
     let mut cuts = recording.inputs().iter().filter_map(|(_, input)| match input {
         Input::Cut(links) => Some(links),
         _ => None,
@@ -91,15 +91,15 @@ fn sides(recording: &Recording) -> Vec<Vec<NodeId>> {
     if let (Some(Links::Between(groups)), None) = (cuts.next(), cuts.next())
         && let [one, other] = &groups[..]
     {
-        let servers = |side: &[NodeId]| side.iter().filter(|node| architecture.is_server(**node)).count();
-        let clients = |side: &[NodeId]| side.iter().copied().filter(|node| !architecture.is_server(*node)).collect();
+        let servers = |side: &[NodeId]| side.iter().filter(|node| config.is_server(**node)).count();
+        let clients = |side: &[NodeId]| side.iter().copied().filter(|node| !config.is_server(*node)).collect();
         let in_order = if servers(other) < servers(one) { [other, one] } else { [one, other] };
         let divided: [Vec<NodeId>; 2] = in_order.map(|side| clients(side));
         if divided.iter().all(|clients| !clients.is_empty()) {
             return divided.into();
         }
     }
-    vec![architecture.client_ids().collect()]
+    vec![config.client_ids().collect()]
 }
 
 fn share(history: &History, clients: &[NodeId], from: Time, until: Time) -> Share {

@@ -56,7 +56,7 @@ fn shrink_with(
     if counterexample.violation.property == Property::Progress {
         return stall::shrink(counterexample, may_go_on);
     }
-    let step_cost = counterexample.recording.architecture.properties().step_cost();
+    let step_cost = counterexample.recording.config.properties().step_cost();
     let start = |recording, at| match goal {
         Goal::Shortest => Shrinker::new(recording, at),
         Goal::FewInputs => Shrinker::new(recording, at).without_tightening(),
@@ -73,7 +73,7 @@ fn shrink_with(
         }
         let mut latest = None;
         shrinker.attempt(&mut |recording, until| {
-            let mut check = RunCheck::for_property(counterexample.violation.property, &recording.architecture);
+            let mut check = RunCheck::for_property(counterexample.violation.property, &recording.config);
             let found = first_found(&mut check, recording, until);
             steps += check.steps * step_cost;
             let found = latest.insert(found.filter(|found| found.violation.name() == counterexample.violation.name())?);

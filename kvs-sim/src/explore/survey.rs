@@ -11,7 +11,7 @@ use alloc::vec::Vec;
 
 use kvs_check::{Budget, Verdict};
 use kvs_process::message::Traffic;
-use kvs_process::store::{Architecture, Guarantee};
+use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::{Span, Time};
 
 pub use super::{FaultScenario, Share};
@@ -124,14 +124,10 @@ pub struct Trial {
 
 /// Returns the worst run of a scenario over several seeds, with the served time of all runs added up. A single run may
 /// be lucky.
-pub fn worst(
-    architecture: &Architecture,
-    scenario: FaultScenario,
-    seeds: impl IntoIterator<Item = u64>,
-) -> Option<Trial> {
+pub fn worst(config: &ClusterConfig, scenario: FaultScenario, seeds: impl IntoIterator<Item = u64>) -> Option<Trial> {
     let mut worst: Option<Trial> = None;
     for seed in seeds {
-        let trial = trial(architecture, scenario, seed);
+        let trial = trial(config, scenario, seed);
         worst = Some(match worst {
             None => trial,
             Some(known) => {
@@ -148,14 +144,14 @@ pub fn worst(
 }
 
 /// Runs a store under a fault scenario and judges it.
-pub fn trial(architecture: &Architecture, scenario: FaultScenario, seed: u64) -> Trial {
-    let recording = ScenarioRun::new(scenario, seed).recording_with(architecture, traffic());
+pub fn trial(config: &ClusterConfig, scenario: FaultScenario, seed: u64) -> Trial {
+    let recording = ScenarioRun::new(scenario, seed).recording_with(config, traffic());
     let (Figures { served, .. }, mut runner) =
         Figures::with_runner(recording.clone(), ScenarioRun::FAULTS_UNTIL, ScenarioRun::LENGTH);
     // Open requests are answered or time out; then replicas get time to settle.
-    runner.advance_to(READ_UNTIL + Span::from_secs(20) + settling_time(architecture), &mut ());
+    runner.advance_to(READ_UNTIL + Span::from_secs(20) + settling_time(config), &mut ());
     let budget = Budget { steps: 2_000_000, ..Budget::LIVE };
-    let judgements = Judge::new(runner.architecture()).judge(&Run::so_far(&runner), budget);
+    let judgements = Judge::new(runner.config()).judge(&Run::so_far(&runner), budget);
     let (level, is_sure) = level(&judgements);
     let durable = judgements.iter().find(|judgement| judgement.guarantee == Guarantee::Durability);
     let durable = durable.and_then(|judgement| match judgement.verdict {
@@ -167,8 +163,8 @@ pub fn trial(architecture: &Architecture, scenario: FaultScenario, seed: u64) ->
 }
 
 /// Measures a store with the requests of a [`ScenarioRun`], as the page's comparison does.
-pub fn cost(architecture: &Architecture, scenario: FaultScenario, seed: u64) -> Figures {
-    let recording = ScenarioRun::new(scenario, seed).recording(architecture);
+pub fn cost(config: &ClusterConfig, scenario: FaultScenario, seed: u64) -> Figures {
+    let recording = ScenarioRun::new(scenario, seed).recording(config);
     Figures::of(&recording, Time::ZERO + ScenarioRun::LENGTH, ScenarioRun::LENGTH)
 }
 

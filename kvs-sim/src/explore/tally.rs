@@ -52,21 +52,21 @@ pub struct Tally {
 impl Tally {
     /// Counts a run that has ended.
     pub fn add(&mut self, runner: &Runner, checks: &RunCheck) {
-        let store = runner.architecture();
+        let config = runner.config();
         self.runs = self.runs.saturating_add(1);
         self.undecided = self.undecided.saturating_add(checks.is_undecided().into());
         self.coverage.add(runner, checks);
         self.count_statuses(runner);
         // A user's requests need not be of both kinds.
-        if store.custom.specification.is_none() {
+        if config.custom.specification.is_none() {
             self.has_answer = self.has_answer.map(|known| known.or(Some(false)));
         }
         self.messages += runner.world().delivered();
         // Inside a transaction, a client confirms puts by itself.
         let has_messages = runner.world().delivered() > 0;
-        let repair = Input::LinksEverywhere(reliable_links(store));
+        let repair = Input::LinksEverywhere(reliable_links(config));
         let repaired = runner.inputs().iter().rfind(|(_, input)| *input == repair);
-        let lossless_since = repaired.filter(|_| store.links.loss != Probability::NEVER).map(|(at, _)| at.time);
+        let lossless_since = repaired.filter(|_| config.links.loss != Probability::NEVER).map(|(at, _)| at.time);
         let operations = runner.history().operations();
         self.most_writes = self.most_writes.max(operations.iter().filter(|it| it.op().is_write()).count());
         for operation in operations {
@@ -89,14 +89,14 @@ impl Tally {
                 // The phase without faults sets the links, too.
                 _ if *input == repair => continue,
                 // With two servers, a partition is one link.
-                Input::Cut(_) if store.servers == 2 => self.faults.with(&[Fault::CutLink, Fault::Partition]),
+                Input::Cut(_) if config.servers == 2 => self.faults.with(&[Fault::CutLink, Fault::Partition]),
                 _ => self.faults.with(input.fault().as_slice()),
             };
         }
     }
 
     fn count_statuses(&mut self, runner: &Runner) {
-        for server in runner.architecture().server_ids() {
+        for server in runner.config().server_ids() {
             let status = runner.world().node(server).status();
             if status.may_diverge {
                 continue;
@@ -156,7 +156,7 @@ impl Tally {
     /// Whether an invariant about the servers' states has applied.
     pub(crate) fn has_invariants(&self, hunt: &Hunt) -> bool {
         let has_status = self.has_leader.is_some() || self.has_commit.is_some();
-        hunt.watches_inside && (has_status || !hunt.architecture.properties().lacks_invariants)
+        hunt.watches_inside && (has_status || !hunt.config.properties().lacks_invariants)
     }
 
     /// Servers that never elect or commit violate no invariant.
@@ -170,7 +170,7 @@ impl Tally {
         }
         let lacks_leader = self.has_leader == Some(false) && self.coverage.elections().is_none();
         let why = match self.has_commit {
-            _ if self.messages == 0 && hunt.architecture.servers > 1 => "no server ever got a message",
+            _ if self.messages == 0 && hunt.config.servers > 1 => "no server ever got a message",
             Some(false) if lacks_leader => "no server ever led, and no entry was ever committed",
             Some(false) => "no entry was ever committed",
             None if lacks_leader && self.answered == 0 && self.with_progress == 0 => "no server ever led",

@@ -21,7 +21,7 @@ pub fn verify(schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutco
 }
 
 fn check_invariants(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<LineError> {
-    let mut watch = RunCheck::for_invariants(&outcome.recording.architecture);
+    let mut watch = RunCheck::for_invariants(&outcome.recording.config);
     let found = first_found(&mut watch, &outcome.recording, outcome.end);
     let mut expected = expected_violations(schedule).peekable();
     if expected.peek().is_none() {

@@ -106,8 +106,7 @@ fn walk(mut play: Play, story: &[Request], random: &mut Stream) -> Option<Play> 
         let (events, id) = (play.runner().history().events().len(), play.next_id());
         let (server, action) = draw(&play, story, random)?;
         play.make_with(&Move { id, action }, Fit::Loose, &mut ());
-        let cut_off =
-            pick(play.runner().architecture().server_ids().filter(|other| *other != server).collect(), random);
+        let cut_off = pick(play.runner().config().server_ids().filter(|other| *other != server).collect(), random);
         // Now and then, the messages of earlier rounds arrive, too.
         let oldest = if random.choose(4) == 0 { 0 } else { id };
         for _ in 0..ROUND_MESSAGES {
@@ -125,7 +124,7 @@ fn walk(mut play: Play, story: &[Request], random: &mut Stream) -> Option<Play> 
 
 /// Draws a timer of any server, or a request to a leader. Returns it with that server.
 fn draw(play: &Play, story: &[Request], random: &mut Stream) -> Option<(NodeId, Action)> {
-    let (world, store) = (play.runner().world(), play.runner().architecture());
+    let (world, store) = (play.runner().world(), play.runner().config());
     let node = NodeId(random.choose(store.servers));
     if random.choose(5) < 2
         && let Some((timer, _)) = pick(world.timers(node), random)

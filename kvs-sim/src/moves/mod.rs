@@ -20,7 +20,7 @@ use kvs_process::message::RoundId;
 use kvs_process::process::NodeId;
 use kvs_process::status::Term;
 use kvs_process::store::invariant::Sequence;
-use kvs_process::store::{Architecture, Guarantee};
+use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Time;
 pub use reduce::{needed_moves, reduce};
 use serde::{Deserialize, Serialize};
@@ -124,9 +124,9 @@ pub struct Play {
 
 impl Play {
     /// Starts a run without moves.
-    pub fn new(store: &Architecture, seed: u64, network: ManualNetwork) -> Self {
+    pub fn new(config: &ClusterConfig, seed: u64, network: ManualNetwork) -> Self {
         let (mut observed, mut sent) = (Observations::default(), SentMessages::default());
-        let runner = network.start(store, seed, &mut observed);
+        let runner = network.start(config, seed, &mut observed);
         sent.note(runner.world(), 0, None);
         Self { runner, network: network.into(), moves: Vec::new(), sent, observed }
     }
@@ -134,7 +134,7 @@ impl Play {
     /// Returns the same run before its first move.
     #[must_use]
     pub fn restarted(&self) -> Self {
-        Self::new(self.runner.architecture(), self.runner.recording().seed, self.network().clone())
+        Self::new(self.runner.config(), self.runner.recording().seed, self.network().clone())
     }
 
     /// Returns the run so far.
@@ -170,7 +170,7 @@ impl Play {
     /// Returns the running server that leads in the latest term.
     pub fn leader(&self) -> Option<NodeId> {
         let status = |server| self.runner.world().node(server).status();
-        let leaders = self.runner.architecture().server_ids().filter(|server| status(*server).leads);
+        let leaders = self.runner.config().server_ids().filter(|server| status(*server).leads);
         leaders.max_by_key(|server| status(*server).term)
     }
 
@@ -182,7 +182,7 @@ impl Play {
 
     /// Judges a guarantee on the run so far. None if that is undecided, or if the store isn't checked for it.
     pub fn holds(&self, guarantee: Guarantee) -> Option<bool> {
-        let mut judge = Judge::new(self.runner.architecture());
+        let mut judge = Judge::new(self.runner.config());
         match judge.judge_only(guarantee, &Run::so_far(&self.runner), Budget::LIVE)?.verdict {
             Verdict::Holds => Some(true),
             Verdict::Broken(_) => Some(false),
@@ -245,7 +245,7 @@ impl Play {
                 let client = match fit {
                     _ if self.is_idle(*client) => *client,
                     Fit::Loose if !call.op.is_write() => {
-                        self.runner.architecture().client_ids().find(|it| self.is_idle(*it))?
+                        self.runner.config().client_ids().find(|it| self.is_idle(*it))?
                     }
                     Fit::Loose | Fit::Exact => return None,
                 };

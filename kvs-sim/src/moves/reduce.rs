@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use kvs_process::message::Call;
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, Fault, Guarantee};
+use kvs_process::store::{ClusterConfig, Fault, Guarantee};
 
 use super::convert::Converted;
 use super::{Action, Fit, Move, Play};
@@ -32,16 +32,16 @@ pub fn needed_moves(play: &Play, property: Property) -> Option<(Play, Counterexa
 /// None if the failure depends on durations. While time stands still, a lease never ends, which is a failure of
 /// its own. So there is none for a store whose guarantees depend on the speed of clocks either.
 pub fn reduce(counterexample: &Counterexample) -> Option<(Play, Counterexample)> {
-    let store = &counterexample.recording.architecture;
+    let config = &counterexample.recording.config;
     let property = counterexample.violation.property;
     let needs_time = matches!(property, Property::Progress | Property::Invariant(ENDLESS))
         || property.guarantee() == Some(Guarantee::Convergence);
-    let has_leases = store.claims().iter().any(|claim| claim.ended_by.contains(&Fault::Drift));
+    let has_leases = config.claims().iter().any(|claim| claim.ended_by.contains(&Fault::Drift));
     if needs_time || has_leases {
         return None;
     }
-    let store = Architecture { clients: store.clients.max(CLIENTS), ..store.clone() };
-    let start = |network| Play::new(&store, counterexample.recording.seed, network);
+    let config = ClusterConfig { clients: config.clients.max(CLIENTS), ..config.clone() };
+    let start = |network| Play::new(&config, counterexample.recording.seed, network);
     let mut reducer = Reducer::new(property);
     let by_hand = start(ManualNetwork { automatic: Vec::new(), manual: [Pattern::default()].into() });
     let converted = Converted::new(counterexample)?.variants().find_map(|moves| reducer.attempt(&by_hand, &moves))?;
@@ -49,11 +49,11 @@ pub fn reduce(counterexample: &Counterexample) -> Option<(Play, Counterexample)>
 
     // Requests, replies and a server's messages to itself are moves only if the failure needs them to be late.
     let moves: Vec<Move> = exact.moves().cloned().collect();
-    let mut direct = vec![with_direct_requests(&moves, &store, false), with_direct_requests(&moves, &store, true)];
-    if store.transactions().is_some() {
+    let mut direct = vec![with_direct_requests(&moves, &config, false), with_direct_requests(&moves, &config, true)];
+    if config.transactions().is_some() {
         direct.push(with_timers_first(&moves));
     }
-    let of_clients = store.client_ids().flat_map(|client| [(Some(client), None), (None, Some(client))]);
+    let of_clients = config.client_ids().flat_map(|client| [(Some(client), None), (None, Some(client))]);
     let of_clients = of_clients.map(|(from, to)| Pattern { kind: None, from, to });
     let own = own_messages(&exact);
     let simpler = [(Vec::new(), &direct[..]), (own.clone(), &direct), (of_clients.chain(own).collect(), &[moves])];
@@ -83,22 +83,22 @@ fn own_messages(play: &Play) -> Vec<Pattern> {
 }
 
 /// Returns the moves with each request called where it last arrives, and without the other steps of clients.
-fn with_direct_requests(moves: &[Move], store: &Architecture, has_own_clients: bool) -> Vec<Move> {
+fn with_direct_requests(moves: &[Move], config: &ClusterConfig, has_own_clients: bool) -> Vec<Move> {
     let (mut direct, mut calls) = (Vec::<Move>::new(), Vec::<(NodeId, &Call, Option<u32>)>::new());
     for each in moves {
         match &each.action {
             Action::Input(Input::Call { client, call }) => calls.push((*client, call, None)),
-            Action::Message(Fate::Deliver, name) if !store.is_server(name.from) => {
+            Action::Message(Fate::Deliver, name) if !config.is_server(name.from) => {
                 let Some(number) = calls.iter().rposition(|(client, ..)| *client == name.from) else { continue };
                 let (_, call, arrival) = &mut calls[number];
                 direct.retain(|earlier| Some(earlier.id) != *arrival);
                 *arrival = Some(each.id);
                 let client =
-                    if has_own_clients { store.client_ids().nth(number).unwrap_or(name.from) } else { name.from };
+                    if has_own_clients { config.client_ids().nth(number).unwrap_or(name.from) } else { name.from };
                 let call = Call { op: call.op.clone(), to: Some(name.to) }.into();
                 direct.push(Move { id: each.id, action: Action::Input(Input::Call { client, call }) });
             }
-            Action::Input(Input::Fire { node, .. }) if !store.is_server(*node) => {}
+            Action::Input(Input::Fire { node, .. }) if !config.is_server(*node) => {}
             _ => direct.push(each.clone()),
         }
     }
@@ -129,7 +129,7 @@ impl Reducer {
     /// Returns the moves with their first violation, if it is one of the property.
     pub(super) fn with_violation(&self, play: Play) -> Option<(Play, Counterexample)> {
         let runner = play.runner();
-        let mut check = RunCheck::for_property(self.property, runner.architecture());
+        let mut check = RunCheck::for_property(self.property, runner.config());
         let found = first_found(&mut check, runner.recording(), runner.now())?;
         (found.violation.property == self.property).then_some((play, found))
     }

@@ -18,7 +18,7 @@ const ROUNDS: usize = 16;
 pub fn variation(attack: &Play, story: &[Request], random: &mut Stream) -> Play {
     let kept = pick((0..=attack.moves.len()).collect(), random).unwrap_or_default();
     let mut play = attack.restarted().after(attack.moves().take(kept));
-    let servers = play.runner().architecture().servers;
+    let servers = play.runner().config().servers;
     for _ in 0..ROUNDS {
         let Some(action) = first_move(&play, NodeId(random.choose(servers)), story, random) else { continue };
         // Now and then, the messages of earlier rounds arrive.
@@ -38,7 +38,7 @@ pub fn variation(attack: &Play, story: &[Request], random: &mut Stream) -> Play 
 
 /// Draws a request to a server, or one of its timers.
 fn first_move(play: &Play, node: NodeId, story: &[Request], random: &mut Stream) -> Option<Action> {
-    let (world, store) = (play.runner().world(), play.runner().architecture());
+    let (world, store) = (play.runner().world(), play.runner().config());
     let timers = world.timers(node);
     if (timers.is_empty() || (world.node(node).status().leads && random.choose(2) == 0))
         && let Some(client) = store.client_ids().find(|client| play.is_idle(*client))

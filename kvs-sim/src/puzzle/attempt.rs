@@ -3,7 +3,7 @@
 use alloc::rc::Rc;
 use alloc::vec::Vec;
 
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 
 use super::{Hint, Offer, Puzzle, WaitingMessage};
 use crate::Fate;
@@ -64,7 +64,7 @@ pub struct Attempt {
 impl Attempt {
     /// Begins a puzzle at the first caption of its set-up.
     pub fn new(puzzle: Rc<Puzzle>) -> Self {
-        let play = puzzle.start(&puzzle.store);
+        let play = puzzle.start(&puzzle.config);
         let mut attempt = Self {
             story: Story::of_moves(&play, 0),
             shown: play.clone(),
@@ -79,7 +79,7 @@ impl Attempt {
             hint: None,
             weak_point: None,
         };
-        attempt.replay(&attempt.puzzle.store.clone());
+        attempt.replay(&attempt.puzzle.config.clone());
         attempt
     }
 
@@ -137,7 +137,7 @@ impl Attempt {
 
     /// Whether the store differs from the one that the puzzle's texts are about.
     pub fn is_switched(&self) -> bool {
-        self.play.runner().architecture() != self.puzzle.start(&self.puzzle.store).runner().architecture()
+        self.play.runner().config() != self.puzzle.start(&self.puzzle.config).runner().config()
     }
 
     /// Whether the reader's moves have won on another store than the present one, and don't on this one.
@@ -185,14 +185,14 @@ impl Attempt {
     }
 
     /// Plays the reader's moves on another store, such as one with a rule on.
-    pub fn switch(&mut self, store: &Architecture) {
+    pub fn switch(&mut self, config: &ClusterConfig) {
         self.captions_read = self.puzzle.captions.len();
-        self.replay(store);
+        self.replay(config);
     }
 
     /// Takes a turn. Does nothing if it isn't possible now.
     pub fn take(&mut self, turn: Turn) {
-        let (store, shown) = (self.play.runner().architecture().clone(), self.shown.moves().len());
+        let (store, shown) = (self.play.runner().config().clone(), self.shown.moves().len());
         let mut next = self.shown.clone();
         let is_move = matches!(turn, Turn::Move(_) | Turn::Exchange(_));
         self.moves = match turn {
@@ -235,8 +235,8 @@ impl Attempt {
         play.moves().take(count).skip(self.set_up).cloned().collect()
     }
 
-    fn replay(&mut self, store: &Architecture) {
-        let set_up = self.puzzle.start(store).after(&self.puzzle.set_up);
+    fn replay(&mut self, config: &ClusterConfig) {
+        let set_up = self.puzzle.start(config).after(&self.puzzle.set_up);
         self.set_up = set_up.moves().len();
         let play = set_up.after(&self.moves);
         self.before_ending = play.moves().len();

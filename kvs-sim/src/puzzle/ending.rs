@@ -40,7 +40,7 @@ impl Puzzle {
         if self.front.finish.is_none() {
             return moves;
         }
-        let mut play = self.start(&self.store).after(&self.set_up);
+        let mut play = self.start(&self.config).after(&self.set_up);
         let last = moves.iter().position(|next| play.make(next, &mut ()) && self.is_decided(&play));
         last.map_or(moves, |last| &moves[..=last])
     }

@@ -39,7 +39,7 @@ impl Puzzle {
 
     /// Returns moves that win from a position: the shortest end of the solution that does, less what it doesn't need.
     fn plan(&self, position: &Play) -> Option<Vec<Action>> {
-        let orders = orders(position.runner().architecture().servers);
+        let orders = orders(position.runner().config().servers);
         let ends = (0..self.solution.len()).rev().flat_map(|start| orders.iter().map(move |order| (start, order)));
         let mut plan = ends.into_iter().find_map(|(start, order)| {
             let wanted = self.solution[start..].iter().map(|Move { action, .. }| renamed(action, order));

@@ -16,7 +16,7 @@ pub use attempt::{Attempt, Turn};
 pub use hint::Hint;
 use kvs_process::model::{KVSOperation, Key};
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, Names};
+use kvs_process::store::{ClusterConfig, Names};
 pub use offers::{Offer, WaitingMessage};
 
 use crate::Input;
@@ -30,7 +30,7 @@ use crate::schedule::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Puzzle {
     /// The store, as the author has set it.
-    pub store: Architecture,
+    pub config: ClusterConfig,
     /// The moves that are allowed, and what the picture shows.
     pub front: Front,
     /// The instruction and the goals.
@@ -48,10 +48,10 @@ impl Puzzle {
     /// Makes the puzzle of a schedule; None if it has none. Returns the first line that fails, if any.
     pub fn new(schedule: &Schedule) -> Result<Option<Self>, LineError> {
         let Some(task) = schedule.puzzle().cloned() else { return Ok(None) };
-        let (store, front, seed) = (schedule.architecture.clone(), schedule.front.clone(), schedule.seed);
-        let mut play = Play::new(&store, seed, front.network.clone());
+        let (config, front, seed) = (schedule.config.clone(), schedule.front.clone(), schedule.seed);
+        let mut play = Play::new(&config, seed, front.network.clone());
         let mut puzzle =
-            Self { store, front, task, set_up: Vec::new(), captions: Vec::new(), solution: Vec::new(), seed };
+            Self { config, front, task, set_up: Vec::new(), captions: Vec::new(), solution: Vec::new(), seed };
         let mut interpreter = Interpreter::new(schedule, &mut ()).within(RunLimits::PAGE);
         let mut task_line = None;
         while let Some(line) = interpreter.line()
@@ -99,13 +99,13 @@ impl Puzzle {
             let Action::Input(Input::Fire { node, timer }) = &made.action else { continue };
             let mut labeled = of_author.iter().filter_map(|allowed| allowed.timer.clone());
             let timer = labeled.find(|(own, _)| own == timer).unwrap_or((timer.clone(), timer.to_lowercase()));
-            let nodes = [*node].into_iter().filter(|node| !play.runner().architecture().is_server(*node)).collect();
+            let nodes = [*node].into_iter().filter(|node| !play.runner().config().is_server(*node)).collect();
             let allowed = Allowed { timer: Some(timer), nodes };
             front.allowed.extend((!front.allowed.contains(&allowed)).then_some(allowed));
         }
         front.allowed.push(Allowed { timer: None, nodes: Vec::new() });
         Self {
-            store: play.runner().architecture().clone(),
+            config: play.runner().config().clone(),
             front,
             task: Task { text: String::new(), goals: [goal].into(), done: None, is_puzzle: true },
             set_up: Vec::new(),
@@ -116,22 +116,22 @@ impl Puzzle {
     }
 
     /// Returns the run of a store before the set-up.
-    pub fn start(&self, store: &Architecture) -> Play {
-        Play::new(store, self.seed, self.front.network.clone())
+    pub fn start(&self, config: &ClusterConfig) -> Play {
+        Play::new(config, self.seed, self.front.network.clone())
     }
 
     /// Whether all goals hold in a run.
     pub fn is_won(&self, play: &Play) -> bool {
-        let (runner, store) = (play.runner(), play.runner().architecture());
+        let (runner, config) = (play.runner(), play.runner().config());
         let present = Present {
-            store,
-            names: &Names::new(store),
+            config,
+            names: &Names::new(config),
             world: runner.world(),
             observed: play.observed(),
             last_operation: &|client| runner.history().last_of(client),
         };
         let is_broken = |invariant: &str| {
-            let found = first_found(&mut RunCheck::for_invariants(store), runner.recording(), runner.now());
+            let found = first_found(&mut RunCheck::for_invariants(config), runner.recording(), runner.now());
             found.is_some_and(|found| found.violation.name() == invariant)
         };
         // Verdicts and invariants take longest, so they come last.

@@ -47,7 +47,7 @@ pub struct WaitingMessage {
 impl Puzzle {
     /// Returns the buttons that work in a position.
     pub(super) fn offers(&self, play: &Play) -> Vec<Offer> {
-        let (world, store) = (play.runner().world(), play.runner().architecture());
+        let (world, store) = (play.runner().world(), play.runner().config());
         let mut offers = Vec::new();
         for Allowed { timer, nodes } in &self.front.allowed {
             let is_allowed =

@@ -24,7 +24,7 @@ pub(super) fn from_recording(recording: &Recording) -> Schedule {
         replay.step(recording, &mut ());
     }
     let lines = (3..).zip(statements).map(|(number, statement)| Line { number, statement });
-    Schedule { lines: lines.collect(), ..Schedule::new(recording.architecture.clone(), recording.seed) }
+    Schedule { lines: lines.collect(), ..Schedule::new(recording.config.clone(), recording.seed) }
 }
 
 /// Returns the statement that advances the run to the moment of its next input; None if it is already there.

@@ -41,7 +41,7 @@ use kvs_process::model::{Key, Value, Version, Versioned};
 use kvs_process::process::NodeId;
 use kvs_process::random::Probability;
 use kvs_process::routing::view::Shard;
-use kvs_process::store::{Architecture, Figure, Guarantee, Names};
+use kvs_process::store::{ClusterConfig, Figure, Guarantee, Names};
 use kvs_process::time::{Span, Time};
 pub use run::{
     ExpectedVerdict, Interpreter, LineError, Observations, Present, Problem, RunLimits, ScheduleOutcome, Shown, Words,
@@ -58,7 +58,7 @@ pub struct Schedule {
     /// The title of a scene, its direction and its controls.
     pub front: Front,
     /// The store and its environment.
-    pub architecture: Architecture,
+    pub config: ClusterConfig,
     /// The seed of all randomness.
     pub seed: u64,
     /// The statements, in order.
@@ -158,13 +158,13 @@ impl Schedule {
 
     /// Parses a schedule, but for this store instead of the one in its `zoo` line. Returns an error if it uses a node
     /// that this store lacks.
-    pub fn parse_for(text: &str, store: Architecture) -> Result<Self, ParseError> {
+    pub fn parse_for(text: &str, store: ClusterConfig) -> Result<Self, ParseError> {
         parse::parse(text, Some(store))
     }
 
     /// A schedule without statements.
-    pub(crate) fn new(architecture: Architecture, seed: u64) -> Self {
-        Self { front: Front::default(), architecture, seed, lines: Vec::new(), fixed: None }
+    pub(crate) fn new(config: ClusterConfig, seed: u64) -> Self {
+        Self { front: Front::default(), config, seed, lines: Vec::new(), fixed: None }
     }
 
     /// Iterates over the parts of a scene: this schedule and, if there is one, the second part with the fix.
@@ -215,7 +215,7 @@ impl Schedule {
 
     /// Returns the names of the nodes.
     pub fn names(&self) -> Names {
-        Names::new(&self.architecture)
+        Names::new(&self.config)
     }
 }
 

@@ -26,14 +26,14 @@ impl fmt::Display for Schedule {
                 writeln!(f, "{word} {}", in_quotes(text))?;
             }
         }
-        write!(f, "zoo {}", quoted(self.architecture.name()))?;
-        for (option, value) in self.architecture.changes() {
+        write!(f, "zoo {}", quoted(self.config.name()))?;
+        for (option, value) in self.config.changes() {
             write!(f, " {}={value}", option.name)?;
         }
         writeln!(f, "\nseed {}", self.seed)?;
         // A change of options may have removed nodes that have a name.
         let names = self.names();
-        let given = self.architecture.names.iter().filter(|(node, _)| names.node(node).is_some());
+        let given = self.config.names.iter().filter(|(node, _)| names.node(node).is_some());
         let given: Vec<String> = given.map(|(node, name)| format!("{node}={name}")).collect();
         if !given.is_empty() {
             writeln!(f, "names {}", given.join(" "))?;
@@ -41,12 +41,12 @@ impl fmt::Display for Schedule {
         direction(&self.front, &names, f)?;
         lines(&self.lines, &names, f)?;
         let Some(second) = &self.fixed else { return Ok(()) };
-        if second.architecture == self.architecture {
+        if second.config == self.config {
             writeln!(f, "instead")?;
             return lines(second.lines.get(self.before_last_text().len()..).unwrap_or_default(), &names, f);
         }
         write!(f, "fix")?;
-        for (option, value) in second.architecture.changes_since(&self.architecture) {
+        for (option, value) in second.config.changes_since(&self.config) {
             write!(f, " {}={value}", option.name)?;
         }
         writeln!(f)?;

@@ -22,11 +22,11 @@ const STEPS_MAX: u64 = 30_000;
 /// If two replays differ, says where they part, and names the usual causes.
 pub fn check_determinism(recording: &Recording, until: Time) -> Result<(), String> {
     let (first, steps) = replay(recording, until);
-    let cost = steps.max(1) * recording.architecture.properties().step_cost();
+    let cost = steps.max(1) * recording.config.properties().step_cost();
     for _ in 0..(STEPS_MAX / cost).clamp(1, REPLAYS) {
         let (other, _) = replay(recording, until);
         if let Some(difference) = first_difference(first.entries(), other.entries()) {
-            return Err(with_causes(&describe(&difference, &Names::new(&recording.architecture))));
+            return Err(with_causes(&describe(&difference, &Names::new(&recording.config))));
         }
     }
     Ok(())
@@ -47,7 +47,7 @@ pub fn check_repeatable(found: &Counterexample) -> Result<(), String> {
     {
         return Ok(());
     }
-    let mut check = RunCheck::for_property(property, &found.recording.architecture);
+    let mut check = RunCheck::for_property(property, &found.recording.config);
     match first_found(&mut check, &found.recording, found.at) {
         Some(_) => Ok(()),
         None => Err(with_causes("the run passes when it is repeated")),

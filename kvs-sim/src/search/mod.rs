@@ -19,7 +19,7 @@ use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::store::{Architecture, Fault, Guarantee};
+use kvs_process::store::{ClusterConfig, Fault, Guarantee};
 
 pub use self::determinism::{check_determinism, check_repeatable};
 use self::driver::Outcome;
@@ -89,17 +89,17 @@ impl Search {
     ///
     /// Some runs vary the options that are marked for it, unless they differ from the store's defaults, the store's
     /// author has set them, or they are among the `fixed_options`.
-    pub fn new(mut store: Architecture, target: Target, fixed_options: &[&str]) -> Self {
-        let by_author = store.custom.fixed_options.clone();
-        let mut fixed: Vec<&str> = store.changes().map(|(option, _)| option.name).collect();
+    pub fn new(mut config: ClusterConfig, target: Target, fixed_options: &[&str]) -> Self {
+        let by_author = config.custom.fixed_options.clone();
+        let mut fixed: Vec<&str> = config.changes().map(|(option, _)| option.name).collect();
         fixed.extend(by_author.iter().map(String::as_str).chain(fixed_options.iter().copied()));
         if !fixed.iter().any(|name| name.eq_ignore_ascii_case("clients")) {
-            store.clients = store.clients.max(CLIENTS);
+            config.clients = config.clients.max(CLIENTS);
         }
         Self {
             // With a safety rule off, the user wants to see the wrong reply, however rare it is.
-            runs_after_stall: if store.rules_off().is_empty() { RUNS_AFTER_STALL } else { u32::MAX },
-            hunt: Hunt::new(store).with_target(target).varying_all_but(&fixed),
+            runs_after_stall: if config.rules_off().is_empty() { RUNS_AFTER_STALL } else { u32::MAX },
+            hunt: Hunt::new(config).with_target(target).varying_all_but(&fixed),
             first_seed: 1,
             runs: 500,
             shrinks: true,
@@ -127,9 +127,9 @@ impl Search {
     ///
     /// Returns a sentence if the store has nothing to check, or can't be checked for the goal.
     pub fn start(&self) -> Result<Driver, String> {
-        let store = &self.hunt.architecture;
-        let choices = || Hunt::goals(store).map(Guarantee::name).collect::<Vec<_>>().join(", ");
-        let properties = store.properties();
+        let config = &self.hunt.config;
+        let choices = || Hunt::goals(config).map(Guarantee::name).collect::<Vec<_>>().join(", ");
+        let properties = config.properties();
         match self.hunt.target {
             Target::Goal(goal) if properties.lacks_clients => {
                 return Err(format!(
@@ -137,7 +137,7 @@ impl Search {
                     goal.name()
                 ));
             }
-            Target::Goal(goal) if !Hunt::goals(store).any(|known| known == goal) => {
+            Target::Goal(goal) if !Hunt::goals(config).any(|known| known == goal) => {
                 return Err(format!(
                     "no run of this store can break the guarantee {}; choose one of {}",
                     goal.name(),
@@ -145,7 +145,7 @@ impl Search {
                 ));
             }
             Target::Claims
-                if store.claims().is_empty()
+                if config.claims().is_empty()
                     && !properties.lacks_clients
                     && (properties.lacks_invariants || !self.hunt.watches_inside) =>
             {
@@ -233,7 +233,7 @@ impl Search {
             ((Story::new(&small).steps.len(), seed, small), has_time && steps < STEPS_MAX)
         };
         let property = first.violation.property;
-        let more_runs = MORE_RUNS / self.hunt.architecture.properties().step_cost();
+        let more_runs = MORE_RUNS / self.hunt.config.properties().step_cost();
         let seeds = (index + 1..self.runs).zip(0..more_runs).map(|(index, _)| self.seed(index));
         let mut others = seeds
             .filter_map(|seed| Some((seed, self.hunt.run_for_safety(seed)?)))

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use core::fmt;
 
 use kvs_process::process::Server;
-use kvs_process::store::{Architecture, Claim, Fault, Guarantee};
+use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee};
 
 use crate::explore::{Coverage, Hunt, Tally, Target};
 use crate::{Recording, Runner};
@@ -69,21 +69,21 @@ pub enum Replayed {
 impl Summary {
     /// Sums up the runs of a hunt.
     pub fn new(hunt: &Hunt, tally: &Tally) -> Self {
-        let store = &hunt.architecture;
+        let config = &hunt.config;
         let mut guarantees = match hunt.target {
-            Target::Claims => store.own_claims(),
+            Target::Claims => config.own_claims(),
             Target::Goal(goal) => vec![Claim::new(goal, &[])],
             Target::Invariants | Target::Assertions => Vec::new(),
         };
         let mut untested = untested(hunt, tally);
-        if guarantees.iter().any(|claim| claim.guarantee == Guarantee::Durability) && hides_values(store) {
+        if guarantees.iter().any(|claim| claim.guarantee == Guarantee::Durability) && hides_values(config) {
             guarantees.retain(|claim| claim.guarantee != Guarantee::Durability);
             untested.push(Untested { what: "durability", hint: "it needs `Process::values`" });
         }
         Self {
             guarantees,
             has_invariants: tally.has_invariants(hunt),
-            servers: store.servers,
+            servers: config.servers,
             faults: tally.faults.iter().filter(|fault| hunt.faults.contains(*fault)).collect(),
             runs: tally.runs,
             undecided: tally.undecided,
@@ -141,7 +141,7 @@ fn count(number: impl fmt::Display, noun: &str) -> String {
 }
 
 fn untested(hunt: &Hunt, tally: &Tally) -> Vec<Untested> {
-    let (store, properties) = (&hunt.architecture, hunt.architecture.properties());
+    let (store, properties) = (&hunt.config, hunt.config.properties());
     let mut untested = Vec::new();
     let mut add = |what, hint| untested.push(Untested { what, hint });
     if tally.served_without.is_none() {
@@ -175,9 +175,9 @@ fn untested(hunt: &Hunt, tally: &Tally) -> Vec<Untested> {
     untested
 }
 
-fn hides_values(store: &Architecture) -> bool {
-    let runner = Runner::new(Recording::new(store.clone(), 0), &mut ());
-    store.server_ids().any(|server| runner.world().node(server).as_server().is_some_and(Server::hides_values))
+fn hides_values(config: &ClusterConfig) -> bool {
+    let runner = Runner::new(Recording::new(config.clone(), 0), &mut ());
+    config.server_ids().any(|server| runner.world().node(server).as_server().is_some_and(Server::hides_values))
 }
 
 impl fmt::Debug for Summary {

@@ -224,9 +224,9 @@ impl Shrinker {
                 edits.extend([Time::ZERO, Time::from_us(1_000_000)].map(Edit::StartAt));
             }
             Phase::Simplify => {
-                let store = &self.best.architecture;
+                let config = &self.best.config;
                 changes.push(Change::Without(Chunk::first(inputs)));
-                changes.extend((0..store.servers + store.clients).rev().map(NodeId).map(Change::WithoutNode));
+                changes.extend((0..config.servers + config.clients).rev().map(NodeId).map(Change::WithoutNode));
                 changes.push(Change::ReliableLinks);
                 changes.extend((0..inputs).rev().map(Change::AnyServer));
                 changes.extend((1..inputs).rev().map(Change::Earlier));
@@ -258,7 +258,7 @@ impl Shrinker {
             Edit::InOrder => (1, self.at),
         };
         for offset in 0..seeds {
-            let recording = edit::play(&steps, &self.best.architecture, self.best.seed.wrapping_add(offset));
+            let recording = edit::play(&steps, &self.best.config, self.best.seed.wrapping_add(offset));
             if self.try_run(recording, until, fails) {
                 return;
             }
@@ -312,7 +312,7 @@ fn edited(script: &[Step], edit: &Edit, recording: &Recording) -> Option<Vec<Ste
 /// Returns a recording with a change. None if the change is impossible or has no effect.
 fn changed(recording: &Recording, change: Change) -> Option<Recording> {
     let mut inputs = recording.inputs().to_vec();
-    let mut store = recording.architecture.clone();
+    let mut config = recording.config.clone();
     match change {
         Change::Nothing => return Some(recording.clone()),
         Change::Without(chunk) => {
@@ -325,17 +325,17 @@ fn changed(recording: &Recording, change: Change) -> Option<Recording> {
         }
         Change::WithoutNode(gone) => {
             // Fewer servers would change the quorums or the roles of other protocols.
-            let gossips = store.properties().gossips();
-            match store.is_server(gone) {
-                true if store.servers > 1 && gossips => store.servers -= 1,
-                false if store.clients > 1 => store.clients -= 1,
+            let gossips = config.properties().gossips();
+            match config.is_server(gone) {
+                true if config.servers > 1 && gossips => config.servers -= 1,
+                false if config.clients > 1 => config.clients -= 1,
                 _ => return None,
             }
             let same = |node: NodeId| (node != gone).then(|| NodeId(node.0 - u32::from(node > gone)));
             inputs = inputs.iter().filter_map(|(at, input)| Some((*at, renumbered(input, &same)?))).collect();
         }
         Change::ReliableLinks => {
-            let links = &mut store.links;
+            let links = &mut config.links;
             if links.loss == Probability::NEVER && links.duplication == Probability::NEVER {
                 return None;
             }
@@ -365,8 +365,8 @@ fn changed(recording: &Recording, change: Change) -> Option<Recording> {
             }
         }
     }
-    store.validate().ok()?;
-    let mut smaller = Recording::new(store, recording.seed);
+    config.validate().ok()?;
+    let mut smaller = Recording::new(config, recording.seed);
     smaller.swap_tail(0, inputs);
     Some(smaller)
 }

@@ -36,7 +36,7 @@ struct Size {
 
 impl Size {
     fn of(recording: &Recording, at: Time) -> Self {
-        let usual = recording.architecture.links;
+        let usual = recording.config.links;
         let weight = |input: &Input| match input {
             Input::LinksEverywhere(links) | Input::LinksBetween(_, links) => {
                 let milder = (0..LINK_ASPECTS).filter(|aspect| with_usual(*links, usual, *aspect) != *links);
@@ -73,12 +73,12 @@ impl Tightening {
         };
         self.failures_in_a_row += 1;
         // The script is played, and then the run is checked. Starting a run takes as long as some events.
-        self.events_spent += 2 * (size.events + 50) * best.architecture.properties().step_cost();
+        self.events_spent += 2 * (size.events + 50) * best.config.properties().step_cost();
         let mut steps = self.script.clone();
-        self.change(&mut steps, best.architecture.links);
+        self.change(&mut steps, best.config.links);
         let seed = if self.below(4) == 0 { best.seed } else { self.random.choose(1_000_000).into() };
         let until = at + Span::from_us(at.as_us() / 4);
-        let mut recording = play_paced(&steps, &best.architecture, seed, until);
+        let mut recording = play_paced(&steps, &best.config, seed, until);
         let at = fails(&recording, until)?;
         recording.truncate(at.into());
         if Size::of(&recording, at).cost() >= size.cost() {

@@ -9,7 +9,7 @@ use kvs_process::message::{PacketLoss, sharding};
 use kvs_process::process::{NodeId, SourceLine};
 use kvs_process::routing::view::{ShardName, View, ViewError};
 use kvs_process::store::invariant::{Sequence, WorldEvent};
-use kvs_process::store::{Architecture, StorageOptions};
+use kvs_process::store::{ClusterConfig, StorageOptions};
 use kvs_process::time::Time;
 
 use crate::world::{Moment, Observer, World};
@@ -63,36 +63,36 @@ pub struct Sim {
 }
 
 impl Sim {
-    /// Creates a simulation of this architecture and boots all nodes.
-    pub fn new(architecture: &Architecture, seed: u64, observer: &mut dyn Observer) -> Self {
-        let custom = &architecture.custom;
-        let (guard, nodes) = (custom.guard.clone(), architecture.build());
-        let world = World::guarded(guard, nodes, seed, architecture.links, architecture.disks, observer);
+    /// Creates a simulation of this configuration and boots all nodes.
+    pub fn new(config: &ClusterConfig, seed: u64, observer: &mut dyn Observer) -> Self {
+        let custom = &config.custom;
+        let (guard, nodes) = (custom.guard.clone(), config.build());
+        let world = World::guarded(guard, nodes, seed, config.links, config.disks, observer);
         Self {
-            world: world.with_load(architecture.load),
-            servers: architecture.servers,
-            views: architecture.has_views().then(|| architecture.first_map().view().clone()).into_iter().collect(),
-            view_refusal: match (architecture.properties().spares, architecture.has_view_service()) {
+            world: world.with_load(config.load),
+            servers: config.servers,
+            views: config.has_views().then(|| config.first_map().view().clone()).into_iter().collect(),
+            view_refusal: match (config.properties().spares, config.has_view_service()) {
                 (Some(_), _) => Refusal::NoSpares,
                 (None, true) => Refusal::ViewService,
                 (None, false) => Refusal::NotSharded,
             },
-            tells_who_starts: architecture.has_views() && architecture.is_ordered(),
+            tells_who_starts: config.has_views() && config.is_ordered(),
             homes: {
-                let home = |server| Some((architecture.home(server)?, architecture.asked_ids().any(|it| it == server)));
-                architecture.server_ids().filter_map(home).collect()
+                let home = |server| Some((config.home(server)?, config.asked_ids().any(|it| it == server)));
+                config.server_ids().filter_map(home).collect()
             },
-            may_reshard: !architecture.properties().forbids_resharding,
-            has_groups: architecture.has_groups(),
-            is_replicated: architecture.properties().gossips() || architecture.is_ordered(),
-            takes_commands: matches!(architecture.storage, StorageOptions::Smr(_)),
-            has_transactions: architecture.transactions().is_some(),
-            takes_transactions: architecture.properties().takes_transactions,
-            has_cas: architecture.has_cas(),
-            notifies: architecture.smr().is_some_and(|config| config.enable_notifications),
-            has_versions: architecture.versioned().is_some(),
-            has_keys: architecture.workload().has_keys(),
-            first_loss: architecture.packet_loss(),
+            may_reshard: !config.properties().forbids_resharding,
+            has_groups: config.has_groups(),
+            is_replicated: config.properties().gossips() || config.is_ordered(),
+            takes_commands: matches!(config.storage, StorageOptions::Smr(_)),
+            has_transactions: config.transactions().is_some(),
+            takes_transactions: config.properties().takes_transactions,
+            has_cas: config.has_cas(),
+            notifies: config.smr().is_some_and(|smr| smr.enable_notifications),
+            has_versions: config.versioned().is_some(),
+            has_keys: config.workload().has_keys(),
+            first_loss: config.packet_loss(),
             told_loss: None,
             orders: Vec::new(),
             lost: Vec::new(),

@@ -9,7 +9,7 @@ use kvs_process::message::Message;
 use kvs_process::model::{KVSResponse, KVStoreError, Outcome, RequestId, Response};
 use kvs_process::process::{DAMAGED, Mark, NodeId, SourceLine};
 use kvs_process::store::invariant::Sequence;
-use kvs_process::store::{Architecture, Names};
+use kvs_process::store::{ClusterConfig, Names};
 use kvs_process::time::Time;
 
 use super::messages::{Cause, Messages, Origin};
@@ -96,7 +96,7 @@ struct MissedRule {
 }
 
 struct Collector<'a> {
-    store: &'a Architecture,
+    config: &'a ClusterConfig,
     names: &'a Names,
     counterexample: &'a Counterexample,
     servers: Servers<'a>,
@@ -126,13 +126,13 @@ pub(super) struct Collected {
 }
 
 pub(super) fn collect(counterexample: &Counterexample, names: &Names) -> Collected {
-    let (store, mut trace) = (&counterexample.recording.architecture, Trace::default());
+    let (config, mut trace) = (&counterexample.recording.config, Trace::default());
     let mut runner = Runner::new(counterexample.recording.clone(), &mut trace);
     let mut collector = Collector {
-        store,
+        config,
         names,
         counterexample,
-        servers: Servers::new(runner.world(), store, names),
+        servers: Servers::new(runner.world(), config, names),
         messages: Messages::default(),
         facts: Vec::new(),
         rules: Vec::new(),
@@ -170,7 +170,7 @@ impl Collector<'_> {
         let (input, mut trace) = (runner.next_input().map(|(_, input)| input), Trace::default());
         let fault = input.as_ref().and_then(|input| self.input_words(input, runner.world()));
         let disk = |server| runner.world().disk(server);
-        let disks: Vec<_> = self.store.server_ids().map(|it| (disk(it).last_write(), disk(it).durable())).collect();
+        let disks: Vec<_> = self.config.server_ids().map(|it| (disk(it).last_write(), disk(it).durable())).collect();
         runner.step(&mut trace);
         (self.at, self.progress) = (runner.world().moment(), runner.replay().progress());
         if let Some(text) = fault {
@@ -222,7 +222,7 @@ impl Collector<'_> {
             TraceEvent::Asked { node, .. } => (*node, Cause::Other),
             _ => return None,
         };
-        self.store.is_server(node).then_some((node, cause))
+        self.config.is_server(node).then_some((node, cause))
     }
 
     fn server_step(&mut self, server: NodeId, cause: &Cause, effects: &[TraceEntry], world: &World) {
@@ -266,7 +266,7 @@ impl Collector<'_> {
         for entry in effects {
             if let TraceEvent::Marked { node, mark, .. } = entry.what
                 && node == server
-                && let Some(rule) = self.store.rule_of(mark)
+                && let Some(rule) = self.config.rule_of(mark)
             {
                 let (cause, line, at, progress) = (cause.clause(self.names), entry.line, self.at, self.progress);
                 let name = rule.name;
@@ -331,9 +331,9 @@ impl Collector<'_> {
         }) else {
             return None;
         };
-        let rest = self.store.server_ids().filter(|server| server != alone);
+        let rest = self.config.server_ids().filter(|server| server != alone);
         let is_all = others.len() > 1 && others.iter().copied().collect::<SortedSet<_>>().iter().copied().eq(rest);
-        (is_all && self.store.is_server(*alone)).then_some(*alone)
+        (is_all && self.config.is_server(*alone)).then_some(*alone)
     }
 
     fn tell_crash(&mut self, server: NodeId, durable: WriteNumber) {
@@ -452,7 +452,7 @@ impl Collector<'_> {
             _ if !world.is_up(server) => ", before it crashed",
             _ => "",
         };
-        let servers = self.store.server_ids().map(|server| self.servers.summary(server, note(server))).collect();
+        let servers = self.config.server_ids().map(|server| self.servers.summary(server, note(server))).collect();
         let messages = self.unusual_messages.split_off(self.unusual_messages.len().saturating_sub(MESSAGES_MAX));
         Collected { facts: self.facts, messages, servers }
     }

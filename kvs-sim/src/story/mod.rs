@@ -101,8 +101,7 @@ pub struct Step {
 impl Story {
     /// Tells the run of a counterexample, up to its violation.
     pub fn new(counterexample: &Counterexample) -> Self {
-        let (naming, names) =
-            (Naming::of(&counterexample.recording), Names::new(&counterexample.recording.architecture));
+        let (naming, names) = (Naming::of(&counterexample.recording), Names::new(&counterexample.recording.config));
         let Collected { facts, mut messages, mut servers } = facts::collect(counterexample, &names);
         let mut steps = steps(&facts, &names);
         for text in steps.iter_mut().map(|step| &mut step.text).chain(&mut messages).chain(&mut servers) {
@@ -135,7 +134,7 @@ impl Story {
 
     /// Tells moves, of which the one at `failing` breaks something.
     pub(crate) fn of_play(play: &Play, set_up: usize, failing: Option<Time>) -> Self {
-        let (store, world) = (play.runner().architecture(), play.runner().world());
+        let (store, world) = (play.runner().config(), play.runner().world());
         let (naming, names) = (Naming::of(play.runner().recording()), Names::new(store));
         let Told { mut steps, outlines, culprit, mut messages } = moves::tell(play, set_up, failing, &names);
         let at_the_end = Servers::new(world, store, &names);

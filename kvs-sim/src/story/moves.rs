@@ -58,7 +58,7 @@ pub(super) struct Told {
 
 /// Tells the moves of a run, which breaks something at the instant `failing`.
 pub(super) fn tell(play: &Play, set_up: usize, failing: Option<Time>, names: &Names) -> Told {
-    let store = play.runner().architecture();
+    let config = play.runner().config();
     let (mut present, mut missed) = (play.restarted(), Vec::<MissedRule>::new());
     let (mut steps, mut outlines, mut actors, mut messages) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     for (step, made) in play.moves().enumerate() {
@@ -74,7 +74,7 @@ pub(super) fn tell(play: &Play, set_up: usize, failing: Option<Time>, names: &Na
         }
         for entry in trace.entries() {
             if let TraceEvent::Marked { node, mark, .. } = entry.what
-                && let Some(rule) = store.rule_of(mark)
+                && let Some(rule) = config.rule_of(mark)
             {
                 let fields = fields_only_in(&present, &before, node);
                 missed.push(MissedRule { step, node, rule, mark, line: entry.line, fields, is_undone: false });
@@ -156,7 +156,7 @@ impl Caption<'_> {
             }
             _ => None,
         });
-        node.filter(|node| self.before.runner().architecture().is_server(*node))
+        node.filter(|node| self.before.runner().config().is_server(*node))
     }
 
     /// Returns the message of the move in full, if its receiver drops entries or fails.
@@ -181,7 +181,7 @@ impl Caption<'_> {
                 sentences.push(subject.map_or_else(|| deed.clone(), |it| format!("{} {deed}", self.names.name(it))));
             }
         }
-        let others = self.before.runner().architecture().server_ids().filter(|server| Some(*server) != actor);
+        let others = self.before.runner().config().server_ids().filter(|server| Some(*server) != actor);
         for server in actor.filter(|actor| Some(*actor) != subject).into_iter().chain(others) {
             if self.fails(server) || !self.changes(server).is_empty() || self.sends(server).is_some() {
                 sentences.push(self.sentence(server, Vec::new()));
@@ -209,12 +209,12 @@ impl Caption<'_> {
 
     /// Splits the caption after its cause. None if the move changes a log, a leader or a value, or ends a request.
     fn countable(&self, cause: &str, text: &str) -> Option<Countable> {
-        let store = self.before.runner().architecture();
+        let config = self.before.runner().config();
         let (kind_of_cause, is_timer) = match self.action {
             Action::Message(_, MessageName { from, to, kind, .. }) => {
                 (format!("{} gets {kind} from {}", self.names.name(*to), self.names.name(*from)), false)
             }
-            Action::Input(Input::Fire { node, .. }) => (cause.into(), store.is_server(*node)),
+            Action::Input(Input::Fire { node, .. }) => (cause.into(), config.is_server(*node)),
             _ => return None,
         };
         let only_counts = |server| {
@@ -226,7 +226,7 @@ impl Caption<'_> {
             })
         };
         let rest = text.strip_prefix(cause)?.into();
-        let is_routine = store.server_ids().all(only_counts) && self.outcomes().next().is_none();
+        let is_routine = config.server_ids().all(only_counts) && self.outcomes().next().is_none();
         is_routine.then(|| Countable { cause: cause.into(), kind_of_cause, rest, is_timer })
     }
 
@@ -238,7 +238,7 @@ impl Caption<'_> {
             Action::Input(Input::Fire { node, .. }) if Some(*node) != self.actor() => return None,
             _ => Vec::new(),
         };
-        for server in self.before.runner().architecture().server_ids() {
+        for server in self.before.runner().config().server_ids() {
             let (mut changes, fields) = (self.changes(server), self.new_fields(server));
             for change in &mut changes {
                 match (change.verb, self.action) {
@@ -314,7 +314,7 @@ impl Caption<'_> {
             TraceEvent::Marked { mark: RETRIED, .. } => Some("gets no reply, and sends the request again".into()),
             TraceEvent::Marked { mark: GAVE_UP, .. } => Some("gives up".into()),
             TraceEvent::Fired { timer, .. } if timer.label().is_deed => Some(timer.label().to_string()),
-            TraceEvent::Fired { timer, .. } if self.before.runner().architecture().is_server(node) => {
+            TraceEvent::Fired { timer, .. } if self.before.runner().config().is_server(node) => {
                 let detector = self.before.runner().world().node(node).status().timer;
                 let is_timeout = detector.is_some_and(|(name, _)| name == timer.name())
                     || ["Timer", "Timeout", "Retry"].contains(&&*timer.name());
@@ -340,9 +340,9 @@ impl Caption<'_> {
 
     /// Returns what the last rule says that has acted at a server.
     fn reason(&self, server: NodeId) -> Option<Mark> {
-        let store = self.before.runner().architecture();
+        let config = self.before.runner().config();
         self.trace.iter().rev().find_map(|entry| match entry.what {
-            TraceEvent::Marked { node, mark, .. } if node == server && store.rule_of(mark).is_none() => Some(mark),
+            TraceEvent::Marked { node, mark, .. } if node == server && config.rule_of(mark).is_none() => Some(mark),
             _ => None,
         })
     }
@@ -384,7 +384,7 @@ impl Caption<'_> {
     /// Returns the lines of a server's [`data`] that are new, and those that are gone.
     fn data_changes(&self, server: NodeId) -> (Vec<String>, Vec<String>) {
         let runners = [self.before, self.after].map(Play::runner);
-        let [before, after] = runners.map(|runner| data(runner.architecture(), runner.world(), server));
+        let [before, after] = runners.map(|runner| data(runner.config(), runner.world(), server));
         let only_in = |one: &[String], other: &[String]| one.iter().filter(|it| !other.contains(it)).cloned().collect();
         (only_in(&after, &before), only_in(&before, &after))
     }
@@ -404,7 +404,7 @@ impl Caption<'_> {
 
     /// Says what a server sends to other servers, or to clients if that has to wait.
     fn sends(&self, server: NodeId) -> Option<String> {
-        let (store, network) = (self.before.runner().architecture(), self.before.network());
+        let (store, network) = (self.before.runner().config(), self.before.network());
         let is_told = |to: NodeId| to != server && (store.is_server(to) || network.holds_clients(store));
         let (mut words, mut is_answer) = (Vec::new(), true);
         for entry in self.trace.iter().filter(|_| !matches!(self.action, Action::Message(Fate::Duplicate, _))) {

@@ -32,7 +32,7 @@ impl Naming {
             puts.chain(op.key().map(Key::as_str))
         });
         let data = texts.flat_map(|text| text.split(is_separator)).map(String::from).collect();
-        Self { names: Names::new(&recording.architecture), data }
+        Self { names: Names::new(&recording.config), data }
     }
 
     /// Replaces the IDs in a text, except between quotes.

@@ -6,7 +6,7 @@ use core::cell::Cell;
 
 use kvs_process::process::{NodeId, Server, fields};
 use kvs_process::status::{EntryState, LogEntry, ServerRole, StorageRef, Term};
-use kvs_process::store::{Architecture, Names, Node};
+use kvs_process::store::{ClusterConfig, Names, Node};
 
 use super::facts::Kind;
 use super::logs::{self, Entries};
@@ -32,18 +32,18 @@ fn values(server: &Server) -> Vec<String> {
 
 /// Whether a story tells the fields of a process as `Debug` prints them. They mean something only to its author, and
 /// aren't needed if its status offers fields.
-fn tells_debug(store: &Architecture, server: &Server) -> bool {
-    store.custom.guard.is_some() && !server.has_storage() && server.status().into_fields().is_empty()
+fn tells_debug(config: &ClusterConfig, server: &Server) -> bool {
+    config.custom.guard.is_some() && !server.has_storage() && server.status().into_fields().is_empty()
 }
 
 /// Returns the data that a story tells of a server. A value has its timestamp or version, if that decides which one is
 /// kept.
-pub(super) fn data(store: &Architecture, world: &World, node: NodeId) -> Vec<String> {
+pub(super) fn data(config: &ClusterConfig, world: &World, node: NodeId) -> Vec<String> {
     let server = match &**world.node(node) {
         Node::Server(server) if world.is_up(node) => server,
         _ => return Vec::new(),
     };
-    if tells_debug(store, server) {
+    if tells_debug(config, server) {
         return fields(server);
     }
     let mut lines = values(server);
@@ -75,16 +75,16 @@ pub(super) struct Snapshot {
 }
 
 impl Snapshot {
-    fn of(store: &Architecture, names: &Names, world: &World, node: NodeId) -> Self {
+    fn of(config: &ClusterConfig, names: &Names, world: &World, node: NodeId) -> Self {
         let status = world.node(node).status();
         let log: Option<Vec<_>> = status.log.map(|log| log.filter(|entry| entry.command.is_some()).collect());
-        let mut data = if log.is_none() { data(store, world, node) } else { Vec::new() };
+        let mut data = if log.is_none() { data(config, world, node) } else { Vec::new() };
         if log.is_none() && world.node(node).as_server().is_some_and(|server| !server.has_storage()) {
             for field in world.node(node).status().into_fields() {
                 data.extend(field.value.map(|value| format!("{} = {}", field.name, field_words(&value, names))));
             }
         }
-        let has_fields = world.node(node).as_server().is_some_and(|server| tells_debug(store, server));
+        let has_fields = world.node(node).as_server().is_some_and(|server| tells_debug(config, server));
         let (role, leads, term, next_to_apply) = (status.role, status.leads, status.term, status.next_to_apply);
         Self { role, leads, term, log, next_to_apply, data, has_fields }
     }
@@ -121,7 +121,7 @@ impl Snapshot {
 
 /// All servers, as they were after their last steps.
 pub(super) struct Servers<'a> {
-    store: &'a Architecture,
+    config: &'a ClusterConfig,
     names: &'a Names,
     snapshots: Vec<Snapshot>,
     /// For each instance of the protocol.
@@ -131,11 +131,11 @@ pub(super) struct Servers<'a> {
 }
 
 impl<'a> Servers<'a> {
-    pub(super) fn new(world: &World, store: &'a Architecture, names: &'a Names) -> Self {
-        let snapshots: Vec<_> = store.server_ids().map(|server| Snapshot::of(store, names, world, server)).collect();
-        let entries = store.server_ids().map(|_| Entries::default()).collect();
-        let mut servers = Self { store, names, snapshots, entries, told: Vec::new() };
-        for server in store.server_ids() {
+    pub(super) fn new(world: &World, config: &'a ClusterConfig, names: &'a Names) -> Self {
+        let snapshots: Vec<_> = config.server_ids().map(|server| Snapshot::of(config, names, world, server)).collect();
+        let entries = config.server_ids().map(|_| Entries::default()).collect();
+        let mut servers = Self { config, names, snapshots, entries, told: Vec::new() };
+        for server in config.server_ids() {
             let group = servers.group(server);
             for entry in servers.snapshots[server.index()].log() {
                 servers.entries[group].add(entry);
@@ -157,18 +157,18 @@ impl<'a> Servers<'a> {
 
     /// The only server of a shard always leads it, and commits all that it appends. That is no news.
     fn has_peers(&self) -> bool {
-        self.store.sharding.is_none() || self.store.group_size() > 1
+        self.config.sharding.is_none() || self.config.group_size() > 1
     }
 
     fn group(&self, server: NodeId) -> usize {
-        (server.0 / self.store.group_size().max(1)) as usize
+        (server.0 / self.config.group_size().max(1)) as usize
     }
 
     /// Returns the facts of a step that a server has just taken, and whether the step is unusual.
     pub(super) fn after_step(&mut self, world: &World, server: NodeId, cause: &Cause) -> (Vec<(Kind, String)>, bool) {
         let before = core::mem::replace(
             &mut self.snapshots[server.index()],
-            Snapshot::of(self.store, self.names, world, server),
+            Snapshot::of(self.config, self.names, world, server),
         );
         let now = self.snapshots[server.index()].clone();
         let (is_cause_told, is_unusual) = Default::default();
@@ -319,7 +319,7 @@ impl<'a> Servers<'a> {
             _ => format!("{name} commits {}", self.entries[group].name(&committed)),
         };
         let with_logs = || {
-            let servers = self.store.server_ids().filter(|other| self.group(*other) == group);
+            let servers = self.config.server_ids().filter(|other| self.group(*other) == group);
             servers.filter(|other| self.snapshots[other.index()].log.is_some())
         };
         let holders: Vec<_> = with_logs().filter(|other| self.snapshots[other.index()].may_have(last)).collect();

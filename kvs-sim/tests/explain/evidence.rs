@@ -35,7 +35,7 @@ pub(crate) fn check(found: &Found, explanation: &Explanation, name: &str) {
 
 /// Whether the replay of a remedy differs from the run in what it says.
 fn has_the_change(remedy: &Remedy, run: &Runner) -> bool {
-    let (store, other) = (run.architecture(), &remedy.experiment.recording.architecture);
+    let (store, other) = (run.config(), &remedy.experiment.recording.config);
     match &remedy.change {
         Change::Option(option, value) => other.option(option.name) == Some(*value),
         Change::Store { .. } => {
@@ -57,7 +57,7 @@ fn ends_as_told(found: &Found, run: &Runner, experiment: &Experiment) -> bool {
     let anomaly = || first_anomaly(&experiment.recording, experiment.at);
     match &experiment.ending {
         // A clerk adds the versions that it knows.
-        Ending::Replies(_) if run.architecture().versioned().is_some() => true,
+        Ending::Replies(_) if run.config().versioned().is_some() => true,
         Ending::Replies(replies) => replies.iter().all(|(index, told)| outcome(same(*index)) == *told),
         Ending::Unsent(index) => same(*index).is_none(),
         Ending::Recurs => false,

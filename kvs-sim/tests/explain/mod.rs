@@ -186,7 +186,7 @@ fn renamed_values_and_a_harmless_fault_change_no_fact() {
         let with_fault = gist_after(&found, |inputs| _ = inputs.splice(..0, blink));
         assert_eq!(with_fault, facts, "seed {seed}: a pause that takes no time");
         // These operations write or compare values, too.
-        if found.recording.architecture.smr().is_none() {
+        if found.recording.config.smr().is_none() {
             assert_eq!(gist_after(&found, |inputs| inputs.iter_mut().for_each(rename)), facts, "seed {seed}");
         }
     }
@@ -241,7 +241,7 @@ fn facts_of_scenes_have_their_evidence() {
 
 /// Returns the options whose marks are in a run.
 fn rules_missed(recording: Recording, until: Time) -> Vec<&'static str> {
-    let (store, mut trace) = (recording.architecture.clone(), Trace::default());
+    let (store, mut trace) = (recording.config.clone(), Trace::default());
     Runner::new(recording, &mut ()).advance_to(until, &mut trace);
     let marks = trace.entries().iter().filter_map(|entry| match entry.what {
         TraceEvent::Marked { mark, .. } => store.rule_of(mark),
@@ -296,15 +296,15 @@ fn a_rule_leaves_its_mark_only_if_it_is_off() {
         "versioned drop-copies=off duplication=25%",
     ];
     for store in WEAKENED {
-        let architecture = parse_schedule(&format!("zoo {store}")).expect("a store").architecture;
+        let config = parse_schedule(&format!("zoo {store}")).expect("a store").config;
         let option = store
             .split([' ', '='])
             .find(|word| options().any(|it| it.name == *word && it.mark.is_some()))
             .expect("an option");
         let has_mark = |seed| {
-            let (recording, until) = runs::run_of(architecture.clone(), seed);
+            let (recording, until) = runs::run_of(config.clone(), seed);
             let rules = rules_missed(recording.clone(), until);
-            let safe = architecture.with_defaults();
+            let safe = config.with_defaults();
             let mut same = Recording::new(safe, seed);
             same.swap_tail(0, recording.inputs().into());
             assert_eq!(rules_missed(same, until), [""; 0], "{store}, seed {seed}");

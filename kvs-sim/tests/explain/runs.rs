@@ -9,7 +9,7 @@ use kvs_process::model::{BatchOperation, KVSOperation, Key, Value};
 use kvs_process::options::Kind;
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Probability, Purpose, Stream};
-use kvs_process::store::{Architecture, LinkOptions, Store};
+use kvs_process::store::{ClusterConfig, LinkOptions, Store};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Anomaly, LiveCheck};
 use kvs_sim::{Fate, Input, Links, Pattern, Recording, Replay};
@@ -48,13 +48,13 @@ impl Luck {
 
 /// Draws the options of a store: mostly the usual ones, with a few changes. A store that orders its requests needs some
 /// to have anomalies.
-fn architecture(store: &Store, luck: &mut Luck) -> Architecture {
-    let mut architecture = store.architecture();
-    architecture.clients = luck.pick(&[2, 2, 3, 4]);
-    let changes = if architecture.is_one_copy() { [1, 2, 2, 3, 4] } else { [0, 0, 1, 2, 3] };
+fn config(store: &Store, luck: &mut Luck) -> ClusterConfig {
+    let mut config = store.config();
+    config.clients = luck.pick(&[2, 2, 3, 4]);
+    let changes = if config.is_one_copy() { [1, 2, 2, 3, 4] } else { [0, 0, 1, 2, 3] };
     for _ in 0..luck.pick(&changes) {
         let only_safety = luck.one_in(2);
-        let settings: Vec<(&str, String)> = (architecture.options())
+        let settings: Vec<(&str, String)> = (config.options())
             .filter(|(option, _)| !only_safety || option.group == "Safety")
             .flat_map(|(option, _)| match option.kind {
                 Kind::Switch => vec![(option.name, "off".into()), (option.name, "on".into())],
@@ -66,12 +66,12 @@ fn architecture(store: &Store, luck: &mut Luck) -> Architecture {
             })
             .collect();
         let Some((name, value)) = (!settings.is_empty()).then(|| luck.pick(&settings)) else { continue };
-        let mut changed = architecture.clone();
+        let mut changed = config.clone();
         if changed.set(name, &value).is_ok() && changed.validate().is_ok() {
-            architecture = changed;
+            config = changed;
         }
     }
-    architecture
+    config
 }
 
 /// A run in progress, observed as the page does it.
@@ -85,7 +85,7 @@ struct Run {
 
 impl Run {
     fn new(recording: Recording) -> Self {
-        let mut check = LiveCheck::new(&recording.architecture);
+        let mut check = LiveCheck::new(&recording.config);
         let replay = Replay::new(&recording, &mut check);
         Self { recording, replay, check, last_input: Time::ZERO, found: None }
     }
@@ -93,7 +93,7 @@ impl Run {
     fn note_step(&mut self, keys: usize) {
         let world = self.replay.sim().world();
         self.check.look_for_missing_values(world, self.recording.inputs());
-        self.check.look_for_lost_writes(keys, &self.recording.architecture, world, self.last_input);
+        self.check.look_for_lost_writes(keys, &self.recording.config, world, self.last_input);
         self.found = self.check.take();
     }
 
@@ -136,20 +136,20 @@ pub(crate) fn first_anomaly(recording: &Recording, until: Time) -> Option<Anomal
 pub(crate) fn run(store: &Store, seed: u64) -> Option<Found> {
     let mut luck = Luck(Stream::new(seed, Purpose::Workload));
 
-    let run = play(architecture(store, &mut luck), seed, luck);
+    let run = play(config(store, &mut luck), seed, luck);
     Some(Found { recording: run.recording, anomaly: run.found? })
 }
 
 /// Returns random requests and faults for a store, and their end.
-pub(crate) fn run_of(architecture: Architecture, seed: u64) -> (Recording, Time) {
-    let run = play(architecture, seed, Luck(Stream::new(seed, Purpose::Workload)));
+pub(crate) fn run_of(config: ClusterConfig, seed: u64) -> (Recording, Time) {
+    let run = play(config, seed, Luck(Stream::new(seed, Purpose::Workload)));
     (run.recording, run.replay.moment().time)
 }
 
-fn play(architecture: Architecture, seed: u64, mut luck: Luck) -> Run {
+fn play(config: ClusterConfig, seed: u64, mut luck: Luck) -> Run {
     let has_traffic = luck.one_in(3);
     let keys = luck.pick(&[1, 1, 2, 2, 3, 5]);
-    let mut run = Run::new(Recording::new(architecture, seed));
+    let mut run = Run::new(Recording::new(config, seed));
     if luck.one_in(2) {
         // Elections and first views take some time.
         run.advance(Span::from_secs(1));
@@ -195,13 +195,13 @@ fn play(architecture: Architecture, seed: u64, mut luck: Luck) -> Run {
 }
 
 fn request(run: &Run, luck: &mut Luck, keys: u32, number: u32, distinct: u32) -> Option<Input> {
-    let architecture = &run.recording.architecture;
-    let client = luck.pick(&architecture.client_ids().collect::<Vec<_>>());
+    let config = &run.recording.config;
+    let client = luck.pick(&config.client_ids().collect::<Vec<_>>());
     let name = |number: usize| Key::new(["x", "y", "z", "u", "v"][number]).expect("short");
     let key = name(luck.below(keys as usize));
-    let has_transactions = architecture.transactions().is_some();
+    let has_transactions = config.transactions().is_some();
     let value = Value::new(&(number % distinct).to_string()).expect("short");
-    let of_workload = architecture.workload().request(luck.one_in(2), number);
+    let of_workload = config.workload().request(luck.one_in(2), number);
     let op = match luck.below(20) {
         _ if of_workload.is_some() => of_workload?,
         kind @ (0..3 | 14..18) if has_transactions => KVSOperation::Transaction(match kind {
@@ -211,16 +211,15 @@ fn request(run: &Run, luck: &mut Luck, keys: u32, number: u32, distinct: u32) ->
         }),
         0..9 => KVSOperation::Get(key),
         9 => KVSOperation::Delete(key),
-        10 if architecture.sharding.is_some() && !has_transactions => {
+        10 if config.sharding.is_some() && !has_transactions => {
             let mut all: Vec<Key> = (0..keys as usize).map(name).collect();
             all.sort();
             KVSOperation::MGet(all.into())
         }
-        11 if architecture.smr().is_some() => command(luck, key, value),
+        11 if config.smr().is_some() => command(luck, key, value),
         _ => KVSOperation::Put(key, value),
     };
-    let servers: Vec<NodeId> =
-        architecture.server_ids().filter(|server| architecture.takes_requests(*server)).collect();
+    let servers: Vec<NodeId> = config.server_ids().filter(|server| config.takes_requests(*server)).collect();
     let to = luck.one_in(2).then(|| luck.pick(&servers));
     Some(Input::Call { client, call: Arc::new(Call { op, to }) })
 }
@@ -237,8 +236,8 @@ fn command(luck: &mut Luck, key: Key, value: Value) -> KVSOperation {
 }
 
 fn fault(run: &Run, luck: &mut Luck) -> Option<Input> {
-    let architecture = &run.recording.architecture;
-    let servers: Vec<NodeId> = architecture.server_ids().collect();
+    let config = &run.recording.config;
+    let servers: Vec<NodeId> = config.server_ids().collect();
     let everyone: Vec<NodeId> = run.replay.sim().world().node_ids().collect();
     let (server, other) = (luck.pick(&servers), luck.pick(&everyone));
     let in_flight = run.replay.sim().world().in_flight();
@@ -260,11 +259,11 @@ fn fault(run: &Run, luck: &mut Luck) -> Option<Input> {
         17..19 => Input::Resume(servers.into_iter().find(|server| run.replay.sim().world().is_paused(*server))?),
         19 => {
             // Only the clocks of clients matter for transactions.
-            let node = if architecture.transactions().is_some() { other } else { server };
+            let node = if config.transactions().is_some() { other } else { server };
             Input::Clock { node, offset_us: luck.pick(&[-5_000_000, -300_000, 300_000, 5_000_000]) }
         }
         20 => {
-            let usual = architecture.links;
+            let usual = config.links;
             let [loss, duplication] = [(); 2].map(|()| Probability::from_percent(luck.pick(&[0, 10, 30])));
             Input::LinksEverywhere(LinkOptions { loss, duplication, ..usual })
         }

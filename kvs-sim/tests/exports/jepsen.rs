@@ -12,7 +12,7 @@ use kvs_process::model::{
 };
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::WorldEvent;
-use kvs_process::store::{Architecture, Guarantee};
+use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::explore::{Hunt, RandomRun};
 use kvs_sim::world::{Moment, Observer, World};
@@ -252,8 +252,8 @@ fn expected_batch(commands: &[BatchOperation], results: &[BatchResult]) -> Edn {
     Edn::Vector(commands.iter().enumerate().map(one).collect())
 }
 
-fn check_jepsen(name: &str, architecture: &Architecture, history: &History) {
-    let told = read_jepsen(&written(|out| export::jepsen(out, architecture, history)));
+fn check_jepsen(name: &str, config: &ClusterConfig, history: &History) {
+    let told = read_jepsen(&written(|out| export::jepsen(out, config, history)));
     let operations = history.operations();
     let ended = operations.iter().filter(|operation| operation.ended.is_some()).count();
     assert_eq!(told.len(), operations.len() + ended, "{name}");
@@ -325,14 +325,14 @@ fn check_jepsen(name: &str, architecture: &Architecture, history: &History) {
 
 /// A transaction is exported as one operation. The tests of isolation cover that.
 fn runs_of_gets_and_puts() -> Vec<super::Run> {
-    let is_plain = |store: &Architecture| store.transactions().is_none() && store.workload().has_keys();
-    runs().into_iter().filter(|run| is_plain(&run.recording.architecture)).collect()
+    let is_plain = |config: &ClusterConfig| config.transactions().is_none() && config.workload().has_keys();
+    runs().into_iter().filter(|run| is_plain(&run.recording.config)).collect()
 }
 
 #[test]
 fn jepsen_export_contains_every_call_and_return() {
     let runs = runs_of_gets_and_puts();
-    runs.iter().for_each(|run| check_jepsen(&run.name, &run.recording.architecture, &run.history));
+    runs.iter().for_each(|run| check_jepsen(&run.name, &run.recording.config, &run.history));
     let operations = || runs.iter().flat_map(|run| run.history.operations());
     let outcome = |operation: &Operation| operation.ended.as_ref().map(|ended| ended.outcome.clone());
     assert!(operations().any(|operation| outcome(operation).is_none()), "one is pending");
@@ -343,18 +343,13 @@ fn jepsen_export_contains_every_call_and_return() {
 }
 
 /// Returns the linearizability verdicts of the run itself and of its export.
-fn verdicts(
-    architecture: &Architecture,
-    world: &World,
-    history: &History,
-    inputs: &[(Moment, Input)],
-) -> [&'static str; 2] {
-    let run = check::Run::new(architecture, world, history, history.events().len(), inputs);
-    let judgements = check::Judge::new(architecture).judge(&run, Budget::LIVE);
+fn verdicts(config: &ClusterConfig, world: &World, history: &History, inputs: &[(Moment, Input)]) -> [&'static str; 2] {
+    let run = check::Run::new(config, world, history, history.events().len(), inputs);
+    let judgements = check::Judge::new(config).judge(&run, Budget::LIVE);
     let found = judgements.into_iter().find(|judgement| judgement.guarantee == Guarantee::Linearizability);
     let own = found.expect("every store is checked for it").verdict;
 
-    let text = written(|out| export::jepsen(out, architecture, history));
+    let text = written(|out| export::jepsen(out, config, history));
     let mut reader = foreign::Reader::default();
     let read =
         reader.read(text.as_bytes()).and_then(|()| reader.finish()).unwrap_or_else(|error| panic!("{error}\n{text}"));
@@ -376,10 +371,10 @@ fn exported_scenes_get_the_same_verdict() {
     for run in runs_of_gets_and_puts() {
         let mut replay = Replay::new(&run.recording, &mut ());
         replay.advance_to(run.end, &run.recording, &mut ());
-        let architecture = &run.recording.architecture;
-        let [own, back] = verdicts(architecture, replay.sim().world(), &run.history, run.recording.inputs());
+        let config = &run.recording.config;
+        let [own, back] = verdicts(config, replay.sim().world(), &run.history, run.recording.inputs());
         assert_eq!(own, back, "{}", run.name);
-        let text = written(|out| export::jepsen(out, architecture, &run.history));
+        let text = written(|out| export::jepsen(out, config, &run.history));
         *seen.entry((text.lines().next().expect("a model").to_owned(), own)).or_insert(0) += 1;
     }
     for model in ["map", "versioned", "store"] {
@@ -403,17 +398,17 @@ fn exported_random_runs_get_the_same_verdict() {
         ("smr", &[("dedupe", "off")]),
         ("smr", &[("eviction", "lru"), ("max-entries", "1")]),
     ] {
-        let mut architecture = catalog::find(name).expect("it is there").architecture();
+        let mut config = catalog::find(name).expect("it is there").config();
         for (option, value) in options {
-            architecture.set(option, value).unwrap_or_else(|error| panic!("{name}: {error}"));
+            config.set(option, value).unwrap_or_else(|error| panic!("{name}: {error}"));
         }
-        let hunt = Hunt::new(architecture);
+        let hunt = Hunt::new(config);
         for seed in 0..30 {
             let mut nobody = ();
             let mut run = RandomRun::new(&hunt, seed, &mut nobody);
             let _breach = run.faults();
             let (world, recording) = (run.runner().world(), run.runner().recording());
-            let [own, back] = verdicts(&recording.architecture, world, run.runner().history(), recording.inputs());
+            let [own, back] = verdicts(&recording.config, world, run.runner().history(), recording.inputs());
             assert_eq!(own, back, "{name} {options:?} {seed}");
             if own == "broken" {
                 broken.insert(name);
@@ -424,8 +419,8 @@ fn exported_random_runs_get_the_same_verdict() {
 }
 
 /// Returns the report on the export of a run.
-fn read_back(architecture: &Architecture, history: &History) -> foreign::Report {
-    let text = written(|out| export::jepsen(out, architecture, history));
+fn read_back(config: &ClusterConfig, history: &History) -> foreign::Report {
+    let text = written(|out| export::jepsen(out, config, history));
     let mut reader = foreign::Reader::default();
     let read = reader.read(text.as_bytes()).and_then(|()| reader.finish());
     let report = read.and_then(|read| read.report(&foreign::CheckOptions::default(), Budget::LIVE, &mut |_| {}));
@@ -474,7 +469,7 @@ fn the_export_of_every_store_is_read_back() {
             let unanswered = lines.iter().map(|line| format!("{line}step 1\n"));
             for requests in unanswered.chain([answered]) {
                 let schedule = parse_schedule(&format!("{zoo}{requests}")).expect("each line is right");
-                let report = read_back(&schedule.architecture, &schedule.run(&mut ()).history);
+                let report = read_back(&schedule.config, &schedule.run(&mut ()).history);
                 assert_eq!(report.model.name(), expected, "{zoo}");
             }
             seen.insert(expected);
@@ -492,7 +487,7 @@ fn exported_counters_and_sets_are_judged() {
                  C1: read -> {server}\nrun 1s"
             );
             let schedule = parse_schedule(&text).expect("a schedule");
-            let report = read_back(&schedule.architecture, &schedule.run(&mut ()).history);
+            let report = read_back(&schedule.config, &schedule.run(&mut ()).history);
             assert_eq!((report.model.name(), report.headline.as_str()), (values, expected));
         }
     }
@@ -522,9 +517,9 @@ fn simultaneous_events_keep_their_order() {
     tell(7, call(client(5, 1), 1));
     tell(7, call(client(4, 0), 1));
     tell(u64::MAX, back(client(4, 0), 1, read()));
-    let architecture = catalog::find("local").expect("it is there").architecture();
-    check_jepsen("one instant", &architecture, &history);
-    let told = read_jepsen(&written(|out| export::jepsen(out, &architecture, &history)));
+    let config = catalog::find("local").expect("it is there").config();
+    check_jepsen("one instant", &config, &history);
+    let told = read_jepsen(&written(|out| export::jepsen(out, &config, &history)));
     let order: Vec<_> = told.iter().map(|line| (line.time, line.process, line.kind.as_str())).collect();
     assert_eq!(
         order,
@@ -538,5 +533,5 @@ fn simultaneous_events_keep_their_order() {
             (18_446_744_073_709_551_615_000, 2, "ok"),
         ]
     );
-    assert_eq!(written(|out| export::jepsen(out, &architecture, &History::default())).lines().count(), 1);
+    assert_eq!(written(|out| export::jepsen(out, &config, &History::default())).lines().count(), 1);
 }

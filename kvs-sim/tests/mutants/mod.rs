@@ -116,7 +116,7 @@ fn enabled_safety_options_prevent_all_violations() {
 #[test]
 fn overload_alone_detects_a_lease_that_lasts_too_long() {
     let is_found = |options: &str, overload| {
-        let store = parse_schedule(&format!("zoo raft reads=lease {options}")).expect("a store").architecture;
+        let store = parse_schedule(&format!("zoo raft reads=lease {options}")).expect("a store").config;
         let faults = Faults::of(if overload { &[Fault::Roaming, Fault::Overload] } else { &[Fault::Roaming] });
         let hunt = Hunt { faults, style: Some(Style::Steady), checks_progress: false, ..Hunt::new(store) };
         (1..=60).any(|seed| hunt.run(seed).is_some())

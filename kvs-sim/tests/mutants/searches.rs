@@ -40,7 +40,7 @@ impl Search {
     /// Returns the search as the page makes it.
     fn hunt(&self, watches_inside: bool) -> Hunt {
         let schedule = parse_schedule(&format!("zoo {}", self.store)).unwrap_or_else(|error| panic!("{error}"));
-        Hunt { watches_inside, ..Hunt::new(schedule.architecture) }
+        Hunt { watches_inside, ..Hunt::new(schedule.config) }
     }
 }
 

@@ -671,7 +671,7 @@ fn past_failures_stay_fixed() {
         ),
     ];
     for (seed, left_out, zoo) in broken {
-        let mut hunt = Mix::Usual.hunt(parse_schedule(&format!("zoo {zoo}")).expect("a store").architecture);
+        let mut hunt = Mix::Usual.hunt(parse_schedule(&format!("zoo {zoo}")).expect("a store").config);
         hunt.style = Some(Style::Steady);
         hunt.faults = hunt.faults.without(&[BadLinks, Delay, EarlyTimer, Overload, PartialView, Partition]);
         hunt.faults = hunt.faults.without(left_out);

@@ -1,7 +1,7 @@
 //! Draws options from their declarations, so that random runs use a new option without a change to the tests.
 
 use kvs_process::options::{Kind, OptionSpec, OptionValue};
-use kvs_process::store::{Architecture, OptionError};
+use kvs_process::store::{ClusterConfig, OptionError};
 use kvs_process::time::Span;
 
 use super::Luck;
@@ -43,16 +43,16 @@ fn values(option: &OptionSpec, present: OptionValue) -> Vec<String> {
 
 /// Gives some options any safe value that fits the others. Keeps the `fixed` options, and the numbers that were
 /// `chosen` to fit together, such as timeouts and latencies.
-pub(super) fn vary(store: &mut Architecture, luck: &mut Luck, fixed: &[(&str, &str)], chosen: &[&str]) {
+pub(super) fn vary(config: &mut ClusterConfig, luck: &mut Luck, fixed: &[(&str, &str)], chosen: &[&str]) {
     // A change can bring new options, which come later in the list.
-    let mut options: Vec<_> = store.options().collect();
+    let mut options: Vec<_> = config.options().collect();
     for index in 0.. {
         let Some((option, present)) = options.get(index).copied() else { return };
         let is_number = !matches!(option.kind, Kind::Choice(_) | Kind::Switch);
         let is_kept = IN_OWN_RUNS.contains(&option.name)
             || fixed.iter().any(|(name, _)| *name == option.name)
             || (is_number && chosen.contains(&option.name));
-        if is_kept || luck.pick(&[true, true, true, true, false]) || !store.has_effect(option) {
+        if is_kept || luck.pick(&[true, true, true, true, false]) || !config.has_effect(option) {
             continue;
         }
         let values = values(option, present);
@@ -60,22 +60,22 @@ pub(super) fn vary(store: &mut Architecture, luck: &mut Luck, fixed: &[(&str, &s
         if safe.is_empty() {
             continue;
         }
-        let mut changed = store.clone();
+        let mut changed = config.clone();
         changed.set(option.name, luck.pick(&safe)).expect("the value is in the option's range");
-        let keeps_fixed = fixed.iter().all(|(name, _)| changed.option(name) == store.option(name));
+        let keeps_fixed = fixed.iter().all(|(name, _)| changed.option(name) == config.option(name));
         if keeps_fixed && changed.validate().is_ok() {
             options = changed.options().collect();
-            *store = changed;
+            *config = changed;
         }
     }
 }
 
 /// Returns options to their defaults if other drawn options leave them without effect. A schedule that reports a
 /// failure would be refused with them.
-pub(super) fn reset_options_without_effect(store: &mut Architecture) {
-    let defaults = store.with_defaults();
-    while let Err(OptionError::NoEffect { name, .. }) = store.validate() {
+pub(super) fn reset_options_without_effect(config: &mut ClusterConfig) {
+    let defaults = config.with_defaults();
+    while let Err(OptionError::NoEffect { name, .. }) = config.validate() {
         let default = defaults.option(name).unwrap_or_else(|| panic!("{name} has no effect"));
-        store.set(name, &default.to_string()).expect("the default is valid");
+        config.set(name, &default.to_string()).expect("the default is valid");
     }
 }

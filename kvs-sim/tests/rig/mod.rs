@@ -1,4 +1,4 @@
-//! Random runs: each draws its own architecture and its own mix of faults, and is checked after every step. During the
+//! Random runs: each draws its own configuration and its own mix of faults, and is checked after every step. During the
 //! first phase, faults occur and no guarantee may break. Then all faults end, and the store must recover.
 
 pub(crate) mod declared;
@@ -15,7 +15,7 @@ use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Purpose, Stream};
 use kvs_process::store::component::values::Values;
 use kvs_process::store::invariant::WorldEvent;
-use kvs_process::store::{Architecture, Fault, Role, StorageOptions};
+use kvs_process::store::{ClusterConfig, Fault, Role, StorageOptions};
 use kvs_process::time::Time;
 use kvs_sim::check::{Judge, Run, Violation, is_stuck, settling_time};
 use kvs_sim::explore::{Counterexample, Hunt, RandomRun, RequestMix, has_long_timeouts};
@@ -48,18 +48,18 @@ pub(crate) struct Coverage {
 impl Coverage {
     /// Adds the options and faults of a run that has ended.
     fn count(&mut self, runner: &Runner) {
-        let store = runner.architecture();
-        let choices = store.options().filter(|(option, _)| matches!(option.kind, Kind::Choice(_)));
-        self.settings.extend(choices.chain(store.changes()).map(|(option, value)| (option.name, value.to_string())));
-        self.roles.extend(store.server_ids().map(|server| store.role(server)));
+        let config = runner.config();
+        let choices = config.options().filter(|(option, _)| matches!(option.kind, Kind::Choice(_)));
+        self.settings.extend(choices.chain(config.changes()).map(|(option, value)| (option.name, value.to_string())));
+        self.roles.extend(config.server_ids().map(|server| config.role(server)));
         let has_files = |server: &NodeId| runner.world().disk(*server).files_on_medium().next().is_some();
-        self.with_disk.extend(store.server_ids().filter(has_files).map(|server| store.role(server)));
+        self.with_disk.extend(config.server_ids().filter(has_files).map(|server| config.role(server)));
         let mut damaged = None;
         for (_, input) in runner.inputs() {
             let hit: Vec<NodeId> = match input {
                 Input::FlipBit { node, .. } | Input::DamageFile { node, .. } => vec![*damaged.insert(*node)],
                 Input::Restart(node) if damaged == Some(*node) => {
-                    self.damaged_starts.insert(store.role(*node));
+                    self.damaged_starts.insert(config.role(*node));
                     continue;
                 }
                 Input::Crash(node)
@@ -73,7 +73,7 @@ impl Coverage {
                 Input::Hold(pattern) => pattern.from.into_iter().chain(pattern.to).collect(),
                 _ => continue,
             };
-            self.faults.extend(hit.into_iter().filter_map(|node| Some((store.role(node), input.fault()?))));
+            self.faults.extend(hit.into_iter().filter_map(|node| Some((config.role(node), input.fault()?))));
         }
     }
 }
@@ -99,7 +99,7 @@ impl Observer for Coverage {
     }
 }
 
-/// The only source of randomness of an architecture.
+/// The only source of randomness of a configuration.
 struct Luck(Stream);
 
 impl Luck {
@@ -110,16 +110,16 @@ impl Luck {
 
 /// Draws the options of a store from values that fit together, then sets the `fixed` ones. Also returns the names of
 /// all these options.
-fn architecture<'a>(
+fn config<'a>(
     kind: &'static str,
     mix: Mix,
     luck: &mut Luck,
     fixed: &[(&'a str, &str)],
-) -> (Architecture, Vec<&'a str>) {
-    let (mut architecture, mut chosen) = (catalog::get(kind).architecture(), Vec::new());
+) -> (ClusterConfig, Vec<&'a str>) {
+    let (mut config, mut chosen) = (catalog::get(kind).config(), Vec::new());
     let mut set = |name: &'a str, value: &str| {
         chosen.push(name);
-        architecture.set(name, value).unwrap_or_else(|error| panic!("{error}"));
+        config.set(name, value).unwrap_or_else(|error| panic!("{error}"));
     };
     set("clients", luck.pick(&["1", "2", "3"]));
     set("retries", luck.pick(&["1", "4", "20"]));
@@ -300,14 +300,13 @@ fn architecture<'a>(
     for (name, value) in fixed {
         set(name, value);
     }
-    if architecture.storage == StorageOptions::Lattice(Values::Lww)
-        && !fixed.iter().any(|(name, _)| *name == "certificates")
+    if config.storage == StorageOptions::Lattice(Values::Lww) && !fixed.iter().any(|(name, _)| *name == "certificates")
     {
-        architecture.set("certificates", luck.pick(&["kept", "limited"])).expect("there are timestamps");
+        config.set("certificates", luck.pick(&["kept", "limited"])).expect("there are timestamps");
     } else if kind == "replicated" && fixed.is_empty() {
-        architecture.set("delivery", luck.pick(&["eventual", "causal"])).expect("a valid combination");
+        config.set("delivery", luck.pick(&["eventual", "causal"])).expect("a valid combination");
     }
-    (architecture, chosen)
+    (config, chosen)
 }
 
 /// Which options a run draws.
@@ -332,17 +331,17 @@ pub(crate) fn simulate(
     // Use another random stream than the faults. Otherwise, options and faults would be correlated: for example, links
     // would be cut only in runs without message loss.
     let mut luck = Luck(Stream::new(seed.rotate_left(32), Purpose::Workload));
-    let (mut architecture, chosen) = architecture(kind, mix, &mut luck, fixed);
+    let (mut config, chosen) = config(kind, mix, &mut luck, fixed);
     let workload = requests(mix.workload(&mut |from| luck.pick(from)));
     // Runs are too short to reach the usual limits.
-    if architecture.option("limits").is_some() && !fixed.iter().any(|(name, _)| *name == "limits") {
-        architecture.set("limits", luck.pick(&["usual", "small"])).expect("the store has limits");
+    if config.option("limits").is_some() && !fixed.iter().any(|(name, _)| *name == "limits") {
+        config.set("limits", luck.pick(&["usual", "small"])).expect("the store has limits");
     }
-    declared::reset_options_without_effect(&mut architecture);
+    declared::reset_options_without_effect(&mut config);
     if variety == Variety::All {
-        declared::vary(&mut architecture, &mut luck, fixed, &chosen);
+        declared::vary(&mut config, &mut luck, fixed, &chosen);
     }
-    simulate_hunt(&Hunt { workload, ..mix.hunt(architecture) }, seed, coverage)
+    simulate_hunt(&Hunt { workload, ..mix.hunt(config) }, seed, coverage)
 }
 
 /// Simulates the run of this seed.
@@ -351,7 +350,7 @@ pub(crate) fn simulate_hunt(hunt: &Hunt, seed: u64, coverage: &mut Coverage) -> 
     let mut outcome = run.faults().and_then(|()| if hunt.checks_progress { recover(&mut run) } else { run.judge() });
     let mut is_undecided = !run.watch().out_of_budget().is_empty();
     if is_undecided && outcome.is_ok() {
-        let mut judge = Judge::new(run.runner().architecture());
+        let mut judge = Judge::new(run.runner().config());
         if let Some(violation) = judge.violation(&Run::so_far(run.runner()), FINAL_BUDGET) {
             outcome = Err(violation);
         }
@@ -369,12 +368,12 @@ fn recover(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     if !run.end_faults()? {
         return run.judge();
     }
-    let store = run.runner().architecture().clone();
-    if store.is_one_copy() && has_long_timeouts(&store) {
-        serve_all_clients(run, &store)?;
+    let config = run.runner().config().clone();
+    if config.is_one_copy() && has_long_timeouts(&config) {
+        serve_all_clients(run, &config)?;
     }
     run.settle()?;
-    if is_stuck(&store, run.runner().world()) {
+    if is_stuck(&config, run.runner().world()) {
         return Ok(());
     }
     if let Some(open) = run.runner().history().operations().iter().find(|operation| operation.ended.is_none()) {
@@ -385,9 +384,9 @@ fn recover(run: &mut RandomRun<'_>) -> Result<(), Violation> {
 
 /// Demands more of our stores than a search does of any: all clients ask at once, through their own routers, and each
 /// must get a reply within two settling times. A client with few retries may time out, and then asks again.
-fn serve_all_clients(run: &mut RandomRun<'_>, store: &Architecture) -> Result<(), Violation> {
-    let deadline = run.runner().now() + settling_time(store).saturating_mul(2);
-    let mut waiting: Vec<NodeId> = store.client_ids().collect();
+fn serve_all_clients(run: &mut RandomRun<'_>, config: &ClusterConfig) -> Result<(), Violation> {
+    let deadline = run.runner().now() + settling_time(config).saturating_mul(2);
+    let mut waiting: Vec<NodeId> = config.client_ids().collect();
     while !waiting.is_empty() {
         let before = run.runner().history().operations().len();
         for &client in &waiting {
@@ -400,7 +399,7 @@ fn serve_all_clients(run: &mut RandomRun<'_>, store: &Architecture) -> Result<()
         let asked = run.runner().history().operations()[before..].iter();
         let unanswered = asked.filter(|it| !it.ended.as_ref().is_some_and(|end| matches!(end.outcome, Outcome::Ok(_))));
         waiting = unanswered.map(kvs_sim::Operation::client).collect();
-        if is_stuck(store, run.runner().world()) {
+        if is_stuck(config, run.runner().world()) {
             break;
         }
         if !waiting.is_empty() && (run.runner().now() >= deadline || !run.clients_are_idle()) {

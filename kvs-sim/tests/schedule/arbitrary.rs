@@ -10,7 +10,7 @@ use kvs_process::model::{BatchOperation, Generation, KVSOperation, Key, Value, V
 use kvs_process::options::{Kind, OptionSpec};
 use kvs_process::process::NodeId;
 use kvs_process::random::Probability;
-use kvs_process::store::{Architecture, Guarantee};
+use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::{Span, Time};
 use kvs_sim::schedule::{Expected, Front, Line, QuizAnswer, Schedule, Statement};
 use kvs_sim::{Input, Links, Pattern, SLOWEST, SPEEDS};
@@ -244,7 +244,7 @@ pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
     static OPTIONS: LazyLock<Vec<&OptionSpec>> = LazyLock::new(|| options().collect());
     let turns = proptest::collection::vec((any::<Index>(), any::<Index>()), 0..6);
     let world = (0..catalog::stores().len(), turns).prop_map(|(kind, turns)| {
-        let mut architecture = catalog::stores()[kind].architecture();
+        let mut config = catalog::stores()[kind].config();
         for (option, choice) in turns {
             let option = *option.get(&OPTIONS);
             let value = match option.kind {
@@ -254,29 +254,29 @@ pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
                 Kind::Switch => (*choice.get(&["on", "off"])).into(),
                 Kind::Choice(names) => choice.get(names).0.into(),
             };
-            let before = architecture.clone();
-            if architecture.set(option.name, &value).and_then(|()| architecture.validate()).is_err() {
-                architecture = before;
+            let before = config.clone();
+            if config.set(option.name, &value).and_then(|()| config.validate()).is_err() {
+                config = before;
             }
         }
-        architecture
+        config
     });
-    (world, any::<u64>()).prop_flat_map(|(architecture, seed)| {
-        let statements = || proptest::collection::vec(statement(architecture.servers, architecture.clients), 0..20);
+    (world, any::<u64>()).prop_flat_map(|(config, seed)| {
+        let statements = || proptest::collection::vec(statement(config.servers, config.clients), 0..20);
         let fix = proptest::option::of((statements(), any::<Index>()));
         (statements(), fix, front()).prop_map(move |(statements, fix, front)| {
             let first = 3 + [&front.title, &front.rule].into_iter().flatten().count();
             let (lines, next) = lines(first, statements);
-            let fixes = changeable_switches(&architecture);
+            let fixes = changeable_switches(&config);
             let fix = fix.filter(|_| !lines.is_empty() && !fixes.is_empty());
             let fixed = fix.map(|(statements, option)| {
                 let (name, value) = option.get(&fixes);
-                let mut architecture = architecture.clone();
-                architecture.set(name, value).expect("it was tried");
+                let mut config = config.clone();
+                config.set(name, value).expect("it was tried");
                 let lines = self::lines(next + 1, statements).0;
-                Schedule { front: Front::default(), architecture, seed, lines, fixed: None }.into()
+                Schedule { front: Front::default(), config, seed, lines, fixed: None }.into()
             });
-            Schedule { front, architecture: architecture.clone(), seed, lines, fixed }
+            Schedule { front, config: config.clone(), seed, lines, fixed }
         })
     })
 }
@@ -288,11 +288,11 @@ fn front() -> impl Strategy<Value = Front> {
 }
 
 /// Returns the switches that can be changed in this store, with their other values.
-fn changeable_switches(architecture: &Architecture) -> Vec<(String, String)> {
+fn changeable_switches(config: &ClusterConfig) -> Vec<(String, String)> {
     let other = |name: &str| {
         ["on", "off"].into_iter().find_map(|value| {
-            let mut other = architecture.clone();
-            let is_other = other.set(name, value).and_then(|()| other.validate()).is_ok() && other != *architecture;
+            let mut other = config.clone();
+            let is_other = other.set(name, value).and_then(|()| other.validate()).is_ok() && other != *config;
             is_other.then(|| (name.to_owned(), value.to_owned()))
         })
     };

@@ -145,7 +145,7 @@ fn scenes_round_trip_as_text() {
 
 #[test]
 fn set_repeats_the_run_with_another_option() {
-    assert_eq!(holds(SCENE).architecture.option("read-quorum").map(|r| r.to_string()).as_deref(), Some("2"));
+    assert_eq!(holds(SCENE).config.option("read-quorum").map(|r| r.to_string()).as_deref(), Some("2"));
 }
 
 #[test]

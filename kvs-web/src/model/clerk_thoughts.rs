@@ -14,7 +14,7 @@ use kvs_sim::{Operation, TraceEntry, TraceEvent};
 /// Explains the client's reasoning about an operation at the present. None if there is nothing to explain, or if the
 /// store's clients have no clerk.
 pub fn thoughts(player: &Player, operation: &Operation) -> Option<String> {
-    player.architecture().client.clerk.as_ref()?;
+    player.config().client.clerk.as_ref()?;
     let outcome = operation.ended.as_ref().filter(|ended| ended.at <= player.now()).map(|ended| &ended.outcome);
     reasoning(operation.op(), &marks_of(player.trace(), operation), outcome)
 }

@@ -68,8 +68,8 @@ pub fn latest(run: &GuidedPlayer) -> Option<Ran> {
     let stepped = player.last_step().iter().filter(|entry| is_stepping && entry.time == player.now());
     let recent = &trace[trace.len().saturating_sub(ENTRIES_MAX)..];
     let mut present = recent.iter().rev().take_while(|entry| entry.time == player.now());
-    let has_answered = present
-        .any(|entry| matches!(entry.what, TraceEvent::Delivered { to, .. } if !player.architecture().is_server(to)));
+    let has_answered =
+        present.any(|entry| matches!(entry.what, TraceEvent::Delivered { to, .. } if !player.config().is_server(to)));
     (stepped.filter_map(|entry| Ran::new(entry, player)).next())
         .or_else(|| last_reply(recent, run).filter(|_| run.shows_code && has_answered))
         .or_else(|| steps(recent).rev().find_map(|step| what_matters(step, run)))
@@ -80,7 +80,7 @@ pub fn latest(run: &GuidedPlayer) -> Option<Ran> {
 /// Returns the line that has sent the last message to a client.
 fn last_reply(trace: &[TraceEntry], run: &GuidedPlayer) -> Option<Ran> {
     let is_reply = |entry: &&TraceEntry| match entry.what {
-        TraceEvent::Sent { to, .. } => !run.player.architecture().is_server(to),
+        TraceEvent::Sent { to, .. } => !run.player.config().is_server(to),
         _ => false,
     };
     Ran::new(trace.iter().rfind(is_reply)?, &run.player)
@@ -112,8 +112,7 @@ fn steps(trace: &[TraceEntry]) -> impl DoubleEndedIterator<Item = &[TraceEntry]>
 /// which it changes its data or sends something new: no heartbeat, and no reply to one.
 fn what_matters(step: &[TraceEntry], run: &GuidedPlayer) -> Option<Ran> {
     let is_hidden = |name: &str| run.hidden().iter().any(|hidden| hidden == name);
-    let is_shown =
-        |node: NodeId| run.player.architecture().is_server(node) && !is_hidden(run.player.names().name(node));
+    let is_shown = |node: NodeId| run.player.config().is_server(node) && !is_hidden(run.player.names().name(node));
     let routine_from = match &step.first()?.what {
         TraceEvent::Delivered { from, message, .. } if is_periodic(message) => Some(*from),
         _ => None,
@@ -123,7 +122,7 @@ fn what_matters(step: &[TraceEntry], run: &GuidedPlayer) -> Option<Ran> {
             let is_new = !is_periodic(message) && routine_from != Some(*to);
             is_new && is_shown(*from) && !is_hidden(run.player.names().name(*to)) && !is_hidden(&message.kind())
         }
-        TraceEvent::Marked { node, mark, .. } => is_shown(*node) && !is_plain(run.player.architecture(), *mark),
+        TraceEvent::Marked { node, mark, .. } => is_shown(*node) && !is_plain(run.player.config(), *mark),
         TraceEvent::Delivered { to: node, .. } | TraceEvent::Fired { node, .. } => is_shown(*node),
         _ => false,
     };
@@ -136,7 +135,7 @@ fn what_matters(step: &[TraceEntry], run: &GuidedPlayer) -> Option<Ran> {
 pub fn rules_off(run: &GuidedPlayer) -> String {
     let mut lines = String::new();
     let is_secret = run.scene.as_ref().is_some_and(Scene::asks_later);
-    for (option, value) in run.player.architecture().changes().filter(|_| !is_secret) {
+    for (option, value) in run.player.config().changes().filter(|_| !is_secret) {
         if option.group == "Safety" && value != OptionValue::Switch(true) {
             // Writing to a string does not fail.
             let _ = writeln!(lines, "{}={value} {}", option.name, option.help);

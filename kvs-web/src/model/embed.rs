@@ -5,7 +5,7 @@ use std::rc::Rc;
 use kvs_core::catalog;
 use kvs_draw::command::Speed;
 use kvs_process::options::parse_span;
-use kvs_process::store::{Architecture, DistinctOptions, Figure, OptionError};
+use kvs_process::store::{ClusterConfig, DistinctOptions, Figure, OptionError};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::schedule::{ParseError, Schedule};
@@ -107,8 +107,8 @@ impl<'a> AttributeValues<'a> {
     }
 
     /// Gives a store the options.
-    fn apply_to(&self, store: Architecture) -> Result<Architecture, EmbedError> {
-        with_options(store, self.get("options").unwrap_or_default())
+    fn apply_to(&self, config: ClusterConfig) -> Result<ClusterConfig, EmbedError> {
+        with_options(config, self.get("options").unwrap_or_default())
     }
 
     /// Reads an attribute that is present or absent.
@@ -124,7 +124,7 @@ impl<'a> AttributeValues<'a> {
 /// A new run of the default store.
 impl Default for Start {
     fn default() -> Self {
-        Self::new(Recording::new(catalog::default_store().architecture(), 1), Time::ZERO)
+        Self::new(Recording::new(catalog::default_store().config(), 1), Time::ZERO)
     }
 }
 
@@ -217,8 +217,8 @@ impl Start {
             Some(name) => named_store(name)?,
             None => catalog::default_store(),
         };
-        let architecture = written.apply_to(store.page_architecture())?;
-        let recording = Recording::new(architecture, seed(written)?.unwrap_or(1));
+        let config = written.apply_to(store.page_config())?;
+        let recording = Recording::new(config, seed(written)?.unwrap_or(1));
         Ok(Self::new(recording, Time::ZERO))
     }
 
@@ -240,15 +240,15 @@ impl Start {
     /// Runs a schedule, and makes it a scene.
     fn played(text: &str, written: &AttributeValues<'_>) -> Result<Self, EmbedError> {
         catalog::default_to_built_in();
-        let architecture = Schedule::parse(&head(text))?.architecture;
-        let own = author::written_name(&architecture);
+        let config = Schedule::parse(&head(text))?.config;
+        let own = author::written_name(&config);
         if let Some(name) = written.get("store")
             && name != own
             && (author::is_rust(name) || named_store(name)?.name != own)
         {
             return Err(EmbedError::OtherStore(own, short(name)));
         }
-        let mut schedule = Schedule::parse_for(text, written.apply_to(architecture)?)?;
+        let mut schedule = Schedule::parse_for(text, written.apply_to(config)?)?;
         if let Some(seed) = seed(written)? {
             schedule.seed = seed;
             schedule.fixed.iter_mut().for_each(|fixed| fixed.seed = seed);
@@ -283,18 +283,18 @@ fn seed(written: &AttributeValues<'_>) -> Result<Option<u64>, EmbedError> {
 }
 
 /// Sets options such as `replicas=5 loss=10%`.
-pub fn with_options(mut architecture: Architecture, options: &str) -> Result<Architecture, EmbedError> {
+pub fn with_options(mut config: ClusterConfig, options: &str) -> Result<ClusterConfig, EmbedError> {
     let mut given = DistinctOptions::default();
     for word in options.split_whitespace() {
         let pair = word.split_once('=');
         let (name, value) =
             pair.ok_or_else(|| EmbedError::Value("options", "options such as replicas=5", short(word)))?;
         given.take(name, value)?;
-        architecture.set(name, value)?;
+        config.set(name, value)?;
     }
-    given.check_effects(&architecture)?;
-    architecture.validate()?;
-    Ok(architecture)
+    given.check_effects(&config)?;
+    config.validate()?;
+    Ok(config)
 }
 
 /// Shortens a value for an error message.
@@ -316,9 +316,9 @@ mod tests {
     fn a_store_with_options_starts_at_time_zero() {
         let start =
             parse(&[("store", "replicated"), ("options", "replicas=5 loss=10%"), ("seed", "42")]).expect("it is valid");
-        assert_eq!((start.recording.architecture.servers, start.recording.seed, start.at), (5, 42, Time::ZERO));
+        assert_eq!((start.recording.config.servers, start.recording.seed, start.at), (5, 42, Time::ZERO));
         assert!(!start.autoplay && start.scene.is_none() && start.recording.inputs().is_empty());
-        assert_eq!(parse(&[]).expect("a default").recording.architecture.servers, 3);
+        assert_eq!(parse(&[]).expect("a default").recording.config.servers, 3);
     }
 
     const STALE_READ: &str = "zoo replicated\nsay \"R3 is cut off.\"\nisolate R3\nput x=1 -> R1 expect ok
@@ -349,7 +349,7 @@ C2: get x -> R3 expect none";
     fn options_apply_before_the_names_in_a_schedule_are_resolved() {
         let text = "zoo replicated\ncut R1 | R5\nC4: put x=1 -> R5 expect ok";
         let start = parse(&[("schedule", text), ("options", "replicas=5 clients=4")]).expect("it has these nodes");
-        assert_eq!(start.recording.architecture.servers, 5);
+        assert_eq!(start.recording.config.servers, 5);
         for options in ["replicas=2", "clients=1"] {
             let sentence = parse(&[("schedule", STALE_READ), ("options", options)]).expect_err(options).to_string();
             assert!(sentence.contains("fails with the given `options`: remove"), "{sentence}");

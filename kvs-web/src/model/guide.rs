@@ -6,7 +6,7 @@ use std::rc::Rc;
 use kvs_draw::command::Command;
 use kvs_draw::player::{Changes, CommandError, Player, Standard};
 use kvs_draw::stage::Direction;
-use kvs_process::store::{Architecture, Figure};
+use kvs_process::store::{ClusterConfig, Figure};
 use kvs_process::time::{Span, Time};
 use kvs_sim::Recording;
 use kvs_sim::schedule::{Line, Schedule, Statement};
@@ -110,7 +110,7 @@ impl GuidedPlayer {
     /// Opens a start on a page of its own. Without a scene, the store is judged by its own guarantees there.
     pub fn visit(&mut self, start: &Start) -> Result<Changes, CommandError> {
         let Start { recording, at, steps_back, speed, autoplay, .. } = start;
-        let old = self.player.architecture().clone();
+        let old = self.player.config().clone();
         self.direct(start);
         self.player.set_standard(if self.scene.is_some() { Standard::SingleCopy } else { Standard::OwnGuarantees });
         let load = Command::Load(Box::new(recording.clone()), *at);
@@ -137,7 +137,7 @@ impl GuidedPlayer {
 
     /// The figure that is shown: the chosen one, or else the store's own.
     pub fn shown_figure(&self) -> Figure {
-        self.figure.unwrap_or_else(|| Figure::of(self.player.architecture()))
+        self.figure.unwrap_or_else(|| Figure::of(self.player.config()))
     }
 
     /// The nodes and kinds of messages that the pictures leave out.
@@ -183,7 +183,7 @@ impl GuidedPlayer {
         let inputs = self.player.recording().inputs();
         let continues_example = self.example.as_ref().is_some_and(|it| inputs.starts_with(it.recording.inputs()));
         let direction = match &self.opening {
-            Some(opening) if !continues_example => opening.direction(self.player.architecture()),
+            Some(opening) if !continues_example => opening.direction(self.player.config()),
             _ => Direction::for_play(&self.player),
         };
         Direction { hidden: self.hidden.clone(), shows_sites: true, shows_rumors: true, ..direction }
@@ -210,7 +210,7 @@ impl GuidedPlayer {
             changes = self.player.apply(Command::Seek(Time::ZERO + WARM_UP))?;
             self.player.finish_seek();
             // The first button writes, unless it takes all buttons of a person to make a transaction.
-            let presses = if self.player.architecture().properties().takes_transactions { usize::MAX } else { 1 };
+            let presses = if self.player.config().properties().takes_transactions { usize::MAX } else { 1 };
             for button in buttons.iter().filter(|button| button.client == first.client).take(presses) {
                 let _after_the_press = self.player.apply(Command::Input(button.input(&self.player)))?;
             }
@@ -226,13 +226,13 @@ impl GuidedPlayer {
             return scene.apply(command, &mut self.player);
         }
         let is_action = command.is_action();
-        let (old, was_example) = (self.player.architecture().clone(), self.example().is_some());
+        let (old, was_example) = (self.player.config().clone(), self.example().is_some());
         let is_composed = matches!(command, Command::Compose(_));
         let mut changes = match command {
             Command::Compose(store) => self.compose(*store)?,
             command => self.player.apply(command)?,
         };
-        if old != *self.player.architecture() && (is_composed || !was_example) {
+        if old != *self.player.config() && (is_composed || !was_example) {
             self.compare_with(&old);
         }
         // Every action of the reader starts the clock, unless it has broken a guarantee by itself.
@@ -244,27 +244,27 @@ impl GuidedPlayer {
     }
 
     /// Goes on with the same story in another store.
-    fn compose(&mut self, mut store: Architecture) -> Result<Changes, CommandError> {
-        let old = self.player.architecture();
-        if (old.name(), old.servers, old.workload()) == (store.name(), store.servers, store.workload()) {
+    fn compose(&mut self, mut config: ClusterConfig) -> Result<Changes, CommandError> {
+        let old = self.player.config();
+        if (old.name(), old.servers, old.workload()) == (config.name(), config.servers, config.workload()) {
             // With the same nodes and requests, the player can repeat the run message by message.
-            return self.player.apply(Command::Compose(Box::new(store)));
+            return self.player.apply(Command::Compose(Box::new(config)));
         }
-        store.validate()?;
-        name_by_site(&mut store);
-        if old.name() != store.name() || old.workload() != store.workload() {
-            self.figure = self.figure.map(|_| Figure::of(&store));
+        config.validate()?;
+        name_by_site(&mut config);
+        if old.name() != config.name() || old.workload() != config.workload() {
+            self.figure = self.figure.map(|_| Figure::of(&config));
         }
-        let run = retold(self.player.recording(), &store);
+        let run = retold(self.player.recording(), &config);
         self.opening = Opening::told_by(&run).or(self.opening.take());
         self.player.apply(Command::Open(Box::new(run), self.player.now()))
     }
 
     /// Repeats the story in the store that was shown before, if that takes the same kinds of requests.
-    fn compare_with(&mut self, old: &Architecture) {
-        let new = self.player.architecture();
+    fn compare_with(&mut self, old: &ClusterConfig) {
+        let new = self.player.config();
         // The story needs all its clients, and other names make no other store.
-        let old = Architecture { clients: new.clients, names: new.names.clone(), ..old.clone() };
+        let old = ClusterConfig { clients: new.clients, names: new.names.clone(), ..old.clone() };
         let is_related = old.name() == new.name() || StoreType::of(&old).and(StoreType::of(new)).is_some();
         self.before = (is_related && old != *new).then(|| Before::new(self.player.recording(), &old));
     }

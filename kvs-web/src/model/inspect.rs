@@ -189,7 +189,7 @@ mod tests {
 
     #[test]
     fn a_server_shows_its_values_and_what_the_last_step_changed() {
-        let mut player = Player::new(Recording::new(catalog::get("replicated").architecture(), 1));
+        let mut player = Player::new(Recording::new(catalog::get("replicated").config(), 1));
         let op = KVSOperation::Put(Key::new("k").expect("short"), Value::new("x").expect("short"));
         let call = Input::Call { client: NodeId(3), call: Arc::new(Call { op, to: None }) };
         let names = player.names().clone();
@@ -214,7 +214,7 @@ mod tests {
             Parts(u8, bool),
             Named { first_name: &'static str },
         }
-        let names = Names::new(&catalog::get("local").architecture());
+        let names = Names::new(&catalog::get("local").config());
         let words = |kind: Kind| {
             let tree = tree("kind", &kind, &names);
             let parts = tree.children.iter().map(|part| format!(" {}={}", part.label, part.value));

@@ -114,9 +114,9 @@ mod tests {
     #[test]
     fn a_name_opens_a_store_and_a_link_opens_a_run() {
         let start = run("raft");
-        assert_eq!((start.recording.architecture.name(), start.autoplay), ("raft", true));
+        assert_eq!((start.recording.config.name(), start.autoplay), ("raft", true));
         let start = run("replicated?replicas=5&at=1.5s");
-        assert_eq!((start.recording.architecture.servers, start.at), (5, Time::from_us(1_500_000)));
+        assert_eq!((start.recording.config.servers, start.at), (5, Time::from_us(1_500_000)));
     }
 
     #[test]

@@ -101,17 +101,17 @@ pub fn encode(recording: &Recording, at: Time) -> String {
 
 /// Returns the same as [`encode`], with the parts of a presentation.
 pub fn encode_presented(recording: &Recording, at: Time, presentation: &Presentation) -> String {
-    let architecture = &recording.architecture;
-    let mut text = format!("{}?v={VERSION}&seed={}", architecture.info().name, recording.seed);
+    let config = &recording.config;
+    let mut text = format!("{}?v={VERSION}&seed={}", config.info().name, recording.seed);
     let mut add = |name: &str, value: &str| {
         // Writing to a string can't fail.
         let _infallible = write!(text, "&{name}={}", value.replace('%', "%25"));
     };
-    for (option, value) in architecture.changes_since(&architecture.with_defaults()) {
+    for (option, value) in config.changes_since(&config.with_defaults()) {
         add(option.name, &value.to_string());
     }
-    if !architecture.names.is_empty() {
-        add(GivenNames::OPTION, &architecture.names.to_string());
+    if !config.names.is_empty() {
+        add(GivenNames::OPTION, &config.names.to_string());
     }
     if at > Time::ZERO {
         add("at", &at.to_string());
@@ -171,10 +171,10 @@ pub fn decode(fragment: &str) -> Result<(Recording, Time), ShareError> {
     }
     let (name, rest) = fragment.split_once('?').unwrap_or((fragment, ""));
     // A link with more than a name lists all options that differ from the defaults, as those of `kvs` and `hunt` do.
-    let of_store = if rest.is_empty() { Store::page_architecture } else { Store::architecture };
-    let architecture = catalog::find(name).map(of_store);
+    let of_store = if rest.is_empty() { Store::page_config } else { Store::config };
+    let config = catalog::find(name).map(of_store);
     let unknown = || ShareError::UnknownStore(name.chars().take(30).collect());
-    let mut recording = Recording::new(architecture.ok_or_else(unknown)?, 1);
+    let mut recording = Recording::new(config.ok_or_else(unknown)?, 1);
     let (mut at, mut run, mut is_checked) = (Time::ZERO, None, false);
     let (mut given, mut options) = (DistinctOptions::default(), DistinctOptions::default());
     for part in rest.split('&').filter(|part| !part.is_empty()) {
@@ -194,10 +194,10 @@ pub fn decode(fragment: &str) -> Result<(Recording, Time), ShareError> {
                 }
                 is_checked = true;
             }
-            option => options.take(option, &value).and_then(|()| recording.architecture.set(option, &value))?,
+            option => options.take(option, &value).and_then(|()| recording.config.set(option, &value))?,
         }
     }
-    options.check_effects(&recording.architecture)?;
+    options.check_effects(&recording.config)?;
     // A link written by hand needs no checksum. But with packed inputs, a missing checksum means that the link was cut
     // off.
     if run.is_some() && !is_checked {
@@ -206,8 +206,8 @@ pub fn decode(fragment: &str) -> Result<(Recording, Time), ShareError> {
     if at > AT_MAX {
         return Err(ShareError::TooFar(at));
     }
-    recording.architecture.validate()?;
-    let mut sim = Sim::new(&recording.architecture, recording.seed, &mut ());
+    recording.config.validate()?;
+    let mut sim = Sim::new(&recording.config, recording.seed, &mut ());
     let inputs = run.map_or(Ok(Vec::new()), |packed| unpack(&packed))?;
     for (index, (moment, input)) in inputs.into_iter().enumerate() {
         sim.foresee(&input).map_err(|_| ShareError::BadInput(index + 1))?;
@@ -313,11 +313,11 @@ mod tests {
     fn recording() -> impl Strategy<Value = Recording> {
         let inputs = proptest::collection::vec((0..500_000_u64, 0..3_u32, input()), 0..20);
         (any::<u64>(), any::<bool>(), inputs).prop_map(|(seed, lossy, inputs)| {
-            let mut architecture = catalog::get("replicated").architecture();
+            let mut config = catalog::get("replicated").config();
             if lossy {
-                architecture.set("loss", "2.5%").expect("an option");
+                config.set("loss", "2.5%").expect("an option");
             }
-            let mut recording = Recording::new(architecture, seed);
+            let mut recording = Recording::new(config, seed);
             let mut time = Time::ZERO;
             for (since_us, events, input) in inputs {
                 time += Span::from_us(since_us + 1);
@@ -429,8 +429,8 @@ mod tests {
     #[test]
     fn a_short_link_may_be_written_by_hand() {
         let (recording, at) = decode("replicated?replicas=5&loss=10%&at=1.5s").expect("it is valid");
-        assert_eq!((recording.architecture.servers, at), (5, Time::from_us(1_500_000)));
-        assert_eq!(decode("local").map(|(recording, _)| recording.architecture.servers), Ok(1));
+        assert_eq!((recording.config.servers, at), (5, Time::from_us(1_500_000)));
+        assert_eq!(decode("local").map(|(recording, _)| recording.config.servers), Ok(1));
     }
 
     #[test]
@@ -454,20 +454,17 @@ mod tests {
 
     #[test]
     fn only_a_bare_name_adds_the_options_of_the_page() {
-        let servers = |link: &str| decode(link).map(|(recording, _)| recording.architecture.servers);
+        let servers = |link: &str| decode(link).map(|(recording, _)| recording.config.servers);
         assert_eq!(servers("paxos"), Ok(3));
         let store = catalog::get("paxos");
-        for architecture in [store.architecture(), store.page_architecture()] {
-            assert_eq!(
-                servers(&encode(&Recording::new(architecture.clone(), 1), Time::ZERO)),
-                Ok(architecture.servers)
-            );
+        for config in [store.config(), store.page_config()] {
+            assert_eq!(servers(&encode(&Recording::new(config.clone(), 1), Time::ZERO)), Ok(config.servers));
         }
     }
 
     #[test]
     fn an_input_for_a_missing_node_is_rejected() {
-        let mut recording = Recording::new(catalog::get("replicated").architecture(), 1);
+        let mut recording = Recording::new(catalog::get("replicated").config(), 1);
         recording.record(Moment::default(), Input::Crash(NodeId(77)));
         assert_eq!(decode(&encode(&recording, Time::ZERO)), Err(ShareError::BadInput(1)));
     }

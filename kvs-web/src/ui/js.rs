@@ -97,7 +97,7 @@ impl Run {
     /// the reader has not acted goes to the end of the author's run first.
     #[wasm_bindgen(js_name = setOptions)]
     pub fn set_options(&self, options: &str) -> Result<(), JsError> {
-        let changed = |player: &Player| with_options(player.architecture().clone(), options);
+        let changed = |player: &Player| with_options(player.config().clone(), options);
         let store = self.inner.read(changed).map_err(|error| wrong(&error.to_string()))?;
         self.change(|run| match &mut run.scene {
             Some(scene) => scene.skip_to_end(&mut run.player),

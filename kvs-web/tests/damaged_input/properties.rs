@@ -5,7 +5,7 @@ use kvs_check::foreign::{CheckOptions, Reader};
 use kvs_core::catalog;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
 use kvs_sim::schedule::{Line, Schedule, Statement};
 use kvs_sim::{Input, Sim};
@@ -27,14 +27,14 @@ pub(super) fn schedule(data: &[u8]) {
     let again = Schedule::parse(&printed).unwrap_or_else(|error| panic!("{error}\n{printed}"));
     let statements = |schedule: &Schedule| schedule.lines.iter().map(|line| line.statement.clone()).collect::<Vec<_>>();
     assert_eq!(statements(&again), statements(&schedule), "{printed}");
-    assert_eq!((&again.architecture, again.seed), (&schedule.architecture, schedule.seed), "{printed}");
-    if is_small(&schedule.architecture) && schedule.lines.iter().all(is_short) && schedule.lines.len() < 100 {
+    assert_eq!((&again.config, again.seed), (&schedule.config, schedule.seed), "{printed}");
+    if is_small(&schedule.config) && schedule.lines.iter().all(is_short) && schedule.lines.len() < 100 {
         let _outcome = schedule.run(&mut ());
     }
 }
 
-fn is_small(architecture: &Architecture) -> bool {
-    architecture.servers.saturating_add(architecture.clients) <= NODES_MAX
+fn is_small(config: &ClusterConfig) -> bool {
+    config.servers.saturating_add(config.clients) <= NODES_MAX
 }
 
 fn is_short(line: &Line) -> bool {
@@ -82,7 +82,7 @@ pub(super) fn link(data: &[u8]) {
     let made = share::encode(&recording, at);
     let (again, at_again) = share::decode(&made).unwrap_or_else(|error| panic!("{error}\n{made}"));
     assert_eq!((&again, at_again), (&recording, at), "{made}");
-    if is_small(&recording.architecture)
+    if is_small(&recording.config)
         && recording.inputs().len() < 200
         && recording.inputs().iter().all(|(_, input)| is_slow(input))
     {
@@ -96,17 +96,17 @@ pub(super) fn options(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else { return };
     let mut lines = text.lines();
     let Some(store) = lines.next().and_then(catalog::find) else { return };
-    let mut architecture = store.architecture();
+    let mut config = store.config();
     for (name, value) in lines.filter_map(|line| line.split_once('=')) {
-        if let Err(error) = architecture.set(name, value) {
+        if let Err(error) = config.set(name, value) {
             assert!(!error.to_string().is_empty());
         }
     }
-    for (option, value) in architecture.changes() {
+    for (option, value) in config.changes() {
         assert_eq!(option.kind.parse(&value.to_string()), Some(value), "{}", option.name);
     }
-    if architecture.validate().is_ok() && is_small(&architecture) {
-        let mut sim = Sim::new(&architecture, 1, &mut ());
+    if config.validate().is_ok() && is_small(&config) {
+        let mut sim = Sim::new(&config, 1, &mut ());
         for _ in 0..200 {
             sim.step(&mut ());
         }

@@ -4,7 +4,7 @@ mod backup;
 
 use kvs_interpreter::load;
 use kvs_process::message::{Label, Message};
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_sim::Runner;
 use kvs_sim::explore::{Hunt, RandomRun, Target};
 use kvs_sim::search::{Search, Verdict};
@@ -15,17 +15,17 @@ use crate::{assert_same, compiled_programs, run};
 
 const BACKUP: &str = include_str!("backup.rs");
 
-fn backup_with(option: &str, value: &str) -> [Architecture; 2] {
+fn backup_with(option: &str, value: &str) -> [ClusterConfig; 2] {
     [load("backup", BACKUP).unwrap(), backup::server().into_store(StoreInfo::named("backup")).unwrap()].map(|store| {
-        let mut store = store.architecture();
+        let mut store = store.config();
         store.set(option, value).unwrap();
         store
     })
 }
 
 /// Returns the seed of the first failure, and its sentence.
-fn first_failure(store: Architecture, runs: u32) -> Option<(u64, String)> {
-    match (Search { runs, shrinks: false, ..Search::new(store, Target::Claims, &[]) }).run(&mut |_| true) {
+fn first_failure(config: ClusterConfig, runs: u32) -> Option<(u64, String)> {
+    match (Search { runs, shrinks: false, ..Search::new(config, Target::Claims, &[]) }).run(&mut |_| true) {
         Verdict::Failed { counterexample, seed, .. } => Some((seed, counterexample.what())),
         verdict => {
             assert!(matches!(verdict, Verdict::Passed { .. }));
@@ -37,12 +37,12 @@ fn first_failure(store: Architecture, runs: u32) -> Option<(u64, String)> {
 #[test]
 fn each_program_of_a_chapter_runs_as_it_does_compiled_and_passes() {
     for ((name, _, text), compiled) in kvs_book::programs().into_iter().zip(compiled_programs()) {
-        let interpreted = load(name, &text).unwrap_or_else(|error| panic!("{name}: {error}")).architecture();
+        let interpreted = load(name, &text).unwrap_or_else(|error| panic!("{name}: {error}")).config();
         assert!(!text.contains("Rule") && !text.contains("ANCHOR"), "{text}");
         for seed in 0..4 {
-            assert_same(&run(&interpreted, seed), &run(&compiled.architecture(), seed), name);
+            assert_same(&run(&interpreted, seed), &run(&compiled.config(), seed), name);
         }
-        assert_eq!(first_failure(compiled.architecture(), 10), None, "{name}");
+        assert_eq!(first_failure(compiled.config(), 10), None, "{name}");
     }
 }
 
@@ -107,15 +107,15 @@ fn a_panic_or_an_endless_loop_outside_of_the_steps_fails_the_run_at_its_line() {
         for code in ["assert!(1 > 2);", "while 1 < 2 {}"] {
             let store = load("panics", &BACKUP.replace(place, &format!("{code} {place}"))).unwrap();
             let line = 1 + BACKUP.lines().position(|line| line.contains(place)).unwrap();
-            let what = run(&store.architecture(), 1).1.unwrap().what;
+            let what = run(&store.config(), 1).1.unwrap().what;
             assert!(what.contains(&format!("line {line}:")), "{place}: {what}");
         }
     }
 }
 
 /// Calls `look` after each step of a random run.
-fn watch<T>(store: Architecture, look: impl Fn(&World) -> T) -> Vec<T> {
-    let (hunt, observer) = (Hunt::new(store), &mut ());
+fn watch<T>(config: ClusterConfig, look: impl Fn(&World) -> T) -> Vec<T> {
+    let (hunt, observer) = (Hunt::new(config), &mut ());
     let mut random = RandomRun::new(&hunt, 3, observer);
     random.faults().unwrap();
     let mut runner = Runner::new(random.runner().recording().clone(), &mut ());
@@ -147,7 +147,7 @@ fn a_file_is_shown_as_its_compiled_store() {
 #[test]
 fn without_code_for_drawing_cards_and_arrows_come_from_fields_and_variants() {
     let bare = BACKUP.replace("    fn status(", "} impl Server { fn status(");
-    let seen = watch(load("bare", &bare).unwrap().architecture(), |world| {
+    let seen = watch(load("bare", &bare).unwrap().config(), |world| {
         let server = world.node(NodeId(0)).as_server().unwrap();
         let names: Vec<_> = server.status().into_fields().iter().map(|field| field.name).collect();
         (names, server.lines(), labels(world).map(|label| format!("{}: {label}", label.kind)).collect::<Vec<_>>())

@@ -327,7 +327,7 @@ fn main() -> Result<(), Error> {
 }
 }
 
-fn compiled() -> Vec<Result<Architecture, kvs_zoo::Error>> {
+fn compiled() -> Vec<Result<ClusterConfig, kvs_zoo::Error>> {
     vec![
         program_0::store().try_into(),
         program_1::store().try_into(),

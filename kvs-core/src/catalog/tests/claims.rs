@@ -6,11 +6,11 @@ fn promise_of_a_store_with_leases_is_about_clocks() {
     let mut with_leases = 0;
     for info in catalog::stores() {
         for option in ["reads", "primary-reads"] {
-            let mut store = info.architecture();
-            if store.set(option, "lease").is_err() || store.validate().is_err() {
+            let mut config = info.config();
+            if config.set(option, "lease").is_err() || config.validate().is_err() {
                 continue;
             }
-            let promise = store.promise();
+            let promise = config.promise();
             assert!(promise.contains("as long as"), "{}: {promise}", info.name);
             assert!(promise.contains("clocks run at the same speed"), "{}: {promise}", info.name);
             with_leases += 1;
@@ -21,22 +21,22 @@ fn promise_of_a_store_with_leases_is_about_clocks() {
 
 #[test]
 fn shards_with_another_protocol_are_not_described_as_raft() {
-    let mut store = catalog::find("sharded-raft").expect("a store").architecture();
-    store.set("ordering", "multi-paxos").expect("an option");
-    let (summary, experiment) = store.introduction();
+    let mut config = catalog::find("sharded-raft").expect("a store").config();
+    config.set("ordering", "multi-paxos").expect("an option");
+    let (summary, experiment) = config.introduction();
     assert!(summary.ends_with("the shards use “Multi-Paxos” instead of Raft.") && experiment.is_none(), "{summary}");
-    assert_eq!(store.promise(), "With these options: Linearizable, Durable, as long as no disk is lost.");
+    assert_eq!(config.promise(), "With these options: Linearizable, Durable, as long as no disk is lost.");
 }
 
 #[test]
 fn promise_is_the_catalogs_only_if_options_change_no_guarantee() {
     for info in catalog::stores() {
-        assert_eq!(info.architecture().promise(), info.promise);
+        assert_eq!(info.config().promise(), info.promise);
     }
     let of = |name, option, value| {
-        let mut store = catalog::find(name).expect("a store").architecture();
-        store.set(option, value).expect("an option");
-        store.promise()
+        let mut config = catalog::find(name).expect("a store").config();
+        config.set(option, value).expect("an option");
+        config.promise()
     };
     let with_journal = "With these options: Linearizable, as long as no disk is lost. Durable, as long as no disk \
         is lost and no disk is damaged.";

@@ -1,15 +1,15 @@
-use kvs_process::store::{Architecture, ClaimChange, Fault, Guarantee};
+use kvs_process::store::{ClaimChange, ClusterConfig, Fault, Guarantee};
 
 use crate::catalog;
 
-fn of(name: &str) -> Architecture {
-    catalog::find(name).expect("it is in the catalog").architecture()
+fn of(name: &str) -> ClusterConfig {
+    catalog::find(name).expect("it is in the catalog").config()
 }
 
 #[test]
-fn equal_architectures_have_no_differences() {
+fn equal_configs_have_no_differences() {
     for store in catalog::stores() {
-        assert_eq!(store.architecture().changes_of_claims(&store.architecture()), []);
+        assert_eq!(store.config().changes_of_claims(&store.config()), []);
     }
 }
 

@@ -1,21 +1,21 @@
 use alloc::string::{String, ToString};
 
 use kvs_process::options::Condition;
-use kvs_process::store::{Architecture, DistinctOptions};
+use kvs_process::store::{ClusterConfig, DistinctOptions};
 
 use crate::catalog::{self, options};
 
 /// Builds a store from a text such as `raft reads=lease`.
-fn store(text: &str) -> Result<Architecture, String> {
+fn store(text: &str) -> Result<ClusterConfig, String> {
     let mut words = text.split(' ');
-    let mut store = words.next().and_then(catalog::find).expect("a store").architecture();
+    let mut config = words.next().and_then(catalog::find).expect("a store").config();
     let mut given = DistinctOptions::default();
     let result = words
         .filter_map(|word| word.split_once('='))
-        .try_for_each(|(name, value)| given.take(name, value).and_then(|()| store.set(name, value)))
-        .and_then(|()| given.check_effects(&store))
-        .and_then(|()| store.validate());
-    result.map(|()| store).map_err(|error| error.to_string())
+        .try_for_each(|(name, value)| given.take(name, value).and_then(|()| config.set(name, value)))
+        .and_then(|()| given.check_effects(&config))
+        .and_then(|()| config.validate());
+    result.map(|()| config).map_err(|error| error.to_string())
 }
 
 #[test]

@@ -12,8 +12,8 @@ use super::*;
 fn every_store_is_found_by_its_names() {
     for known in stores() {
         assert_eq!(find(known.name), Some(known));
-        assert_eq!(known.architecture().name(), known.name);
-        assert_eq!(known.architecture().validate(), Ok(()));
+        assert_eq!(known.config().name(), known.name);
+        assert_eq!(known.config().validate(), Ok(()));
     }
     assert_eq!(find("Paxos").map(|found| found.name), Some("linearizable"));
     assert_eq!(find("rabia").map(|found| found.name), Some("smr"));
@@ -22,7 +22,7 @@ fn every_store_is_found_by_its_names() {
 #[test]
 fn a_list_needs_a_store_and_distinct_names() {
     assert_eq!(install(Vec::new()), Err(InstallError::Empty));
-    let other = Store::new(kvs_process::store::StoreInfo::named("Gossip"), stores::local::store().architecture());
+    let other = Store::new(kvs_process::store::StoreInfo::named("Gossip"), stores::local::store().config());
     assert_eq!(install([built_in(), vec![other]].concat()), Err(InstallError::SameName("Gossip")));
 }
 

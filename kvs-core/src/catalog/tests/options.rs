@@ -2,28 +2,28 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use kvs_process::options::{Kind, OptionSpec, OptionValue};
-use kvs_process::store::{Architecture, DistinctOptions};
+use kvs_process::store::{ClusterConfig, DistinctOptions};
 
 use crate::catalog;
 
 #[test]
 fn option_values_round_trip() {
     for store in catalog::stores() {
-        let mut architecture = store.architecture();
+        let mut config = store.config();
         // Other stores can have another option with the same name.
-        for (option, _) in store.architecture().options() {
-            let Some(value) = architecture.option(option.name) else {
+        for (option, _) in store.config().options() {
+            let Some(value) = config.option(option.name) else {
                 continue;
             };
-            let before = architecture.clone();
-            assert_eq!(architecture.set(option.name, &value.to_string()), Ok(()));
-            assert_eq!(architecture, before, "setting {} to its current value changed something", option.name);
+            let before = config.clone();
+            assert_eq!(config.set(option.name, &value.to_string()), Ok(()));
+            assert_eq!(config, before, "setting {} to its current value changed something", option.name);
             let Kind::Choice(names) = option.kind else {
                 continue;
             };
             for (name, _) in names {
-                assert_eq!(architecture.set(option.name, name), Ok(()));
-                assert_eq!(architecture.option(option.name), Some(OptionValue::Choice(name)));
+                assert_eq!(config.set(option.name, name), Ok(()));
+                assert_eq!(config.option(option.name), Some(OptionValue::Choice(name)));
             }
         }
     }
@@ -43,7 +43,7 @@ fn some_values(option: &OptionSpec) -> Vec<String> {
 #[test]
 fn any_two_changes_round_trip_as_text() {
     for store in catalog::stores() {
-        let first = store.architecture();
+        let first = store.config();
         for (option, value) in
             first.options().flat_map(|(option, _)| some_values(option).into_iter().map(move |value| (option, value)))
         {
@@ -66,19 +66,19 @@ fn any_two_changes_round_trip_as_text() {
 
 #[test]
 fn order_of_settings_never_changes_the_store() {
-    let settings = |store: &Architecture| -> Vec<(&OptionSpec, String)> {
+    let settings = |config: &ClusterConfig| -> Vec<(&OptionSpec, String)> {
         let of = |option| some_values(option).into_iter().map(move |value| (option, value));
-        store.options().flat_map(|(option, _)| of(option)).collect()
+        config.options().flat_map(|(option, _)| of(option)).collect()
     };
     for info in catalog::stores() {
         let build = |settings: [(&str, &str); 2]| {
-            let (mut store, mut given) = (info.architecture(), DistinctOptions::default());
+            let (mut config, mut given) = (info.config(), DistinctOptions::default());
             for (name, value) in settings {
-                given.take(name, value).and_then(|()| store.set(name, value)).ok()?;
+                given.take(name, value).and_then(|()| config.set(name, value)).ok()?;
             }
-            given.check_effects(&store).ok().map(|()| store)
+            given.check_effects(&config).ok().map(|()| config)
         };
-        let all = settings(&info.architecture());
+        let all = settings(&info.config());
         // These are the options that can add, remove or replace parts.
         let shapes = |option: &OptionSpec| option.group == "Cluster" || matches!(option.kind, Kind::Choice(_));
         for (first, value) in all.iter().filter(|(option, _)| shapes(option)) {
@@ -94,8 +94,8 @@ fn order_of_settings_never_changes_the_store() {
 
 #[test]
 fn invalid_values_get_clear_errors() {
-    let mut architecture = catalog::get("replicated").architecture();
-    let before = architecture.clone();
+    let mut config = catalog::get("replicated").config();
+    let before = config.clone();
     let refusals = [
         ("replicas", "0", "`replicas` must be a number from 1 to 1000, not `0`"),
         ("loss", "200%", "`loss` must be a percentage from 0% to 100%, not `200%`"),
@@ -109,9 +109,9 @@ fn invalid_values_get_clear_errors() {
         ("colour", "red", "the store `gossip` has no option `colour`"),
     ];
     for (name, value, sentence) in refusals {
-        assert_eq!(architecture.set(name, value).map_err(|error| error.to_string()), Err(sentence.into()));
+        assert_eq!(config.set(name, value).map_err(|error| error.to_string()), Err(sentence.into()));
     }
-    assert_eq!(architecture, before);
-    assert_eq!(architecture.set("fanout", "5"), Ok(()));
-    assert!(architecture.validate().is_err());
+    assert_eq!(config, before);
+    assert_eq!(config.set("fanout", "5"), Ok(()));
+    assert!(config.validate().is_err());
 }

@@ -55,9 +55,7 @@ pub use files::Files;
 pub use flat_file::{FlatFileStorage, REPLACEMENT, STORE, unreadable_bytes};
 use kvs_process::disk::StorageFault;
 use kvs_process::model::{Key, Value};
-use kvs_process::store::component::engine::{
-    EmbeddedDbOptions, EngineOptions, FlatFileMode, FlatFileOptions, LineFormat,
-};
+use kvs_process::store::component::engine::EngineOptions;
 pub use memory::InMemoryStorage;
 pub use plan::{BatchEffect, Plan};
 pub use range::KeyRange;

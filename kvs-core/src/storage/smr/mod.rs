@@ -33,12 +33,6 @@ mod snapshot;
 mod state;
 mod store;
 
-use kvs_process::model::{
-    BatchData, BatchOperation, BatchResult, Cause, ChangeNotification, ChangePosition, KVStoreError, PublishedChange,
-    Queued, SubscriptionId,
-};
-use kvs_process::store::component::smr::{Batches, Dates, Eviction, Expiry, KVStoreConfig, Touch};
-
 pub use self::limits::{ENTRY_OVERHEAD, room};
 pub use self::notifications::NotificationBus;
 pub(super) use self::snapshot::Snapshot;

@@ -6,7 +6,7 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::Retries;
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Architecture, Claim, Fault, Figure, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo,
+    Claim, ClusterConfig, Fault, Figure, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo,
     StoreProtocol, Survives, check,
 };
 use strum::VariantNames;
@@ -31,7 +31,7 @@ const INFO: StoreInfo = StoreInfo {
 pub fn store() -> Store {
     // A client retries a write only at its coordinator. With few retries, it soon moves on if the coordinator is down.
     let client = ClientOptions { retries: 3, ..ClientOptions::default() };
-    Store::new(INFO, Architecture { servers: 3, client, ..Architecture::new(Options::default()) })
+    Store::new(INFO, ClusterConfig { servers: 3, client, ..ClusterConfig::new(Options::default()) })
 }
 
 impl StoreProtocol for Options {
@@ -39,27 +39,27 @@ impl StoreProtocol for Options {
         Part::new("majorities", "Majorities")
     }
 
-    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
-        let options = Arc::new((Arc::new(self.clone()), store.server.dedupe));
+    fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
+        let options = Arc::new((Arc::new(self.clone()), config.server.dedupe));
         vec![Server::new::<Abd, _>(options, servers.clone()); servers.len()]
     }
 
-    fn claims(&self, store: &Architecture) -> Vec<Claim> {
-        let (read, write) = self.quorums(store.group_size());
-        if read + write <= store.group_size() {
+    fn claims(&self, config: &ClusterConfig) -> Vec<Claim> {
+        let (read, write) = self.quorums(config.group_size());
+        if read + write <= config.group_size() {
             return Vec::new();
         }
         vec![Claim::new(Guarantee::Linearizability, &[Fault::Wipe]), Claim::new(Guarantee::Durability, &[Fault::Wipe])]
     }
 
-    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
-        for servers in store.groups() {
-            list.add_for(servers, AbdInvariants::new(self, store.group_size()));
+    fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
+        for servers in config.groups() {
+            list.add_for(servers, AbdInvariants::new(self, config.group_size()));
         }
     }
 
-    fn survives(&self, store: &Architecture) -> Option<Survives> {
-        let (read, write) = Self::quorums(self, store.group_size());
+    fn survives(&self, config: &ClusterConfig) -> Option<Survives> {
+        let (read, write) = Self::quorums(self, config.group_size());
         Some(Survives::AllBut(read.max(write)))
     }
 
@@ -84,8 +84,8 @@ impl StoreProtocol for Options {
         Role::Replica
     }
 
-    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
-        let servers = store.group_size();
+    fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
+        let servers = config.group_size();
         check((3..=9).contains(&servers), || format!("ABD registers need 3 to 9 replicas, not {servers}"))?;
         let largest = self.read_quorum.max(self.write_quorum);
         check(largest <= servers, || format!("a quorum of {largest} needs {largest} replicas, and there are {servers}"))

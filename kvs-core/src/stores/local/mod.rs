@@ -9,7 +9,7 @@ use kvs_process::options::Options;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Architecture, Claim, Fault, Figure, Guarantee, Part, Properties, Store, StoreInfo, StoreProtocol, Survives,
+    Claim, ClusterConfig, Fault, Figure, Guarantee, Part, Properties, Store, StoreInfo, StoreProtocol, Survives,
 };
 
 use self::invariants::LocalInvariants;
@@ -29,7 +29,7 @@ const INFO: StoreInfo = StoreInfo {
 
 /// Returns the store with its default options.
 pub fn store() -> Store {
-    Store::new(INFO, Architecture::new(Unreplicated))
+    Store::new(INFO, ClusterConfig::new(Unreplicated))
 }
 
 /// The protocol of stores with one copy of each key: its server executes requests as they arrive.
@@ -43,25 +43,25 @@ impl StoreProtocol for Unreplicated {
         Part::new("none", "None")
     }
 
-    fn build(&self, store: &Architecture, _servers: &Arc<[NodeId]>) -> Vec<Server> {
-        direct_servers(store, None)
+    fn build(&self, config: &ClusterConfig, _servers: &Arc<[NodeId]>) -> Vec<Server> {
+        direct_servers(config, None)
     }
 
-    fn claims(&self, store: &Architecture) -> Vec<Claim> {
-        let ended_by: &[Fault] = if store.server.journal { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
+    fn claims(&self, config: &ClusterConfig) -> Vec<Claim> {
+        let ended_by: &[Fault] = if config.server.journal { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
         let lost_by = [ended_by, &[Fault::DamagedDisk]].concat();
         vec![Claim::new(Guarantee::Linearizability, ended_by), Claim::new(Guarantee::Durability, &lost_by)]
     }
 
-    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
+    fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
         list.add(ClientTableInvariants::new(None));
-        match &store.sharding {
-            Some(shards) => list.add(ShardingInvariants::new(store, shards)),
-            None => list.add(LocalInvariants::new(&store.server)),
+        match &config.sharding {
+            Some(shards) => list.add(ShardingInvariants::new(config, shards)),
+            None => list.add(LocalInvariants::new(&config.server)),
         }
     }
 
-    fn survives(&self, _store: &Architecture) -> Option<Survives> {
+    fn survives(&self, _config: &ClusterConfig) -> Option<Survives> {
         Some(Survives::TransientFaults)
     }
 

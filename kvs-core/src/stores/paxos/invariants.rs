@@ -22,7 +22,7 @@ use kvs_process::replication::{LogCommand, ReadMode};
 use kvs_process::store::invariant::{
     Checked, ClusterView, Facts, Invariant, Loss, PreviousStates, Step, WorldEvent, check, violated, violated_at,
 };
-use kvs_process::store::{Architecture, Node, Role};
+use kvs_process::store::{ClusterConfig, Node, Role};
 use kvs_process::time::Instant;
 
 use super::leader::Leader;
@@ -106,14 +106,14 @@ impl Invariant for PaxosInvariants {
 }
 
 impl PaxosInvariants {
-    pub(super) fn new(options: &PaxosConfig, architecture: &Architecture, nodes: &Range<u32>) -> Self {
-        let is_replica = |node: &NodeId| matches!(architecture.role(*node), Role::Replica | Role::Server);
+    pub(super) fn new(options: &PaxosConfig, config: &ClusterConfig, nodes: &Range<u32>) -> Self {
+        let is_replica = |node: &NodeId| matches!(config.role(*node), Role::Replica | Role::Server);
         let replicas = nodes.clone().map(NodeId).filter(is_replica).collect();
         Self {
             f: options.f,
             nodes: nodes.clone(),
             replicas,
-            reference: Reference::new(first_group(architecture, NodeId(nodes.start))),
+            reference: Reference::new(first_group(config, NodeId(nodes.start))),
             trusts_clocks: options.reads == ReadMode::Lease,
             ..Self::default()
         }

@@ -5,7 +5,7 @@ use kvs_process::client::ClientOptions;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Architecture, Claim, Figure, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol, Survives, check,
+    Claim, ClusterConfig, Figure, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol, Survives, check,
 };
 use kvs_process::time::Span;
 use strum::VariantNames;
@@ -30,9 +30,9 @@ const INFO: StoreInfo = StoreInfo {
 
 /// Returns the store with its default options.
 pub fn store() -> Store {
-    let config = PaxosConfig::default();
+    let options = PaxosConfig::default();
     let client = ClientOptions { retry_after: Span::from_ms(500), retries: 20, ..ClientOptions::default() };
-    Store::new(INFO, Architecture { servers: config.nodes(), client, ..Architecture::new(config) })
+    Store::new(INFO, ClusterConfig { servers: options.nodes(), client, ..ClusterConfig::new(options) })
 }
 
 impl StoreProtocol for PaxosConfig {
@@ -40,28 +40,28 @@ impl StoreProtocol for PaxosConfig {
         Part::new("multi-paxos", "Multi-Paxos")
     }
 
-    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
-        let (config, cluster) = (Arc::new(self.clone()), Arc::new(Cluster::new(self, servers)));
-        let instance = Arc::new(Instance { config: config.clone(), cluster: cluster.clone() });
+    fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
+        let (options, cluster) = (Arc::new(self.clone()), Arc::new(Cluster::new(self, servers)));
+        let instance = Arc::new(Instance { config: options.clone(), cluster: cluster.clone() });
         let server = |(me, index): (&NodeId, u32)| match self.role(index, self.nodes()) {
             Role::Proposer => Server::new::<Proposer, _>(instance.clone(), servers.clone()).without_values(),
             Role::Acceptor => Server::new::<Acceptor, _>(instance.clone(), servers.clone()).without_values(),
             Role::Proxy => Server::new::<Proxy, _>(instance.clone(), servers.clone()).without_values(),
-            Role::Server => replicated_log(store, *me, servers, AllRoles::new(&instance, *me)),
-            _ => replicated_log(store, *me, servers, Replica::new(config.clone(), cluster.clone())),
+            Role::Server => replicated_log(config, *me, servers, AllRoles::new(&instance, *me)),
+            _ => replicated_log(config, *me, servers, Replica::new(options.clone(), cluster.clone())),
         };
         servers.iter().zip(0..).map(server).collect()
     }
 
-    fn claims(&self, _store: &Architecture) -> Vec<Claim> {
+    fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
         Claim::of_log(self.reads)
     }
 
-    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
-        add_log_invariants(self, store, list, PaxosInvariants::new);
+    fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
+        add_log_invariants(self, config, list, PaxosInvariants::new);
     }
 
-    fn survives(&self, _store: &Architecture) -> Option<Survives> {
+    fn survives(&self, _config: &ClusterConfig) -> Option<Survives> {
         // Acceptors forget the slots that f + 1 replicas have in their snapshots, so no more than f may be lost.
         let keeps_a_snapshot = Survives::AnyMinority.losses(self.replicas as usize) <= self.f as usize;
         (self.backoff && keeps_a_snapshot).then_some(Survives::AnyMinority)
@@ -94,12 +94,12 @@ impl StoreProtocol for PaxosConfig {
         self.replicas = replicas;
     }
 
-    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
+    fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
         const PARTS_MAX: u32 = 9;
-        check(self.roles == Roles::Separate || store.sharding.is_none(), || {
+        check(self.roles == Roles::Separate || config.sharding.is_none(), || {
             "roles=together needs a store without shards".into()
         })?;
-        check(store.group_size() == self.nodes(), || {
+        check(config.group_size() == self.nodes(), || {
             "the number of servers doesn't match the proposers, acceptors, replicas and proxies".into()
         })?;
         let (f, least) = (self.f, self.f + 1);

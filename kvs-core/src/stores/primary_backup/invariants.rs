@@ -19,7 +19,7 @@ use core::ops::Range;
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::model::{ClientId, KVSOperation, Request, RequestId, Response};
 use kvs_process::process::{NodeId, Server};
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{
     Checked, ClusterView, Facts, Invariant, PreviousStates, Step, check, violated, violated_at,
 };
@@ -133,18 +133,18 @@ impl Invariant for PrimaryBackupInvariants {
 }
 
 impl PrimaryBackupInvariants {
-    pub(super) fn new(options: &Options, architecture: &Architecture, servers: &Range<u32>) -> Self {
+    pub(super) fn new(options: &Options, config: &ClusterConfig, servers: &Range<u32>) -> Self {
         Self {
             servers: servers.clone(),
-            is_shard: architecture.has_groups(),
-            dedupe: architecture.server.dedupe,
+            is_shard: config.has_groups(),
+            dedupe: config.server.dedupe,
             is_chain: options.form == Form::Chain,
             reads_alone: options.reads == Reads::Lease
                 || options.form == Form::Chain && options.reads != Reads::InOrder,
             trusts_clocks: options.reads == Reads::Lease,
             // The first view has no earlier state to take over.
             in_place: [FIRST_VIEW].into(),
-            service: architecture.view_service(NodeId(servers.start)),
+            service: config.view_service(NodeId(servers.start)),
             ..Self::default()
         }
     }
@@ -385,10 +385,10 @@ fn newest_primary<'a>(
 ///
 /// This doesn't rely on what the view service or the servers claim: it looks for the state in the servers themselves.
 /// Only a server that has crashed may lack it. A member that has been up since it was named must have it.
-pub(super) fn is_stuck(architecture: &Architecture, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
+pub(super) fn is_stuck(config: &ClusterConfig, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
     let part = |node: NodeId| parts(cluster, servers).find(|(other, ..)| *other == node).map(|(.., part)| part);
     if let Some(service) =
-        architecture.view_service(NodeId(servers.start)).and_then(|node| cluster.node(node).get::<ViewService>())
+        config.view_service(NodeId(servers.start)).and_then(|node| cluster.node(node).get::<ViewService>())
     {
         let view = service.view();
         let (needed, candidates) = if service.acked() { (view.number, usize::MAX) } else { (view.from, 1) };

@@ -6,7 +6,7 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::invariant::{ClusterView, InvariantList};
 use kvs_process::store::{
-    Architecture, Claim, Fault, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol,
+    Claim, ClusterConfig, Fault, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol,
     Survives, check,
 };
 use strum::VariantNames;
@@ -29,8 +29,8 @@ const INFO: StoreInfo = StoreInfo {
 
 /// Returns the store with its default options.
 pub fn store() -> Store {
-    let primary_backup = Architecture::new(Options::default());
-    Store::new(INFO, Architecture { servers: 4, routing: RoutingOptions::Leader, ..primary_backup })
+    let primary_backup = ClusterConfig::new(Options::default());
+    Store::new(INFO, ClusterConfig { servers: 4, routing: RoutingOptions::Leader, ..primary_backup })
 }
 
 impl StoreProtocol for Options {
@@ -41,20 +41,20 @@ impl StoreProtocol for Options {
         }
     }
 
-    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
+    fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
         let options = Arc::new(self.clone());
         let service = if self.views == Views::Service { servers.last().copied() } else { None };
         let replicas: Arc<[NodeId]> = servers.iter().copied().filter(|server| Some(*server) != service).collect();
         let replica = |me: &NodeId| {
             let mut replica = PrimaryBackup::new(options.clone(), replicas.clone(), service, *me);
-            replica.has_subscriptions = store.smr().is_some_and(|config| config.enable_notifications);
-            replicated_log(store, *me, servers, replica)
+            replica.has_subscriptions = config.smr().is_some_and(|smr| smr.enable_notifications);
+            replicated_log(config, *me, servers, replica)
         };
         let service = service.map(|_| Server::new::<ViewService, _>(options.clone(), servers.clone()).without_values());
         replicas.iter().map(replica).chain(service).collect()
     }
 
-    fn claims(&self, _store: &Architecture) -> Vec<Claim> {
+    fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
         // When all servers with the current state have lost it, the store stops answering: writes are lost, but no
         // reply is wrong.
         let lost_by: &[Fault] = if self.journal { &[Fault::Wipe] } else { &[Fault::LostMemory, Fault::Wipe] };
@@ -63,15 +63,15 @@ impl StoreProtocol for Options {
         vec![Claim::new(Guarantee::Linearizability, ended_by), Claim::new(Guarantee::Durability, lost_by)]
     }
 
-    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
-        add_log_invariants(self, store, list, PrimaryBackupInvariants::new);
+    fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
+        add_log_invariants(self, config, list, PrimaryBackupInvariants::new);
     }
 
-    fn is_stuck(&self, store: &Architecture, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
-        is_stuck(store, servers, cluster)
+    fn is_stuck(&self, config: &ClusterConfig, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
+        is_stuck(config, servers, cluster)
     }
 
-    fn survives(&self, _store: &Architecture) -> Option<Survives> {
+    fn survives(&self, _config: &ClusterConfig) -> Option<Survives> {
         // Without a view service, only an administrator can replace a server.
         Some(if self.views == Views::Service { Survives::AllBut(2) } else { Survives::TransientFaults })
     }
@@ -93,12 +93,12 @@ impl StoreProtocol for Options {
         if self.views == Views::Service && index + 1 == servers { Role::ViewService } else { Role::Server }
     }
 
-    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
+    fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
         let has_service = self.views == Views::Service;
         check(self.reads != Reads::Lease || has_service, || {
             "primary-reads=lease needs views=service: only the view service grants leases".into()
         })?;
-        let servers = store.group_size() - u32::from(has_service);
+        let servers = config.group_size() - u32::from(has_service);
         check((2..=5).contains(&servers), || {
             format!("a primary-backup store needs 2 to 5 replicas besides the view service, not {servers}")
         })

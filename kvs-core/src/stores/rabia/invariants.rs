@@ -19,7 +19,7 @@ use kvs_process::data::SortedMap;
 use kvs_process::model::{KVSOperation, RequestId};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::replication::{LogCommand, majority};
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{Checked, Facts, Invariant, Loss, Step, WorldEvent, check, violated};
 
 use super::agreement::Parameters;
@@ -82,8 +82,8 @@ impl Invariant for RabiaInvariants {
 }
 
 impl RabiaInvariants {
-    pub(super) fn new(options: &RabiaOptions, architecture: &Architecture, servers: &Range<u32>) -> Self {
-        let may_repeat = (options.batch_max > 1 && architecture.server.dedupe) || architecture.has_groups();
+    pub(super) fn new(options: &RabiaOptions, config: &ClusterConfig, servers: &Range<u32>) -> Self {
+        let may_repeat = (options.batch_max > 1 && config.server.dedupe) || config.has_groups();
         Self { options: options.clone(), replicas: servers.end - servers.start, may_repeat, ..Self::default() }
     }
 

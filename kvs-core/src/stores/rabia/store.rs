@@ -6,7 +6,7 @@ use kvs_process::replication::ReadMode;
 use kvs_process::store::component::smr::KVStoreConfig;
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Architecture, Claim, OptionError, Part, Properties, Role, StorageOptions, Store, StoreInfo, StoreProtocol,
+    Claim, ClusterConfig, OptionError, Part, Properties, Role, StorageOptions, Store, StoreInfo, StoreProtocol,
     Survives, check,
 };
 use strum::VariantNames;
@@ -32,7 +32,7 @@ const INFO: StoreInfo = StoreInfo {
 /// Returns the store with its default options.
 pub fn store() -> Store {
     let storage = StorageOptions::Smr(KVStoreConfig::default());
-    Store::new(INFO, Architecture { servers: 3, clients: 3, storage, ..Architecture::new(RabiaOptions::default()) })
+    Store::new(INFO, ClusterConfig { servers: 3, clients: 3, storage, ..ClusterConfig::new(RabiaOptions::default()) })
 }
 
 impl StoreProtocol for RabiaOptions {
@@ -40,22 +40,22 @@ impl StoreProtocol for RabiaOptions {
         Part::new("rabia", "Rabia")
     }
 
-    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
+    fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
         let options = Arc::new(self.clone());
         let server =
-            |me: &NodeId| replicated_log(store, *me, servers, Rabia::new(options.clone(), servers.clone(), *me));
+            |me: &NodeId| replicated_log(config, *me, servers, Rabia::new(options.clone(), servers.clone(), *me));
         servers.iter().map(server).collect()
     }
 
-    fn claims(&self, _store: &Architecture) -> Vec<Claim> {
+    fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
         Claim::of_log(self.reads)
     }
 
-    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
-        add_log_invariants(self, store, list, RabiaInvariants::new);
+    fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
+        add_log_invariants(self, config, list, RabiaInvariants::new);
     }
 
-    fn survives(&self, _store: &Architecture) -> Option<Survives> {
+    fn survives(&self, _config: &ClusterConfig) -> Option<Survives> {
         Some(Survives::AnyMinority)
     }
 
@@ -73,9 +73,9 @@ impl StoreProtocol for RabiaOptions {
         Role::Replica
     }
 
-    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
-        check((3..=7).contains(&store.group_size()), || {
-            format!("Rabia needs 3 to 7 replicas, not {}", store.group_size())
+    fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
+        check((3..=7).contains(&config.group_size()), || {
+            format!("Rabia needs 3 to 7 replicas, not {}", config.group_size())
         })?;
         check(matches!(self.reads, ReadMode::Log | ReadMode::Local), || {
             "Rabia has no leader and no leases: reads must be log or local".into()

@@ -26,7 +26,7 @@ use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::disk::Disk;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::replication::{LogCommand, Members, ReadMode};
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{
     Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
 };
@@ -140,8 +140,8 @@ impl Invariant for RaftInvariants {
 }
 
 impl RaftInvariants {
-    pub(super) fn new(options: &RaftOptions, architecture: &Architecture, servers: &Range<u32>) -> Self {
-        let reference = Reference::new(first_group(architecture, NodeId(servers.start)));
+    pub(super) fn new(options: &RaftOptions, config: &ClusterConfig, servers: &Range<u32>) -> Self {
+        let reference = Reference::new(first_group(config, NodeId(servers.start)));
         Self {
             servers: servers.clone(),
             first_members: Members::new(0, (servers.start..servers.end - options.spares).map(NodeId)),

@@ -5,7 +5,7 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::invariant::{ConsensusInvariants, InvariantList};
 use kvs_process::store::{
-    Architecture, Claim, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, Survives, check,
+    Claim, ClusterConfig, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, Survives, check,
 };
 use strum::VariantNames;
 
@@ -27,8 +27,8 @@ const INFO: StoreInfo = StoreInfo {
 
 /// Returns the store with its default options.
 pub fn store() -> Store {
-    let raft = Architecture::new(RaftOptions::default());
-    Store::new(INFO, Architecture { servers: 3, routing: RoutingOptions::Leader, ..raft })
+    let raft = ClusterConfig::new(RaftOptions::default());
+    Store::new(INFO, ClusterConfig { servers: 3, routing: RoutingOptions::Leader, ..raft })
 }
 
 impl StoreProtocol for RaftOptions {
@@ -36,25 +36,25 @@ impl StoreProtocol for RaftOptions {
         Part::new("raft", "Raft")
     }
 
-    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
+    fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
         let options = Arc::new(self.clone());
         let server =
-            |me: &NodeId| replicated_log(store, *me, servers, Raft::new(options.clone(), servers.clone(), *me));
+            |me: &NodeId| replicated_log(config, *me, servers, Raft::new(options.clone(), servers.clone(), *me));
         servers.iter().map(server).collect()
     }
 
-    fn claims(&self, _store: &Architecture) -> Vec<Claim> {
+    fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
         Claim::of_log(self.reads)
     }
 
-    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
-        for servers in store.groups() {
+    fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
+        for servers in config.groups() {
             list.add_for(servers, ConsensusInvariants::default());
         }
-        add_log_invariants(self, store, list, RaftInvariants::new);
+        add_log_invariants(self, config, list, RaftInvariants::new);
     }
 
-    fn survives(&self, _store: &Architecture) -> Option<Survives> {
+    fn survives(&self, _config: &ClusterConfig) -> Option<Survives> {
         Some(Survives::AnyMinority)
     }
 
@@ -70,9 +70,9 @@ impl StoreProtocol for RaftOptions {
         }
     }
 
-    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
+    fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
         const SERVERS_MAX: u32 = 9;
-        let (servers, heartbeat, timeout) = (store.group_size(), self.heartbeat, self.election_timeout);
+        let (servers, heartbeat, timeout) = (config.group_size(), self.heartbeat, self.election_timeout);
         check(self.spares < servers, || {
             "spares must be fewer than all servers: Raft needs at least one member".into()
         })?;

@@ -11,7 +11,7 @@ use kvs_process::routing::RoutingOptions;
 use kvs_process::store::component::values::{Timestamps, Values};
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Architecture, Claim, Fault, Guarantee, Names, OptionError, Part, Properties, Role, StorageOptions, Store,
+    Claim, ClusterConfig, Fault, Guarantee, Names, OptionError, Part, Properties, Role, StorageOptions, Store,
     StoreInfo, StoreProtocol, Survives, check,
 };
 use kvs_process::time::Span;
@@ -39,7 +39,7 @@ const INFO: StoreInfo = StoreInfo {
 /// Returns the store with its default options.
 pub fn store() -> Store {
     let storage = StorageOptions::Lattice(Values::MvRegister);
-    Store::new(INFO, Architecture { servers: 3, storage, ..Architecture::new(GossipConfig::default()) })
+    Store::new(INFO, ClusterConfig { servers: 3, storage, ..ClusterConfig::new(GossipConfig::default()) })
 }
 
 impl StoreProtocol for GossipConfig {
@@ -47,24 +47,24 @@ impl StoreProtocol for GossipConfig {
         Part::new("gossip", "Gossip")
     }
 
-    fn build(&self, store: &Architecture, _servers: &Arc<[NodeId]>) -> Vec<Server> {
-        direct_servers(store, Some(self))
+    fn build(&self, config: &ClusterConfig, _servers: &Arc<[NodeId]>) -> Vec<Server> {
+        direct_servers(config, Some(self))
     }
 
-    fn claims(&self, store: &Architecture) -> Vec<Claim> {
+    fn claims(&self, config: &ClusterConfig) -> Vec<Claim> {
         // Without a journal, a crash loses the writes that only the crashed replica had.
-        let crashes: &[Fault] = if store.server.journal { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
+        let crashes: &[Fault] = if config.server.journal { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
         // A write with the timestamp of a slow clock loses to older writes, and one with an equal timestamp can.
-        let clocks: &[Fault] = if trusts_clocks(store) { &[Fault::Skew, Fault::Tie] } else { &[] };
+        let clocks: &[Fault] = if trusts_clocks(config) { &[Fault::Skew, Fault::Tie] } else { &[] };
         // A replica with a damaged disk stays down, with the writes that only it has.
         let lost_by = [crashes, clocks, &[Fault::DamagedDisk]].concat();
         // If a write is lost, sites that never had it hold back the writes that depend on it.
-        let parted_by = if checks_dependencies(store) { crashes } else { &[] };
+        let parted_by = if checks_dependencies(config) { crashes } else { &[] };
         let mut claims =
             vec![Claim::new(Guarantee::Convergence, parted_by), Claim::new(Guarantee::Durability, &lost_by)];
-        if let Some(guarantee) = causal_guarantee(store) {
+        if let Some(guarantee) = causal_guarantee(config) {
             claims.push(Claim::new(guarantee, crashes));
-        } else if store.routing != RoutingOptions::RoundRobin && store.custom.router.is_none() {
+        } else if config.routing != RoutingOptions::RoundRobin && config.custom.router.is_none() {
             // A client that stays with one replica reads at least what that replica has shown before.
             let ended_by = [&[Fault::Crash, Fault::Wipe, Fault::Roaming, Fault::Resharding], clocks].concat();
             claims.push(Claim::new(Guarantee::ReadYourWrites, &ended_by));
@@ -73,21 +73,21 @@ impl StoreProtocol for GossipConfig {
         claims
     }
 
-    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
+    fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
         list.add(ClientTableInvariants::new(None));
-        list.add(GossipInvariants::new(self, &store.server));
-        if checks_dependencies(store) {
-            list.add(SiteInvariants::new(store));
+        list.add(GossipInvariants::new(self, &config.server));
+        if checks_dependencies(config) {
+            list.add(SiteInvariants::new(config));
         }
-        if let Some(shards) = &store.sharding {
-            list.add(ShardingInvariants::new(store, shards));
+        if let Some(shards) = &config.sharding {
+            list.add(ShardingInvariants::new(config, shards));
         }
     }
 
-    fn survives(&self, store: &Architecture) -> Option<Survives> {
+    fn survives(&self, config: &ClusterConfig) -> Option<Survives> {
         // A request can wait for a cause that only one replica has, or for keys that one has yet to hand over.
-        let may_wait = self.delivery == Delivery::Causal || checks_dependencies(store) || store.sharding.is_some();
-        let clients_stay = store.routing == RoutingOptions::Sticky && store.custom.router.is_none();
+        let may_wait = self.delivery == Delivery::Causal || checks_dependencies(config) || config.sharding.is_some();
+        let clients_stay = config.routing == RoutingOptions::Sticky && config.custom.router.is_none();
         Some(match (may_wait, clients_stay) {
             (false, _) => Survives::AllBut(1),
             (true, true) => Survives::AllButOwnSite,
@@ -113,15 +113,15 @@ impl StoreProtocol for GossipConfig {
         Role::Replica
     }
 
-    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
+    fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
         let is_causal = self.delivery == Delivery::Causal;
-        check(!store.server.journal || !is_causal, || {
+        check(!config.server.journal || !is_causal, || {
             "delivery=causal needs journal=off: the journal doesn't include updates from other replicas".into()
         })?;
-        let others = store.sites().saturating_sub(1);
+        let others = config.sites().saturating_sub(1);
         let fanout = self.gossip_fanout;
         check(!self.rumor_mongering || fanout <= others.max(1), || {
-            let first = Names::new(store);
+            let first = Names::new(config);
             let first = first.name(NodeId(0));
             format!("fanout ({fanout}) must not exceed the number of other replicas: {first} has {others}")
         })?;
@@ -131,7 +131,7 @@ impl StoreProtocol for GossipConfig {
         check(!is_causal, || {
             "certificates=limited needs delivery=eventual: causal delivery keeps every update".into()
         })?;
-        check(store.storage == StorageOptions::Lattice(Values::Lww), || {
+        check(config.storage == StorageOptions::Lattice(Values::Lww), || {
             "certificates=limited needs values=lww: tombstones are compared by timestamp".into()
         })?;
         let (age, round) = (self.certificates.age, self.slowest_round());
@@ -150,18 +150,18 @@ impl GossipConfig {
 }
 
 /// Whether wall clocks alone decide which of two values is newer.
-fn trusts_clocks(store: &Architecture) -> bool {
+fn trusts_clocks(config: &ClusterConfig) -> bool {
     let has_wall_clock_stamps =
-        store.storage == StorageOptions::Lattice(Values::Lww) && store.server.timestamps == Timestamps::WallClock;
+        config.storage == StorageOptions::Lattice(Values::Lww) && config.server.timestamps == Timestamps::WallClock;
     // With causal delivery, a replica has seen everything that its client has seen, and assigns a later timestamp.
-    has_wall_clock_stamps && !store.properties().delivers_causally
+    has_wall_clock_stamps && !config.properties().delivers_causally
 }
 
 /// Returns the kind of causal consistency that the store has, if any.
-fn causal_guarantee(store: &Architecture) -> Option<Guarantee> {
+fn causal_guarantee(config: &ClusterConfig) -> Option<Guarantee> {
     // Updates of other shards are not delivered, so causal delivery works only without shards.
-    let delivers_all = store.properties().delivers_causally && store.sharding.is_none();
-    match store.storage {
+    let delivers_all = config.properties().delivers_causally && config.sharding.is_none();
+    match config.storage {
         StorageOptions::Lattice(Values::CausalWrapper) => Some(Guarantee::CausalConvergence),
         StorageOptions::Lattice(Values::Lww) if delivers_all => Some(Guarantee::CausalConvergence),
         // Siblings converge without an order of concurrent writes. A put survives each concurrent delete, and if two

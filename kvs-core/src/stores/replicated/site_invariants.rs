@@ -8,7 +8,7 @@ use kvs_process::data::SortedSet;
 use kvs_process::message::{Message, sharding};
 use kvs_process::model::{CausalVersion, Key};
 use kvs_process::process::NodeId;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{
     Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, violated, violated_at,
 };
@@ -72,9 +72,9 @@ impl Invariant for SiteInvariants {
 }
 
 impl SiteInvariants {
-    pub(super) fn new(store: &Architecture) -> Self {
+    pub(super) fn new(config: &ClusterConfig) -> Self {
         Self {
-            sites: store.sites(),
+            sites: config.sites(),
             crashed: SortedSet::new(),
             has_resharded: false,
             visible: PreviousStates::default(),

@@ -27,7 +27,7 @@ use kvs_process::routing::view::{ShardName, View};
 use kvs_process::store::invariant::{
     Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, violated, violated_at,
 };
-use kvs_process::store::{Architecture, Shards};
+use kvs_process::store::{ClusterConfig, Shards};
 
 use crate::gossip;
 use crate::sharding::{Ownership, Sharding, digest};
@@ -206,11 +206,11 @@ impl Invariant for ShardingInvariants {
 }
 
 impl ShardingInvariants {
-    pub(in crate::stores) fn new(architecture: &Architecture, shards: &Shards) -> Self {
-        let first = architecture.first_map();
+    pub(in crate::stores) fn new(config: &ClusterConfig, shards: &Shards) -> Self {
+        let first = config.first_map();
         let views = SortedMap::from([(1, first.view().clone())]);
         let is_ring = matches!(shards.options.placement, Placement::Ring(_));
-        let is_single = architecture.protocol.downcast_ref::<gossip::GossipConfig>().is_none();
+        let is_single = config.protocol.downcast_ref::<gossip::GossipConfig>().is_none();
         Self {
             first,
             is_ring,
@@ -220,7 +220,7 @@ impl ShardingInvariants {
             maps: SortedMap::new(),
             arrived: SortedMap::new(),
             refused: SortedMap::new(),
-            forwarded: architecture.server.journal.then(SortedMap::new),
+            forwarded: config.server.journal.then(SortedMap::new),
             down: SortedMap::new(),
             handoffs: SortedMap::new(),
             handed_over: SortedSet::new(),

@@ -17,5 +17,5 @@ const INFO: StoreInfo = StoreInfo {
 
 /// Returns the store with its default options.
 pub fn store() -> Store {
-    Store::new(INFO, super::local::store().architecture().sharded(Shards::default()))
+    Store::new(INFO, super::local::store().config().sharded(Shards::default()))
 }

@@ -13,7 +13,7 @@ use kvs_process::message::{Message, sharding};
 use kvs_process::model::{Key, RequestId};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::view::ShardName;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{
     Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
 };
@@ -123,11 +123,11 @@ impl Invariant for GroupInvariants {
 }
 
 impl GroupInvariants {
-    pub(in crate::stores) fn new(protocol: Arc<dyn LogProtocol>, architecture: &Architecture) -> Self {
+    pub(in crate::stores) fn new(protocol: Arc<dyn LogProtocol>, config: &ClusterConfig) -> Self {
         Self {
             protocol,
             groups: SortedMap::new(),
-            are_single: architecture.groups().any(|servers| servers.len() == 1),
+            are_single: config.groups().any(|servers| servers.len() == 1),
             restarted: SortedSet::new(),
             past: PreviousStates::default(),
             writes: SortedMap::new(),

@@ -25,7 +25,7 @@ const INFO: StoreInfo = StoreInfo {
 
 /// Returns the store with its default options.
 pub fn store() -> Store {
-    Store::new(INFO, super::raft::store().architecture().sharded(Shards { replicas: 3, ..Shards::default() }))
+    Store::new(INFO, super::raft::store().config().sharded(Shards { replicas: 3, ..Shards::default() }))
 }
 
 /// The protocols that the servers of a shard can use to agree on an order.

@@ -16,7 +16,7 @@ use kvs_process::message::Message;
 use kvs_process::model::{KVSOperation, Request, RequestId, Response};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::replication::ReadMode;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{
     Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
 };
@@ -143,7 +143,7 @@ impl Invariant for LogInvariants {
 }
 
 impl LogInvariants {
-    pub(super) fn new(protocol: Arc<dyn LogProtocol>, architecture: &Architecture, servers: &Range<u32>) -> Self {
+    pub(super) fn new(protocol: Arc<dyn LogProtocol>, config: &ClusterConfig, servers: &Range<u32>) -> Self {
         Self {
             protocol,
             servers: servers.clone(),
@@ -154,8 +154,8 @@ impl LogInvariants {
             answers: SortedMap::new(),
             newest: 0,
             asked: SortedMap::new(),
-            are_reads_fresh: architecture.reads() != Some(ReadMode::Local),
-            trusts_clocks: architecture.reads() == Some(ReadMode::Lease),
+            are_reads_fresh: config.reads() != Some(ReadMode::Local),
+            trusts_clocks: config.reads() == Some(ReadMode::Lease),
             reads: Vec::new(),
             crashed_alone: Vec::new(),
         }

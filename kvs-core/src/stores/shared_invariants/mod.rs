@@ -17,7 +17,7 @@ use kvs_process::disk::{CrashFate, Disk};
 use kvs_process::model::Key;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::random::Odometer;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{ClusterView, Invariant, InvariantList};
 use log::LogInvariants;
 use notices::NoticeInvariants;
@@ -89,25 +89,25 @@ pub(super) struct Decided {
 /// of servers.
 pub(super) fn add_log_invariants<P: LogProtocol + Clone, I: Invariant + 'static>(
     protocol: &P,
-    store: &Architecture,
+    config: &ClusterConfig,
     list: &mut InvariantList,
-    own: impl Fn(&P, &Architecture, &Range<u32>) -> I,
+    own: impl Fn(&P, &ClusterConfig, &Range<u32>) -> I,
 ) {
     let shared = || -> Arc<dyn LogProtocol> { Arc::new(protocol.clone()) };
     list.add(ClientTableInvariants::new(Some(shared())));
-    if let Some(shards) = &store.sharding {
-        list.add(ShardingInvariants::new(store, shards));
-        list.add(GroupInvariants::new(shared(), store));
+    if let Some(shards) = &config.sharding {
+        list.add(ShardingInvariants::new(config, shards));
+        list.add(GroupInvariants::new(shared(), config));
     }
-    if store.smr().is_some_and(|config| config.enable_notifications) {
+    if config.smr().is_some_and(|smr| smr.enable_notifications) {
         list.add(NoticeInvariants::default());
     }
-    if let Some(options) = store.transactions() {
+    if let Some(options) = config.transactions() {
         list.add(TransactionInvariants::new(shared(), options.isolation));
     }
-    for servers in store.groups() {
-        list.add_for(servers.clone(), own(protocol, store, &servers));
-        list.add_for(servers.clone(), LogInvariants::new(shared(), store, &servers));
+    for servers in config.groups() {
+        list.add_for(servers.clone(), own(protocol, config, &servers));
+        list.add_for(servers.clone(), LogInvariants::new(shared(), config, &servers));
     }
 }
 

@@ -3,7 +3,7 @@
 pub(super) mod invariants;
 
 use kvs_process::store::component::transactions::TransactionOptions;
-use kvs_process::store::{Architecture, Shards, StorageOptions, Store, StoreInfo};
+use kvs_process::store::{ClusterConfig, Shards, StorageOptions, Store, StoreInfo};
 
 const INFO: StoreInfo = StoreInfo {
     protocols: Some(&super::sharded_raft::ORDERING),
@@ -20,6 +20,6 @@ const INFO: StoreInfo = StoreInfo {
 /// Returns the store with its default options.
 pub fn store() -> Store {
     let storage = StorageOptions::Transactions(TransactionOptions::default());
-    let raft = Architecture { storage, ..super::raft::store().architecture() };
+    let raft = ClusterConfig { storage, ..super::raft::store().config() };
     Store::new(INFO, raft.sharded(Shards { spares: 0, replicas: 1, ..Shards::default() }))
 }

@@ -12,7 +12,7 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::store::component::versioned::VersionedOptions;
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Architecture, Claim, Fault, Guarantee, Part, Properties, StorageOptions, Store, StoreInfo, StoreProtocol, Survives,
+    Claim, ClusterConfig, Fault, Guarantee, Part, Properties, StorageOptions, Store, StoreInfo, StoreProtocol, Survives,
 };
 
 use self::invariants::VersionedInvariants;
@@ -33,7 +33,7 @@ const INFO: StoreInfo = StoreInfo {
 pub fn store() -> Store {
     let storage = StorageOptions::Versioned(VersionedOptions::default());
     let client = ClientOptions { clerk: Some(ClerkOptions::default()), ..ClientOptions::default() };
-    Store::new(INFO, Architecture { storage, client, ..Architecture::new(ConditionalPuts) })
+    Store::new(INFO, ClusterConfig { storage, client, ..ClusterConfig::new(ConditionalPuts) })
 }
 
 /// The protocol of a server of versioned values. Its options are those of its storage.
@@ -47,28 +47,28 @@ impl StoreProtocol for ConditionalPuts {
         Part::new("versions", "None")
     }
 
-    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
-        let engine = store.custom.engine.as_deref().and_then(|engine| engine.downcast_ref()).cloned();
-        debug_assert_eq!(engine.is_some(), store.custom.engine.is_some(), "it must be a `Part<dyn CustomEngine>`");
-        let options = (store.versioned().copied().unwrap_or_default(), engine);
+    fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
+        let engine = config.custom.engine.as_deref().and_then(|engine| engine.downcast_ref()).cloned();
+        debug_assert_eq!(engine.is_some(), config.custom.engine.is_some(), "it must be a `Part<dyn CustomEngine>`");
+        let options = (config.versioned().copied().unwrap_or_default(), engine);
         vec![Server::new::<VersionedServer, _>(Arc::new(options), servers.clone()); servers.len()]
     }
 
-    fn claims(&self, store: &Architecture) -> Vec<Claim> {
-        let is_durable = store.versioned().is_some_and(VersionedOptions::is_to_survive);
+    fn claims(&self, config: &ClusterConfig) -> Vec<Claim> {
+        let is_durable = config.versioned().is_some_and(VersionedOptions::is_to_survive);
         let ended_by: &[Fault] = if is_durable { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
         let lost_by = [ended_by, &[Fault::DamagedDisk]].concat();
         vec![Claim::new(Guarantee::Linearizability, ended_by), Claim::new(Guarantee::Durability, &lost_by)]
     }
 
-    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
-        let Some(options) = store.versioned() else { return };
-        for server in store.server_ids() {
+    fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
+        let Some(options) = config.versioned() else { return };
+        for server in config.server_ids() {
             list.add_for(server.0..server.0 + 1, VersionedInvariants::new(server, *options));
         }
     }
 
-    fn survives(&self, _store: &Architecture) -> Option<Survives> {
+    fn survives(&self, _config: &ClusterConfig) -> Option<Survives> {
         Some(Survives::TransientFaults)
     }
 

@@ -42,7 +42,7 @@ impl Diagram<'_> {
         let puts = bars.iter().find(|bar| bar.operation.id == response.id)?.operation.op().puts();
         let (key, value) = puts.first()?;
         let mut others = Vec::new();
-        for node in self.run.store.server_ids() {
+        for node in self.run.config.server_ids() {
             if node != reply.from
                 && let Some(state) = state_at(changes, node, reply.sent)
                 && state.held.iter().any(|held| held.key == key.to_string() && held.value == value.to_string())
@@ -57,7 +57,7 @@ impl Diagram<'_> {
     fn edge(&self, node: NodeId, at: Stamp, changes: &[&ServerState]) -> f64 {
         let has_fault = self.faults_at(at).any(|fault| matches!(fault.place, Place::Node(hit) if hit == node));
         let has_state = state_at(changes, node, at).is_some_and(|state| !state.held.is_empty() || has_band(state));
-        if has_fault || has_state || !self.run.store.is_server(node) { BAR } else { 1.0 }
+        if has_fault || has_state || !self.run.config.is_server(node) { BAR } else { 1.0 }
     }
 
     /// Returns the arrow of a message, as far as it has come. None if its sender or its receiver has no row.

@@ -42,7 +42,7 @@ pub(in crate::figure) fn draw(run: Run<'_>, canvas: &mut Canvas) -> Axis {
     }
     for (number, operation) in operations.into_iter().filter(|(_, operation)| operation.called <= now) {
         let (left, right) = (axis.x_of(operation.called), axis.x_of(end_of(operation).min(now)));
-        let row = top(operation.client().0.saturating_sub(run.store.servers) % 2);
+        let row = top(operation.client().0.saturating_sub(run.config.servers) % 2);
         let tone = if culprit::is_wrong(run, number) { "bad" } else { run.hue_of(operation.client()) };
         let words = format!("{} → {}", operation.op().brief(), outcome_words(operation, run.outcome(operation)).1);
         canvas.rect(&format!("band {tone}"), (left, row), (right - left, ROW));

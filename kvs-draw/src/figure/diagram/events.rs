@@ -6,7 +6,7 @@ use kvs_process::client::{REDIRECTED, RETRIED};
 use kvs_process::message::{Message, Routine};
 use kvs_process::model::Response;
 use kvs_process::process::{Mark, NodeId};
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{Loss, Sequence};
 use kvs_process::time::Time;
 use kvs_sim::{Fate, Input, Operation, TraceEntry, TraceEvent};
@@ -22,8 +22,8 @@ const ENTRIES_MAX: usize = 6_000;
 const IN_FLIGHT_MAX: usize = 300;
 
 /// Whether a mark says nothing that the figure doesn't show.
-pub fn is_plain(store: &Architecture, mark: Mark) -> bool {
-    [RETRIED, REDIRECTED].contains(&mark) || store.properties().plain_marks.contains(&mark)
+pub fn is_plain(config: &ClusterConfig, mark: Mark) -> bool {
+    [RETRIED, REDIRECTED].contains(&mark) || config.properties().plain_marks.contains(&mark)
 }
 
 /// A client's operation.
@@ -62,7 +62,7 @@ impl Flight<'_> {
 
     /// Whether it is only a step of a protocol between servers, without a fault or a visible effect.
     pub(super) fn is_detail(&self, run: Run<'_>) -> bool {
-        let is_between_servers = run.store.is_server(self.from) && run.store.is_server(self.to);
+        let is_between_servers = run.config.is_server(self.from) && run.config.is_server(self.to);
         is_between_servers && !self.is_news && !self.is_duplicate && self.loss.is_none()
     }
 }
@@ -154,7 +154,7 @@ impl<'a> Events<'a> {
                     }
                 }
                 TraceEvent::Marked { node, mark, .. }
-                    if !is_plain(run.store, *mark)
+                    if !is_plain(run.config, *mark)
                         && !run.hides(*node)
                         && (is_of_moves || !events.marks.iter().any(|known| (known.1, known.2) == (*node, *mark))) =>
                 {
@@ -166,7 +166,7 @@ impl<'a> Events<'a> {
         events.bars.retain(|bar| !run.hides(bar.operation.client()));
         let has_bar = |id| events.bars.iter().any(|bar| bar.operation.id == id);
         // The requests of a transaction have IDs of their own.
-        let is_orphan = |reply: &Arc<Response>| !has_bar(reply.id) && run.store.transactions().is_none();
+        let is_orphan = |reply: &Arc<Response>| !has_bar(reply.id) && run.config.transactions().is_none();
         events.flights.retain(|flight| !flight.message.as_response().is_some_and(is_orphan));
         if is_of_moves {
             events.flights.retain(|flight| flight.loss.is_none() && !flight.is_hidden(run));
@@ -174,7 +174,7 @@ impl<'a> Events<'a> {
         }
         events.drop_routine(run, changes);
         events.keep_around(run.world.now(), count(width));
-        if run.store.servers > 1 {
+        if run.config.servers > 1 {
             events.drop_middle_attempts();
         }
         if events.flights.len() > count(width / 24.0) {
@@ -282,7 +282,7 @@ fn window(run: Run<'_>, most: usize) -> (usize, usize) {
     let (trace, present) = (run.player.whole_trace(), run.player.trace().len());
     if let Some(first) = run.view.cursor.and_then(|cursor| cursor.stops.first()) {
         // The message that arrives at the first stop has been sent by then.
-        let lead = run.store.links.latency_max;
+        let lead = run.config.links.latency_max;
         return (trace[..present].partition_point(|entry| entry.time + lead < first.at), present);
     }
     let (first, last) = (present.saturating_sub(ENTRIES_MAX), trace.len().min(present + ENTRIES_MAX));

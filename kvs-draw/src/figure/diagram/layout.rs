@@ -138,5 +138,5 @@ pub(super) fn legend(run: Run<'_>, controls: Option<&Controls>) -> Option<String
 }
 
 pub(super) fn has_buttons(run: Run<'_>, controls: Option<&Controls>) -> bool {
-    controls.is_some_and(|it| it.offers.iter().any(|offer| offer.node.is_some_and(|node| run.store.is_server(node))))
+    controls.is_some_and(|it| it.offers.iter().any(|offer| offer.node.is_some_and(|node| run.config.is_server(node))))
 }

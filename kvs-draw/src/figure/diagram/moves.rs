@@ -52,7 +52,7 @@ struct Arrow {
 pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], moves: &Moves) -> Axis {
     let (events, controls) = (Events::new(run, canvas.width, &[]), moves.controls.as_ref());
     let (rows, runs_down) = (rows(run, &events, moves), runs_down(run, canvas.width));
-    let servers: Vec<NodeId> = rows.iter().copied().filter(|node| run.store.is_server(*node)).collect();
+    let servers: Vec<NodeId> = rows.iter().copied().filter(|node| run.config.is_server(*node)).collect();
     let has_arrow = |flight: &&Flight<'_>| {
         flight.from != flight.to && flight.ended.is_some() && rows.contains(&flight.from) && rows.contains(&flight.to)
     };
@@ -119,8 +119,8 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], mo
 /// Returns the nodes that get a line: the first person, the servers, and the other people.
 fn rows(run: Run<'_>, events: &Events<'_>, moves: &Moves) -> Vec<NodeId> {
     let asks = |person: &NodeId| events.bars.iter().any(|bar| bar.operation.client() == *person);
-    let mut people = run.store.client_ids().filter(|person| moves.shows_people && asks(person));
-    let servers = run.store.server_ids().filter(|server| !run.hides(*server));
+    let mut people = run.config.client_ids().filter(|person| moves.shows_people && asks(person));
+    let servers = run.config.server_ids().filter(|server| !run.hides(*server));
     let rows: Vec<NodeId> = people.next().into_iter().chain(servers).chain(people).collect();
     if rows.is_empty() { vec![NodeId(0)] } else { rows }
 }
@@ -238,7 +238,7 @@ impl Diagram<'_> {
             if let Some(controls) = controls {
                 self.inbox(canvas, controls, node, moved(layout.inbox), events);
             }
-            if self.run.store.is_server(node) {
+            if self.run.config.is_server(node) {
                 let (card, buttons) = (moved(layout.card), moved(layout.buttons));
                 cards::frame(self.run, canvas, node, card);
                 let is_beside = layout.are_buttons_stacked && has_buttons(self.run, controls);
@@ -314,7 +314,7 @@ impl Diagram<'_> {
     fn missing_news(&self, canvas: &mut Canvas, events: &Events<'_>) -> Vec<Arrow> {
         let mut arrows = Vec::new();
         for step in events.flights.chunk_by(|one, next| (one.from, one.sent) == (next.from, next.sent)) {
-            let news: Vec<_> = step.iter().filter(|it| self.run.store.is_server(it.to) && it.to != it.from).collect();
+            let news: Vec<_> = step.iter().filter(|it| self.run.config.is_server(it.to) && it.to != it.from).collect();
             if step.iter().any(|flight| flight.message.as_response().is_some())
                 && news.iter().all(|flight| flight.ended.is_none())
                 && let Some(first) = news.first().filter(|first| first.sent.0 < self.now.0 && self.shows(first.sent))
@@ -376,7 +376,7 @@ impl Diagram<'_> {
             // The circle says what a rule that is off would have done.
             let is_culprit =
                 self.run.view.circle.is_some_and(|it| (it.at, it.node) == (at.0, node) && it.tone == Tone::Bad);
-            if !self.shows(at) || is_culprit || !(is_subject || has_room) || self.run.store.rule_of(mark).is_some() {
+            if !self.shows(at) || is_culprit || !(is_subject || has_room) || self.run.config.rule_of(mark).is_some() {
                 continue;
             }
             // In the still picture of a healthy run, a change of the line speaks for itself.

@@ -38,7 +38,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], ch
     let mut faults = faults(run);
     faults.retain(|fault| fault.until >= events.since);
     let rows = rows(run, &events, &faults);
-    let servers: Vec<NodeId> = rows.iter().copied().filter(|node| run.store.is_server(*node)).collect();
+    let servers: Vec<NodeId> = rows.iter().copied().filter(|node| run.config.is_server(*node)).collect();
 
     let least = if run.view.is_file { PITCH_MIN.1 } else { PITCH_MIN.0 };
     let gaps = (rows.len() as f64 - 1.0).max(0.0);
@@ -113,8 +113,8 @@ fn axis(
 /// Returns the nodes that get a row: the first client, the servers, the other clients.
 fn rows(run: Run<'_>, events: &Events<'_>, faults: &[Fault<'_>]) -> Vec<NodeId> {
     let mut wanted = Vec::new();
-    if run.store.servers <= ALWAYS_MAX {
-        wanted.extend(run.store.server_ids());
+    if run.config.servers <= ALWAYS_MAX {
+        wanted.extend(run.config.server_ids());
     }
     wanted.extend(events.bars.iter().rev().map(|bar| bar.operation.client()));
     wanted.extend(events.flights.iter().rev().flat_map(|flight| [flight.from, flight.to]));
@@ -124,7 +124,7 @@ fn rows(run: Run<'_>, events: &Events<'_>, faults: &[Fault<'_>]) -> Vec<NodeId> 
         }
     }
     if events.bars.is_empty() {
-        wanted.extend([NodeId(0), NodeId(run.store.servers)]);
+        wanted.extend([NodeId(0), NodeId(run.config.servers)]);
     }
     let mut active: Vec<NodeId> = Vec::new();
     for node in wanted {
@@ -132,9 +132,9 @@ fn rows(run: Run<'_>, events: &Events<'_>, faults: &[Fault<'_>]) -> Vec<NodeId> 
             active.push(node);
         }
     }
-    let mut clients = run.store.client_ids().filter(|node| active.contains(node));
+    let mut clients = run.config.client_ids().filter(|node| active.contains(node));
     let mut rows: Vec<NodeId> = clients.next().into_iter().collect();
-    rows.extend(run.store.server_ids().filter(|node| active.contains(node)).chain(clients));
+    rows.extend(run.config.server_ids().filter(|node| active.contains(node)).chain(clients));
     rows
 }
 
@@ -181,7 +181,7 @@ impl Diagram<'_> {
         changes: &[&ServerState],
     ) {
         let Events { flights, bars, marks, .. } = events;
-        if self.run.store.properties().waits_for_all && !self.run.view.is_file {
+        if self.run.config.properties().waits_for_all && !self.run.view.is_file {
             for (index, arrow) in arrows.iter().rev() {
                 if let Some(words) = self.copies(&flights[*index], bars, changes) {
                     canvas.label("good strong", &words, &self.spots_beside(arrow));
@@ -216,7 +216,7 @@ impl Diagram<'_> {
     fn marks(&self, canvas: &mut Canvas, events: &Events<'_>) {
         for &(at, node, mark) in &events.marks {
             // The author has chosen fields as the subject. The store may lack rules that the text has not come to yet.
-            if !self.run.view.card.is_empty() && self.run.store.rule_of(mark).is_some() {
+            if !self.run.view.card.is_empty() && self.run.config.rule_of(mark).is_some() {
                 continue;
             }
             // A long mark names a cause and its consequence.

@@ -36,7 +36,7 @@ impl Diagram<'_> {
         }
 
         // Without a storage, a server may have a part with no values. Without clients, the story is about messages.
-        let is_store = !run.store.client_ids().all(|client| run.hides(client));
+        let is_store = !run.config.client_ids().all(|client| run.hides(client));
         let is_empty = stretches.last().is_none_or(|(state, _)| state.held.is_empty());
         if is_store
             && is_empty
@@ -60,7 +60,7 @@ impl Diagram<'_> {
             let (look, words) = if leads {
                 canvas.line("stroke thick", &[point(first.left, first.top), point(last.right, first.top)]);
                 ("strong", format!("★ {name}"))
-            } else if name != named && lasts && !is_usual && self.run.store.takes_requests(state.node) {
+            } else if name != named && lasts && !is_usual && self.run.config.takes_requests(state.node) {
                 ("muted", name.into())
             } else {
                 continue;

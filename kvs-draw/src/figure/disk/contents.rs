@@ -108,7 +108,7 @@ pub(super) fn disk(run: Run<'_>, node: NodeId) -> Vec<Row> {
     let disk = run.world.disk(node);
     let mut names: Vec<&str> = disk.files().collect();
     names.sort_by_key(|name| newest_first(name));
-    match run.store.info().decode_file {
+    match run.config.info().decode_file {
         _ if names.is_empty() => Vec::new(),
         Some(decode) => {
             let memory = described_memory(run.world, node).unwrap_or_default();

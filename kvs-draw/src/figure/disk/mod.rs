@@ -56,7 +56,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> (f64, Option<Axis>) {
         TraceEvent::Crashed { node } => Some((node, run.player.before_last_crash(node)?)),
         _ => None,
     });
-    let writing = run.store.server_ids().find(|node| is_used(run.world.disk(*node)));
+    let writing = run.config.server_ids().find(|node| is_used(run.world.disk(*node)));
     let node = crashed.as_ref().map(|(node, _)| *node).or(writing).unwrap_or(NodeId(0));
     let mut memory = contents::memory(run, run.world, node);
     if let Some((_, before)) = &crashed {
@@ -73,7 +73,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> (f64, Option<Axis>) {
     let upper = figure.panel(canvas, HEAD, &memory);
     canvas.rounded("outline muted", upper, PADDING);
     // The values of an engine need not all be in its memory.
-    let place = if run.store.versioned().is_some() { "engine" } else { "memory" };
+    let place = if run.config.versioned().is_some() { "engine" } else { "memory" };
     figure.rows(canvas, upper, &format!("{}'s {place}", run.name(node)), &memory);
     if crashed.is_some() {
         crash(canvas, upper, if run.world.is_up(node) { "restarted after a crash" } else { "no power" });

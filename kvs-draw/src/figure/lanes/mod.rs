@@ -85,12 +85,13 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
         return canvas.empty("No transaction has begun yet.");
     }
     let is_upright = canvas.is_narrow();
-    let left = run.store.client_ids().map(|node| breadth("strong", run.name(node))).fold(30.0, f64::max) + 3.0 * MARGIN;
+    let left =
+        run.config.client_ids().map(|node| breadth("strong", run.name(node))).fold(30.0, f64::max) + 3.0 * MARGIN;
     let ends = if is_upright { (38.0, run.view.height.max(480.0)) } else { (left + 6.0, canvas.width - MARGIN) };
     let fault_of = |client: NodeId| faults.iter().find(|it| matches!(it.place, Place::Node(node) if node == client));
     let is_behind = |client: NodeId| fault_of(client).is_some_and(Fault::is_clock_behind);
     // A client whose clock is behind reads in the past, so there must be room for that.
-    let past = if run.store.client_ids().any(is_behind) { 70.0 } else { 0.0 };
+    let past = if run.config.client_ids().any(is_behind) { 70.0 } else { 0.0 };
     let scene = scene(&steps, &calls);
     let (mut first, mut sides) = (steps.len().saturating_sub(60).max(scene), 1);
     let is_shown = |client: &NodeId, first: usize| steps[first..].iter().any(|step| step.client == *client);
@@ -99,7 +100,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
         if length <= ends.1 - ends.0 - 8.0 || along.len() <= 1 {
             break (along, length);
         }
-        match sides == 1 && !is_upright && run.store.client_ids().filter(|it| is_shown(it, first)).count() <= 2 {
+        match sides == 1 && !is_upright && run.config.client_ids().filter(|it| is_shown(it, first)).count() <= 2 {
             true => sides = 2,
             false => first += 1,
         }
@@ -111,12 +112,12 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
 
     // Clients that will act later have their lanes from the start, if there is room.
     let most = if is_upright || sides == 2 { 2 } else { LANES_MAX };
-    let mut spare = most.saturating_sub(run.store.client_ids().filter(|client| is_shown(client, first)).count());
+    let mut spare = most.saturating_sub(run.config.client_ids().filter(|client| is_shown(client, first)).count());
     let has_lane = |client: &NodeId| {
         let will_act = first == scene && !run.hides(*client) && calls.iter().any(|(caller, _)| caller == client);
         is_shown(client, first) || will_act && spare.checked_sub(1).map(|left| spare = left).is_some()
     };
-    let lanes: Vec<NodeId> = run.store.client_ids().filter(has_lane).take(most).collect();
+    let lanes: Vec<NodeId> = run.config.client_ids().filter(has_lane).take(most).collect();
     let mut keys: Vec<&Key> = Vec::new();
     for step in steps.iter().rev() {
         if let Kind::Lock(key, _) = step.kind

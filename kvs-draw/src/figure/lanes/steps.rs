@@ -95,7 +95,7 @@ pub(super) fn steps(run: Run<'_>) -> Vec<Step<'_>> {
             }
             TraceEvent::Did(Input::Cut(Links::Between(groups))) => {
                 for client in groups.iter().filter_map(|group| if let [only] = group[..] { Some(only) } else { None }) {
-                    if !run.store.is_server(client) {
+                    if !run.config.is_server(client) {
                         reader.add(client, Kind::Cut, [String::new(), "cut off".into()], "bad");
                     }
                 }

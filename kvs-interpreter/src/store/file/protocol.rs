@@ -14,7 +14,7 @@ use kvs_process::store::invariant::{
     Checked, ClusterView, ConsensusInvariants, Facts, Invariant, InvariantList, violated,
 };
 use kvs_process::store::{
-    Architecture, Claim, Fault, Guarantee, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, Survives,
+    Claim, ClusterConfig, Fault, Guarantee, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, Survives,
 };
 use serde::Deserialize;
 
@@ -49,7 +49,7 @@ pub(in crate::store) fn compose(
     program: &Program,
     file: &Arc<Description>,
     info: StoreInfo,
-) -> error::Result<Architecture> {
+) -> error::Result<ClusterConfig> {
     let (code, at) = (&program.code, file.composition.at);
     let Composition { claims, stated, router, options } =
         file.composition.get(&code.program, Vec::new(), &mut Fuel::full()).map_err(|trap| *trap.error)?;
@@ -65,7 +65,7 @@ pub(in crate::store) fn compose(
         "round-robin" => RoutingOptions::RoundRobin,
         _ => RoutingOptions::Sticky,
     };
-    let store = Store::new(info, Architecture::without_retries(protocol).routed(routing));
+    let store = Store::new(info, ClusterConfig::without_retries(protocol).routed(routing));
     let mut store = store.with_options(&options).map_err(|why| at.error(why))?;
     store.custom.fixed_options = options.into_iter().map(|(name, _)| name).collect();
     Ok(store)
@@ -92,15 +92,15 @@ impl StoreProtocol for Protocol {
         Part::PROCESS
     }
 
-    fn build(&self, store: &Architecture, servers: &Arc<[NodeId]>) -> Vec<Server> {
-        store.servers_running::<Interpreted, KeyValue>(Setup::new(&self.program, self), servers)
+    fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
+        config.servers_running::<Interpreted, KeyValue>(Setup::new(&self.program, self), servers)
     }
 
-    fn claims(&self, _: &Architecture) -> Vec<Claim> {
+    fn claims(&self, _: &ClusterConfig) -> Vec<Claim> {
         self.claims.clone()
     }
 
-    fn survives(&self, _: &Architecture) -> Option<Survives> {
+    fn survives(&self, _: &ClusterConfig) -> Option<Survives> {
         // `validate` reports a trap.
         self.stated_survival().ok()?.or(self.stated.has_conditions.then_some(Survives::TransientFaults))
     }
@@ -109,8 +109,8 @@ impl StoreProtocol for Protocol {
         self.stated.has_conditions.then(|| check(|file| &file.eventually, servers.iter().copied(), cluster))
     }
 
-    fn invariants(&self, store: &Architecture, list: &mut InvariantList) {
-        for servers in store.groups() {
+    fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
+        for servers in config.groups() {
             list.add_for(servers.clone(), ConsensusInvariants::default());
             if self.stated.has_invariant {
                 list.add_for(servers.clone(), OwnInvariant(servers));
@@ -130,9 +130,9 @@ impl StoreProtocol for Protocol {
         }
     }
 
-    fn validate(&self, store: &Architecture) -> Result<(), OptionError> {
+    fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
         self.stated_survival().map_err(|trap| OptionError::Contradiction(trap.error.to_string()))?;
-        store.check_process_count()
+        config.check_process_count()
     }
 }
 

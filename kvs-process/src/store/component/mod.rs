@@ -1,6 +1,6 @@
 //! The options of the components that several stores share.
 //!
-//! An [`Architecture`](crate::store::Architecture) holds them as plain data, so that recordings can encode them and
+//! A [`ClusterConfig`](crate::store::ClusterConfig) holds them as plain data, so that recordings can encode them and
 //! checks can read them. The components themselves are in `kvs-core`. The options of a protocol are not here: they
 //! implement [`StoreProtocol`](crate::store::StoreProtocol).
 

@@ -20,7 +20,7 @@ use std::sync::Once;
 use self::activity::{Activity, Call};
 use crate::data::{BROKEN_CONTRACT, Part};
 use crate::process::{Event, NodeId};
-use crate::store::{Architecture, Guard, Names};
+use crate::store::{ClusterConfig, Guard, Names};
 
 std::thread_local! {
     static ACTIVITY: Arc<Activity> = watchdog::register();
@@ -139,8 +139,8 @@ pub fn warn(line: &str) {
 }
 
 /// Gives a store a guard, so that a panic in a step fails the run.
-pub fn protect(store: &mut Architecture) {
-    store.custom.guard = Some(Part(Arc::new(CatchUnwind(Names::new(store).into()))));
+pub fn protect(config: &mut ClusterConfig) {
+    config.custom.guard = Some(Part(Arc::new(CatchUnwind(Names::new(config).into()))));
 }
 
 struct CatchUnwind(Arc<Names>);

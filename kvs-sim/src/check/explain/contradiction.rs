@@ -64,7 +64,7 @@ pub enum KnownBy {
 
 impl Contradiction {
     pub(super) fn of(run: &Run<'_>, anomaly: &Anomaly) -> Self {
-        let (store, operations, subject) = (run.architecture, run.operations(), anomaly.subject);
+        let (store, operations, subject) = (run.config, run.operations(), anomaly.subject);
         if store.has_transactions() {
             // The client can have called its next operation in the same step.
             let returned = run.history.events().iter().position(|event| *event == HistoryEvent::Returned(subject));

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use kvs_check::transactions::Phenomenon;
 use kvs_check::{Budget, Verdict};
 use kvs_process::model::{KVSResponse, Outcome};
-use kvs_process::store::{Architecture, Names};
+use kvs_process::store::{ClusterConfig, Names};
 use kvs_process::time::{Span, Time};
 
 use super::contradiction::{found, signs};
@@ -61,16 +61,16 @@ impl<'a> Lab<'a> {
         Self { record, anomaly, contradiction, is_small, witnesses, steps, events: EVENTS_MAX, is_exhausted: false }
     }
 
-    pub(super) fn store(&self) -> &'a Architecture {
-        self.record.store()
+    pub(super) fn config(&self) -> &'a ClusterConfig {
+        self.record.config()
     }
 
     /// Whether a store has the anomaly, too. Any change also shifts when messages arrive, which alone can end an
     /// anomaly. So the first replay keeps the random numbers of the run, and the others try some seeds.
-    pub(super) fn recurs(&mut self, store: &Architecture) -> bool {
+    pub(super) fn recurs(&mut self, config: &ClusterConfig) -> bool {
         let same_timing = (0, Some(self.record.timing.clone()));
         for (nth_seed, timing) in [same_timing].into_iter().chain((0..SEEDS).map(|nth| (nth, None))) {
-            let run = self.play(store.clone(), &[], nth_seed, timing);
+            let run = self.play(config.clone(), &[], nth_seed, timing);
             if self.ending(&run) == Ending::Recurs {
                 return true;
             }
@@ -82,13 +82,13 @@ impl<'a> Lab<'a> {
     /// the run if `nth_seed` is 0.
     pub(super) fn play(
         &mut self,
-        store: Architecture,
+        config: ClusterConfig,
         skipped: &[usize],
         nth_seed: u64,
         timing: Option<Arc<Timing>>,
     ) -> Rerun {
         let seed = self.record.run.runner.recording().seed.wrapping_add(nth_seed);
-        let mut run = Rerun::new(Recording::new(store, seed), PATIENCE, self.events);
+        let mut run = Rerun::new(Recording::new(config, seed), PATIENCE, self.events);
         if let Some(timing) = timing {
             run.runner.world_mut().follow_timing(timing);
         }
@@ -141,7 +141,7 @@ impl<'a> Lab<'a> {
         match *changed {
             [] if self.is_broken(run) => Ending::Recurs,
             [] => Ending::Allowed,
-            _ if self.store().has_transactions() => self.ending_of_transactions(run, &changed),
+            _ if self.config().has_transactions() => self.ending_of_transactions(run, &changed),
             [first, ..] => match changed.iter().find(|it| **it != subject && self.is_unconfirmed(run, **it)) {
                 Some(write) => self.replies(run, &[*write, subject]),
                 None if changed.contains(&subject) => self.replies(run, &[subject]),
@@ -164,7 +164,7 @@ impl<'a> Lab<'a> {
 
     /// Whether the subject of a replay, which has this index there, is contradicted as in the run.
     fn has_contradiction(&self, run: &Rerun, subject: usize) -> bool {
-        let store = self.store();
+        let store = self.config();
         match self.contradiction {
             Contradiction::Missed { key, write, .. } => {
                 self.index_in(run, *write).is_some_and(|write| !signs(run.operations(), subject, key, write).is_empty())
@@ -181,7 +181,7 @@ impl<'a> Lab<'a> {
     /// Whether the transactions of a replay miss the same writes, and break their isolation in the same way.
     fn has_misses(&self, run: &Rerun, kind: Phenomenon, misses: &[usize]) -> bool {
         let now = run.run();
-        let Some((_, found)) = isolation::broken(now.history, now.events, &Names::new(self.store())) else {
+        let Some((_, found)) = isolation::broken(now.history, now.events, &Names::new(self.config())) else {
             return false;
         };
         found.kind == kind && !misses.iter().any(|miss| self.differs(run, *miss))
@@ -207,7 +207,7 @@ impl<'a> Lab<'a> {
 
     /// Whether an operation has another outcome in a replay.
     fn differs(&self, run: &Rerun, index: usize) -> bool {
-        let has_timestamps = self.store().transactions().is_some();
+        let has_timestamps = self.config().transactions().is_some();
         !is_same_outcome(self.outcome_in(&self.record.run, index), self.outcome_in(run, index), has_timestamps)
     }
 
@@ -221,7 +221,7 @@ impl<'a> Lab<'a> {
 
     /// Whether a replay breaks the guarantee that the anomaly breaks, with any reply.
     pub(super) fn is_broken(&self, run: &Rerun) -> bool {
-        let (mut judge, run) = (Judge::new(run.runner.architecture()), run.run());
+        let (mut judge, run) = (Judge::new(run.runner.config()), run.run());
         judge.follow(&run);
         judge.verdict(self.anomaly.guarantee, &run, Budget::LIVE).is_broken()
     }

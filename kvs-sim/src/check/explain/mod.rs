@@ -23,7 +23,7 @@ use kvs_check::Budget;
 use kvs_process::data::SortedSet;
 use kvs_process::model::Outcome;
 use kvs_process::options::{OptionSpec, OptionValue};
-use kvs_process::store::{Architecture, Fault, Guarantee, Names, StoreInfo};
+use kvs_process::store::{ClusterConfig, Fault, Guarantee, Names, StoreInfo};
 use kvs_process::time::Time;
 pub use path::{Hop, HopRole};
 
@@ -147,10 +147,10 @@ impl Explanation {
     }
 
     fn observe(recording: &Recording, record: &Record, anomaly: &Anomaly) -> Option<Self> {
-        let (architecture, run) = (&recording.architecture, record.run.run());
+        let (config, run) = (&recording.config, record.run.run());
         run.operations().get(anomaly.subject)?;
         // The check that found the anomaly may have looked at one key only.
-        let same = Judge::new(architecture).anomaly(&run, Budget::LIVE);
+        let same = Judge::new(config).anomaly(&run, Budget::LIVE);
         let same = same.filter(|found| (found.subject, found.kind) == (anomaly.subject, anomaly.kind));
         let anomaly = Anomaly { at: anomaly.at, ..same.unwrap_or_else(|| anomaly.clone()) };
         let contradiction = Contradiction::of(&run, &anomaly);
@@ -159,9 +159,9 @@ impl Explanation {
             path: path::find(record, &anomaly, &contradiction, is_small),
             remedy: None,
             is_small,
-            claim: claim(&run, architecture, anomaly.guarantee),
+            claim: claim(&run, config, anomaly.guarantee),
             recording: recording.clone(),
-            names: Names::new(architecture),
+            names: Names::new(config),
             operations: run.operations().to_vec(),
             seen: Sightings::default(),
             anomaly,
@@ -169,14 +169,14 @@ impl Explanation {
         })
     }
 
-    fn store(&self) -> &Architecture {
-        &self.recording.architecture
+    fn config(&self) -> &ClusterConfig {
+        &self.recording.config
     }
 }
 
 /// Returns the faults of a run that end a store's claim about a guarantee. None if the store doesn't claim it.
-fn claim(run: &Run<'_>, store: &Architecture, guarantee: Guarantee) -> Option<SortedSet<Fault>> {
-    let (claim, mut ended_by) = Judge::new(store).claim(run, guarantee)?;
+fn claim(run: &Run<'_>, config: &ClusterConfig, guarantee: Guarantee) -> Option<SortedSet<Fault>> {
+    let (claim, mut ended_by) = Judge::new(config).claim(run, guarantee)?;
     // A server that loses its disk also crashes, and that may be enough.
     if ended_by.contains(&Fault::Wipe) && claim.ended_by.contains(&Fault::Crash) {
         ended_by.insert(Fault::Crash);

@@ -93,7 +93,7 @@ impl Spread {
             runner.step(&mut ());
         }
         while runner.has_step_by(until) && runner.step(&mut spread) {
-            for server in record.store().server_ids() {
+            for server in record.config().server_ids() {
                 let is_shown = shown(runner.world(), server, key).is_some_and(|values| spread.write.is_in(&values));
                 let mut log = runner.world().node(server).status().log.into_iter().flatten();
                 if is_shown || log.any(|entry| entry.has(request)) {

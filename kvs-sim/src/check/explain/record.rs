@@ -7,7 +7,7 @@ use kvs_process::data::SortedMap;
 use kvs_process::message::Message;
 use kvs_process::model::{Key, RequestId, Response};
 use kvs_process::process::NodeId;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{Sequence, WorldEvent};
 use kvs_process::time::{Span, Time};
 
@@ -30,7 +30,7 @@ impl Record {
     pub(super) fn new(recording: &Recording, anomaly: &Anomaly) -> Self {
         let mut run = Rerun::new(recording.clone(), Span::ZERO, u64::MAX);
         run.runner.world_mut().follow_timing(Arc::default());
-        let mut seen = Sightings { servers: recording.architecture.servers, ..Sightings::default() };
+        let mut seen = Sightings { servers: recording.config.servers, ..Sightings::default() };
         let (mut steps, mut ended) = (Vec::new(), Vec::new());
         // Later events and inputs of the same instant don't count.
         while !has_happened(&run, anomaly) && run.runner.has_step_by(anomaly.at) {
@@ -42,8 +42,8 @@ impl Record {
         Self { timing: run.runner.world_mut().take_timing(), steps, run, seen }
     }
 
-    pub(super) fn store(&self) -> &Architecture {
-        self.run.runner.architecture()
+    pub(super) fn config(&self) -> &ClusterConfig {
+        self.run.runner.config()
     }
 
     pub(super) fn operations(&self) -> &[Operation] {

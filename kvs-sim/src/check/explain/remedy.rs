@@ -8,7 +8,7 @@ use alloc::string::ToString;
 use alloc::vec::Vec;
 
 use kvs_process::options::{Kind, OptionSpec, OptionValue};
-use kvs_process::store::{Architecture, ClaimChange, CustomParts, Guarantee, catalog};
+use kvs_process::store::{ClaimChange, ClusterConfig, CustomParts, Guarantee, catalog};
 
 use super::experiments::{Lab, SEEDS};
 use super::{Change, Ending, Experiment, Remedy, claim};
@@ -24,7 +24,7 @@ type Setting = (&'static OptionSpec, OptionValue);
 
 /// Returns the first change that prevents the anomaly.
 pub(super) fn find(lab: &mut Lab<'_>) -> Option<Remedy> {
-    let (store, guarantee, run) = (lab.store(), lab.anomaly.guarantee, &lab.record.run.run());
+    let (store, guarantee, run) = (lab.config(), lab.anomaly.guarantee, &lab.record.run.run());
     // If not even an unchanged replay has the anomaly, a changed one shows nothing.
     if !is_built_in(store) || (lab.is_small && !lab.recurs(store)) {
         return None;
@@ -69,17 +69,17 @@ pub(super) fn find(lab: &mut Lab<'_>) -> Option<Remedy> {
 }
 
 /// Whether a store gives a guarantee under the faults of a run.
-fn keeps(run: &Run<'_>, store: &Architecture, guarantee: Guarantee) -> bool {
-    claim(run, store, guarantee).is_some_and(|ended_by| ended_by.is_empty())
+fn keeps(run: &Run<'_>, config: &ClusterConfig, guarantee: Guarantee) -> bool {
+    claim(run, config, guarantee).is_some_and(|ended_by| ended_by.is_empty())
 }
 
-fn guarantees_more(run: &Run<'_>, store: &Architecture, changed: &Architecture) -> bool {
-    changed.claims().iter().any(|new| keeps(run, changed, new.guarantee) && !keeps(run, store, new.guarantee))
+fn guarantees_more(run: &Run<'_>, config: &ClusterConfig, changed: &ClusterConfig) -> bool {
+    changed.claims().iter().any(|new| keeps(run, changed, new.guarantee) && !keeps(run, config, new.guarantee))
 }
 
 /// Resets changed options while the anomaly recurs, and returns those that remain. In a long run, all of them do.
 fn faulty_options(lab: &mut Lab<'_>, defaults: &[Setting]) -> Vec<&'static OptionSpec> {
-    let (mut store, mut faulty) = (lab.store().clone(), Vec::new());
+    let (mut store, mut faulty) = (lab.config().clone(), Vec::new());
     for &(option, default) in defaults.iter().rev() {
         // The option can have gone with another one.
         let Some(reset) = with_option(&store, option, default) else { continue };
@@ -94,7 +94,7 @@ fn faulty_options(lab: &mut Lab<'_>, defaults: &[Setting]) -> Vec<&'static Optio
 
 /// Returns the changes to try, in order: an option, its new value, and whether the run has changed that option.
 fn changes(
-    store: &Architecture,
+    config: &ClusterConfig,
     defaults: &[Setting],
     faulty: &[&OptionSpec],
     needs_more: bool,
@@ -104,14 +104,14 @@ fn changes(
     for &(option, default) in defaults {
         if is_count(option) && (needs_more || faulty.iter().any(|it| is_count(it))) {
             // Numbers act together, as quorums do. The default of one may be too small, and another can make up for it.
-            let larger = alternatives(option).into_iter().skip_while(|it| Some(*it) != store.option(option.name));
+            let larger = alternatives(option).into_iter().skip_while(|it| Some(*it) != config.option(option.name));
             changes.extend(larger.chain([default]).map(|value| (option, value, true)));
         } else if is_faulty(option) {
             changes.push((option, default, true));
         }
     }
     changes.sort_by_key(|(option, ..)| !is_faulty(option));
-    for (option, _) in store.options().filter(|(option, _)| needs_more && !is_count(option)) {
+    for (option, _) in config.options().filter(|(option, _)| needs_more && !is_count(option)) {
         changes.extend(alternatives(option).into_iter().map(|value| (option, value, false)));
     }
     changes
@@ -122,7 +122,7 @@ fn is_count(option: &OptionSpec) -> bool {
 }
 
 /// Returns a run of a changed store without some steps, if the change prevents the anomaly.
-fn attempt(lab: &mut Lab<'_>, changed: &Architecture, skipped: &[usize]) -> Option<Experiment> {
+fn attempt(lab: &mut Lab<'_>, changed: &ClusterConfig, skipped: &[usize]) -> Option<Experiment> {
     let mut first = None;
     // The budget would not be enough to replay a long run often.
     for nth in 0..if lab.is_small { SEEDS } else { 1 } {
@@ -142,18 +142,18 @@ fn attempt(lab: &mut Lab<'_>, changed: &Architecture, skipped: &[usize]) -> Opti
 }
 
 /// Returns a store with Raft that has the same nodes, links, disks and load, so that each fault hits the same node.
-fn counterpart(store: &Architecture) -> Option<Architecture> {
-    let name = if store.sharding.is_some() { "sharded-raft" } else { "raft" };
-    let Architecture { clients, links, disks, load, .. } = *store;
-    let names = store.names.clone();
-    let mut other = Architecture { clients, links, disks, load, names, ..catalog::find(name)?.architecture() };
+fn counterpart(config: &ClusterConfig) -> Option<ClusterConfig> {
+    let name = if config.sharding.is_some() { "sharded-raft" } else { "raft" };
+    let ClusterConfig { clients, links, disks, load, .. } = *config;
+    let names = config.names.clone();
+    let mut other = ClusterConfig { clients, links, disks, load, names, ..catalog::find(name)?.config() };
     for size in ["shards", "spares", "replicas"] {
-        if let Some(value) = store.option(size).filter(|_| other.option(size).is_some()) {
+        if let Some(value) = config.option(size).filter(|_| other.option(size).is_some()) {
             other.set(size, &value.to_string()).ok()?;
         }
     }
-    let is_comparable = other.servers == store.servers && other.workload() == store.workload();
-    (is_comparable && !store.is_one_copy() && other.validate().is_ok()).then_some(other)
+    let is_comparable = other.servers == config.servers && other.workload() == config.workload();
+    (is_comparable && !config.is_one_copy() && other.validate().is_ok()).then_some(other)
 }
 
 /// Whether a step means the same in another store.
@@ -168,16 +168,16 @@ fn is_portable(step: &Step, other: &Sim) -> bool {
 }
 
 /// Returns a store with another value of an option. None if it is invalid, or has other nodes or requests.
-fn with_option(store: &Architecture, option: &OptionSpec, value: OptionValue) -> Option<Architecture> {
-    let mut changed = store.clone();
+fn with_option(config: &ClusterConfig, option: &OptionSpec, value: OptionValue) -> Option<ClusterConfig> {
+    let mut changed = config.clone();
     changed.set(option.name, &value.to_string()).and_then(|()| changed.validate()).ok()?;
-    let shape = |it: &Architecture| (it.servers, it.clients, it.workload());
-    (shape(&changed) == shape(store)).then_some(changed)
+    let shape = |it: &ClusterConfig| (it.servers, it.clients, it.workload());
+    (shape(&changed) == shape(config)).then_some(changed)
 }
 
 /// Whether all parts of a store are those of the catalog, so that its options say what it does.
-fn is_built_in(store: &Architecture) -> bool {
-    let CustomParts { values, machine, engine, router, specification, .. } = &store.custom;
+fn is_built_in(config: &ClusterConfig) -> bool {
+    let CustomParts { values, machine, engine, router, specification, .. } = &config.custom;
     specification.is_none() && values.is_none() && machine.is_none() && engine.is_none() && router.is_none()
 }
 
@@ -192,26 +192,26 @@ fn alternatives(option: &OptionSpec) -> Vec<OptionValue> {
 }
 
 /// Whether a store would guarantee more with the default of an option, or with another value.
-fn costs_a_claim(store: &Architecture, option: &OptionSpec, default: OptionValue) -> bool {
-    let mut others = alternatives(option).into_iter().chain([default]).filter_map(|it| with_option(store, option, it));
-    others.any(|other| store.changes_of_claims(&other).iter().any(ClaimChange::is_gain))
+fn costs_a_claim(config: &ClusterConfig, option: &OptionSpec, default: OptionValue) -> bool {
+    let mut others = alternatives(option).into_iter().chain([default]).filter_map(|it| with_option(config, option, it));
+    others.any(|other| config.changes_of_claims(&other).iter().any(ClaimChange::is_gain))
 }
 
 /// Returns the defaults of the options whose change may have weakened a store. A size or a time is one only if it costs
 /// a claim, as a small quorum does. Otherwise it describes the cluster, and is no mistake.
-fn changed_options(store: &Architecture, guarantee: Guarantee) -> Vec<Setting> {
+fn changed_options(config: &ClusterConfig, guarantee: Guarantee) -> Vec<Setting> {
     // A change can bring further options, with defaults of their own.
-    let (mut plain, mut defaults) = (store.with_defaults(), Vec::new());
-    for (option, value) in store.changes() {
+    let (mut plain, mut defaults) = (config.with_defaults(), Vec::new());
+    for (option, value) in config.changes() {
         let Some(default) = plain.option(option.name).filter(|default| *default != value) else { continue };
         let is_choice = matches!(option.kind, Kind::Switch | Kind::Choice(_))
             || option.group == "Safety"
-            || costs_a_claim(store, option, default);
+            || costs_a_claim(config, option, default);
         if plain.set(option.name, &value.to_string()).is_ok()
             && is_choice
             // Less loss makes an anomaly rarer, and prevents none.
  && option.kind != Kind::Percent
-            && with_option(store, option, default).is_some_and(|reset| is_no_weaker(store, &reset, guarantee))
+            && with_option(config, option, default).is_some_and(|reset| is_no_weaker(config, &reset, guarantee))
         {
             defaults.push((option, default));
         }
@@ -220,9 +220,9 @@ fn changed_options(store: &Architecture, guarantee: Guarantee) -> Vec<Setting> {
 }
 
 /// Whether a store with an option reset places its keys alike, and has not given up a guarantee for nothing.
-fn is_no_weaker(store: &Architecture, reset: &Architecture, guarantee: Guarantee) -> bool {
-    let changes = store.changes_of_claims(reset);
-    let both_claim = [store, reset].iter().all(|it| it.claims().iter().any(|claim| claim.guarantee == guarantee));
-    reset.first_map() == store.first_map()
+fn is_no_weaker(config: &ClusterConfig, reset: &ClusterConfig, guarantee: Guarantee) -> bool {
+    let changes = config.changes_of_claims(reset);
+    let both_claim = [config, reset].iter().all(|it| it.claims().iter().any(|claim| claim.guarantee == guarantee));
+    reset.first_map() == config.first_map()
         && (changes.is_empty() || both_claim || changes.iter().any(ClaimChange::is_gain))
 }

@@ -12,7 +12,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::invariant::{
     Checked, ConsensusCounts, Facts, InvariantList, Step, Violated, WorldEvent, violated,
 };
-use kvs_process::store::{Architecture, Role};
+use kvs_process::store::{ClusterConfig, Role};
 use kvs_process::time::Time;
 
 use super::Violation;
@@ -20,22 +20,22 @@ use super::replicas::catching_up_time;
 use crate::world::{Observer, World};
 
 /// Whether a store has stopped by design, because no server that may lead has the state any more.
-pub fn is_stuck(architecture: &Architecture, world: &World) -> bool {
-    architecture.groups().any(|servers| architecture.protocol.is_stuck(architecture, &servers, world))
-        || lacks_damaged_server(architecture, world)
+pub fn is_stuck(config: &ClusterConfig, world: &World) -> bool {
+    config.groups().any(|servers| config.protocol.is_stuck(config, &servers, world))
+        || lacks_damaged_server(config, world)
 }
 
 /// Whether the store needs a server whose disk was damaged: because only that one has its data, or because too few
 /// others are left.
-fn lacks_damaged_server(architecture: &Architecture, world: &World) -> bool {
-    let has_fixed_servers = architecture.has_groups() || !architecture.has_views();
-    let are_enough = architecture.groups().all(|servers| servers.len() >= 3);
-    let goes_on_without = architecture.is_ordered() && are_enough && has_fixed_servers;
+fn lacks_damaged_server(config: &ClusterConfig, world: &World) -> bool {
+    let has_fixed_servers = config.has_groups() || !config.has_views();
+    let are_enough = config.groups().all(|servers| servers.len() >= 3);
+    let goes_on_without = config.is_ordered() && are_enough && has_fixed_servers;
     let is_out = |node: &NodeId| {
-        let is_only = matches!(architecture.role(*node), Role::ViewService | Role::TimestampServer);
+        let is_only = matches!(config.role(*node), Role::ViewService | Role::TimestampServer);
         world.disk(*node).has_rotted() && (!goes_on_without || (is_only && !world.is_up(*node)))
     };
-    architecture.server_ids().any(|node| is_out(&node))
+    config.server_ids().any(|node| is_out(&node))
 }
 
 /// `node`: where the check was made, unless the invariant names another node.
@@ -60,16 +60,16 @@ pub struct Invariants {
 }
 
 impl Invariants {
-    /// Creates the invariants that this architecture keeps.
-    pub fn new(architecture: &Architecture) -> Self {
+    /// Creates the invariants that this configuration keeps.
+    pub fn new(config: &ClusterConfig) -> Self {
         let mut all = InvariantList::default();
-        all.add(requests::RequestInvariants::new(architecture));
-        architecture.protocol.invariants(architecture, &mut all);
+        all.add(requests::RequestInvariants::new(config));
+        config.protocol.invariants(config, &mut all);
         Self {
             all,
-            facts: Facts { catching_up_time: catching_up_time(architecture), ..Facts::default() },
+            facts: Facts { catching_up_time: catching_up_time(config), ..Facts::default() },
             answers: SortedMap::new(),
-            servers: architecture.servers as usize,
+            servers: config.servers as usize,
             stepped: Vec::new(),
             violation: None,
         }

@@ -16,7 +16,7 @@ use kvs_process::model::{
 };
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::{Checked, Facts, Invariant, WorldEvent, check, violated};
-use kvs_process::store::{Architecture, Guarantee, StorageOptions};
+use kvs_process::store::{ClusterConfig, Guarantee, StorageOptions};
 
 #[derive(Clone, Default)]
 pub(super) struct RequestInvariants {
@@ -56,12 +56,12 @@ impl Invariant for RequestInvariants {
 }
 
 impl RequestInvariants {
-    pub(super) fn new(store: &Architecture) -> Self {
-        let has_registers = store.storage != StorageOptions::Core
-            || store.claims().iter().any(|claim| claim.guarantee != Guarantee::Convergence);
+    pub(super) fn new(config: &ClusterConfig) -> Self {
+        let has_registers = config.storage != StorageOptions::Core
+            || config.claims().iter().any(|claim| claim.guarantee != Guarantee::Convergence);
         // A value of a user decides for itself what a put means, and what a read returns.
-        let has_registers = has_registers && store.custom.values.is_none();
-        Self { has_transactions: store.has_transactions(), has_registers, ..Self::default() }
+        let has_registers = has_registers && config.custom.values.is_none();
+        Self { has_transactions: config.has_transactions(), has_registers, ..Self::default() }
     }
 
     fn returned(&mut self, request: &Request, returned: &Return) -> Checked {

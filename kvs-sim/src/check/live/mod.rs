@@ -19,7 +19,7 @@ use kvs_process::model::{BatchOperation, ClientId, KVSOperation, Key, Outcome, R
 use kvs_process::store::component::smr::Eviction;
 use kvs_process::store::component::values::Values;
 use kvs_process::store::invariant::WorldEvent;
-use kvs_process::store::{Architecture, Guarantee, Names, StorageOptions};
+use kvs_process::store::{ClusterConfig, Guarantee, Names, StorageOptions};
 use kvs_process::time::Time;
 
 use super::anomaly::{Anomaly, AnomalyKind};
@@ -62,21 +62,19 @@ pub struct LiveCheck {
 
 impl LiveCheck {
     /// Starts watching a run of this store from its beginning.
-    pub fn new(architecture: &Architecture) -> Self {
+    pub fn new(config: &ClusterConfig) -> Self {
         let values = [Values::CausalWrapper, Values::JoinedClock].map(StorageOptions::Lattice);
         Self {
-            claims: architecture.claims().iter().map(|claim| claim.guarantee).collect(),
-            evicts: architecture.smr().is_some_and(|config| config.eviction != Eviction::None),
-            has_custom_values: architecture.custom.values.is_some(),
-            is_ordered_by_causes: values.contains(&architecture.storage),
+            claims: config.claims().iter().map(|claim| claim.guarantee).collect(),
+            evicts: config.smr().is_some_and(|smr| smr.eviction != Eviction::None),
+            has_custom_values: config.custom.values.is_some(),
+            is_ordered_by_causes: values.contains(&config.storage),
             calls: 0,
             open_operations: SortedMap::new(),
             keys: SortedMap::new(),
             clears: Vec::new(),
-            transactions: architecture
-                .has_transactions()
-                .then(|| (Names::new(architecture).into(), History::default())),
-            keyless: (!architecture.workload().has_keys()).then(|| (architecture.workload(), History::default())),
+            transactions: config.has_transactions().then(|| (Names::new(config).into(), History::default())),
+            keyless: (!config.workload().has_keys()).then(|| (config.workload(), History::default())),
             suspect: None,
             has_found_transactions: false,
             looked_for: None,
@@ -93,13 +91,13 @@ impl LiveCheck {
     /// Checks whether the store still has the last acknowledged write of each of the next `keys` keys. Each call
     /// continues after the previous one, so its time doesn't depend on the number of keys in the store. `last_input` is
     /// when the user last changed the world.
-    pub fn look_for_lost_writes(&mut self, keys: usize, architecture: &Architecture, world: &World, last_input: Time) {
+    pub fn look_for_lost_writes(&mut self, keys: usize, config: &ClusterConfig, world: &World, last_input: Time) {
         if self.evicts {
             return;
         }
         let history = History::default();
         let quiet_since = self.last_event.max(last_input);
-        let run = Run { architecture, world, history: &history, events: 0, inputs: &[], quiet_since };
+        let run = Run { config, world, history: &history, events: 0, inputs: &[], quiet_since };
         for _ in 0..keys.min(self.keys.len()) {
             let after = self.looked_for.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
             let next = self.keys.range((after, Bound::Unbounded)).next().or_else(|| self.keys.first_key_value());
@@ -371,7 +369,7 @@ mod tests {
         {
             kvs_core::catalog::default_to_built_in();
             let schedule = Schedule::parse(text).expect("a schedule");
-            let mut live = LiveCheck::new(&schedule.architecture);
+            let mut live = LiveCheck::new(&schedule.config);
             let outcome = schedule.run(&mut live);
             assert!(outcome.history.operations().len() > 1_000, "{text}");
             let kept: usize = live.keys.values().map(|watched| watched.history.len()).sum();

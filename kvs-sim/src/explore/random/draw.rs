@@ -59,7 +59,7 @@ impl Random {
 
 impl RandomRun<'_> {
     pub(super) fn draw_links(&mut self) -> LinkOptions {
-        let usual = self.hunt.architecture.links;
+        let usual = self.hunt.config.links;
         let loss = Probability::from_percent(self.random.pick(&[0, 0, 5, 25], 0)).max(usual.loss);
         let duplication = Probability::from_percent(self.random.pick(&[0, 0, 5, 25], 0)).max(usual.duplication);
         LinkOptions {
@@ -73,13 +73,13 @@ impl RandomRun<'_> {
 
     /// Returns how many times 200 ms a wall clock may be off.
     fn skew_factor(&self) -> i64 {
-        let store = &self.hunt.architecture;
+        let config = &self.hunt.config;
         let needs_no_clock =
             |claim: &Claim| claim.guarantee == Guarantee::Linearizability && !claim.ended_by.contains(&Fault::Skew);
-        if store.is_one_copy() {
+        if config.is_one_copy() {
             // Ordered stores don't rely on wall clocks, which may be hours off.
             50_000
-        } else if store.claims().iter().any(needs_no_clock) {
+        } else if config.claims().iter().any(needs_no_clock) {
             // To reorder two writes, a clock must be off by more than the time that a write takes.
             25
         } else {
@@ -90,17 +90,17 @@ impl RandomRun<'_> {
     /// Draws the operation of a client.
     pub fn draw_operation(&mut self) -> Option<KVSOperation> {
         let RequestMix { keys, reads_percent, deletes_percent, .. } = self.workload;
-        if self.hunt.architecture.properties().lacks_clients {
+        if self.hunt.config.properties().lacks_clients {
             return None;
         }
         if let Some(request) = self.custom_request() {
             return Some(request);
         }
-        if !self.hunt.architecture.workload().has_keys() {
+        if !self.hunt.config.workload().has_keys() {
             let reads = self.random.percent(reads_percent);
             return self.request(reads);
         }
-        if self.hunt.architecture.has_transactions() {
+        if self.hunt.config.has_transactions() {
             match self.random.below(24) {
                 0..=3 => return Some(KVSOperation::Transaction(TransactionOp::Begin)),
                 4..=8 => return Some(KVSOperation::Transaction(TransactionOp::Commit)),
@@ -109,14 +109,14 @@ impl RandomRun<'_> {
             }
         }
         let key = numbered_key(self.random.below(keys.max(1)) + 1);
-        let is_sharded = self.hunt.architecture.sharding.is_some()
-            && !self.hunt.architecture.has_fixed_shards()
-            && self.hunt.architecture.transactions().is_none();
+        let is_sharded = self.hunt.config.sharding.is_some()
+            && !self.hunt.config.has_fixed_shards()
+            && self.hunt.config.transactions().is_none();
         if is_sharded && self.random.one_in(8) {
             let all = (1..=keys.clamp(1, 8)).filter_map(|number| Key::new(&format!("k{number}")).ok());
             return Some(if self.random.one_in(2) { KVSOperation::MGet(all.collect()) } else { KVSOperation::GetAll });
         }
-        if self.hunt.architecture.smr().is_some() && self.random.one_in(3) {
+        if self.hunt.config.smr().is_some() && self.random.one_in(3) {
             return self.draw_command(key);
         }
         if self.random.percent(reads_percent) {
@@ -126,12 +126,12 @@ impl RandomRun<'_> {
             return Some(KVSOperation::Delete(key));
         }
         let value = self.new_value()?;
-        if self.hunt.architecture.has_cas() && self.random.one_in(2) {
+        if self.hunt.config.has_cas() && self.random.one_in(2) {
             // Mostly the value that the key has.
             let last = written_value(self.values.saturating_sub(1))?;
             return Some(KVSOperation::Cas(key, last, value));
         }
-        if self.hunt.architecture.versioned().is_some() && self.random.one_in(3) {
+        if self.hunt.config.versioned().is_some() && self.random.one_in(3) {
             // A conditional put with a guessed version, without a read before it.
             return Some(KVSOperation::PutIf(key, value, Version::new(u64::from(self.random.below(4)))));
         }
@@ -140,14 +140,14 @@ impl RandomRun<'_> {
 
     /// Returns a request of the store's specification, if it has one.
     pub(super) fn custom_request(&mut self) -> Option<KVSOperation> {
-        let request = custom::request(&self.hunt.architecture, self.values + 1, &mut self.random.0)?;
+        let request = custom::request(&self.hunt.config, self.values + 1, &mut self.random.0)?;
         self.values += 1;
         Some(request)
     }
 
     /// Returns a request of a workload in which requests are not about one key.
     pub(super) fn request(&mut self, reads: bool) -> Option<KVSOperation> {
-        let request = self.hunt.architecture.workload().request(reads, self.unique_number(self.values + 1))?;
+        let request = self.hunt.config.workload().request(reads, self.unique_number(self.values + 1))?;
         self.values += 1;
         Some(request)
     }
@@ -194,25 +194,25 @@ impl RandomRun<'_> {
 
     /// Returns a number whose last digit no client's random traffic uses. At most eight clients follow the servers.
     fn unique_number(&self, index: u32) -> u32 {
-        index * 10 + (self.hunt.architecture.servers + 8) % 10
+        index * 10 + (self.hunt.config.servers + 8) % 10
     }
 
     /// Draws a request or a fault, or nothing.
     pub fn draw(&mut self) -> Option<Input> {
         let server = self.random.pick(&self.servers, NodeId(0));
         let other = self.random.pick(&self.servers, NodeId(0));
-        let client = self.random.pick(&self.clients, NodeId(self.hunt.architecture.servers));
+        let client = self.random.pick(&self.clients, NodeId(self.hunt.config.servers));
         let has = self.has;
         if has.contains(Fault::Resharding) && self.random.one_in(10) {
             let joins = self.random.one_in(2);
             return self.draw_view(server, joins);
         }
-        if self.hunt.architecture.smr().is_some_and(|config| config.enable_notifications) && self.random.one_in(16) {
+        if self.hunt.config.smr().is_some_and(|smr| smr.enable_notifications) && self.random.one_in(16) {
             let prefix = Key::new(self.random.pick(&["", "k", "k1"], "")).ok()?;
             let watch = Subscription { server, prefix, is_on: !self.random.one_in(4) };
             return Some(Input::Watch { client, watch: watch.into() });
         }
-        let loses_packets = self.allowed.contains(Fault::Loss) && self.hunt.architecture.packet_loss().is_some();
+        let loses_packets = self.allowed.contains(Fault::Loss) && self.hunt.config.packet_loss().is_some();
         if has.contains(Fault::BadLinks) && loses_packets && self.random.one_in(16) {
             let [requests, replies] = [(); 2].map(|()| Probability::from_percent(self.random.pick(&[0, 10, 50], 0)));
             return Some(Input::PacketLoss(PacketLoss { requests, replies }));
@@ -239,7 +239,7 @@ impl RandomRun<'_> {
                 let op = self.draw_operation()?;
                 let roams = self.random.percent(50) && has.contains(Fault::Roaming);
                 let leader = if self.style == Style::Steady { None } else { self.draw_leader() };
-                let to = leader.or((roams && self.hunt.architecture.takes_requests(server)).then_some(server));
+                let to = leader.or((roams && self.hunt.config.takes_requests(server)).then_some(server));
                 Some(Input::Call { client, call: Call { op, to }.into() })
             }
             6 if has.contains(Fault::Crash) => Some(Input::Crash(server)),
@@ -258,7 +258,7 @@ impl RandomRun<'_> {
             }
             13 if has.contains(Fault::Skew) || has.contains(Fault::Drift) => {
                 // Transactions can take their timestamps from the clocks of clients.
-                let has_transactions = self.hunt.architecture.transactions().is_some();
+                let has_transactions = self.hunt.config.transactions().is_some();
                 let server = if has_transactions { client } else { server };
                 let drawn = self.random.below(400_000);
                 if has.contains(Fault::Drift) && (drawn % 2 == 1 || !has.contains(Fault::Skew)) {
@@ -284,7 +284,7 @@ impl RandomRun<'_> {
     pub(super) fn draw_early_timer(&mut self, server: NodeId) -> Option<Input> {
         let timers = self.runner.world().timers(server);
         let mut names: Vec<_> = timers.iter().map(|(timer, _)| timer.name()).collect();
-        let declared = self.hunt.architecture.properties().timers;
+        let declared = self.hunt.config.properties().timers;
         names.sort_by_key(|name| declared.iter().position(|known| known == name));
         let count = u32::try_from(names.len()).unwrap_or(u32::MAX);
         let timer = names.get(self.random.below(count) as usize)?.as_ref().into();
@@ -304,7 +304,7 @@ impl RandomRun<'_> {
 
     /// Makes a server slower or faster, or changes how many requests arrive.
     fn draw_load(&mut self, server: NodeId) -> Input {
-        let may_flood = self.hunt.may_have_traffic() && self.hunt.architecture.properties().takes_concurrent_requests;
+        let may_flood = self.hunt.may_have_traffic() && self.hunt.config.properties().takes_concurrent_requests;
         if self.random.one_in(2) || !may_flood {
             return Input::Slow {
                 node: server,

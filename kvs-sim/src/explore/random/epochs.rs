@@ -55,7 +55,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
     fn new(run: &'r mut RandomRun<'a>) -> Self {
         let member = run.random.pick(&run.servers, NodeId(0));
         let mut servers = run.servers.clone();
-        if let Some(group) = run.hunt.architecture.groups().find(|group| group.contains(&member.0)) {
+        if let Some(group) = run.hunt.config.groups().find(|group| group.contains(&member.0)) {
             servers.retain(|server| group.contains(&server.0));
         }
         let ambush = Ambush::new(run.random.below(u32::MAX).into(), run.random.pick(&[0, 15, 40, 80], 0));
@@ -112,7 +112,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
         const UNANSWERED_COMMANDS_MAX: usize = 3;
         let is_command = |operation: &&Operation| matches!(operation.op(), KVSOperation::Custom(_));
         let is_hard = !self.shows_terms
-            && self.run.hunt.architecture.custom.values.is_none()
+            && self.run.hunt.config.custom.values.is_none()
             && self.run.unanswered().filter(is_command).count() >= UNANSWERED_COMMANDS_MAX;
         is_hard || self.run.runner().history().operations().len() >= self.run.workload.moves as usize
     }
@@ -302,7 +302,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
 
     /// Waits for one to thirty message delays: a request is then on its way, at a majority, or long done.
     fn wait_a_while(&mut self) -> Result<(), Violation> {
-        let delay = self.run.hunt.architecture.links.latency_max.max(Span::from_ms(1));
+        let delay = self.run.hunt.config.links.latency_max.max(Span::from_ms(1));
         let tenths = self.run.random.pick(&[10, 20, 40, 40, 80, 150], 10);
         let tenths = tenths + self.run.random.below(tenths);
         self.wait(Span::from_us(delay.as_us() * u64::from(tenths) / 10), |_, _| false)

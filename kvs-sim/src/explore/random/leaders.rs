@@ -39,7 +39,7 @@ impl Leader {
 impl RandomRun<'_> {
     /// Returns how long an election may take on a good network.
     pub(super) fn election_time(&self) -> Span {
-        self.hunt.architecture.reacts_within().map_or(Span::from_secs(3), |timeout| timeout.saturating_mul(3))
+        self.hunt.config.reacts_within().map_or(Span::from_secs(3), |timeout| timeout.saturating_mul(3))
     }
 
     /// Whether servers show terms, so that one of them can be expected to lead.
@@ -55,7 +55,7 @@ impl RandomRun<'_> {
 
     /// Returns this server if a request may be sent to it past the router.
     pub(super) fn addressable(&self, server: NodeId) -> Option<NodeId> {
-        (self.hunt.faults.contains(Fault::Roaming) && self.hunt.architecture.takes_requests(server)).then_some(server)
+        (self.hunt.faults.contains(Fault::Roaming) && self.hunt.config.takes_requests(server)).then_some(server)
     }
 
     /// Returns the servers that take themselves for the leader.

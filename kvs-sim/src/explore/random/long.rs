@@ -19,7 +19,7 @@ const KEYS: u32 = 8;
 /// Runs the fault phase. Servers restart only near its end: a restart could empty what the run is meant to fill.
 pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     let usual = run.workload.moves.saturating_mul(REQUESTS_PER_MOVE).min(REQUESTS_MAX);
-    let requests = u64::from(usual) / run.hunt.architecture.properties().step_cost();
+    let requests = u64::from(usual) / run.hunt.config.properties().step_cost();
     send(run, requests / 10, KEYS)?;
     send(run, requests - requests / 10, KEYS / 2)?;
     read_all_keys(run)?;
@@ -39,7 +39,7 @@ fn send(run: &mut RandomRun<'_>, requests: u64, keys: u32) -> Result<(), Violati
     run.workload.keys = keys;
     let mut sent = 0;
     while sent < requests {
-        let calls = if run.hunt.architecture.has_transactions() {
+        let calls = if run.hunt.config.has_transactions() {
             let writes = [run.random.one_in(2), true];
             run.draw_transaction(writes)
         } else {
@@ -68,5 +68,5 @@ fn read_all_keys(run: &mut RandomRun<'_>) -> Result<(), Violation> {
 }
 
 fn any_client(run: &mut RandomRun<'_>) -> NodeId {
-    run.random.pick(&run.clients, NodeId(run.hunt.architecture.servers))
+    run.random.pick(&run.clients, NodeId(run.hunt.config.servers))
 }

@@ -23,7 +23,7 @@ use kvs_process::message::Traffic;
 use kvs_process::model::numbered_key;
 use kvs_process::options::OptionSpec;
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, Fault, Faults, Guarantee};
+use kvs_process::store::{ClusterConfig, Fault, Faults, Guarantee};
 use kvs_process::time::{Span, Time};
 
 pub(super) use self::draw::Random;
@@ -56,9 +56,9 @@ impl Default for RequestMix {
 }
 
 /// Returns the usual number of keys, or a few more if it takes those to reach a second shard.
-fn keys_for(store: &Architecture) -> u32 {
+fn keys_for(config: &ClusterConfig) -> u32 {
     const KEYS_MAX: u32 = 8;
-    let (usual, map) = (RequestMix::default().keys, store.first_map());
+    let (usual, map) = (RequestMix::default().keys, config.first_map());
     let owner = |number| map.owner(&numbered_key(number));
     (usual..=KEYS_MAX).find(|last| owner(*last) != owner(1)).unwrap_or(usual)
 }
@@ -72,8 +72,8 @@ pub(crate) enum Phase {
 /// The random runs of one store: each seed gives one. A [`Search`](crate::search::Search) tries many of them.
 #[derive(Clone, Debug)]
 pub struct Hunt {
-    /// The architecture under test.
-    pub architecture: Architecture,
+    /// The configuration under test.
+    pub config: ClusterConfig,
     /// The requests.
     pub workload: RequestMix,
     /// The kinds of fault that may occur. Each run draws its own subset.
@@ -92,32 +92,32 @@ pub struct Hunt {
 
 impl Hunt {
     /// Creates the runs with the default requests and every kind of fault that applies.
-    pub fn new(architecture: Architecture) -> Self {
+    pub fn new(config: ClusterConfig) -> Self {
         let mut faults = Faults::INJECTABLE;
         // Without gossip, no guarantee survives a lost disk.
-        if !architecture.properties().gossips() {
+        if !config.properties().gossips() {
             faults = faults.without(&[Fault::Wipe]);
         }
-        if !architecture.has_views() {
+        if !config.has_views() {
             faults = faults.without(&[Fault::Resharding, Fault::PartialView]);
         }
         // A run with a damaged disk can hardly be shrunk: if an input is left out, the damage hits other records. But
         // only such a run can show what this rule is for.
-        if architecture.disks.finds_damage {
+        if config.disks.finds_damage {
             faults = faults.without(&[Fault::FlippedBit, Fault::DamagedFile]);
         }
-        let properties = architecture.properties();
+        let properties = config.properties();
         if !properties.tolerates_early_timers {
             faults = faults.without(&[Fault::EarlyTimer]);
         }
         // Only a user's router knows which servers a request may go to.
-        if architecture.custom.router.is_some() || properties.lacks_clients {
+        if config.custom.router.is_some() || properties.lacks_clients {
             faults = faults.without(&[Fault::Roaming]);
         }
         let deletes_percent = if properties.takes_deletes { 25 } else { 0 };
-        let workload = RequestMix { keys: keys_for(&architecture), deletes_percent, ..RequestMix::default() };
+        let workload = RequestMix { keys: keys_for(&config), deletes_percent, ..RequestMix::default() };
         Self {
-            architecture,
+            config,
             workload,
             faults,
             style: None,
@@ -144,23 +144,23 @@ impl Hunt {
     /// Returns the guarantees that are checked, without those that follow from them.
     pub fn guarantees(&self) -> Vec<Guarantee> {
         match self.target {
-            Target::Claims => self.architecture.own_claims().iter().map(|claim| claim.guarantee).collect(),
+            Target::Claims => self.config.own_claims().iter().map(|claim| claim.guarantee).collect(),
             Target::Goal(goal) => vec![goal],
             Target::Invariants | Target::Assertions => Vec::new(),
         }
     }
 
     /// Returns the guarantees of a store that a search can be told to break.
-    pub fn goals(store: &Architecture) -> impl Iterator<Item = Guarantee> + '_ {
+    pub fn goals(config: &ClusterConfig) -> impl Iterator<Item = Guarantee> + '_ {
         let can_be_found = move |guarantee: Guarantee| match guarantee {
-            _ if store.properties().lacks_clients => false,
-            _ if let Some(specification) = &store.custom.specification => guarantee == specification.guarantee,
+            _ if config.properties().lacks_clients => false,
+            _ if let Some(specification) = &config.custom.specification => guarantee == specification.guarantee,
             // It needs reads of several keys, which only sharded stores get.
-            Guarantee::SnapshotReads => store.sharding.is_some(),
+            Guarantee::SnapshotReads => config.sharding.is_some(),
             // Versions are only checked for linearizability. If it is broken, what it implies is undecided.
-            _ => store.versioned().is_none() || !Guarantee::Linearizability.implied().contains(&guarantee),
+            _ => config.versioned().is_none() || !Guarantee::Linearizability.implied().contains(&guarantee),
         };
-        Guarantee::ALL.into_iter().filter(move |guarantee| can_judge(*guarantee, store) && can_be_found(*guarantee))
+        Guarantee::ALL.into_iter().filter(move |guarantee| can_judge(*guarantee, config) && can_be_found(*guarantee))
     }
 
     /// Simulates the random run of this seed, and then its [tiny runs](Self::tiny_runs). Returns the first violation.
@@ -194,12 +194,12 @@ impl Hunt {
 
     /// Creates the checks of a run.
     pub fn checks(&self) -> RunCheck {
-        RunCheck::of(self.target, &self.architecture, self.watches_inside)
+        RunCheck::of(self.target, &self.config, self.watches_inside)
     }
 
     /// Whether clients can send random puts and gets by themselves.
     fn may_have_traffic(&self) -> bool {
-        self.architecture.custom.specification.is_none() && !self.architecture.properties().lacks_clients
+        self.config.custom.specification.is_none() && !self.config.properties().lacks_clients
     }
 
     fn simulate(
@@ -232,7 +232,7 @@ fn draw_faults(hunt: &Hunt, allowed: Faults, random: &mut Random, own: &mut Rand
     keep_one_in(4, &[Fault::Wipe], random);
     keep_one_in(4, &[Fault::FlippedBit], own);
     // With gossip, such a run takes three times as long, and no server has a timeout to miss.
-    keep_one_in(if hunt.architecture.properties().gossips() { 16 } else { 4 }, &[Fault::Overload], own);
+    keep_one_in(if hunt.config.properties().gossips() { 16 } else { 4 }, &[Fault::Overload], own);
     keep_one_in(2, &[Fault::CutLink], random);
     keep_one_in(3, &[Fault::Pause], random);
     keep_one_in(3, &[Fault::Skew, Fault::Drift], random);
@@ -278,7 +278,7 @@ impl<'a> RandomRun<'a> {
         let mut random = Random::new(seed);
         // Faults from a stream of their own leave the runs without them as they were.
         let mut own = Random::new(!seed);
-        let recording = Recording::new(hunt.architecture.clone(), seed);
+        let recording = Recording::new(hunt.config.clone(), seed);
         let mut watch = hunt.checks();
         let runner = Runner::new(recording, &mut (&mut watch, &mut *observer));
         let style = Style::of(hunt, seed, &runner);
@@ -291,12 +291,12 @@ impl<'a> RandomRun<'a> {
         if style == Style::Crashes && allowed.contains(Fault::Crash) {
             has = has.with(&[Fault::Crash]);
         }
-        let servers: Vec<_> = hunt.architecture.server_ids().collect();
+        let servers: Vec<_> = hunt.config.server_ids().collect();
         let damaged = own.pick(&servers, NodeId(0));
         if !own.one_in(4) {
             has = has.without(&[Fault::DamagedFile]);
         }
-        let clients = hunt.architecture.client_ids().collect();
+        let clients = hunt.config.client_ids().collect();
         let (values, delayed, is_partly_announced) = (0, Vec::new(), false);
         Self {
             hunt,

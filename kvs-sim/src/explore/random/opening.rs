@@ -46,8 +46,9 @@ impl Opening<'_, '_> {
     /// Two or three clients ask at about the same time. Often the server that restarts is the only one that reaches all
     /// others, so that every majority depends on its memory.
     fn race(&mut self) -> Result<(), Violation> {
-        let store = self.run.runner().architecture();
-        let (mut clients, mut servers): (Vec<_>, Vec<_>) = (store.client_ids().collect(), store.server_ids().collect());
+        let config = self.run.runner().config();
+        let (mut clients, mut servers): (Vec<_>, Vec<_>) =
+            (config.client_ids().collect(), config.server_ids().collect());
         let (mut key, mut asked) = (None, Vec::new());
         for _ in 0..2 + self.random.choose(2) {
             let Some(client) = self.take(&mut clients) else { break };
@@ -71,7 +72,7 @@ impl Opening<'_, '_> {
 
     /// One client asks a server that restarts, and then asks again. What the server had sent arrives only after that.
     fn comeback(&mut self) -> Result<(), Violation> {
-        let mut clients = self.run.runner().architecture().client_ids().collect();
+        let mut clients = self.run.runner().config().client_ids().collect();
         let (Some(client), mut key) = (self.take(&mut clients), None) else { return Ok(()) };
         let Some(victim) = self.ask(client, &mut key)? else { return Ok(()) };
         let held = self.restart_after_sending(victim, true)?;

@@ -7,7 +7,7 @@ use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, Outcome, numbered_key};
 use kvs_process::process::NodeId;
 use kvs_process::random::Probability;
-use kvs_process::store::{Architecture, Fault, Guarantee, LinkOptions};
+use kvs_process::store::{ClusterConfig, Fault, Guarantee, LinkOptions};
 use kvs_process::time::Span;
 
 use super::RandomRun;
@@ -44,8 +44,8 @@ pub(crate) fn releases(world: &World) -> Vec<Input> {
 }
 
 /// Returns the usual links of a store, without loss and duplication.
-pub(crate) fn reliable_links(store: &Architecture) -> LinkOptions {
-    LinkOptions { loss: Probability::NEVER, duplication: Probability::NEVER, ..store.links }
+pub(crate) fn reliable_links(config: &ClusterConfig) -> LinkOptions {
+    LinkOptions { loss: Probability::NEVER, duplication: Probability::NEVER, ..config.links }
 }
 
 impl RandomRun<'_> {
@@ -79,9 +79,9 @@ impl RandomRun<'_> {
                 self.act(repair)?;
             }
         }
-        let links = reliable_links(&self.hunt.architecture);
+        let links = reliable_links(&self.hunt.config);
         self.act(Input::LinksEverywhere(links))?;
-        if let Some(usual) = self.hunt.architecture.packet_loss().filter(|_| self.has.contains(Fault::BadLinks)) {
+        if let Some(usual) = self.hunt.config.packet_loss().filter(|_| self.has.contains(Fault::BadLinks)) {
             self.act(Input::PacketLoss(usual))?;
         }
         for release in releases(self.runner.world()) {
@@ -93,11 +93,11 @@ impl RandomRun<'_> {
             // A server that no other one contacts would never learn of the last view.
             self.act(view)?;
         }
-        if is_stuck(&self.hunt.architecture, self.runner.world()) {
+        if is_stuck(&self.hunt.config, self.runner.world()) {
             return Ok(false);
         }
         self.await_idle_clients()?;
-        if self.hunt.architecture.is_one_copy() {
+        if self.hunt.config.is_one_copy() {
             self.announce_all_servers()?;
         }
         Ok(true)
@@ -106,7 +106,7 @@ impl RandomRun<'_> {
     /// Gives replicas the time to catch up, and checks the guarantees.
     pub fn settle(&mut self) -> Result<(), Violation> {
         self.catch_up()?;
-        if !self.hunt.architecture.workload().has_keys() {
+        if !self.hunt.config.workload().has_keys() {
             self.read_everywhere()?;
         }
         self.judge()
@@ -121,20 +121,20 @@ impl RandomRun<'_> {
 
     /// Reads two keys at each server, so that a lost write shows. Then asks each for a write.
     fn read_and_write(&mut self) -> Result<(), Violation> {
-        let store = &self.hunt.architecture;
+        let config = &self.hunt.config;
         let must_converge = self.hunt.guarantees().contains(&Guarantee::Convergence);
         // States have shown all that reads could, and further writes would only leave their verdict open.
-        let has_compared_states = (must_converge && store.has_comparable_replicas())
+        let has_compared_states = (must_converge && config.has_comparable_replicas())
             || self.hunt.target == Target::Goal(Guarantee::Durability);
-        if has_compared_states || !store.workload().has_keys() {
+        if has_compared_states || !config.workload().has_keys() {
             return Ok(());
         }
         let quiet = self.now().since(Run::so_far(&self.runner).quiet_since);
         self.let_pass(RECOVERY - quiet.min(RECOVERY))?;
-        let may_roam = must_converge || (self.hunt.faults.contains(Fault::Roaming) && store.sharding.is_none());
+        let may_roam = must_converge || (self.hunt.faults.contains(Fault::Roaming) && config.sharding.is_none());
         let routes: Vec<(NodeId, Option<NodeId>)> = match self.clients.first() {
-            _ if store.properties().lacks_clients => Vec::new(),
-            Some(client) if may_roam => store.asked_ids().map(|server| (*client, Some(server))).collect(),
+            _ if config.properties().lacks_clients => Vec::new(),
+            Some(client) if may_roam => config.asked_ids().map(|server| (*client, Some(server))).collect(),
             _ => self.clients.iter().map(|client| (*client, None)).collect(),
         };
         for &(client, to) in &routes {
@@ -143,7 +143,7 @@ impl RandomRun<'_> {
                 self.call(client, op, to)?;
             }
         }
-        let has_puts = store.custom.specification.is_none() && self.hunt.workload.reads_percent < 100;
+        let has_puts = config.custom.specification.is_none() && self.hunt.workload.reads_percent < 100;
         for (client, to) in routes {
             if let Some(value) = self.new_value().filter(|_| has_puts) {
                 self.call(client, KVSOperation::Put(numbered_key(1), value), to)?;
@@ -155,7 +155,7 @@ impl RandomRun<'_> {
     /// Sends a request, in a transaction if the servers need one, and waits for its end.
     pub(super) fn call(&mut self, client: NodeId, op: KVSOperation, to: Option<NodeId>) -> Result<(), Violation> {
         let mut ops = vec![op];
-        if self.hunt.architecture.properties().takes_transactions {
+        if self.hunt.config.properties().takes_transactions {
             ops.insert(0, KVSOperation::Transaction(TransactionOp::Begin));
             ops.push(KVSOperation::Transaction(TransactionOp::Commit));
         }
@@ -172,8 +172,8 @@ impl RandomRun<'_> {
 
     /// Waits until all servers have the same data, up to the time that they may take.
     fn catch_up(&mut self) -> Result<(), Violation> {
-        let until = self.now() + catching_up_time(&self.hunt.architecture) + Span::from_ms(1);
-        let pause = self.hunt.architecture.links.latency_max.saturating_mul(2) + Span::from_ms(1);
+        let until = self.now() + catching_up_time(&self.hunt.config) + Span::from_ms(1);
+        let pause = self.hunt.config.links.latency_max.saturating_mul(2) + Span::from_ms(1);
         let mut were_equal = false;
         while self.now() < until {
             // Messages in flight may still change something, so check twice.
@@ -205,11 +205,11 @@ impl RandomRun<'_> {
 
     /// Announces a view with all servers, in stores that get their views from outside.
     fn announce_all_servers(&mut self) -> Result<(), Violation> {
-        let (architecture, servers) = (&self.hunt.architecture, &self.servers);
+        let (config, servers) = (&self.hunt.config, &self.servers);
         // The store must work with the current members, too: servers that were removed must not disrupt them. So half
         // of the runs keep the view.
-        let has_members = architecture.properties().spares.is_some() && !architecture.has_groups();
-        if !architecture.has_views() || (has_members && self.random.one_in(2)) {
+        let has_members = config.properties().spares.is_some() && !config.has_groups();
+        if !config.has_views() || (has_members && self.random.one_in(2)) {
             return Ok(());
         }
         match self.runner.sim().change_of_members(servers, true) {

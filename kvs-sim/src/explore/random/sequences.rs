@@ -25,11 +25,11 @@ impl RandomRun<'_> {
                 return Some([Input::Crash(node), damage, Input::Restart(node)].into());
             }
         }
-        if self.hunt.architecture.transactions().is_some() && self.random.one_in(12) {
+        if self.hunt.config.transactions().is_some() && self.random.one_in(12) {
             return self.draw_transaction([false, true]);
         }
         // Such servers refuse the requests outside of transactions, so fewer single ones are of use.
-        if self.hunt.architecture.properties().takes_transactions && self.random.one_in(3) {
+        if self.hunt.config.properties().takes_transactions && self.random.one_in(3) {
             let writes = self.random.pick(&[[false, true], [false, false], [true, true]], [false, true]);
             return self.draw_transaction(writes);
         }
@@ -61,7 +61,7 @@ impl RandomRun<'_> {
     /// Returns a transaction that uses two keys, and `writes` or reads each. Two that read one key and write the other
     /// can be a write skew. One that reads both and one that writes both can be a read skew.
     pub(super) fn draw_transaction(&mut self, writes: [bool; 2]) -> Option<Vec<Input>> {
-        let client = self.random.pick(&self.clients, NodeId(self.hunt.architecture.servers));
+        let client = self.random.pick(&self.clients, NodeId(self.hunt.config.servers));
         if self.queued(client) > 0 {
             return None;
         }

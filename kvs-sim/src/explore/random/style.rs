@@ -42,7 +42,7 @@ impl Style {
         if let Some(style) = hunt.style {
             return style;
         }
-        let store = &hunt.architecture;
+        let config = &hunt.config;
         if seed % SEEDS_PER_LONG_RUN == SEEDS_PER_LONG_RUN - 1 {
             return Self::Long;
         }
@@ -50,9 +50,9 @@ impl Style {
             return Self::Steady;
         }
         let turn = seed - seed / SEEDS_PER_STEADY_RUN;
-        let has_terms = store.server_ids().any(|server| runner.world().node(server).status().term.is_some());
-        let has_leader = has_terms || store.is_ordered() || store.routing == RoutingOptions::Leader;
-        let styles = match store.servers {
+        let has_terms = config.server_ids().any(|server| runner.world().node(server).status().term.is_some());
+        let has_leader = has_terms || config.is_ordered() || config.routing == RoutingOptions::Leader;
+        let styles = match config.servers {
             1 => ALONE,
             _ if has_leader => WITH_LEADER,
             _ => WITHOUT_LEADER,

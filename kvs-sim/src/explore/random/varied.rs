@@ -17,13 +17,13 @@ impl Hunt {
     /// Lets the search vary the marked options of its store, except for those that the user has set.
     #[must_use]
     pub fn varying_all_but(mut self, set_by_user: &[&str]) -> Self {
-        let store = &self.architecture;
+        let config = &self.config;
         let is_free = |option: &&OptionSpec| {
             !option.varied.is_empty()
-                && store.has_effect(option)
+                && config.has_effect(option)
                 && !set_by_user.iter().any(|name| name.eq_ignore_ascii_case(option.name))
         };
-        self.varied = store.options().map(|(option, _)| option).filter(is_free).collect();
+        self.varied = config.options().map(|(option, _)| option).filter(is_free).collect();
         self
     }
 
@@ -39,10 +39,10 @@ impl Hunt {
             if random.one_in(4) {
                 continue;
             }
-            let mut store = hunt.architecture.clone();
+            let mut config = hunt.config.clone();
             // A value need not fit the other options.
-            if store.set(option.name, random.pick(option.varied, "")).is_ok() && store.validate().is_ok() {
-                hunt.architecture = store;
+            if config.set(option.name, random.pick(option.varied, "")).is_ok() && config.validate().is_ok() {
+                hunt.config = config;
             }
         }
         Cow::Owned(hunt)
@@ -51,9 +51,9 @@ impl Hunt {
     /// Gives a run the store's own value of each varied option that its violation of safety doesn't depend on.
     pub(crate) fn with_own_options(&self, mut found: Counterexample) -> Counterexample {
         for option in &self.varied {
-            let Some(own) = self.architecture.option(option.name) else { continue };
+            let Some(own) = self.config.option(option.name) else { continue };
             let mut run = found.recording.clone();
-            let store = &mut run.architecture;
+            let store = &mut run.config;
             if store.option(option.name) == Some(own) || store.set(option.name, &own.to_string()).is_err() {
                 continue;
             }
@@ -67,7 +67,7 @@ impl Hunt {
     /// Says which options the search has changed in a run that it has found. None if it has changed none.
     pub fn varied_in(&self, counterexample: &Counterexample) -> Option<String> {
         let mut changes = Vec::new();
-        for (option, value) in counterexample.recording.architecture.changes_since(&self.architecture) {
+        for (option, value) in counterexample.recording.config.changes_since(&self.config) {
             if self.varied.iter().any(|varied| varied.name == option.name) {
                 changes.push(format!("`{}={value}`", option.name));
             }

@@ -9,7 +9,7 @@ mod site;
 mod trial;
 mod victims;
 
-use kvs_process::store::{Architecture, Survives};
+use kvs_process::store::{ClusterConfig, Survives};
 
 use self::trial::{End, Trial};
 use self::victims::Victims;
@@ -23,7 +23,7 @@ const EVENTS_MAX: u64 = 300_000;
 impl Hunt {
     /// Returns the losses under which the search demands progress, or the reason why it demands none.
     pub fn demanded_progress(&self) -> Result<Survives, &'static str> {
-        if self.checks_progress { promise(&self.architecture) } else { Err("its check is switched off") }
+        if self.checks_progress { promise(&self.config) } else { Err("its check is switched off") }
     }
 
     /// Demands progress after the fault phase of a run. Returns the stall, or a panic on the way there.
@@ -35,17 +35,17 @@ impl Hunt {
 
 /// Whether clients wait long enough for a reply to arrive. If they don't, an unanswered request is not the store's
 /// fault.
-pub fn has_long_timeouts(architecture: &Architecture) -> bool {
+pub fn has_long_timeouts(config: &ClusterConfig) -> bool {
     /// The messages before an agreement: a redirect, then some to elect a leader.
     const ELECTION: u64 = 8;
     /// The messages of an agreement.
     const AGREEMENT: u64 = 4;
     // Rabia agrees on one request after the other. If that takes longer than clients wait, it only ever executes
     // requests that have timed out.
-    let requests = if architecture.smr().is_some() { u64::from(architecture.clients) } else { 1 };
-    let client = &architecture.client;
+    let requests = if config.smr().is_some() { u64::from(config.clients) } else { 1 };
+    let client = &config.client;
     let timeout = client.retry_after.saturating_mul(u64::from(client.retries) + 1);
-    timeout >= architecture.links.latency_max.saturating_mul(ELECTION + AGREEMENT * requests)
+    timeout >= config.links.latency_max.saturating_mul(ELECTION + AGREEMENT * requests)
 }
 
 /// Demands progress after the last input of a recording, without the servers that are down or cut off by then.
@@ -60,7 +60,7 @@ pub(super) fn shrink(counterexample: &Counterexample, may_go_on: &mut dyn FnMut(
     /// The most events of all attempts. They take a few seconds.
     const BUDGET: u64 = 1_000_000;
     let mut shrinker = Shrinker::new(counterexample.recording.clone(), counterexample.at);
-    let (mut events, step_cost) = (0, counterexample.recording.architecture.properties().step_cost());
+    let (mut events, step_cost) = (0, counterexample.recording.config.properties().step_cost());
     while !shrinker.is_done() && events * step_cost < BUDGET {
         shrinker.attempt(&mut |recording, _| {
             let Some((runner, victims)) = replay_inputs(recording) else {
@@ -85,9 +85,9 @@ pub(super) fn shrink(counterexample: &Counterexample, may_go_on: &mut dyn FnMut(
 }
 
 /// Returns what a store survives, if a trial can hold it to that.
-fn promise(store: &Architecture) -> Result<Survives, &'static str> {
-    let survives = store.protocol.survives(store).ok_or("the store doesn't say what it survives")?;
-    if store.properties().lacks_clients || has_long_timeouts(store) {
+fn promise(config: &ClusterConfig) -> Result<Survives, &'static str> {
+    let survives = config.protocol.survives(config).ok_or("the store doesn't say what it survives")?;
+    if config.properties().lacks_clients || has_long_timeouts(config) {
         Ok(survives)
     } else {
         Err("clients give up too soon for this latency")
@@ -96,7 +96,7 @@ fn promise(store: &Architecture) -> Result<Survives, &'static str> {
 
 /// Plays a recording up to its last input. None if the store promises no progress, or if the run never gets there.
 fn replay_inputs(recording: &Recording) -> Option<(Runner, Victims)> {
-    let survives = promise(&recording.architecture).ok()?;
+    let survives = promise(&recording.config).ok()?;
     let mut runner = Runner::new(recording.clone(), &mut ());
     while runner.inputs().len() < recording.inputs().len() {
         if runner.world().events() > EVENTS_MAX || !runner.step(&mut ()) {

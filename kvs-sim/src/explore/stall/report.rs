@@ -21,7 +21,7 @@ const WATCHED: Span = Span::from_secs(30);
 
 /// Returns the run of a stall. It ends when each server has been asked once: the rest would repeat that.
 pub(super) fn counterexample(trial: &Trial, stall: &Stall) -> Counterexample {
-    let (runner, names) = (&trial.runner, Names::new(trial.runner.architecture()));
+    let (runner, names) = (&trial.runner, Names::new(trial.runner.config()));
     let (waits, details, at) = match stall {
         Stall::Requests { asked, failed, first_reply } => {
             let failed: Vec<&Operation> = failed.iter().map(|index| &runner.history().operations()[*index]).collect();
@@ -133,7 +133,7 @@ struct Sent {
 
 impl Sent {
     fn new(runner: &Runner) -> Self {
-        Self { servers: runner.architecture().servers, receivers: SortedMap::new() }
+        Self { servers: runner.config().servers, receivers: SortedMap::new() }
     }
 
     fn has(&self, from: NodeId, to: NodeId) -> bool {

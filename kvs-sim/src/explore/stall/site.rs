@@ -21,15 +21,15 @@ pub(super) struct HealthySite {
 impl HealthySite {
     /// Returns all such sites of a run. There are none once the shard map has changed.
     pub(super) fn all(runner: &Runner) -> Vec<Self> {
-        let store = runner.architecture();
+        let config = runner.config();
         let has_input = |is_it: &dyn Fn(&Input) -> bool| runner.inputs().iter().any(|(_, input)| is_it(input));
-        let (count, mut healthy) = (store.sites() as usize, Vec::new());
-        for (index, servers) in Sites::new(store, count).servers().iter().enumerate() {
+        let (count, mut healthy) = (config.sites() as usize, Vec::new());
+        for (index, servers) in Sites::new(config, count).servers().iter().enumerate() {
             let is_harmed = has_input(&|input| match input {
                 Input::Crash(server) | Input::Wipe(server) => servers.contains(server),
                 input => matches!(input, Input::View { .. } | Input::Lost(_)),
             });
-            let mut clients: Vec<NodeId> = store.client_ids().skip(index).step_by(count).collect();
+            let mut clients: Vec<NodeId> = config.client_ids().skip(index).step_by(count).collect();
             clients.retain(|own| {
                 !has_input(&|input| match input {
                     Input::Call { client, call } => client == own && call.to.is_some_and(|to| !servers.contains(&to)),
@@ -37,7 +37,7 @@ impl HealthySite {
                 })
             });
             if count > 1 && !is_harmed && !clients.is_empty() {
-                let others = store.server_ids().filter(|server| !servers.contains(server)).collect();
+                let others = config.server_ids().filter(|server| !servers.contains(server)).collect();
                 healthy.push(Self { servers: servers.clone(), clients, others });
             }
         }

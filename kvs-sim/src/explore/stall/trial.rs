@@ -96,11 +96,11 @@ pub(super) enum FirstReply {
 
 impl Trial {
     pub(super) fn new(runner: Runner, victims: Victims) -> Self {
-        let healthy = runner.architecture().server_ids().filter(|server| !victims.contains(*server)).collect();
+        let healthy = runner.config().server_ids().filter(|server| !victims.contains(*server)).collect();
         let events_max = runner.world().events() + EVENTS_MAX;
         // A server that lags may have to agree on each earlier request again, one after the other.
         let catching_up = Span::from_secs(runner.history().operations().len() as u64);
-        let patience = PATIENCE.max(settling_time(runner.architecture())).max(catching_up);
+        let patience = PATIENCE.max(settling_time(runner.config())).max(catching_up);
         Self { runner, victims, healthy, patience, events_max, number: FIRST_NUMBER, rate: EventRate::default() }
     }
 
@@ -119,7 +119,7 @@ impl Trial {
             return Err(End::Undecided);
         }
         let has_conditions = self.await_conditions()?;
-        if !self.runner.architecture().properties().lacks_clients {
+        if !self.runner.config().properties().lacks_clients {
             return self.demand_service();
         }
         if has_conditions { Ok(()) } else { Err(End::Undecided) }
@@ -159,7 +159,7 @@ impl Trial {
     }
 
     pub(super) fn check_conditions(&self) -> Result<Option<Result<(), String>>, End> {
-        let (store, mut result) = (self.runner.architecture(), None);
+        let (store, mut result) = (self.runner.config(), None);
         let of_group = |group: Range<u32>| {
             let servers: Vec<NodeId> = self.healthy.iter().copied().filter(|it| group.contains(&it.0)).collect();
             store.protocol.eventually(&servers, self.runner.world())
@@ -176,15 +176,15 @@ impl Trial {
         if let Some(site) = self.victims.site.clone() {
             return self.demand_service_at(&site);
         }
-        let store = self.runner.architecture();
-        let clients = store.client_ids();
-        let (first, key) = (store.client_ids().next().ok_or(End::Undecided)?, self.recent_keys().remove(0));
-        let mut servers: Vec<NodeId> = store.asked_ids().filter(|server| self.healthy.contains(server)).collect();
+        let config = self.runner.config();
+        let clients = config.client_ids();
+        let (first, key) = (config.client_ids().next().ok_or(End::Undecided)?, self.recent_keys().remove(0));
+        let mut servers: Vec<NodeId> = config.asked_ids().filter(|server| self.healthy.contains(server)).collect();
         // Other clients stay with their server, or ask all in turn. So each server must serve them.
         let one_is_enough =
-            store.routing == RoutingOptions::Leader || store.custom.router.is_some() || store.has_views();
-        let retries = store.client.retries > 0 && !store.has_transactions();
-        if store.has_transactions() {
+            config.routing == RoutingOptions::Leader || config.custom.router.is_some() || config.has_views();
+        let retries = config.client.retries > 0 && !config.has_transactions();
+        if config.has_transactions() {
             // An open transaction may hold locks.
             for client in clients {
                 self.call(client, KVSOperation::Transaction(TransactionOp::Abort), None)?;
@@ -210,7 +210,7 @@ impl Trial {
 
     /// Lets each client of a site read and write the recent keys there.
     fn demand_service_at(&mut self, site: &HealthySite) -> Result<(), End> {
-        let (keys, map) = (self.recent_keys(), self.runner.architecture().first_map());
+        let (keys, map) = (self.recent_keys(), self.runner.config().first_map());
         // A read can make its client depend on a key that it has read before, so it reads each key twice.
         for reads in [true, true, false] {
             for key in &keys {
@@ -238,11 +238,11 @@ impl Trial {
     /// Whether the store has lost more than the victims: a disk, a server that refuses to start, or needed memory.
     fn is_excused(&self) -> bool {
         let mut faults = self.runner.inputs().iter().filter_map(|(_, input)| input.fault());
-        let store = self.runner.architecture();
+        let config = self.runner.config();
         // A client that has seen a write waits for it, even if a crash has erased it everywhere.
-        let is_causal = store.claims().iter().any(|claim| claim.guarantee == Guarantee::CausalConsistency);
-        let waits_for_causes = store.properties().delivers_causally || (store.properties().gossips() && is_causal);
-        let may_lack_cause = waits_for_causes && !store.server.journal && self.runner.world().crashes() > 0;
+        let is_causal = config.claims().iter().any(|claim| claim.guarantee == Guarantee::CausalConsistency);
+        let waits_for_causes = config.properties().delivers_causally || (config.properties().gossips() && is_causal);
+        let may_lack_cause = waits_for_causes && !config.server.journal && self.runner.world().crashes() > 0;
         (may_lack_cause && self.victims.site.is_none())
             || faults.any(|fault| matches!(fault, Fault::Wipe | Fault::FlippedBit | Fault::DamagedFile))
             || self.healthy.iter().any(|server| !self.runner.world().is_up(*server))
@@ -255,7 +255,7 @@ impl Trial {
         for server in self.victims.down.iter().chain(&self.victims.cut_off) {
             world.crash(*server, &mut ());
         }
-        is_stuck(self.runner.architecture(), &world)
+        is_stuck(self.runner.config(), &world)
     }
 
     /// Sends reads or writes to these servers in turn, until one succeeds.
@@ -293,7 +293,7 @@ impl Trial {
     /// Returns a read or a write of a key, or else any command of a user's type.
     fn next_request(&mut self, key: Key, reads: bool) -> KVSOperation {
         self.number += 1;
-        let (store, random) = (self.runner.architecture(), &mut Stream::new(self.number.into(), Purpose::Workload));
+        let (store, random) = (self.runner.config(), &mut Stream::new(self.number.into(), Purpose::Workload));
         if let Some(op) =
             custom::request(store, self.number, random).or_else(|| store.workload().request(reads, self.number))
         {
@@ -313,7 +313,7 @@ impl Trial {
             let reply = Pattern { kind: None, from: None, to: Some(client) };
             self.runner.act(Input::DropNext(reply), &mut ()).map_err(|_| End::Undecided)?;
         }
-        if !self.runner.architecture().has_transactions() {
+        if !self.runner.config().has_transactions() {
             return self.call(client, op, to);
         }
         // `begin` is refused if the transaction of the last attempt is still open.
@@ -347,7 +347,7 @@ impl Trial {
     }
 
     fn await_idle_clients(&mut self) -> Result<(), End> {
-        for client in self.runner.architecture().client_ids() {
+        for client in self.runner.config().client_ids() {
             while !self.runner.world().node(client).as_client().is_none_or(Client::is_idle) {
                 self.step()?;
             }

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use kvs_process::message::PacketLoss;
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, Fault, Faults, Survives};
+use kvs_process::store::{ClusterConfig, Fault, Faults, Survives};
 
 use super::site::HealthySite;
 use crate::explore::random::{Leader, Random, releases, reliable_links, repairs_of};
@@ -35,7 +35,7 @@ impl Victims {
             let sites = HealthySite::all(runner);
             return random.choose(&sites).map_or(victims, Self::outside);
         }
-        for mut peers in peer_groups(runner.architecture()) {
+        for mut peers in peer_groups(runner.config()) {
             for _ in 0..losses(survives, &peers, runner) {
                 let victim = match Leader::among(&peers, runner) {
                     Some(leader) if !random.one_in(3) => leader.node,
@@ -58,7 +58,7 @@ impl Victims {
         if survives == Survives::AllButOwnSite {
             return HealthySite::all(runner).iter().find(|site| site.is_cut_off(runner)).map_or(victims, Self::outside);
         }
-        for peers in peer_groups(runner.architecture()) {
+        for peers in peer_groups(runner.config()) {
             let most = victims.count() + losses(survives, &peers, runner);
             for server in peers {
                 if victims.count() == most {
@@ -88,7 +88,7 @@ impl Victims {
 
     /// Returns the inputs after which the loss of these servers is the only fault.
     pub(super) fn inputs(&self, runner: &Runner) -> Vec<Input> {
-        let (store, world) = (runner.architecture(), runner.world());
+        let (store, world) = (runner.config(), runner.world());
         let mut inputs = Vec::new();
         let must_heal = world.cuts().any(|(from, to)| !self.contains(from) && !self.contains(to));
         if must_heal {
@@ -124,14 +124,14 @@ impl Victims {
 /// Returns how many of these peers may be lost. If the members change, the servers can be anywhere between two views.
 /// So only those count that are members in all.
 fn losses(survives: Survives, peers: &[NodeId], runner: &Runner) -> usize {
-    let views = if runner.architecture().sharding.is_some() { &[] } else { runner.sim().views() };
+    let views = if runner.config().sharding.is_some() { &[] } else { runner.sim().views() };
     let is_member = |peer: &&NodeId| views.iter().all(|view| view.shards.iter().any(|it| it.nodes.contains(peer)));
     survives.losses(peers.iter().filter(is_member).count())
 }
 
 /// Returns the view that an administrator has to announce, if the store waits for one.
 fn missing_view(runner: &Runner) -> Option<Input> {
-    let (store, properties) = (runner.architecture(), runner.architecture().properties());
+    let (store, properties) = (runner.config(), runner.config().properties());
     if properties.takes_views && properties.spares.is_none() {
         // Only a new view lets a server back in that has crashed.
         return runner.sim().change_of_members(&store.server_ids().collect::<Vec<_>>(), true).ok();
@@ -143,19 +143,19 @@ fn missing_view(runner: &Runner) -> Option<Input> {
 }
 
 /// Returns the sets of servers that can stand in for each other: those with one role in one shard.
-fn peer_groups(store: &Architecture) -> Vec<Vec<NodeId>> {
+fn peer_groups(config: &ClusterConfig) -> Vec<Vec<NodeId>> {
     let mut groups = Vec::new();
-    for shard in store.groups() {
+    for shard in config.groups() {
         let mut servers: Vec<NodeId> = shard.map(NodeId).collect();
         while let Some(&first) = servers.first() {
-            groups.push(servers.extract_if(.., |server| store.role(*server) == store.role(first)).collect());
+            groups.push(servers.extract_if(.., |server| config.role(*server) == config.role(first)).collect());
         }
     }
     groups
 }
 
 fn is_cut_off(server: NodeId, runner: &Runner) -> bool {
-    let (mut servers, world) = (runner.architecture().server_ids(), runner.world());
+    let (mut servers, world) = (runner.config().server_ids(), runner.world());
     servers.all(|other| other == server || (world.is_cut(server, other) && world.is_cut(other, server)))
 }
 

@@ -67,8 +67,8 @@ impl Cursor<'_> {
 
     /// Parses `w "W" 1 to 5`, `router "Keys" modulo ring` or `dedupe "Request IDs"`.
     pub(super) fn setting_control(&mut self) -> Parsed<Control> {
-        let store = &self.schedule.architecture;
-        let named = |word: &str| store.options().map(|(option, _)| option).find(|option| option.name == word);
+        let config = &self.schedule.config;
+        let named = |word: &str| config.options().map(|(option, _)| option).find(|option| option.name == word);
         let option = self.meaning("an option of this store, such as replicas", named)?;
         let label = self.words("a label")?;
         let column = self.column();
@@ -85,7 +85,7 @@ impl Cursor<'_> {
         let mut values = Vec::new();
         for word in words {
             // Whether the value suits the other options depends on the other setting.
-            let set = store.clone().set(option.name, &word);
+            let set = config.clone().set(option.name, &word);
             set.map_err(|error| ParseError { line: self.line, column, problem: error.into() })?;
             values.push(option.kind.parse(&word).map_or(word, |value| value.to_string()));
         }

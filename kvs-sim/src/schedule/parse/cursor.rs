@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 use kvs_process::model::{Key, Value};
 use kvs_process::options::parse_span;
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, DistinctOptions, Names, catalog};
+use kvs_process::store::{ClusterConfig, DistinctOptions, Names, catalog};
 use kvs_process::time::Span;
 
 use super::super::Schedule;
@@ -92,7 +92,7 @@ impl Cursor<'_> {
 
     // ---- Header
 
-    pub(super) fn zoo(&mut self) -> Parsed<Architecture> {
+    pub(super) fn zoo(&mut self) -> Parsed<ClusterConfig> {
         let store = match self.peek() {
             Some(Token::Word(name) | Token::Quoted(name)) => catalog::find(name),
             _ => None,
@@ -102,34 +102,34 @@ impl Cursor<'_> {
             return self.expected(format!("a store ({known})"));
         };
         self.index += 1;
-        let mut architecture = store.architecture();
-        self.settings(&mut architecture)?;
-        architecture.validate().map_err(|error| ParseError { line: self.line, column: 1, problem: error.into() })?;
-        Ok(architecture)
+        let mut config = store.config();
+        self.settings(&mut config)?;
+        config.validate().map_err(|error| ParseError { line: self.line, column: 1, problem: error.into() })?;
+        Ok(config)
     }
 
     /// Parses the options after `fix`, such as `dedupe=on`. Returns the store with these options changed.
-    pub(super) fn fix(&mut self) -> Parsed<Architecture> {
-        let mut architecture = self.schedule.architecture.clone();
+    pub(super) fn fix(&mut self) -> Parsed<ClusterConfig> {
+        let mut config = self.schedule.config.clone();
         let column = self.column();
-        self.settings(&mut architecture)?;
-        if architecture == self.schedule.architecture {
+        self.settings(&mut config)?;
+        if config == self.schedule.config {
             self.setting()?;
         }
-        architecture.validate().map_err(|error| ParseError { line: self.line, column, problem: error.into() })?;
-        Ok(architecture)
+        config.validate().map_err(|error| ParseError { line: self.line, column, problem: error.into() })?;
+        Ok(config)
     }
 
     /// Applies all settings up to the end of the line.
-    fn settings(&mut self, architecture: &mut Architecture) -> Parsed<()> {
+    fn settings(&mut self, config: &mut ClusterConfig) -> Parsed<()> {
         let (mut given, first) = (DistinctOptions::default(), self.column());
         while self.peek().is_some() {
             let column = self.column();
             let (name, value) = self.setting()?;
-            let set = given.take(&name, &value).and_then(|()| architecture.set(&name, &value));
+            let set = given.take(&name, &value).and_then(|()| config.set(&name, &value));
             set.map_err(|error| ParseError { line: self.line, column, problem: error.into() })?;
         }
-        given.check_effects(architecture).map_err(|error| ParseError {
+        given.check_effects(config).map_err(|error| ParseError {
             line: self.line,
             column: first,
             problem: error.into(),
@@ -152,13 +152,13 @@ impl Cursor<'_> {
     }
 
     pub(super) fn server(&mut self) -> Parsed<NodeId> {
-        let architecture = &self.schedule.architecture;
-        self.node_among("server", |node| architecture.is_server(node))
+        let config = &self.schedule.config;
+        self.node_among("server", |node| config.is_server(node))
     }
 
     pub(super) fn client(&mut self) -> Parsed<NodeId> {
-        let architecture = &self.schedule.architecture;
-        self.node_among("client", |node| !architecture.is_server(node))
+        let config = &self.schedule.config;
+        self.node_among("client", |node| !config.is_server(node))
     }
 
     pub(super) fn node_among(&mut self, what: &str, is_meant: impl Fn(NodeId) -> bool) -> Parsed<NodeId> {
@@ -174,8 +174,8 @@ impl Cursor<'_> {
 
     /// Lists the names of some nodes. Abbreviates a long list.
     pub(super) fn list(&self, is_meant: impl Fn(NodeId) -> bool) -> String {
-        let architecture = &self.schedule.architecture;
-        let nodes = architecture.server_ids().chain(architecture.client_ids()).filter(|node| is_meant(*node));
+        let config = &self.schedule.config;
+        let nodes = config.server_ids().chain(config.client_ids()).filter(|node| is_meant(*node));
         let names: Vec<&str> = nodes.map(|node| self.names.name(node)).collect();
         match names.as_slice() {
             [first, second, .., last] if names.len() > 10 => format!("{first}, {second}, …, {last}"),

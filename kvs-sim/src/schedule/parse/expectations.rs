@@ -53,7 +53,7 @@ impl Cursor<'_> {
             ));
         }
         let node = self.node()?;
-        if !self.schedule.architecture.is_server(node) {
+        if !self.schedule.config.is_server(node) {
             return Ok(Statement::ExpectLast { client: node, expected: self.expected_outcome()? });
         }
         let is_alone = self.tokens.len() == self.index + 1;

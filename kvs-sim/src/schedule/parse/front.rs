@@ -106,9 +106,9 @@ impl Cursor<'_> {
 
     /// Parses `term voted-for log`.
     fn card(&mut self) -> Parsed<Vec<String>> {
-        let sim = Sim::new(&self.schedule.architecture, self.schedule.seed, &mut ());
+        let sim = Sim::new(&self.schedule.config, self.schedule.seed, &mut ());
         let mut known: Vec<String> = Front::CARD.map(String::from).into();
-        for server in self.schedule.architecture.server_ids() {
+        for server in self.schedule.config.server_ids() {
             for field in sim.world().node(server).status().into_fields() {
                 let word = field.name.replace(' ', "-");
                 known.extend((!known.contains(&word)).then_some(word));

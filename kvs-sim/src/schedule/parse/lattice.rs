@@ -24,8 +24,8 @@ impl Cursor<'_> {
     pub(super) fn lattice_line(&mut self, word: &str, scene: &mut LatticeScene) -> Parsed<()> {
         match word {
             "replica" => {
-                let store = &self.schedule.architecture;
-                if scene.replicas.len() >= LatticeScene::REPLICAS_MAX.min(store.servers.min(store.clients) as usize) {
+                let config = &self.schedule.config;
+                if scene.replicas.len() >= LatticeScene::REPLICAS_MAX.min(config.servers.min(config.clients) as usize) {
                     return self.expected("at most three replicas, and a server and a client of the store for each");
                 }
                 let mut updates = Vec::new();

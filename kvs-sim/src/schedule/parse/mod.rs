@@ -10,7 +10,7 @@ mod statements;
 
 use alloc::string::String;
 
-use kvs_process::store::{Architecture, Names, OptionError, Store, catalog};
+use kvs_process::store::{ClusterConfig, Names, OptionError, Store, catalog};
 
 use self::cursor::Cursor;
 use super::tokens::{Token, tokens};
@@ -18,15 +18,15 @@ use super::{Control, Front, Line, ParseError, ParseProblem, Schedule, Statement}
 use crate::{Fate, Input, ManualNetwork};
 
 /// Parses a schedule. With `store`, names belong to that one, and the `zoo` line changes nothing.
-pub(super) fn parse(text: &str, store: Option<Architecture>) -> Result<Schedule, ParseError> {
+pub(super) fn parse(text: &str, store: Option<ClusterConfig>) -> Result<Schedule, ParseError> {
     let has_store = store.is_some();
-    let store = store.or_else(|| catalog::default_store().map(Store::architecture));
+    let store = store.or_else(|| catalog::default_store().map(Store::config));
     let store = store.ok_or(ParseError { line: 1, column: 1, problem: ParseProblem::NoStores })?;
     let mut schedule = Schedule::new(store, 1);
     let mut front = Front::default();
     // The first part if there was a `fix` or an `instead`.
     let mut first = None::<Schedule>;
-    let mut names = Names::new(&schedule.architecture);
+    let mut names = Names::new(&schedule.config);
     let (mut has_zoo, mut has_seed, mut has_names) = (false, false, false);
     // Some editors begin every file with a byte order mark.
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
@@ -63,11 +63,11 @@ pub(super) fn parse(text: &str, store: Option<Architecture>) -> Result<Schedule,
                     return cursor.fail(ParseProblem::Twice(word.clone()));
                 }
                 cursor.index += 1;
-                let architecture = cursor.zoo()?;
+                let config = cursor.zoo()?;
                 cursor.end_of_line()?;
                 if !has_store {
-                    schedule.architecture = Architecture { names: schedule.architecture.names, ..architecture };
-                    names = Names::new(&schedule.architecture);
+                    schedule.config = ClusterConfig { names: schedule.config.names, ..config };
+                    names = Names::new(&schedule.config);
                 }
             }
             Some(Token::Word(word)) if is_head && word == "names" => {
@@ -75,8 +75,8 @@ pub(super) fn parse(text: &str, store: Option<Architecture>) -> Result<Schedule,
                     return cursor.fail(ParseProblem::Twice(word.clone()));
                 }
                 cursor.index += 1;
-                schedule.architecture.names = cursor.given_names(has_store)?;
-                names = Names::new(&schedule.architecture);
+                schedule.config.names = cursor.given_names(has_store)?;
+                names = Names::new(&schedule.config);
             }
             Some(Token::Word(word)) if is_head && word == "seed" => {
                 if core::mem::replace(&mut has_seed, true) {
@@ -92,10 +92,10 @@ pub(super) fn parse(text: &str, store: Option<Architecture>) -> Result<Schedule,
                     return cursor.fail(ParseProblem::ThirdPart);
                 }
                 cursor.index += 1;
-                let architecture = cursor.fix()?;
-                names = Names::new(&architecture);
+                let config = cursor.fix()?;
+                names = Names::new(&config);
                 let seed = schedule.seed;
-                first = Some(core::mem::replace(&mut schedule, Schedule::new(architecture, seed)));
+                first = Some(core::mem::replace(&mut schedule, Schedule::new(config, seed)));
             }
             Some(Token::Word(word)) if !is_head && word == "instead" => {
                 if first.is_some() {
@@ -104,7 +104,7 @@ pub(super) fn parse(text: &str, store: Option<Architecture>) -> Result<Schedule,
                 cursor.index += 1;
                 cursor.end_of_line()?;
                 let lines = schedule.before_last_text();
-                let other = Schedule { lines, ..Schedule::new(schedule.architecture.clone(), schedule.seed) };
+                let other = Schedule { lines, ..Schedule::new(schedule.config.clone(), schedule.seed) };
                 first = Some(core::mem::replace(&mut schedule, other));
             }
             _ => {
@@ -194,10 +194,7 @@ fn columns(line: &str) -> u32 {
 }
 
 /// Applies settings of link options, and validates the result.
-pub(super) fn set_link_options(
-    architecture: &mut Architecture,
-    changes: &[(String, String)],
-) -> Result<(), OptionError> {
-    changes.iter().try_for_each(|(name, value)| architecture.set(name, value))?;
-    architecture.validate()
+pub(super) fn set_link_options(config: &mut ClusterConfig, changes: &[(String, String)]) -> Result<(), OptionError> {
+    changes.iter().try_for_each(|(name, value)| config.set(name, value))?;
+    config.validate()
 }

@@ -71,7 +71,7 @@ impl Cursor<'_> {
         if !matches!(self.tokens.get(verb), Some((_, Token::Word(word))) if word == "txn") {
             return Ok([self.statement()?].into());
         }
-        let client = if verb > self.index { self.client_prefix()? } else { NodeId(self.schedule.architecture.servers) };
+        let client = if verb > self.index { self.client_prefix()? } else { NodeId(self.schedule.config.servers) };
         // Its begin would be refused, and its commit would end the transaction that is open.
         if self.has_begun(client) {
             return self.expected("`commit` or `abort` first, because this client has a transaction open");

@@ -41,7 +41,7 @@ impl Cursor<'_> {
 
     pub(super) fn statement(&mut self) -> Parsed<Statement> {
         let is_prefixed = matches!(self.tokens.get(self.index + 1), Some((_, Token::Sign(":"))));
-        let first_client = NodeId(self.schedule.architecture.servers);
+        let first_client = NodeId(self.schedule.config.servers);
         let client = if is_prefixed { self.client_prefix()? } else { first_client };
         let Some(word) = self.word().map(str::to_owned) else { return self.expected_statement() };
         let is_operation = OPERATIONS.contains(&word.as_str());
@@ -247,7 +247,7 @@ impl Cursor<'_> {
 
     pub(super) fn isolate(&mut self) -> Parsed<Statement> {
         let node = self.server()?;
-        let others: Vec<NodeId> = self.schedule.architecture.server_ids().filter(|other| *other != node).collect();
+        let others: Vec<NodeId> = self.schedule.config.server_ids().filter(|other| *other != node).collect();
         if others.is_empty() {
             self.index -= 1;
             return self.expected("a server of a store that has several");
@@ -258,7 +258,7 @@ impl Cursor<'_> {
     /// Parses `R1 -500ms` or `R1 110%`.
     pub(super) fn clock(&mut self) -> Parsed<Statement> {
         // Transactions can take their timestamps from the clocks of clients.
-        let has_transactions = self.schedule.architecture.transactions().is_some();
+        let has_transactions = self.schedule.config.transactions().is_some();
         let node = if has_transactions { self.node()? } else { self.server()? };
         self.meaning("an offset, such as +500ms or -2s, or a speed from 1% to 10000%", |word| {
             if let Some(percent) = word.strip_suffix('%') {
@@ -288,7 +288,7 @@ impl Cursor<'_> {
                 return self.expected(format!("{links}an option of links ({known})"));
             }
             let (name, value) = self.setting()?;
-            let tried = given.take(&name, &value).and_then(|()| self.schedule.architecture.clone().set(&name, &value));
+            let tried = given.take(&name, &value).and_then(|()| self.schedule.config.clone().set(&name, &value));
             tried.map_err(|error| ParseError { line: self.line, column, problem: error.into() })?;
             changes.push((name, value));
         }
@@ -320,7 +320,7 @@ impl Cursor<'_> {
 
     pub(super) fn timer(&mut self) -> Parsed<Arc<str>> {
         let known = catalog::timer_names();
-        let expected = format!("a timer ({})", timer_names(&self.schedule.architecture).join(", "));
+        let expected = format!("a timer ({})", timer_names(&self.schedule.config).join(", "));
         let has_others = self.has_unlisted_kinds();
         self.meaning(&expected, |word| {
             let name = known.iter().copied().find(|name| name.eq_ignore_ascii_case(word));
@@ -330,7 +330,7 @@ impl Cursor<'_> {
 
     /// Whether the protocol doesn't list its messages and timers, so that any word but a node can name one.
     fn has_unlisted_kinds(&self) -> bool {
-        let properties = self.schedule.architecture.properties();
+        let properties = self.schedule.config.properties();
         properties.messages.is_empty() && !properties.has_server_options
     }
 
@@ -428,7 +428,7 @@ impl Cursor<'_> {
             self.sign("->")?;
             pattern.to = self.end()?;
         } else if pattern.kind.is_none() {
-            let kinds = kind_names(&self.schedule.architecture);
+            let kinds = kind_names(&self.schedule.config);
             return self.expected(format!("a message: a kind ({kinds}), its ends (from Alice to Berlin), or both"));
         }
         Ok(vec![pattern])
@@ -461,7 +461,7 @@ impl Cursor<'_> {
     pub(super) fn words(&mut self, expected: &str) -> Parsed<String> {
         match self.peek() {
             Some(Token::Quoted(text)) if text.chars().count() <= WORDS_MAX => {
-                let has_plain_names = self.schedule.architecture.info().has_plain_names;
+                let has_plain_names = self.schedule.config.info().has_plain_names;
                 let text = if has_plain_names { self.names.replace_standard(text) } else { text.clone() };
                 self.index += 1;
                 Ok(text)

@@ -12,7 +12,7 @@ use kvs_process::process::{Mark, NodeId};
 use kvs_process::routing::view::ShardName;
 use kvs_process::status::{ServerRole, StorageRef};
 use kvs_process::store::invariant::WorldEvent;
-use kvs_process::store::{Architecture, Names};
+use kvs_process::store::{ClusterConfig, Names};
 use kvs_process::time::Time;
 
 use super::super::print::outcome;
@@ -59,7 +59,7 @@ impl Observer for Observations {
 /// A run at one moment, as far as expectations refer to it.
 pub struct Present<'a> {
     /// The store and its options.
-    pub store: &'a Architecture,
+    pub config: &'a ClusterConfig,
     /// The names of the nodes.
     pub names: &'a Names,
     /// The world at that moment.
@@ -77,7 +77,7 @@ impl Present<'_> {
         match statement {
             Statement::ExpectHeld { node, key, values } => self.expect_held(*node, key, values),
             Statement::ExpectAgree(agree) => {
-                let found = agrees(self.world, self.store);
+                let found = agrees(self.world, self.config);
                 let words = |agree: bool| if agree { "equal data" } else { "different data" };
                 expect(*agree == found, || (words(*agree).into(), words(found).into()))
             }
@@ -208,12 +208,12 @@ pub(super) fn is_idle(world: &World) -> bool {
 
 /// Whether all running servers of each shard have and show the same data, all views are in effect, and no handoff is
 /// in progress.
-pub(super) fn agrees(world: &World, store: &Architecture) -> bool {
+pub(super) fn agrees(world: &World, config: &ClusterConfig) -> bool {
     let up = world.node_ids().filter(|node| world.is_up(*node));
     let servers = up.filter_map(|node| Some((node, world.node(node).as_server()?)));
     let mut first_of: SortedMap<Option<&ShardName>, StorageRef<'_>> = SortedMap::new();
     let (mut epochs, mut terms) = (SortedSet::new(), SortedMap::new());
-    let waits_for_all = store.properties().waits_for_all;
+    let waits_for_all = config.properties().waits_for_all;
     for (node, server) in servers {
         let status = server.status();
         if status.role == Some(ServerRole::Idle) {
@@ -243,9 +243,9 @@ pub(super) fn agrees(world: &World, store: &Architecture) -> bool {
         }
         let first = first_of.entry(shard).or_insert(server.storage());
         let is_same = match (*first, server.storage()) {
-            (StorageRef::Machine(first), StorageRef::Machine(store)) => first.save() == store.save(),
-            (StorageRef::Lattice(first), StorageRef::Lattice(store)) => first.iter().eq(store.iter()),
-            (StorageRef::Versioned(first), StorageRef::Versioned(store)) => first == store,
+            (StorageRef::Machine(first), StorageRef::Machine(config)) => first.save() == config.save(),
+            (StorageRef::Lattice(first), StorageRef::Lattice(config)) => first.iter().eq(config.iter()),
+            (StorageRef::Versioned(first), StorageRef::Versioned(config)) => first == config,
             _ => false,
         };
         if !is_same {

@@ -13,7 +13,7 @@ use kvs_process::message::PacketLoss;
 use kvs_process::process::NodeId;
 use kvs_process::routing::view::View;
 use kvs_process::store::invariant::Sequence;
-use kvs_process::store::{Architecture, LinkOptions, Names};
+use kvs_process::store::{ClusterConfig, LinkOptions, Names};
 use kvs_process::time::{Span, Time};
 pub use outcome::{ExpectedVerdict, LineError, Problem, ScheduleOutcome, Shown, Words};
 
@@ -54,8 +54,8 @@ pub struct Interpreter<'a> {
     runner: Runner,
     story: Observations,
     next: usize,
-    /// The store's architecture. Its `links` are the options that were last set for all links.
-    links_everywhere: Architecture,
+    /// The store's configuration. Its `links` are the options that were last set for all links.
+    links_everywhere: ClusterConfig,
     verdicts: Vec<ExpectedVerdict>,
     words: Vec<(Time, Words)>,
     /// The question that no expectation has answered yet: its index in `words`, and its line.
@@ -74,8 +74,8 @@ impl<'a> Interpreter<'a> {
         let (manual, mut story) = (schedule.puzzle().map(|_| &schedule.front.network), Observations::default());
         let observer = &mut (&mut *observer, &mut story);
         let runner = match manual {
-            Some(network) => network.start(&schedule.architecture, schedule.seed, observer),
-            None => Runner::new(Recording::new(schedule.architecture.clone(), schedule.seed), observer),
+            Some(network) => network.start(&schedule.config, schedule.seed, observer),
+            None => Runner::new(Recording::new(schedule.config.clone(), schedule.seed), observer),
         };
         Self {
             schedule,
@@ -83,7 +83,7 @@ impl<'a> Interpreter<'a> {
             runner,
             story,
             next: 0,
-            links_everywhere: schedule.architecture.clone(),
+            links_everywhere: schedule.config.clone(),
             verdicts: Vec::new(),
             words: Vec::new(),
             open: None,
@@ -268,7 +268,7 @@ impl<'a> Interpreter<'a> {
             | Statement::ExpectMark { .. }
             | Statement::ExpectHeard { .. } => {
                 let present = Present {
-                    store: self.runner.architecture(),
+                    config: self.runner.config(),
                     names: &self.names,
                     world: self.world(),
                     observed: &self.story,
@@ -289,7 +289,7 @@ impl<'a> Interpreter<'a> {
 
     /// Repeats the run so far with another option, as a reader's setting does. Observers don't see the repetition.
     fn repeat_with(&mut self, option: &str, value: &str) -> Result<(), Problem> {
-        let mut changed = self.runner.architecture().clone();
+        let mut changed = self.runner.config().clone();
         changed.set(option, value)?;
         changed.validate()?;
         let (recording, at) = crate::edit::with_options(self.runner.recording(), self.runner.now(), &changed);
@@ -321,8 +321,8 @@ impl<'a> Interpreter<'a> {
         observer: &mut dyn Observer,
     ) -> Result<(), Problem> {
         let change = |options: LinkOptions| {
-            let mut architecture = Architecture { links: options, ..self.links_everywhere.clone() };
-            set_link_options(&mut architecture, changes).map(|()| architecture.links)
+            let mut config = ClusterConfig { links: options, ..self.links_everywhere.clone() };
+            set_link_options(&mut config, changes).map(|()| config.links)
         };
         let mut changed = Vec::new();
         for (from, to) in links.directions() {
@@ -352,7 +352,7 @@ impl<'a> Interpreter<'a> {
         if *expected == Expected::Pending {
             return Ok(());
         }
-        let options = &self.runner.architecture().client;
+        let options = &self.runner.config().client;
         let patience =
             options.retry_after.saturating_mul(u64::from(options.retries) + 1).saturating_mul(waiting as u64 + 2);
         let found = self.step_until(self.world().now() + patience, observer, |interpreter| {
@@ -416,12 +416,12 @@ impl<'a> Interpreter<'a> {
                 return Ok(Input::Message { id, fate });
             }
         }
-        let store = self.runner.architecture();
+        let config = self.runner.config();
         if let Some(kind) = pattern.kind.as_deref()
-            && !store.properties().messages.is_empty()
-            && !message_kinds(store).iter().any(|known| known.name == kind)
+            && !config.properties().messages.is_empty()
+            && !message_kinds(config).iter().any(|known| known.name == kind)
         {
-            return Err(Problem::NoSuchKind { kind: kind.into(), known: kind_names(store) });
+            return Err(Problem::NoSuchKind { kind: kind.into(), known: kind_names(config) });
         }
         Err(Problem::NoSuchMessage { on_their_way })
     }
@@ -448,10 +448,9 @@ impl<'a> Interpreter<'a> {
 
     fn settle(&mut self, observer: &mut dyn Observer) -> Result<(), Problem> {
         let settled = self.step_until(self.world().now() + SETTLE_MAX, observer, |interpreter| {
-            (is_idle(interpreter.world()) && agrees(interpreter.world(), interpreter.runner.architecture()))
-                .then_some(())
+            (is_idle(interpreter.world()) && agrees(interpreter.world(), interpreter.runner.config())).then_some(())
         })?;
-        settled.ok_or_else(|| match agrees(self.world(), self.runner.architecture()) {
+        settled.ok_or_else(|| match agrees(self.world(), self.runner.config()) {
             true => Problem::NeverIdle(SETTLE_MAX),
             false => Problem::DoesNotSettle(SETTLE_MAX),
         })

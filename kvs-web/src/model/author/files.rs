@@ -4,7 +4,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use kvs_core::catalog;
 use kvs_interpreter::{Error, LatticeListing, Program};
-use kvs_process::store::{Architecture, Store, StoreInfo};
+use kvs_process::store::{ClusterConfig, Store, StoreInfo};
 use kvs_sim::schedule::Schedule;
 use serde::{Deserialize, Serialize};
 
@@ -52,8 +52,8 @@ pub fn file_named(name: &str) -> Option<&'static File> {
 }
 
 /// Returns the name of a store as its author writes it. That doesn't depend on which other files are loaded.
-pub fn written_name(store: &Architecture) -> &'static str {
-    file_named(store.name()).map_or(store.name(), |file| &file.path)
+pub fn written_name(config: &ClusterConfig) -> &'static str {
+    file_named(config.name()).map_or(config.name(), |file| &file.path)
 }
 
 /// Returns the files in the order in which they were loaded, from this index on.
@@ -101,7 +101,7 @@ impl File {
             Kind::Variant { original, .. } => catalog::get(original).clone(),
             _ => kvs_interpreter::load(&self.path, &self.text)?,
         };
-        let mut defaults = store.architecture();
+        let mut defaults = store.config();
         if let (Kind::Variant { text, .. }, Some(listing)) = (&self.kind, kvs_interpreter::listing(&defaults)) {
             defaults = Program::new(listing, text, &[])?.install(&defaults);
         }
@@ -215,12 +215,12 @@ fn with_store(scene: &str, read: Read<'_>) -> Result<String, Mistake> {
     if lines_of("hole", scene).next().is_none() {
         return Ok(linked);
     }
-    let Schedule { front, architecture, .. } = Schedule::parse(&linked)?;
+    let Schedule { front, config, .. } = Schedule::parse(&linked)?;
     match front.hole() {
-        Some(hole) if front.lattice.is_none() && architecture.rules_off().is_empty() => {
+        Some(hole) if front.lattice.is_none() && config.rules_off().is_empty() => {
             let line = line_of("hole", scene);
             let start = Draft::of_hole(hole, &file.text).map_err(|why| Mistake::new(line, why))?;
-            file.kind = Kind::Variant { original: architecture.name().into(), text: start.text() };
+            file.kind = Kind::Variant { original: config.name().into(), text: start.text() };
             let file = file.load().map_err(|error| mistake_in_draft(&error, &start, line, scene))?;
             Ok(store.renamed(&file.name, scene))
         }

@@ -3,7 +3,7 @@
 use std::iter::zip;
 
 use kvs_interpreter::{Lattice, Program};
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_sim::explore::{Hunt, RandomRun};
 use kvs_sim::{Recording, Runner};
 
@@ -91,7 +91,7 @@ impl Review {
         if self.script.front.lattice.is_some() {
             return Ok(());
         }
-        let why = match first_different_run(self.script.store(), exercise, &exercise.start, COMPARED_RUNS) {
+        let why = match first_different_run(self.script.config(), exercise, &exercise.start, COMPARED_RUNS) {
             Ok(None) => return Ok(()),
             Ok(Some(_)) => {
                 "the starting code doesn't do what the store does with the rules that `zoo` switches off".into()
@@ -108,12 +108,12 @@ impl Review {
             execute(Task::Judge(code), bench)?;
             return failure_of(bench);
         }
-        let is_authors = file_named(self.script.store().name()).is_some();
+        let is_authors = file_named(self.script.config().name()).is_some();
         let scenes = if is_authors { Vec::new() } else { effort.scenes.into() };
         execute(Task::Test { code: code.clone(), attack: Vec::new(), scenes }, bench)?;
         // Code that acts like the answer is only as good as that. The stores of the book have tests of their own.
         if matches!(verdict(bench)?, Verdict::Differs(_)) || (is_right && is_authors && failure_of(bench)?.is_none()) {
-            let search = Search::of_scene(&self.script, &bench.exercise().store, Some(code));
+            let search = Search::of_scene(&self.script, &bench.exercise().config, Some(code));
             let mut result = Ok(());
             Search { runs: if is_right { effort.runs } else { search.runs }, ..search }.execute(&mut |report| {
                 match report {
@@ -173,14 +173,14 @@ fn win_by_hints(bench: &mut Workbench) -> Result<(), String> {
 ///
 /// Returns a sentence if the draft can't run.
 pub fn first_different_run(
-    store: &Architecture,
+    config: &ClusterConfig,
     exercise: &Exercise,
     draft: &Draft,
     runs: u64,
 ) -> Result<Option<u64>, String> {
-    let listing = kvs_interpreter::listing(store).ok_or("this store can't be edited")?;
+    let listing = kvs_interpreter::listing(config).ok_or("this store can't be edited")?;
     let program = Program::new(listing, &draft.text(), &[]).map_err(|error| error.message)?;
-    let hunt = Hunt::new(store.clone());
+    let hunt = Hunt::new(config.clone());
     Ok((1..=runs).find(|&seed| {
         let mut observer = ();
         let mut run = RandomRun::new(&hunt, seed, &mut observer);
@@ -191,7 +191,7 @@ pub fn first_different_run(
             (runner.world().events(), runner.history().operations().to_vec())
         };
         let original = play(&recording);
-        recording.architecture = program.install(&exercise.store);
+        recording.config = program.install(&exercise.config);
         play(&recording) != original
     }))
 }

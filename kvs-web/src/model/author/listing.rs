@@ -14,7 +14,7 @@ pub(super) fn check_listing(script: &Script, scene: &str) -> Result<(), Mistake>
     let Some(listing) = &script.front.listing else { return Ok(()) };
     let at_listing = |why| Mistake::new(line_of("listing", scene), why);
     let Some(source) = Source::of(script) else {
-        if let Some(store) = file_named(script.store().name()) {
+        if let Some(store) = file_named(script.config().name()) {
             return Err(at_listing(format!("the listing must name the file of the store, \"{}\"", store.path)));
         }
         return listing.hole.as_ref().map_or(Ok(()), |hole| check_hole(hole, script, scene));

@@ -16,11 +16,11 @@ use crate::model::scene::Script;
 pub fn check_opening(schedule: &Schedule, script: &Script, scene: &str) -> Result<(), Mistake> {
     check_listing(script, scene)?;
     check_frame(schedule, script, scene)?;
-    let Some(file) = file_named(script.store().name()) else { return Ok(()) };
+    let Some(file) = file_named(script.config().name()) else { return Ok(()) };
     check_names(schedule, file, scene)?;
     if script.front.hole().is_some()
-        && script.store().claims().is_empty()
-        && script.store().properties().lacks_invariants
+        && script.config().claims().is_empty()
+        && script.config().properties().lacks_invariants
     {
         let why = format!("a hole needs something to test: add `.claiming(…)` to `server` in {}", file.path);
         return Err(Mistake::new(line_of("hole", scene), why));
@@ -66,9 +66,9 @@ fn check_frame(schedule: &Schedule, script: &Script, scene: &str) -> Result<(), 
 
 /// Checks the names of messages and timers in the header. A file has no list of them, so the parser takes any word.
 fn check_names(schedule: &Schedule, file: &File, scene: &str) -> Result<(), Mistake> {
-    let Schedule { front: Front { hidden, network, allowed, .. }, architecture, .. } = schedule;
-    let (nodes, mut known) = (schedule.names(), timer_names(architecture));
-    known.extend(message_kinds(architecture).iter().map(|kind| kind.name).chain([Front::NO_OP]));
+    let Schedule { front: Front { hidden, network, allowed, .. }, config, .. } = schedule;
+    let (nodes, mut known) = (schedule.names(), timer_names(config));
+    known.extend(message_kinds(config).iter().map(|kind| kind.name).chain([Front::NO_OP]));
     known.extend(file.text.split(|sign: char| !sign.is_alphanumeric() && sign != '_'));
 
     let mut used: Vec<(&str, Option<&str>)> = hidden.iter().map(|name| ("hide", Some(name.as_str()))).collect();

@@ -178,7 +178,7 @@ impl Reader {
     /// Describes the last operation of each client.
     pub(super) fn outcomes(&self) -> String {
         let player = &self.run.player;
-        let last = player.architecture().client_ids().filter_map(|client| player.last_operation_of(client));
+        let last = player.config().client_ids().filter_map(|client| player.last_operation_of(client));
         let words = last.map(|operation| {
             let outcome = operation.ended.as_ref().map_or("pending".into(), |ended| ended.outcome.to_string());
             format!("{}: {} → {outcome}", player.names().name(operation.client()), operation.op())

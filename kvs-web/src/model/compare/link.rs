@@ -8,7 +8,7 @@ use std::fmt::Write;
 
 use kvs_core::catalog;
 use kvs_process::options::{Kind, OptionSpec, OptionValue, parse_span};
-use kvs_process::store::{Architecture, DistinctOptions, OptionError, Store};
+use kvs_process::store::{ClusterConfig, DistinctOptions, OptionError, Store};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::explore::{FaultScenario, ScenarioRun};
@@ -58,7 +58,7 @@ pub struct ComparisonLink {
     /// The random seed.
     pub seed: u64,
     /// The stores, two to six.
-    pub stores: Vec<Architecture>,
+    pub stores: Vec<ClusterConfig>,
     /// The time to show.
     pub at: Time,
 }
@@ -66,9 +66,9 @@ pub struct ComparisonLink {
 impl Default for ComparisonLink {
     fn default() -> Self {
         let usual = ["replicated", "primary-backup", "raft"].into_iter().filter_map(catalog::find);
-        let mut stores: Vec<_> = usual.map(Store::page_architecture).collect();
+        let mut stores: Vec<_> = usual.map(Store::page_config).collect();
         if stores.len() < Self::STORES_MIN {
-            stores = catalog::stores().iter().cycle().take(Self::STORES_MIN).map(Store::page_architecture).collect();
+            stores = catalog::stores().iter().cycle().take(Self::STORES_MIN).map(Store::page_config).collect();
         }
         Self { scenario: FaultScenario::default(), seed: 1, stores, at: Time::ZERO }
     }
@@ -82,11 +82,11 @@ impl ComparisonLink {
 
     /// Returns a comparison of a store with two others under the default scenario. If the store has too many servers,
     /// returns the default comparison without it.
-    pub fn with(store: &Architecture) -> Self {
+    pub fn with(config: &ClusterConfig) -> Self {
         let mut link = Self::default();
-        if store.servers <= SERVERS_MAX {
-            link.stores.retain(|other| other.name() != store.name());
-            link.stores.insert(0, store.clone());
+        if config.servers <= SERVERS_MAX {
+            link.stores.retain(|other| other.name() != config.name());
+            link.stores.insert(0, config.clone());
             link.stores.truncate(3);
         }
         link
@@ -144,7 +144,7 @@ impl ComparisonLink {
                 "at" => link.at = parse_span(&value).map(|span| Time::ZERO + span).ok_or_else(bad)?,
                 "store" => {
                     let info = catalog::find(&value).ok_or_else(|| ComparisonError::UnknownStore(short(&value)))?;
-                    link.stores.push(info.page_architecture());
+                    link.stores.push(info.page_config());
                 }
                 option => link.stores.last_mut().ok_or_else(bad)?.set(option, &value)?,
             }
@@ -186,16 +186,16 @@ impl ComparisonLink {
 
 /// Returns the title of a store in a comparison. It names the options that tell the store from others of its kind. If
 /// there are no others, it names the options that differ from the defaults.
-pub(crate) fn title(store: &Architecture, all: &[Architecture]) -> String {
-    let others: Vec<&Architecture> =
-        all.iter().filter(|other| other.name() == store.name() && *other != store).collect();
+pub(crate) fn title(config: &ClusterConfig, all: &[ClusterConfig]) -> String {
+    let others: Vec<&ClusterConfig> =
+        all.iter().filter(|other| other.name() == config.name() && *other != config).collect();
     let differs = |option: &OptionSpec, value| {
         others.iter().any(|other| other.option(option.name).is_some_and(|of_other| of_other != value))
     };
     let what: Vec<(&OptionSpec, OptionValue)> = if others.is_empty() {
-        store.changes_since(&store.with_page_options()).collect()
+        config.changes_since(&config.with_page_options()).collect()
     } else {
-        store.options().filter(|(option, value)| differs(option, *value)).collect()
+        config.options().filter(|(option, value)| differs(option, *value)).collect()
     };
     let words = match what.as_slice() {
         // If the stores differ only in this choice, its label is enough.
@@ -204,6 +204,6 @@ pub(crate) fn title(store: &Architecture, all: &[Architecture]) -> String {
         }
         what => what.iter().map(|(option, value)| format!("{}={value}", option.name)).collect::<Vec<_>>().join(", "),
     };
-    let info = store.info().title;
+    let info = config.info().title;
     if words.is_empty() { info.into() } else { format!("{info}{ASIDE}{words}") }
 }

@@ -15,7 +15,7 @@ const ALWAYS_AVAILABLE: [&str; 3] = ["replicated", "sharded-replicated", "sharde
 
 /// Returns the row of a built-in store, and whether it serves both sides of a partition.
 pub fn cell_of(store: &Store) -> Option<(&'static str, bool)> {
-    let claims = store.architecture().claims();
+    let claims = store.config().claims();
     let (row, _) = ROWS.iter().find(|(_, row)| claims.iter().any(|claim| row.contains(&claim.guarantee)))?;
     Some((row, ALWAYS_AVAILABLE.contains(&store.name)))
 }
@@ -32,7 +32,7 @@ mod tests {
     fn every_store_is_in_the_column_that_a_run_with_a_partition_shows() {
         for store in catalog::stores() {
             let (row, serves_both_sides) = cell_of(store).unwrap_or_else(|| panic!("{} has no cell", store.name));
-            let sides = trial(&store.page_architecture(), FaultScenario::Cut, 1).served;
+            let sides = trial(&store.page_config(), FaultScenario::Cut, 1).served;
             let was_served = sides.iter().all(|side| side.per_mille() >= Some(900));
             assert_eq!(serves_both_sides, was_served, "{}: {sides:?}", store.name);
             assert_ne!((row, serves_both_sides), ("Linearizable", true), "{} refutes the CAP theorem", store.name);

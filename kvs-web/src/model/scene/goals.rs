@@ -34,7 +34,7 @@ impl Referee {
         }
         self.entries = player.entries();
         let present = Present {
-            store: player.architecture(),
+            config: player.config(),
             names: player.names(),
             world: player.world(),
             observed: &self.observed,
@@ -64,7 +64,7 @@ impl Referee {
         if let Some((_, holds)) = self.verdicts.iter().find(|(judged, _)| *judged == guarantee) {
             return *holds;
         }
-        let judge = self.judge.get_or_insert_with(|| Judge::new(player.architecture()));
+        let judge = self.judge.get_or_insert_with(|| Judge::new(player.config()));
         let holds = match judge.judge_only(guarantee, &run, Budget::GLANCE)?.verdict {
             Verdict::Holds => Some(true),
             Verdict::Broken(_) => Some(false),

@@ -21,7 +21,7 @@ use kvs_draw::scene::{Cue, Effect, Part, Passage, Text};
 pub use kvs_draw::scene::{Question, Script};
 use kvs_draw::stage::Direction;
 use kvs_process::process::NodeId;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
 use kvs_sim::puzzle::{Attempt, Turn};
 use kvs_sim::schedule::{Control, Dial, Statement};
@@ -242,7 +242,7 @@ impl Scene {
             return false;
         }
         let Passage { recording, from, .. } = self.current();
-        let has_all_servers = |nodes: Vec<NodeId>| recording.architecture.server_ids().all(|id| nodes.contains(&id));
+        let has_all_servers = |nodes: Vec<NodeId>| recording.config.server_ids().all(|id| nodes.contains(&id));
         recording.inputs().iter().any(|(at, input)| {
             at.time >= *from && matches!(input, Input::Cut(Links::Between(sides)) if has_all_servers(sides.concat()))
         })
@@ -253,7 +253,7 @@ impl Scene {
         let dial = match self.script.front.controls.get(index)? {
             Control::Setting(setting) => {
                 let attempt = self.sheet().and_then(Sheet::attempt);
-                let store = attempt.map_or(player.architecture(), |attempt| attempt.play().runner().architecture());
+                let store = attempt.map_or(player.config(), |attempt| attempt.play().runner().config());
                 let value = store.option(setting.option)?.to_string();
                 return setting.values.iter().position(|each| *each == value);
             }
@@ -342,15 +342,15 @@ impl Scene {
             SceneStep::Back => self.restart(0, 1, player),
             SceneStep::Again
                 if let Some(trial) = &self.trial
-                    && trial.store() != script.store() =>
+                    && trial.config() != script.config() =>
             {
-                let changes = self.repeat_with(trial.store().clone(), player)?;
+                let changes = self.repeat_with(trial.config().clone(), player)?;
                 let rewound = player.apply(Command::Seek(script.parts[0].passages[1].from))?;
                 Ok(changes.and(rewound).and(player.apply(Command::Play)?))
             }
             SceneStep::Again => {
-                let chosen = player.architecture().clone();
-                if self.phase != Phase::Turn || chosen == script.parts[self.part].passages[0].recording.architecture {
+                let chosen = player.config().clone();
+                if self.phase != Phase::Turn || chosen == script.parts[self.part].passages[0].recording.config {
                     return self.restart(self.part, 1, player);
                 }
                 // The captions before the task are about the author's options.
@@ -397,10 +397,10 @@ impl Scene {
                 if let Some(Control::Setting(setting)) = script.front.controls.get(control)
                     && let Some(value) = setting.values.get(position) =>
             {
-                let mut store = attempt.play().runner().architecture().clone();
-                store.set(setting.option, value)?;
-                store.validate()?;
-                attempt.switch(&store);
+                let mut config = attempt.play().runner().config().clone();
+                config.set(setting.option, value)?;
+                config.validate()?;
+                attempt.switch(&config);
                 // The listing has a switch for the same rule.
                 if matches!(value.as_str(), "on" | "off") {
                     return self.try_out(TrialStep::Switch(setting.option, value == "on"), player);
@@ -420,22 +420,22 @@ impl Scene {
     /// Carries out an action at the listing.
     fn try_out(&mut self, step: TrialStep, player: &mut Player) -> Result<Changes, CommandError> {
         let Some(trial) = &mut self.trial else { return Ok(Changes::PLAYBACK) };
-        let before = trial.store().clone();
+        let before = trial.config().clone();
         trial.step(step)?;
-        let store = trial.store().clone();
+        let store = trial.config().clone();
         if store == before { Ok(Changes::PLAYBACK) } else { self.repeat_with(store, player) }
     }
 
     /// Plays the reader's moves of the puzzle with another store, or else the author's run up to its end.
-    fn repeat_with(&mut self, store: Architecture, player: &mut Player) -> Result<Changes, CommandError> {
+    fn repeat_with(&mut self, config: ClusterConfig, player: &mut Player) -> Result<Changes, CommandError> {
         if let Some(Sheet::Moves(attempt)) = &mut self.puzzle {
-            attempt.switch(&store);
+            attempt.switch(&config);
             return Ok(Changes::PLAYBACK);
         }
         let changes = self.restart(0, self.script.parts[0].passages.len() - 1, player)?.and(self.end_passage(player)?);
         // The author's notes are about the store with its original options.
-        self.has_acted = store != *player.architecture();
-        let repeated = player.apply(Command::Compose(Box::new(store)))?;
+        self.has_acted = config != *player.config();
+        let repeated = player.apply(Command::Compose(Box::new(config)))?;
         player.finish_seek();
         Ok(changes.and(repeated))
     }
@@ -675,7 +675,7 @@ pub fn clock_reading(dial: &Dial, player: &Player) -> Option<f64> {
 fn show(recording: &Recording, at: Time, player: &mut Player) -> Result<Changes, CommandError> {
     let command = if recording == player.recording() {
         Command::Seek(at)
-    } else if recording.architecture == *player.architecture() {
+    } else if recording.config == *player.config() {
         Command::Continue(Box::new(recording.clone()), at)
     } else {
         Command::Load(Box::new(recording.clone()), at)

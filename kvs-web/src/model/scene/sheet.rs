@@ -93,8 +93,8 @@ impl Sheet {
 
     fn names(&self) -> Names {
         match self {
-            Self::Moves(attempt) => Names::new(attempt.play().runner().architecture()),
-            Self::Steps { recording, .. } => Names::new(&recording.architecture),
+            Self::Moves(attempt) => Names::new(attempt.play().runner().config()),
+            Self::Steps { recording, .. } => Names::new(&recording.config),
         }
     }
 

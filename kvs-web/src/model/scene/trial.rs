@@ -4,7 +4,7 @@
 use std::rc::Rc;
 
 use kvs_process::options::{OptionSpec, OptionValue};
-use kvs_process::store::{Architecture, OptionError};
+use kvs_process::store::{ClusterConfig, OptionError};
 use kvs_sim::puzzle::Turn;
 
 use super::{Script, Sheet};
@@ -40,7 +40,7 @@ pub enum Outcome {
 pub struct Trial {
     script: Rc<Script>,
     /// The store with the reader's switches.
-    store: Architecture,
+    config: ClusterConfig,
     job: Option<Rc<Search>>,
     /// The state of the search; None before it has begun, and after a change.
     outcome: Option<Outcome>,
@@ -51,7 +51,7 @@ impl Trial {
     /// Returns None if the scene has no listing, or one with a hole.
     pub(super) fn new(script: &Rc<Script>) -> Option<Self> {
         script.front.listing.as_ref()?.hole.is_none().then(|| Self {
-            store: script.store().clone(),
+            config: script.config().clone(),
             script: script.clone(),
             job: None,
             outcome: None,
@@ -60,14 +60,14 @@ impl Trial {
     }
 
     /// The store with the reader's switches.
-    pub fn store(&self) -> &Architecture {
-        &self.store
+    pub fn config(&self) -> &ClusterConfig {
+        &self.config
     }
 
     /// Returns the rules that the reader can switch, and whether each is on.
     pub fn switches(&self) -> Vec<(&'static OptionSpec, bool)> {
         let mut switches = Vec::new();
-        for (option, value) in self.store.options() {
+        for (option, value) in self.config.options() {
             if let OptionValue::Switch(is_on) = value
                 && option.group == "Safety"
             {
@@ -97,7 +97,7 @@ impl Trial {
         match step {
             TrialStep::Switch(rule, is_on) => self.switch(rule, is_on)?,
             TrialStep::Search => {
-                self.job = Some(Search::of_scene(&self.script, &self.store, None).into());
+                self.job = Some(Search::of_scene(&self.script, &self.config, None).into());
                 (self.outcome, self.failure) = (Some(Outcome::Searching(0)), None);
             }
             TrialStep::Turn(turn) => {
@@ -111,11 +111,11 @@ impl Trial {
 
     /// Switches a rule, and replays the moves of the failure with it.
     fn switch(&mut self, rule: &str, is_on: bool) -> Result<(), OptionError> {
-        self.store = switched(&self.store, rule, is_on)?;
+        self.config = switched(&self.config, rule, is_on)?;
         (self.job, self.outcome) = (None, None);
         match &mut self.failure {
             Some((_, Sheet::Moves(attempt))) => {
-                attempt.switch(&switched(attempt.play().runner().architecture(), rule, is_on)?);
+                attempt.switch(&switched(attempt.play().runner().config(), rule, is_on)?);
             }
             _ => self.failure = None,
         }
@@ -147,7 +147,7 @@ impl Trial {
     }
 }
 
-fn switched(store: &Architecture, rule: &str, is_on: bool) -> Result<Architecture, OptionError> {
+fn switched(store: &ClusterConfig, rule: &str, is_on: bool) -> Result<ClusterConfig, OptionError> {
     let mut store = store.clone();
     store.set(rule, if is_on { "on" } else { "off" })?;
     store.validate()?;

@@ -136,7 +136,7 @@ impl Verdicts {
         self.progress <= player.progress()
             && mine.seed == others.seed
             && others.inputs()[..player.inputs_done()].starts_with(mine.inputs())
-            && mine.architecture == others.architecture
+            && mine.config == others.config
     }
 
     /// Replaces the results.
@@ -168,7 +168,7 @@ pub struct Checker {
 
 impl Checker {
     fn new(recording: Recording) -> Self {
-        Self { judge: Judge::new(&recording.architecture), runner: Runner::new(recording, &mut ()), last: None }
+        Self { judge: Judge::new(&recording.config), runner: Runner::new(recording, &mut ()), last: None }
     }
 
     /// Executes a job. `last` is the checker of the previous job; it is reused if the run continues.

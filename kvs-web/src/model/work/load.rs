@@ -59,16 +59,16 @@ impl CurvePoint {
 /// Executes a job: measures the store of each link. Reports each curve as soon as it is known.
 pub fn load_curves(stores: &[String], report: &mut impl FnMut(Report)) {
     for (index, link) in (0..).zip(stores) {
-        let architecture = match share::decode(link) {
-            Ok((recording, _)) => with_service_times(&recording.architecture),
+        let config = match share::decode(link) {
+            Ok((recording, _)) => with_service_times(&recording.config),
             Err(error) => return report(Report::Refused(error.to_string())),
         };
-        let Some(Capacity { rate, limit }) = capacity(&architecture) else {
+        let Some(Capacity { rate, limit }) = capacity(&config) else {
             return report(Report::Refused(
                 "clients of this store send one request at a time, so they can't overload it".into(),
             ));
         };
-        let points = PERCENT.map(|percent| measure(&architecture, (rate * percent / 100).max(1)).into());
+        let points = PERCENT.map(|percent| measure(&config, (rate * percent / 100).max(1)).into());
         report(Report::Load(LoadCurve { store: index, limit: rate, limited_by: limit, points: points.into() }));
     }
 }

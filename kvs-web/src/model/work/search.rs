@@ -4,7 +4,7 @@ use kvs_draw::player::violations;
 use kvs_draw::scene::Script;
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, Fault, Guarantee};
+use kvs_process::store::{ClusterConfig, Fault, Guarantee};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Anomaly, AnomalyKind};
 use kvs_sim::explore::{Counterexample, with_plain_data};
@@ -25,10 +25,10 @@ use crate::model::workbench::{LabTest, Reply, Stage, Submission, Tester};
 /// How many random runs the search of a scene tries.
 pub const RUNS: u32 = 1_000;
 
-/// A job: which architecture to search, and how long.
+/// A job: which configuration to search, and how long.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Search {
-    /// A run of the architecture to search, as in a link.
+    /// A run of the configuration to search, as in a link.
     pub run: String,
     /// The first seed to try.
     pub seed: u32,
@@ -51,9 +51,9 @@ pub struct Search {
 
 impl Search {
     /// Returns the search of a scene's listing.
-    pub fn of_scene(script: &Script, store: &Architecture, code: Option<Submission>) -> Self {
+    pub fn of_scene(script: &Script, config: &ClusterConfig, code: Option<Submission>) -> Self {
         Self {
-            run: share::encode(&Recording::new(store.clone(), 1), Time::ZERO),
+            run: share::encode(&Recording::new(config.clone(), 1), Time::ZERO),
             seed: u32::try_from(script.first_run().0.seed).unwrap_or(u32::MAX),
             runs: RUNS,
             goal: None,
@@ -94,7 +94,7 @@ impl Search {
     /// Returns the search as far as the main thread may know it.
     pub(super) fn without_code(&self) -> Result<search::Search, String> {
         let (recording, _) = share::decode(&self.run).map_err(|error| error.to_string())?;
-        let mut search = search::Search::new(recording.architecture, self.goal.into(), &[]);
+        let mut search = search::Search::new(recording.config, self.goal.into(), &[]);
         search.hunt.watches_inside = self.watches_inside;
         search.hunt.faults = search.hunt.faults.without(&self.without);
         if self.code.is_some() {
@@ -195,18 +195,18 @@ impl FoundAttack {
     fn new((play, counterexample): &(Play, Counterexample)) -> Self {
         let violation =
             counterexample.violation.property.guarantee().ok_or_else(|| counterexample.violation.name().into());
-        let (clients, network) = (play.runner().architecture().clients, play.network().clone());
+        let (clients, network) = (play.runner().config().clients, play.network().clone());
         Self { clients, network, moves: play.moves().cloned().collect(), violation }
     }
 
     /// Returns the puzzle that the moves solve. `run` is the one that they were found in.
     pub fn puzzle(&self, run: &Recording, front: &Front) -> Puzzle {
-        let store = Architecture { clients: self.clients, ..run.architecture.clone() };
+        let config = ClusterConfig { clients: self.clients, ..run.config.clone() };
         let goal = match self.violation.clone() {
             Ok(guarantee) => Statement::ExpectVerdict { guarantee, holds: false },
             Err(invariant) => Statement::ExpectViolation(invariant),
         };
-        Puzzle::of_attack(&Play::new(&store, run.seed, self.network.clone()).after(&self.moves), goal, front)
+        Puzzle::of_attack(&Play::new(&config, run.seed, self.network.clone()).after(&self.moves), goal, front)
     }
 }
 

@@ -37,7 +37,7 @@ impl Chapter {
     pub fn of(script: &Script, scenes: &[String]) -> Option<Self> {
         let mut rules = Vec::new();
         let mut own = None;
-        for schedule in schedules_of(script.store().name(), scenes) {
+        for schedule in schedules_of(script.config().name(), scenes) {
             let Some(Carry::Rule { number, topic }) = schedule.front.carry.clone() else { continue };
             if schedule.front == script.front {
                 own = Some(number);
@@ -99,5 +99,5 @@ impl Rule {
 /// Returns the schedules of the store with this name.
 pub fn schedules_of(store: &str, scenes: &[String]) -> impl Iterator<Item = Schedule> {
     let schedules = scenes.iter().filter(move |text| text.contains(store)).flat_map(|text| Schedule::parse(text));
-    schedules.filter(move |schedule| schedule.architecture.name() == store)
+    schedules.filter(move |schedule| schedule.config.name() == store)
 }

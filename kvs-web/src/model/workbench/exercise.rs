@@ -8,7 +8,7 @@ use diffy::{DiffOptions, Line, Patch};
 use kvs_core::catalog;
 use kvs_draw::scene::Script;
 use kvs_interpreter::{LatticeListing, Listing, without_switches};
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_sim::schedule::{self, Excerpt, Hole, Idea};
 use serde::{Deserialize, Serialize};
 
@@ -92,7 +92,7 @@ impl Source {
             let own = || file_named(file).map(|file| LatticeListing { path: &file.path, text: &file.text });
             return lattice::installed(file).or_else(own).map(Self::Lattice);
         }
-        let listing = kvs_interpreter::listing(script.store())?;
+        let listing = kvs_interpreter::listing(script.config())?;
         (listing.path == file || listing.path.ends_with(&format!("/{file}"))).then_some(Self::Process(listing))
     }
 
@@ -149,12 +149,12 @@ impl Source {
 }
 
 fn why_no_source(script: &Script) -> String {
-    let (name, own) = (script.store().name(), "for a file of your own, write `zoo \"mine.rs\"`");
-    match kvs_interpreter::listing(script.store()) {
+    let (name, own) = (script.config().name(), "for a file of your own, write `zoo \"mine.rs\"`");
+    match kvs_interpreter::listing(script.config()) {
         _ if script.front.lattice.is_some() => "the file of this lattice is missing".into(),
         Some(listing) => format!("a hole of `{name}` must be in \"{}\"; {own}", listing.path),
         None => {
-            let editable = catalog::stores().iter().filter(|it| kvs_interpreter::listing(&it.architecture()).is_some());
+            let editable = catalog::stores().iter().filter(|it| kvs_interpreter::listing(&it.config()).is_some());
             let names: Vec<&str> = editable.map(|store| store.name).collect();
             format!("the store `{name}` can't have a hole; {own}, or choose one of these: {}", names.join(", "))
         }
@@ -169,7 +169,7 @@ pub struct Exercise {
     /// The author's instruction and ideas.
     pub hole: Hole,
     /// The scene's store with all rules on, because the reader's code takes their place.
-    pub store: Architecture,
+    pub config: ClusterConfig,
     /// The text with which the reader begins.
     pub start: Draft,
     /// The texts that are folded away, each with its label.
@@ -211,8 +211,8 @@ impl Exercise {
         for index in (0..rules.len()).filter(|index| *index != chapter.open) {
             folds.push((rules[index].trim().into(), chapter.label(index)));
         }
-        let (store, solution) = (with_all_rules(script.store()), solution_of(&hole)?);
-        Ok(Self { source, functions, hole, store, start, folds, rules, solution, indent })
+        let (config, solution) = (with_all_rules(script.config()), solution_of(&hole)?);
+        Ok(Self { source, functions, hole, config, start, folds, rules, solution, indent })
     }
 
     /// Returns the book's file with these lines in its hole.
@@ -319,9 +319,9 @@ fn patched(text: &str, patch: &str) -> Option<String> {
     diffy::apply(text, &Patch::from_str(patch).ok()?).ok()
 }
 
-pub(super) fn with_all_rules(store: &Architecture) -> Architecture {
-    let mut mended = store.clone();
-    for rule in store.rules_off() {
+pub(super) fn with_all_rules(config: &ClusterConfig) -> ClusterConfig {
+    let mut mended = config.clone();
+    for rule in config.rules_off() {
         let switched = mended.set(rule.name, "on");
         debug_assert!(switched.is_ok(), "a rule is a switch");
     }

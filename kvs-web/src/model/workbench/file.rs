@@ -37,7 +37,7 @@ impl Tester {
     fn start(&self, test: Option<&LabTest>) -> Result<Option<Search>, Failure> {
         let Some(test) = test else { return Ok(Some(self.search())) };
         let (lab, test) = test.find().ok_or_else(|| Failure::Invalid("the lab has no such test".into()))?;
-        Ok(lab.start(test, &self.store, LAB_SEED)?.map(|search| Search { shrinks: false, ..search }))
+        Ok(lab.start(test, &self.config, LAB_SEED)?.map(|search| Search { shrinks: false, ..search }))
     }
 
     /// Returns the search that a worker has [begun](super::Task::Begin). Fails if the test has none.
@@ -69,8 +69,7 @@ impl Tester {
             Ok(Some(search)) => Ok(Reply::Begun(search.start()?.into(), search.runs)),
             Err(Failure::Run(mut found)) => {
                 // A script calls the servers S1 and S2.
-                found.violation.what =
-                    Names::new(&found.recording.architecture).replace_standard(&found.violation.what);
+                found.violation.what = Names::new(&found.recording.config).replace_standard(&found.violation.what);
                 Ok(Reply::Tested(Case { found: *found, play: None }.verdict(self)))
             }
             Err(Failure::Invalid(why)) => Err(why),

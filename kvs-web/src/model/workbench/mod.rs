@@ -21,7 +21,7 @@ use std::ops::{Deref, DerefMut};
 use kvs_core::catalog;
 use kvs_draw::scene::Script;
 use kvs_interpreter::Error;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_sim::schedule::Idea;
 
 pub use self::bench::{Bench, Test};
@@ -36,8 +36,8 @@ pub use self::task::{Reply, Stage, Submission, Task, Verdict};
 pub use self::tester::Tester;
 
 /// Returns a store whose three servers and people have the same names as those of a whole file.
-pub fn cast() -> Architecture {
-    Architecture { servers: 3, clients: 3, ..catalog::default_store().with_plain_names().architecture() }
+pub fn cast() -> ClusterConfig {
+    ClusterConfig { servers: 3, clients: 3, ..catalog::default_store().with_plain_names().config() }
 }
 
 /// Where the text in the editor comes from.

@@ -80,7 +80,7 @@ impl Run {
         let circled = self.mistake.map(|index| stops[index]);
         let tone = if self.has_failed { Tone::Bad } else { Tone::Neutral };
         let circle = circled.and_then(|stop| Some(Circle { at: stop.at, node: stop.marked?, words: None, tone }));
-        let shows_people = front.shows_people || self.holds_clients || recording.architecture.servers == 1;
+        let shows_people = front.shows_people || self.holds_clients || recording.config.servers == 1;
         let moves = self.moves.clone().map(|instants| Moves { instants, shows_people, ..Moves::default() });
         let cursor = Cursor { stops: &stops, chosen, circled, world: disk.is_none().then(|| runner.world()) };
         let view =

@@ -114,7 +114,7 @@ impl Case {
 
     fn replay(&self, visits: &[Visit], tester: &Tester) -> Replay {
         let Counterexample { recording, at, .. } = &self.found;
-        let names = Names::new(&recording.architecture);
+        let names = Names::new(&recording.config);
         let mistake = self.mistake(visits, &names, tester);
         let story = self.play.as_ref().map_or_else(|| Story::new(&self.found), |play| Story::of_moves(play, 0));
         let instants: Vec<Time> = story.steps.iter().map(|step| step.at.time).take_while(|time| time <= at).collect();
@@ -176,7 +176,7 @@ impl Case {
             // Encoding plain data into memory does not fail.
             recording: postcard::to_allocvec(recording).unwrap_or_default(),
             until: until.min(*at),
-            holds_clients: self.play.as_ref().is_some_and(|play| play.network().holds_clients(&recording.architecture)),
+            holds_clients: self.play.as_ref().is_some_and(|play| play.network().holds_clients(&recording.config)),
             moves: self.play.as_ref().map(|_| instants.clone()),
             stops: steps.iter().map(|(progress, stop, _)| (*progress, *stop)).collect(),
             mistake: mistake.and_then(|it| steps.iter().position(|step| (step.0, step.1) == (it.progress, it.stop))),
@@ -230,7 +230,7 @@ impl Case {
             return stall_after(&recording, &mut Tally::default()).is_some();
         }
         if let Some(play) = &self.play {
-            let again = Play::new(&recording.architecture, recording.seed, play.network().clone()).after(play.moves());
+            let again = Play::new(&recording.config, recording.seed, play.network().clone()).after(play.moves());
             recording = again.runner().recording().clone();
         }
         let watches_inside = self.found.violation.property.guarantee().is_none();
@@ -258,13 +258,13 @@ impl Case {
 /// Returns the same run with another program.
 pub(super) fn running(program: &Program, recording: &Recording) -> Recording {
     let mut recording = recording.clone();
-    recording.architecture = program.install(&recording.architecture);
+    recording.config = program.install(&recording.config);
     recording
 }
 
 /// Returns the last step that a server has taken: the name of that server, and the values of the lines.
 pub(super) fn last_values(play: &Play, tester: &Tester) -> Option<(String, Vec<LineValues>)> {
-    let (runner, names) = (play.runner(), Names::new(play.runner().architecture()));
+    let (runner, names) = (play.runner(), Names::new(play.runner().config()));
     let Visit { node, record, .. } = visits(runner.recording(), runner.now(), tester).pop()?;
     Some((names.name(node).into(), record.values(&names)))
 }
@@ -272,7 +272,7 @@ pub(super) fn last_values(play: &Play, tester: &Tester) -> Option<(String, Vec<L
 fn visits(recording: &Recording, until: Time, tester: &Tester) -> Vec<Visit> {
     let mut trace = Trace::default();
     let mut runner = Runner::new(running(&tester.compared.recording_steps(), recording), &mut trace);
-    let mut seen: Vec<(NodeId, Option<StepId>)> = runner.architecture().server_ids().map(|id| (id, None)).collect();
+    let mut seen: Vec<(NodeId, Option<StepId>)> = runner.config().server_ids().map(|id| (id, None)).collect();
     let mut visits = Vec::new();
     loop {
         for (node, last) in &mut seen {

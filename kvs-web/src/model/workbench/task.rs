@@ -188,6 +188,6 @@ impl Task {
 }
 
 fn listing_of(store: &str) -> Result<&'static Listing, String> {
-    let listing = catalog::find(store).and_then(|store| kvs_interpreter::listing(&store.architecture()));
+    let listing = catalog::find(store).and_then(|store| kvs_interpreter::listing(&store.config()));
     listing.ok_or_else(|| format!("the file of the store {store} can't be edited"))
 }

@@ -11,7 +11,7 @@ use kvs_core::catalog;
 use kvs_draw::scene::Script;
 use kvs_interpreter::{DIFFERENCE, ERROR, Error, PANIC, Program, has_differed};
 use kvs_process::random::{Purpose, Stream};
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_sim::check::Property;
 use kvs_sim::edit::with_options;
 use kvs_sim::explore::{Counterexample, Tally, Target, first_violation, shrink, stall_after, with_plain_data};
@@ -50,7 +50,7 @@ thread_local! {
 pub struct Tester {
     /// None for a whole file.
     pub(super) script: Option<Rc<Script>>,
-    pub(super) store: Architecture,
+    pub(super) config: ClusterConfig,
     pub(super) program: Program,
     /// The same, with the book's answer beside it if there is one.
     pub(super) compared: Program,
@@ -79,12 +79,12 @@ impl Tester {
     fn of_file(text: &str) -> Result<Self, Error> {
         // The catalog is shared by all threads, so each text has a name of its own.
         let name = format!("file-{:x}", xxh64(text.as_bytes(), 0));
-        let store = kvs_interpreter::load(&name, text)?.with_plain_names().architecture();
-        let Some(listing) = kvs_interpreter::listing(&store) else { unreachable!("a loaded store is editable") };
+        let config = kvs_interpreter::load(&name, text)?.with_plain_names().config();
+        let Some(listing) = kvs_interpreter::listing(&config) else { unreachable!("a loaded store is editable") };
         let program = Program::new(listing, text, &[Draft::whole(text).hole()])?;
         Ok(Self {
             script: None,
-            store,
+            config,
             compared: program.clone(),
             program,
             reference: None,
@@ -113,7 +113,7 @@ impl Tester {
         let compared = program.compared_with(&reference);
         Ok(Ok(Self {
             script: Some(script.clone()),
-            store: exercise.store,
+            config: exercise.config,
             program,
             compared,
             reference: Some(reference),
@@ -135,7 +135,7 @@ impl Tester {
 
     /// Lets recordings and statements name the store of a whole file. The catalog never frees it.
     pub(super) fn register(&self) {
-        if let (None, Some(store)) = (&self.script, &self.store.store)
+        if let (None, Some(store)) = (&self.script, &self.config.store)
             && catalog::find(store.name).is_none()
         {
             catalog::add(store.clone());
@@ -144,7 +144,7 @@ impl Tester {
 
     /// Returns the search that `hunt(&server()).check_all()` makes of a whole file.
     pub(super) fn search(&self) -> Search {
-        Search { shrinks: false, ..Search::new(self.store.clone(), Target::Claims, &[]) }
+        Search { shrinks: false, ..Search::new(self.config.clone(), Target::Claims, &[]) }
     }
 
     /// Lets a search run the reader's code. It leaves its failure to [`explain`](Self::explain).
@@ -191,14 +191,14 @@ impl Tester {
 
     /// Code that refuses too much often stalls from the start: without any fault, or with one server down.
     fn plain_stall(&self) -> Option<Counterexample> {
-        let healthy = Recording::new(self.program.install(&self.store), 1);
+        let healthy = Recording::new(self.program.install(&self.config), 1);
         let mut weakened = healthy.clone();
-        weakened.record(Moment::default(), Input::Crash(self.store.server_ids().last()?));
+        weakened.record(Moment::default(), Input::Crash(self.config.server_ids().last()?));
         [healthy, weakened].iter().find_map(|recording| stall_after(recording, &mut Tally::default()))
     }
 
     fn compare_random_runs(&self, strict: &Program, reply: &mut dyn FnMut(Reply)) -> Result<Verdict, String> {
-        let mut search = Search::new(self.store.clone(), Target::Claims, &[]);
+        let mut search = Search::new(self.config.clone(), Target::Claims, &[]);
         install(strict, &mut search);
         // That check would overlook differences.
         search.hunt.checks_progress = false;
@@ -220,7 +220,7 @@ impl Tester {
 
     /// Returns the attacks of a hole and the other scenes of its store, each when its turn comes.
     fn others(&self, own: &Script, scenes: &[String]) -> impl Iterator<Item = Script> {
-        let of_book = schedules_of(self.store.name(), scenes).filter(|other| other.front != own.front);
+        let of_book = schedules_of(self.config.name(), scenes).filter(|other| other.front != own.front);
         // Each of these has played when it was loaded.
         let attacks = own.front.hole().into_iter().flat_map(|hole| &hole.attacks).filter_map(|name| file_named(name));
         attacks.flat_map(|file| Schedule::parse(&file.text)).chain(of_book).flat_map(|other| Script::new(&other))
@@ -229,7 +229,7 @@ impl Tester {
     fn failure(&self, known: &Known<'_>) -> Option<Case> {
         let case = known.violation(Some(&self.program))?;
         // A scene of the book may have options with which no code can be right. An author chooses her attacks.
-        (file_named(self.store.name()).is_some() || known.violation(None).is_none()).then_some(case)
+        (file_named(self.config.name()).is_some() || known.violation(None).is_none()).then_some(case)
     }
 
     /// Makes a run of the search small, and finds the reader's mistake in it.
@@ -282,8 +282,8 @@ impl Tester {
 /// Looks for a difference in variations of the puzzles. Other violations don't count: a store may rely on its timers.
 fn difference_in_variations(scenes: &[Rc<Script>], strict: &Program) -> Option<Case> {
     let play_of = |script: &Script| {
-        let store = Architecture { clients: script.store().clients.max(CLIENTS), ..with_all_rules(script.store()) };
-        Known { script, moves: None }.play(&strict.install(&store))
+        let config = ClusterConfig { clients: script.config().clients.max(CLIENTS), ..with_all_rules(script.config()) };
+        Known { script, moves: None }.play(&strict.install(&config))
     };
     let attacks: Vec<_> = scenes.iter().filter_map(|script| Some((play_of(script)?, &script.requests))).collect();
     let (mut random, mut has_time) = (Stream::new(1, Purpose::Workload), budget(strict, VARIED_WORK));
@@ -311,7 +311,7 @@ fn budget(program: &Program, mut left: u32) -> impl FnMut() -> bool {
 }
 
 fn install(program: &Program, search: &mut Search) {
-    search.hunt.architecture = program.install(&search.hunt.architecture);
+    search.hunt.config = program.install(&search.hunt.config);
     search.shrinks = false;
 }
 
@@ -328,15 +328,15 @@ struct Known<'a> {
 }
 
 impl Known<'_> {
-    fn play(&self, store: &Architecture) -> Option<Play> {
+    fn play(&self, config: &ClusterConfig) -> Option<Play> {
         let puzzle = self.script.puzzle.as_ref()?;
-        Some(puzzle.start(store).after(&puzzle.set_up).after(self.moves.unwrap_or(&puzzle.solution)))
+        Some(puzzle.start(config).after(&puzzle.set_up).after(self.moves.unwrap_or(&puzzle.solution)))
     }
 
     /// Repeats the run with a program, or with the compiled store and all its rules. Returns the harm that it does to a
     /// client, or else the invariant that it violates.
     fn violation(&self, program: Option<&Program>) -> Option<Case> {
-        let mut store = with_all_rules(self.script.store());
+        let mut store = with_all_rules(self.script.config());
         if let Some(program) = program {
             store = program.install(&store);
         }

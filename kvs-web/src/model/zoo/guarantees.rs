@@ -2,7 +2,7 @@
 
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::component::values::Values;
-use kvs_process::store::{Architecture, Claim, Fault, Guarantee, StorageOptions, Survives};
+use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee, StorageOptions, Survives};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::explore::Hunt;
@@ -26,27 +26,27 @@ const WELL_KNOWN: [Guarantee; 7] = [
 ];
 
 /// Returns the claims of a store, without those that follow from others. Durability counts only if it survives a crash.
-pub fn given(store: &Architecture) -> Vec<Claim> {
-    let mut claims = store.own_claims();
+pub fn given(config: &ClusterConfig) -> Vec<Claim> {
+    let mut claims = config.own_claims();
     claims.retain(|claim| match claim.guarantee {
         Guarantee::Convergence => true,
         Guarantee::Durability if claim.ended_by.contains(&Fault::Crash) => false,
-        guarantee => guarantee.applies_to(store),
+        guarantee => guarantee.applies_to(config),
     });
     claims
 }
 
 /// Returns the well-known guarantees that a store doesn't give, and that a search can check.
-pub fn lacking(store: &Architecture) -> Vec<Guarantee> {
-    let claims = given(store);
+pub fn lacking(config: &ClusterConfig) -> Vec<Guarantee> {
+    let claims = given(config);
     let is_given = |goal| claims.iter().any(|it| it.guarantee == goal || it.guarantee.implied().contains(&goal));
-    Hunt::goals(store).filter(|goal| WELL_KNOWN.contains(goal) && !is_given(*goal)).collect()
+    Hunt::goals(config).filter(|goal| WELL_KNOWN.contains(goal) && !is_given(*goal)).collect()
 }
 
 /// Says in a few words who is answered while servers are cut off, and then in full. The search demands this.
-pub fn availability(store: &Architecture) -> Option<(&'static str, &'static str)> {
-    match store.protocol.survives(store)? {
-        _ if store.sites() == 1 => None,
+pub fn availability(config: &ClusterConfig) -> Option<(&'static str, &'static str)> {
+    match config.protocol.survives(config)? {
+        _ if config.sites() == 1 => None,
         Survives::AllBut(1) => {
             Some(("Each replica answers alone", "A client is served by any replica that it reaches."))
         }
@@ -70,14 +70,14 @@ pub fn fine_print(claim: &Claim) -> String {
 }
 
 /// Returns the search for a run that shows that a store lacks a guarantee.
-pub fn search_against(guarantee: Guarantee, store: &Architecture) -> Search {
+pub fn search_against(guarantee: Guarantee, config: &ClusterConfig) -> Search {
     // A crash that erases a write breaks all guarantees alike, and shows nothing about this one. So can keys that move.
     let mut without = vec![Fault::Crash, Fault::Resharding];
-    let claims = store.claims();
+    let claims = config.claims();
     without.retain(|fault| guarantee != Guarantee::Durability && claims.iter().any(|it| it.ended_by.contains(fault)));
     // Clients go where the router in the type sends them.
     without.push(Fault::Roaming);
-    let run = share::encode(&Recording::new(store.clone(), 1), Time::ZERO);
+    let run = share::encode(&Recording::new(config.clone(), 1), Time::ZERO);
     Search {
         run,
         seed: 1,
@@ -128,9 +128,9 @@ impl Example {
 
     /// Siblings have vector clocks, so readers expect them to be causal.
     fn reason(&self) -> &'static str {
-        let store = &self.recording.architecture;
+        let config = &self.recording.config;
         let stays_with_siblings =
-            store.storage == StorageOptions::Lattice(Values::MvRegister) && store.routing == RoutingOptions::Sticky;
+            config.storage == StorageOptions::Lattice(Values::MvRegister) && config.routing == RoutingOptions::Sticky;
         if stays_with_siblings && self.found.name == Guarantee::CausalConsistency.title() {
             " The clock of one key knows nothing of causes that lead through another."
         } else {

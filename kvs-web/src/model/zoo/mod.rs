@@ -28,7 +28,7 @@ pub const PRESETS: [(&str, &str); 5] = [
 /// Says whether the running replicas agree on the key of the latest request. None unless they merge values, and one
 /// of them has a value.
 pub fn agreement(player: &Player) -> Option<String> {
-    let StorageOptions::Lattice(values) = player.architecture().storage else { return None };
+    let StorageOptions::Lattice(values) = player.config().storage else { return None };
     let latest = player.history().latest(player.now()).next()?;
     let key = latest.op().key().cloned().or_else(|| values.only_key())?;
     let world = player.world();

@@ -2,7 +2,7 @@
 
 use kvs_draw::player::Player;
 use kvs_process::model::{KVSOperation, Outcome};
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
 use kvs_sim::{Operation, Recording, Runner};
 
@@ -83,20 +83,20 @@ pub struct Before {
 
 impl Before {
     /// Repeats a run in a store.
-    pub fn new(story: &Recording, store: &Architecture) -> Self {
-        Self { story: story.clone(), runner: Runner::new(retold(story, store), &mut ()) }
+    pub fn new(story: &Recording, config: &ClusterConfig) -> Self {
+        Self { story: story.clone(), runner: Runner::new(retold(story, config), &mut ()) }
     }
 
     /// The store.
-    pub fn store(&self) -> &Architecture {
-        self.runner.architecture()
+    pub fn config(&self) -> &ClusterConfig {
+        self.runner.config()
     }
 
     /// Returns the numbers at the player's present. None if it takes further calls to get there.
     pub fn numbers(&mut self, player: &Player) -> Option<Numbers> {
         if self.story != *player.recording() {
             self.story = player.recording().clone();
-            let run = retold(&self.story, self.store());
+            let run = retold(&self.story, self.config());
             if !self.runner.follow(&run) {
                 self.runner = Runner::new(run, &mut ());
             }

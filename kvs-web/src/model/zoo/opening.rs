@@ -8,7 +8,7 @@ use kvs_draw::stage::{Button, Direction};
 use kvs_process::message::Call;
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, StorageOptions};
+use kvs_process::store::{ClusterConfig, StorageOptions};
 use kvs_sim::check::play_within;
 use kvs_sim::schedule::{Front, RunLimits, Schedule, Statement};
 use kvs_sim::{Input, Recording};
@@ -51,7 +51,7 @@ impl Opening {
                 break caption;
             }
         };
-        name_by_site(&mut schedule.architecture);
+        name_by_site(&mut schedule.config);
         let outcome = play_within(RunLimits::PAGE, &schedule, &mut ());
         if outcome.failure.is_some() {
             return None;
@@ -65,10 +65,9 @@ impl Opening {
     /// write. So a run keeps its buttons after a reload and in a link, also with other parts and options.
     pub fn told_by(run: &Recording) -> Option<Self> {
         writes(run).next()?;
-        [run.architecture.name(), catalog::default_store().name].into_iter().filter_map(Self::of).find(|opening| {
+        [run.config.name(), catalog::default_store().name].into_iter().filter_map(Self::of).find(|opening| {
             let own = &opening.start.recording;
-            let first =
-                writes(own).next().map(|(client, op)| request(op, client, &own.architecture, &run.architecture));
+            let first = writes(own).next().map(|(client, op)| request(op, client, &own.config, &run.config));
             writes(run).any(|(_, op)| Some(op) == first.as_ref())
         })
     }
@@ -84,21 +83,21 @@ impl Opening {
     }
 
     /// Returns the direction of the stage, with the buttons translated to the values of a store.
-    pub fn direction(&self, store: &Architecture) -> Direction {
-        let own = &self.start.recording.architecture;
+    pub fn direction(&self, config: &ClusterConfig) -> Direction {
+        let own = &self.start.recording.config;
         let mut buttons = Vec::new();
         for button in &self.front.buttons {
             if let [Statement::Call { client, call, .. }] = &button.statements[..] {
-                let op = request(&call.op, *client, own, store);
+                let op = request(&call.op, *client, own, config);
                 let label = if op == call.op { button.label.clone() } else { None };
                 // Clients are numbered after the servers, whose number the reader can change.
-                let client = NodeId(client.0 - own.servers + store.servers);
+                let client = NodeId(client.0 - own.servers + config.servers);
                 buttons.push(Button { client, call: Call { op, to: None }.into(), label });
             }
         }
         let mut keys: Vec<_> = buttons.iter().map(|button| button.call.op.key()).collect();
         keys.dedup();
-        let key = match (&keys[..], store.storage) {
+        let key = match (&keys[..], config.storage) {
             ([None], StorageOptions::Lattice(values)) => values.only_key(),
             ([only], _) => only.cloned(),
             _ => None,

@@ -6,7 +6,7 @@ use kvs_core::catalog;
 use kvs_process::options::{Kind, OptionValue, Setting as _};
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::component::values::Values;
-use kvs_process::store::{Architecture, StorageOptions};
+use kvs_process::store::{ClusterConfig, StorageOptions};
 
 use crate::model::sentence;
 
@@ -82,9 +82,9 @@ const BACKENDS: &[Backend] = &[
 
 impl Backend {
     /// Selects this backend in a store that offers several.
-    pub(super) fn select(&self, store: &mut Architecture) -> Result<(), String> {
-        let option = ["ordering", "form", "engine"].into_iter().find(|option| store.option(option).is_some());
-        option.map_or(Ok(()), |option| set(store, option, self.part))
+    pub(super) fn select(&self, config: &mut ClusterConfig) -> Result<(), String> {
+        let option = ["ordering", "form", "engine"].into_iter().find(|option| config.option(option).is_some());
+        option.map_or(Ok(()), |option| set(config, option, self.part))
     }
 }
 
@@ -112,13 +112,13 @@ pub struct Choice {
     /// Whether the store has it now.
     pub is_chosen: bool,
     /// The store with this part, or why it doesn't fit.
-    pub store: Result<Architecture, String>,
+    pub store: Result<ClusterConfig, String>,
 }
 
 /// A store as `KVSServer<V, Storage, Router>`.
 #[derive(Clone, Copy, Debug)]
 pub struct StoreType<'a> {
-    pub(super) store: &'a Architecture,
+    pub(super) config: &'a ClusterConfig,
     pub(super) values: &'static ValueType,
     pub(super) backend: &'static Backend,
     /// The number of shards, if the backend is `Sharded`.
@@ -127,26 +127,26 @@ pub struct StoreType<'a> {
 
 impl<'a> StoreType<'a> {
     /// Returns the type of a store. None if it is not composed of the built-in parts.
-    pub fn of(store: &'a Architecture) -> Option<Self> {
-        let values = match store.storage {
+    pub fn of(config: &'a ClusterConfig) -> Option<Self> {
+        let values = match config.storage {
             StorageOptions::Core => &KEY_VALUE,
             StorageOptions::Smr(_) => &MACHINE,
             StorageOptions::Versioned(_) => &VERSIONED,
             StorageOptions::Lattice(own) => VALUES.iter().chain(BROKEN_MERGES).find(|it| it.lattice == Some(own))?,
             StorageOptions::Transactions(_) => return None,
         };
-        let part = match store.option("engine") {
+        let part = match config.option("engine") {
             Some(OptionValue::Choice(engine)) => engine,
-            _ => store.protocol.part().name,
+            _ => config.protocol.part().name,
         };
         let backend = BACKENDS.iter().find(|backend| backend.part == part)?;
-        let is_built_in = [Some(backend.whole), backend.sharded, Some("sharded-causal")].contains(&Some(store.name()));
-        is_built_in.then_some(Self { store, values, backend, shards: count(store, "shards") })
+        let is_built_in = [Some(backend.whole), backend.sharded, Some("sharded-causal")].contains(&Some(config.name()));
+        is_built_in.then_some(Self { config, values, backend, shards: count(config, "shards") })
     }
 
     /// Returns how many servers have a copy of each key.
     pub fn replicas(&self) -> u32 {
-        count(self.store, "replicas").unwrap_or(1)
+        count(self.config, "replicas").unwrap_or(1)
     }
 
     /// Returns the name of the part in a slot.
@@ -156,7 +156,7 @@ impl<'a> StoreType<'a> {
             Slot::Shards => shards_name(self.shards),
             Slot::Storage => self.backend.name.into(),
             Slot::Replicas => self.replicas().to_string(),
-            Slot::Router => format!("{:?}", self.store.routing),
+            Slot::Router => format!("{:?}", self.config.routing),
         }
     }
 
@@ -165,7 +165,7 @@ impl<'a> StoreType<'a> {
         let mut choices = Vec::new();
         let mut offer = |name: &str, about: &str, store| {
             let is_chosen = name == self.name(slot);
-            let store = if is_chosen { Ok(self.store.clone()) } else { store };
+            let store = if is_chosen { Ok(self.config.clone()) } else { store };
             choices.push(Choice { name: name.into(), about: about.into(), is_chosen, store });
         };
         match slot {
@@ -184,7 +184,7 @@ impl<'a> StoreType<'a> {
                     offer(backend.name, backend.about, Self { backend, ..*self }.build());
                 }
             }
-            Slot::Replicas if self.store.option("replicas").is_none() => {}
+            Slot::Replicas if self.config.option("replicas").is_none() => {}
             Slot::Replicas => {
                 for replicas in ["2", "3", "4", "5"] {
                     offer(replicas, "", self.with_option("replicas", replicas));
@@ -212,7 +212,7 @@ impl<'a> StoreType<'a> {
         }
     }
 
-    fn with_values(&self, values: &'static ValueType) -> Result<Architecture, String> {
+    fn with_values(&self, values: &'static ValueType) -> Result<ClusterConfig, String> {
         let reason = match (values.lattice, self.values.lattice) {
             (Some(_), Some(_)) => return Self { values, ..*self }.build(),
             (Some(_), None) => "Needs Gossip: only its replicas merge values.",
@@ -225,33 +225,33 @@ impl<'a> StoreType<'a> {
         Err(reason.into())
     }
 
-    fn with_router(&self, router: RoutingOptions) -> Result<Architecture, String> {
+    fn with_router(&self, router: RoutingOptions) -> Result<ClusterConfig, String> {
         match router {
             RoutingOptions::RoundRobin | RoutingOptions::Leader if self.replicas() == 1 => {
                 Err("Needs replicas: only one server has each key.".into())
             }
-            RoutingOptions::Leader if !self.store.properties().may_have_leader => {
+            RoutingOptions::Leader if !self.config.properties().may_have_leader => {
                 Err(format!("{} has no leader.", self.backend.name))
             }
             RoutingOptions::Proxy if self.shards.is_none() => {
                 Err("Needs shards: it finds the shard of each key.".into())
             }
-            RoutingOptions::Proxy if self.store.is_ordered() => Err("Needs shards of Local or Gossip.".into()),
+            RoutingOptions::Proxy if self.config.is_ordered() => Err("Needs shards of Local or Gossip.".into()),
             _ => self.with_option("routing", &router.to_value().to_string()),
         }
     }
 
-    fn with_option(&self, option: &str, value: &str) -> Result<Architecture, String> {
-        let mut store = self.store.clone();
+    fn with_option(&self, option: &str, value: &str) -> Result<ClusterConfig, String> {
+        let mut store = self.config.clone();
         set(&mut store, option, value)?;
         validated(store)
     }
 
     /// Builds the store that has these parts. A backend that can't keep the values brings its own.
-    fn build(&self) -> Result<Architecture, String> {
+    fn build(&self) -> Result<ClusterConfig, String> {
         let name = self.name_in_catalog()?;
         let listed = catalog::find(name).ok_or("This page lacks that store.")?;
-        let mut store = if name == self.store.name() { self.store.clone() } else { listed.page_architecture() };
+        let mut store = if name == self.config.name() { self.config.clone() } else { listed.page_config() };
         self.backend.select(&mut store)?;
         if let Some((lattice, _)) = self.values.lattice.zip(store.option("values")) {
             set(&mut store, "values", &lattice.to_string())?;
@@ -259,7 +259,7 @@ impl<'a> StoreType<'a> {
         if let Some(shards) = self.shards {
             set(&mut store, "shards", &shards.to_string())?;
         }
-        if name != self.store.name() || store.protocol.part() != self.store.protocol.part() {
+        if name != self.config.name() || store.protocol.part() != self.config.protocol.part() {
             self.carry_over(&mut store);
         }
         validated(store)
@@ -278,20 +278,20 @@ impl<'a> StoreType<'a> {
     }
 
     /// Gives another store the clients, the network, the size and the router of this one, as far as they fit.
-    fn carry_over(&self, other: &mut Architecture) {
-        other.clients = self.store.clients;
-        other.links.clone_from(&self.store.links);
+    fn carry_over(&self, other: &mut ClusterConfig) {
+        other.clients = self.config.clients;
+        other.links.clone_from(&self.config.links);
         // The picture has only the shards that the type names.
         let mut wanted = vec![("spares", "0".into())];
         if self.replicas() > 1 {
             wanted.push(("replicas", self.name(Slot::Replicas)));
         }
-        let has_choice = other.option("replicas").is_some() || self.store.routing == RoutingOptions::Proxy;
-        if has_choice && self.store.routing != self.store.with_defaults().routing {
-            wanted.push(("routing", self.store.routing.to_value().to_string()));
+        let has_choice = other.option("replicas").is_some() || self.config.routing == RoutingOptions::Proxy;
+        if has_choice && self.config.routing != self.config.with_defaults().routing {
+            wanted.push(("routing", self.config.routing.to_value().to_string()));
         }
         for (option, value) in wanted {
-            if let Ok(changed) = (StoreType { store: other, ..*self }).with_option(option, &value) {
+            if let Ok(changed) = (StoreType { config: other, ..*self }).with_option(option, &value) {
                 *other = changed;
             }
         }
@@ -315,15 +315,15 @@ fn shards_name(shards: Option<u32>) -> String {
     }
 }
 
-fn count(store: &Architecture, option: &str) -> Option<u32> {
-    u32::from_value(store.option(option)?)
+fn count(config: &ClusterConfig, option: &str) -> Option<u32> {
+    u32::from_value(config.option(option)?)
 }
 
-fn set(store: &mut Architecture, option: &str, value: &str) -> Result<(), String> {
-    store.set(option, value).map_err(|error| sentence(&error.to_string()))
+fn set(config: &mut ClusterConfig, option: &str, value: &str) -> Result<(), String> {
+    config.set(option, value).map_err(|error| sentence(&error.to_string()))
 }
 
-fn validated(store: Architecture) -> Result<Architecture, String> {
-    store.validate().map_err(|error| sentence(&error.to_string()))?;
-    Ok(store)
+fn validated(config: ClusterConfig) -> Result<ClusterConfig, String> {
+    config.validate().map_err(|error| sentence(&error.to_string()))?;
+    Ok(config)
 }

@@ -1,7 +1,7 @@
 //! Writes a store as a Rust program. `book/code/tests/zoo.rs` compiles these, and compares them with the page.
 
 use kvs_core::catalog;
-use kvs_process::store::{Architecture, Shards, StorageOptions};
+use kvs_process::store::{ClusterConfig, Shards, StorageOptions};
 
 use super::parts::{BROKEN_MERGES, SIBLINGS, Slot, StoreType, ValueType};
 
@@ -15,7 +15,7 @@ impl StoreType<'_> {
             storage = format!("Sharded<{storage}>");
             backend = format!("Sharded::new({shards}, {backend})");
         }
-        let options = self.without_options(values).map(|plain| option_calls(plain, self.store)).unwrap_or_default();
+        let options = self.without_options(values).map(|plain| option_calls(plain, self.config)).unwrap_or_default();
         let (values, router) = (values.name, self.name(Slot::Router));
         format!(
             r#"use kvs_zoo::prelude::*;
@@ -33,26 +33,26 @@ fn main() -> Result<(), Error> {{
     }
 
     /// Returns the store that `KVSServer::new` builds from these parts. None if the catalog lacks the backend.
-    fn without_options(&self, values: &ValueType) -> Option<Architecture> {
-        let mut store = catalog::find(self.backend.whole)?.architecture();
-        self.backend.select(&mut store).ok()?;
+    fn without_options(&self, values: &ValueType) -> Option<ClusterConfig> {
+        let mut config = catalog::find(self.backend.whole)?.config();
+        self.backend.select(&mut config).ok()?;
         if let Some(shards) = self.shards {
-            let replicas = store.servers - store.properties().nodes_without_copies;
-            store = store.sharded(Shards { shards, replicas, ..Shards::default() });
+            let replicas = config.servers - config.properties().nodes_without_copies;
+            config = config.sharded(Shards { shards, replicas, ..Shards::default() });
         }
-        store.storage = values.lattice.map_or(store.storage, StorageOptions::Lattice);
+        config.storage = values.lattice.map_or(config.storage, StorageOptions::Lattice);
         // A search or a cluster brings its own clients.
-        store.clients = self.store.clients;
-        Some(store.routed(self.store.routing))
+        config.clients = self.config.clients;
+        Some(config.routed(self.config.routing))
     }
 }
 
 /// Returns the calls of `option` that turn one store into another, each on a new line.
-fn option_calls(mut store: Architecture, wanted: &Architecture) -> String {
+fn option_calls(mut config: ClusterConfig, wanted: &ClusterConfig) -> String {
     let mut calls = Vec::new();
     // Twice, because an option can bring others.
     for (option, value) in wanted.options().chain(wanted.options()) {
-        if store.option(option.name) != Some(value) && store.set(option.name, &value.to_string()).is_ok() {
+        if config.option(option.name) != Some(value) && config.set(option.name, &value.to_string()).is_ok() {
             calls.push(format!("\n        .option(\"{}\", \"{value}\")", option.name));
         }
     }

@@ -7,7 +7,7 @@ use kvs_core::catalog;
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Keyless, Value, Workload};
 use kvs_process::process::NodeId;
-use kvs_process::store::{Architecture, Names, Role};
+use kvs_process::store::{ClusterConfig, Names, Role};
 use kvs_sim::edit::renumbered;
 use kvs_sim::{Input, Links, Recording, Sim};
 
@@ -28,15 +28,15 @@ struct Place {
 }
 
 /// Returns the places of all nodes, in their order. Shards of one server each stand at different sites.
-fn places(store: &Architecture) -> Vec<Place> {
-    let has_rows = store.shard_size().is_some_and(|size| size > 1);
+fn places(config: &ClusterConfig) -> Vec<Place> {
+    let has_rows = config.shard_size().is_some_and(|size| size > 1);
     let mut places: Vec<Place> = Vec::new();
-    for node in store.server_ids().chain(store.client_ids()) {
-        let role = match store.role(node) {
+    for node in config.server_ids().chain(config.client_ids()) {
+        let role = match config.role(node) {
             Role::Server => Role::Replica,
             role => role,
         };
-        let shard = if has_rows && role != Role::Client { store.shard_index(node).unwrap_or(0) } else { 0 };
+        let shard = if has_rows && role != Role::Client { config.shard_index(node).unwrap_or(0) } else { 0 };
         let before = places.iter().filter(|other| (other.role, other.shard) == (role, shard)).count();
         places.push(Place { node, role, shard, site: if role == Role::ViewService { THIRD_SITE } else { before } });
     }
@@ -57,24 +57,24 @@ impl Place {
 }
 
 /// Names the replicas of shards after their sites and shards, such as `TokyoB`, unless they have a given name.
-pub fn name_by_site(store: &mut Architecture) {
-    let Some(replicas) = store.sharding.as_ref().map(|shards| shards.replicas).filter(|count| *count > 1) else {
+pub fn name_by_site(config: &mut ClusterConfig) {
+    let Some(replicas) = config.sharding.as_ref().map(|shards| shards.replicas).filter(|count| *count > 1) else {
         return;
     };
     let Some(whole) = catalog::find("replicated") else { return };
-    let sites = Names::new(&Architecture { servers: replicas, ..whole.with_plain_names().architecture() });
-    let names = Names::new(store);
-    for place in places(store).into_iter().filter(|place| place.role == Role::Replica) {
-        if let Some((site, shard)) = sites.iter().nth(place.site).zip(store.home(place.node)) {
-            let _has_a_name = store.names.give(names.standard(place.node), &format!("{site}{shard}"));
+    let sites = Names::new(&ClusterConfig { servers: replicas, ..whole.with_plain_names().config() });
+    let names = Names::new(config);
+    for place in places(config).into_iter().filter(|place| place.role == Role::Replica) {
+        if let Some((site, shard)) = sites.iter().nth(place.site).zip(config.home(place.node)) {
+            let _has_a_name = config.names.give(names.standard(place.node), &format!("{site}{shard}"));
         }
     }
 }
 
 /// Returns the run in another store. Leaves out the inputs that are impossible there.
-pub fn retold(run: &Recording, store: &Architecture) -> Recording {
-    let old = &run.architecture;
-    let (before, after) = (places(old), places(store));
+pub fn retold(run: &Recording, config: &ClusterConfig) -> Recording {
+    let old = &run.config;
+    let (before, after) = (places(old), places(config));
     let same = |node: NodeId| before.get(node.index())?.same_among(&after);
     let side_of = |side: &Vec<NodeId>| {
         after.iter().filter(|place| side.contains(&place.nearest_among(&before))).map(|place| place.node).collect()
@@ -86,19 +86,19 @@ pub fn retold(run: &Recording, store: &Architecture) -> Recording {
         (sides.len() > 1).then_some(Links::Between(sides))
     };
 
-    let mut retold = Recording::new(store.clone(), run.seed);
-    let mut sim = Sim::new(store, run.seed, &mut ());
+    let mut retold = Recording::new(config.clone(), run.seed);
+    let mut sim = Sim::new(config, run.seed, &mut ());
     for (at, input) in run.inputs() {
         let input = match input {
             Input::Cut(Links::Between(sides)) if is_wall(sides) => wall(sides).map(Input::Cut),
             Input::Heal(Links::Between(sides)) if is_wall(sides) => wall(sides).map(Input::Heal),
             Input::Call { client, call } => {
-                let call = Call { op: request(&call.op, *client, old, store), to: call.to.and_then(same) };
+                let call = Call { op: request(&call.op, *client, old, config), to: call.to.and_then(same) };
                 same(*client).map(|client| Input::Call { client, call: call.into() })
             }
             // The other store has other messages, and may have other shards.
             Input::Message { .. } => None,
-            Input::View { .. } if old.sharding != store.sharding => None,
+            Input::View { .. } if old.sharding != config.sharding => None,
             _ => renumbered(input, &same),
         };
         if let Some(input) = input.filter(|input| sim.foresee(input).is_ok()) {
@@ -110,7 +110,7 @@ pub fn retold(run: &Recording, store: &Architecture) -> Recording {
 
 /// Translates a request of a client of one store to the values of another. To a counter, the first client adds 1, the
 /// second 2, and so on.
-pub(super) fn request(op: &KVSOperation, client: NodeId, from: &Architecture, to: &Architecture) -> KVSOperation {
+pub(super) fn request(op: &KVSOperation, client: NodeId, from: &ClusterConfig, to: &ClusterConfig) -> KVSOperation {
     let person = client.index() - from.servers as usize;
     let written = match op {
         _ if from.workload() == to.workload() => return op.clone(),

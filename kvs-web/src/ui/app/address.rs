@@ -55,7 +55,7 @@ impl App {
     /// Sets the page's title to the scene or the store, so that tabs and history entries can be told apart.
     pub(super) fn name_page(&self) {
         name_page(&self.store.guided(|run| {
-            let store = || run.player.architecture().info().title.into();
+            let store = || run.player.config().info().title.into();
             run.scene.as_ref().and_then(|scene| scene.script().front.title.clone()).unwrap_or_else(store)
         }));
     }

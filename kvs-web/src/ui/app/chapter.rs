@@ -21,7 +21,7 @@ impl App {
                 Some(Msg::Command(Command::Seek(store.read(|player| end_of(player, &operations))?)))
             }
         });
-        let title = store.read(|player| player.architecture().info().title);
+        let title = store.read(|player| player.config().info().title);
         let has_figure = store.guided(|run| run.figure.is_some());
         html! {
             <div class={classes!("page", "compact", has_figure.then_some("figure-alone"))} data-testid="embedded">

@@ -14,7 +14,7 @@ use crate::ui::panels::with_element::WithElement;
 impl App {
     /// Returns the file of the store, if an author's page has brought it. No link to the playground can have it.
     pub(super) fn authors_file(&self) -> Option<&'static File> {
-        file_named(self.store.read(|player| player.architecture().name()))
+        file_named(self.store.read(|player| player.config().name()))
     }
 
     /// Returns the code if the user or the author of a chapter has asked for it. On a page, a selected message shows

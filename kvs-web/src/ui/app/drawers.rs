@@ -88,7 +88,7 @@ impl App {
     pub(super) fn openers(&self, ctx: &Context<Self>) -> Html {
         use Drawer::{Code, Events, Guarantees, Help, Load, Requests, Schedule, Search, Servers, Share};
         let comparison = self.turns.show(PanelGroup::Comparison, || {
-            let link = self.store.read(|player| ComparisonLink::with(player.architecture()).encode());
+            let link = self.store.read(|player| ComparisonLink::with(player.config()).encode());
             html! {
                 <a class="button" href={format!("#{link}")} data-testid="open-comparison">{ "Compare with others" }</a>
             }
@@ -124,7 +124,7 @@ impl App {
     fn contents(&self, ctx: &Context<Self>, drawer: Drawer) -> Html {
         let (store, send, selected) = (self.store.clone(), ctx.link().callback(Msg::Command), self.selection);
         let on_close = ctx.link().callback(move |()| Msg::Toggle(drawer));
-        let architecture = || self.store.read(|player| player.architecture().clone());
+        let config = || self.store.read(|player| player.config().clone());
         match drawer {
             Drawer::Options => html! { <options::Options {store} {send} /> },
             Drawer::Guarantees => {
@@ -150,11 +150,11 @@ impl App {
             Drawer::Share => html! { <share::SharePanel {store} /> },
             Drawer::Load => html! {
                 <section class="panel">
-                    <h2>{ "Load curve" }</h2><load::LoadCurves stores={vec![architecture()]} />
+                    <h2>{ "Load curve" }</h2><load::LoadCurves stores={vec![config()]} />
                 </section>
             },
             Drawer::Schedule => html! { <schedule::ScheduleDialog {send} {on_close} /> },
-            Drawer::Help => help::help(&architecture(), on_close),
+            Drawer::Help => help::help(&config(), on_close),
         }
     }
 }

@@ -146,7 +146,7 @@ impl App {
         let shown = self.store.guided(GuidedPlayer::shown_figure);
         let is_free = !self.has_scene() && ctx.props().embedded().is_none();
         let (own, has_shards) =
-            self.store.read(|player| (Figure::of(player.architecture()), player.architecture().sharding.is_some()));
+            self.store.read(|player| (Figure::of(player.config()), player.config().sharding.is_some()));
         let fits = |figure: &Figure| match figure {
             Figure::Ring => has_shards,
             Figure::Lineage if own == Figure::Versions => true,

@@ -38,7 +38,7 @@ impl App {
             KeyAction::Faster => self.command(ctx, Command::SetSpeed(speed.faster())),
             KeyAction::Slower => self.command(ctx, Command::SetSpeed(speed.slower())),
             KeyAction::Pick(index) => {
-                let is_there = self.store.read(|player| index < player.architecture().servers);
+                let is_there = self.store.read(|player| index < player.config().servers);
                 if is_there {
                     self.select(Selection::Node(NodeId(index)), false);
                 }
@@ -47,7 +47,7 @@ impl App {
             KeyAction::Crash | KeyAction::Isolate => {
                 let Selection::Node(node) = self.selection else { return false };
                 let input = self.store.read(|player| match action {
-                    _ if !player.architecture().is_server(node) => None,
+                    _ if !player.config().is_server(node) => None,
                     KeyAction::Crash => Some(popover::crash(player, node)),
                     _ => popover::isolate(player, node),
                 });

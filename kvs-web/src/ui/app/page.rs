@@ -20,7 +20,7 @@ use crate::ui::panels::{anomaly, notice, transport};
 impl App {
     pub(super) fn page(&self, ctx: &Context<Self>) -> Html {
         let send = ctx.link().callback(Msg::Command);
-        let architecture = self.store.read(|player| player.architecture().clone());
+        let config = self.store.read(|player| player.config().clone());
         let is_allowed = self.store.guided(|run| run.explained.is_some() && run.player.anomaly().is_none());
         html! {
             <div class={classes!("page", "lab", is_allowed.then_some("allowed"))}>
@@ -28,7 +28,7 @@ impl App {
                 { notice::notice(self.notice.as_ref(), ctx.link().callback(|()| Msg::Notice(None))) }
                 <main>
                     <div class="about">
-                        <TypeBar {architecture} send={send.clone()} />
+                        <TypeBar {config} send={send.clone()} />
                         { self.opener(ctx, Drawer::Options) }
                     </div>
                     { self.stage(ctx) }

@@ -27,8 +27,7 @@ impl App {
     fn scene_frame(&self, ctx: &Context<Self>, run: &GuidedPlayer, scene: &Scene) -> Html {
         let (player, script) = (&run.player, scene.script());
         let on_step = ctx.link().callback(|step| Msg::Step(GuideStep::Scene(step)));
-        let clients: Vec<String> =
-            player.architecture().client_ids().map(|id| player.names().name(id).into()).collect();
+        let clients: Vec<String> = player.config().client_ids().map(|id| player.names().name(id).into()).collect();
         let reserved = |is_head| html! { <Reserved script={script.clone()} clients={clients.clone()} {is_head} /> };
         let phase = match scene.phase() {
             Phase::Playing => "playing",
@@ -282,7 +281,7 @@ impl ControlState {
     /// Returns a switch, or a button for each value.
     fn choice(&self, setting: &Setting, player: &Player) -> Html {
         let (testid, disabled) = (format!("scene-{}", setting.option), self.disabled);
-        let option = player.architecture().options().find(|(option, _)| option.name == setting.option);
+        let option = player.config().options().find(|(option, _)| option.name == setting.option);
         let labels = match option.map(|(option, _)| option.kind) {
             Some(Kind::Switch) => {
                 let is_on = self.position.is_some_and(|position| setting.values[position] == "on");

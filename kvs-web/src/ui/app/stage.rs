@@ -204,7 +204,7 @@ impl App {
 
     /// Does what a click on a part does. While a menu is open, a click beside it only closes it.
     pub(super) fn click(&mut self, ctx: &Context<Self>, part: Part, by: InputDevice) -> bool {
-        let is_server = |node: NodeId| self.store.read(|player| player.architecture().is_server(node));
+        let is_server = |node: NodeId| self.store.read(|player| player.config().is_server(node));
         let selection = match part {
             Part::Menu(node) => Selection::Node(node),
             Part::Node(node) if !is_server(node) => Selection::Node(node),

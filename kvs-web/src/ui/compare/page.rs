@@ -90,7 +90,7 @@ impl Component for ComparisonPage {
             Msg::Reseed => link.seed = link.seed.wrapping_add(1),
             Msg::Add(name) => {
                 let Some(store) = catalog::find(&name) else { return false };
-                link.stores.push(store.page_architecture());
+                link.stores.push(store.page_config());
             }
             Msg::Remove(index) if index < link.stores.len() => {
                 link.stores.remove(index);

@@ -59,11 +59,11 @@ struct Message {
 }
 
 pub(super) fn state(player: &Player) -> JsState {
-    let (world, architecture, names) = (player.world(), player.architecture(), player.names());
+    let (world, config, names) = (player.world(), player.config(), player.names());
     let name = |node: NodeId| names.name(node).to_owned();
     let nodes = world.node_ids().map(|node| JsNode {
         name: name(node),
-        is_server: architecture.is_server(node),
+        is_server: config.is_server(node),
         is_up: world.is_up(node),
         is_paused: world.is_paused(node),
         state: inspect::tree(names.name(node), &**world.node(node), names).into(),
@@ -87,7 +87,7 @@ pub(super) fn state(player: &Player) -> JsState {
     let pairs = world.node_ids().flat_map(|from| world.node_ids().map(move |to| (from, to)));
     let cuts = pairs.filter(|(from, to)| world.is_cut(*from, *to)).map(|(from, to)| (name(from), name(to)));
     JsState {
-        store: written_name(architecture),
+        store: written_name(config),
         seed: player.recording().seed.to_string(),
         now: ms(player.now()),
         nodes: nodes.collect(),
@@ -111,7 +111,7 @@ pub(super) struct JsJudgement {
 /// Judges each guarantee. Returns nothing if the run is so long that its beginning is no longer kept.
 pub(super) fn verdicts(player: &Player) -> Vec<JsJudgement> {
     let run = player.run();
-    let judgements = run.map(|run| Judge::new(player.architecture()).judge(&run, Budget::LIVE)).unwrap_or_default();
+    let judgements = run.map(|run| Judge::new(player.config()).judge(&run, Budget::LIVE)).unwrap_or_default();
     let items = judgements.into_iter().map(|judgement| {
         let (verdict, why, operations) = match &judgement.verdict {
             Verdict::Holds => ("holds", None, Vec::new()),

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use kvs_draw::player::Player;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_sim::check::Judge;
 use yew::prelude::*;
 
@@ -20,7 +20,7 @@ const LOOKS_MAX: u32 = 5;
 
 #[derive(Default)]
 struct Checking {
-    judge: Option<(Architecture, Judge)>,
+    judge: Option<(ClusterConfig, Judge)>,
     worker: Option<Worker>,
     /// The judgement that the worker is computing.
     asked: Option<Verdicts>,
@@ -46,7 +46,7 @@ pub fn use_judgement(store: &SharedPlayer) -> Option<Rc<Verdicts>> {
 }
 
 fn judge_at_once(player: &Player) -> Option<Verdicts> {
-    let checked = Checked::at_once(player, &mut Judge::new(player.architecture()))?;
+    let checked = Checked::at_once(player, &mut Judge::new(player.config()))?;
     Some(Verdicts::new(player, checked))
 }
 
@@ -64,9 +64,9 @@ fn look(player: &Player, last: &UseStateHandle<Option<Rc<Verdicts>>>, checking: 
     if state.looks > LOOKS_MAX {
         return;
     }
-    let architecture = player.architecture();
-    if state.judge.as_ref().is_none_or(|(judged, _)| judged != architecture) {
-        state.judge = Some((architecture.clone(), Judge::new(architecture)));
+    let config = player.config();
+    if state.judge.as_ref().is_none_or(|(judged, _)| judged != config) {
+        state.judge = Some((config.clone(), Judge::new(config)));
     }
     let at_once = state.judge.as_mut().and_then(|(_, judge)| Checked::at_once(player, judge));
     if let Some(checked) = at_once {

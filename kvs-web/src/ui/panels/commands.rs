@@ -54,9 +54,9 @@ pub fn Commands(props: &CommandsProps) -> Html {
     let parsed_prefix = Key::new(prefix.trim());
     props.store.read(|player| {
         let names = player.names();
-        let config = player.architecture().smr();
+        let smr = player.config().smr();
         // If the user has chosen no server, the client subscribes at the one that it contacts first.
-        let servers = player.architecture().servers;
+        let servers = player.config().servers;
         let server = to.unwrap_or(NodeId(client.0.saturating_sub(servers) % servers.max(1)));
         let watch = |server: NodeId, prefix: Key, client: NodeId, is_on: bool| {
             let watch = Arc::new(Watch { server, prefix, is_on });
@@ -96,7 +96,7 @@ pub fn Commands(props: &CommandsProps) -> Html {
                     </button>
                 </div>
                 if let Err(problem) = &parsed_batch { <p class="trouble">{ problem }</p> }
-                if config.is_some_and(|config| config.enable_notifications) {
+                if smr.is_some_and(|smr| smr.enable_notifications) {
                     <div class="fields several">
                         <label>{ "Subscribe to keys that begin with" }
                             <input data-testid="prefix" dir="auto" autocapitalize="off" autocomplete="off"
@@ -120,7 +120,7 @@ pub fn Commands(props: &CommandsProps) -> Html {
 /// Lists all subscriptions with their latest notifications.
 fn subscriptions(player: &Player, watch: &dyn Fn(NodeId, Key, NodeId, bool) -> Callback<MouseEvent>) -> Html {
     let names = player.names();
-    let clients = player.architecture().client_ids();
+    let clients = player.config().client_ids();
     let clients = clients.filter_map(|id| Some((id, player.world().node(id).as_client()?)));
     let row = |client: NodeId, one: &Subscription| {
         let of = if one.prefix.as_str().is_empty() { String::from("all keys") } else { format!("{}…", one.prefix) };

@@ -48,7 +48,7 @@ pub fn Guarantees(props: &GuaranteesProps) -> Html {
         <section class="panel promises" aria-labelledby="promises-title" data-testid="promises">
             <h2 id="promises-title">{ "Guarantees" }</h2>
             if props.is_introduced {
-                <p class="hint">{ props.store.read(|player| player.architecture().promise()) }</p>
+                <p class="hint">{ props.store.read(|player| player.config().promise()) }</p>
             }
             <ul class="verdicts">{ for claimed.iter().map(row) }</ul>
             if let Some(note) = note { <p class="hint" data-testid="checked">{ note }</p> }

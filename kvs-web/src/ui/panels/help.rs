@@ -1,12 +1,12 @@
 use kvs_process::message::Message;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use yew::prelude::*;
 
 use super::dialog::Dialog;
 use crate::model::keymap::BINDINGS;
 
 /// Explains what can be clicked, the keys, and the kinds of messages of a store.
-pub fn help(store: &Architecture, on_close: Callback<()>) -> Html {
+pub fn help(config: &ClusterConfig, on_close: Callback<()>) -> Html {
     html! {
         <Dialog title="Help" testid="help" {on_close}>
             <h3>{ "What you can click" }</h3>
@@ -39,7 +39,7 @@ pub fn help(store: &Architecture, on_close: Callback<()>) -> Html {
             </dl>
             <h3>{ "Messages" }</h3>
             <ul class="legend">
-                { for store.properties().messages.iter().chain(Message::common_kinds()).map(|kind| html! {
+                { for config.properties().messages.iter().chain(Message::common_kinds()).map(|kind| html! {
                     <li>
                         <b>{ kind.name }</b>{ " " }{ kind.meaning }
                     </li>

@@ -48,8 +48,8 @@ pub fn inspector(
 
 /// Shows every key on every server, and marks the keys on which servers disagree.
 fn holdings(player: &Player, on_select: &Callback<Selection>) -> Html {
-    let architecture = player.architecture();
-    let servers: Vec<(NodeId, Option<&Server>)> = architecture
+    let config = player.config();
+    let servers: Vec<(NodeId, Option<&Server>)> = config
         .server_ids()
         // Proposers, acceptors and services store no keys.
         .filter(|id| player.world().node(*id).as_server().is_some())
@@ -78,7 +78,7 @@ fn table(
     on_select: &Callback<Selection>,
 ) -> Html {
     let agree = rows.values().all(|row| is_agreed(row));
-    let whose = if player.architecture().sharding.is_some() { "Data in each shard" } else { "Data on each replica" };
+    let whose = if player.config().sharding.is_some() { "Data in each shard" } else { "Data on each replica" };
     html! {
         <div class="table-place">
             <table class="holdings" data-testid="holdings" data-agree={agree.to_string()}>

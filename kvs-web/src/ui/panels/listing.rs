@@ -23,7 +23,7 @@ pub fn listing(script: &Script, trial: &Trial, place: Option<&str>, on_step: &Ca
     // The compiler names a file relative to the workspace that it builds.
     let is_listed = |(path, _): &(&str, &str)| path.ends_with(file) || file.ends_with(path);
     let line = place.and_then(|place| place.rsplit_once(':')).filter(is_listed).map(|(_, line)| line.to_owned());
-    let text = file_named(script.store().name()).map(File::running_text);
+    let text = file_named(script.config().name()).map(File::running_text);
     html! {
         <div class="scene-listing" role="group" aria-label="Listing" tabindex="0" data-testid="listing"
             onchange={move |event| _ = onchange.emit(event)}>

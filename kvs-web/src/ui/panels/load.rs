@@ -1,7 +1,7 @@
 //! The load curve: how long replies take at rising rates.
 
 use kvs_draw::colors::hue;
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use yew::prelude::*;
@@ -39,19 +39,19 @@ fn points(positions: impl Iterator<Item = (f64, f64)>) -> String {
 #[derive(Properties, PartialEq)]
 pub struct LoadCurvesProps {
     /// The stores, which share a chart.
-    pub stores: Vec<Architecture>,
+    pub stores: Vec<ClusterConfig>,
 }
 
 /// Measures the load curves of stores in the background, and draws them.
 #[component]
 pub fn LoadCurves(props: &LoadCurvesProps) -> Html {
-    let measured = use_mut_ref(|| (Vec::<Architecture>::new(), Vec::<LoadCurve>::new(), None::<String>));
+    let measured = use_mut_ref(|| (Vec::<ClusterConfig>::new(), Vec::<LoadCurve>::new(), None::<String>));
     let worker = use_mut_ref(|| None::<Worker>);
     let changed = use_force_update();
     let onclick = {
         let (stores, measured, worker) = (props.stores.clone(), measured.clone(), worker.clone());
         Callback::from(move |_: MouseEvent| {
-            let link = |store: &Architecture| share::encode(&Recording::new(store.clone(), 1), Time::ZERO);
+            let link = |config: &ClusterConfig| share::encode(&Recording::new(config.clone(), 1), Time::ZERO);
             let order = Job::Load(stores.iter().map(link).collect());
             *measured.borrow_mut() = (stores.clone(), Vec::new(), None);
             let on_report = {
@@ -145,7 +145,7 @@ fn curve_chart(curves: &[LoadCurve]) -> Html {
 }
 
 /// Says what the curve of a store shows.
-fn legend(curve: &LoadCurve, stores: &[Architecture]) -> Html {
+fn legend(curve: &LoadCurve, stores: &[ClusterConfig]) -> Html {
     let name = stores.get(curve.store as usize).map(|store| title(store, stores)).unwrap_or_default();
     let retries = stores.get(curve.store as usize).is_some_and(|store| store.client.retries > 0);
     let collapse = curve.points.iter().find(|point| point.is_overloaded());

@@ -36,7 +36,7 @@ const TRAFFIC: Traffic = Traffic { every: Span::from_ms(250), keys: 3, reads_per
 #[component]
 pub fn Operations(props: &OperationsProps) -> Html {
     let selected = props.store.read(|player| match props.selected {
-        Selection::Node(node) => node.0.checked_sub(player.architecture().servers),
+        Selection::Node(node) => node.0.checked_sub(player.config().servers),
         _ => None,
     });
     let client_index = use_state(|| selected.unwrap_or(0));
@@ -62,13 +62,13 @@ pub fn Operations(props: &OperationsProps) -> Html {
         }
     };
     props.store.read(|player| {
-        let architecture = player.architecture();
+        let config = player.config();
         let names = player.names();
-        let index = (*client_index).min(architecture.clients - 1);
-        let client = NodeId(architecture.servers + index);
-        let to = target.filter(|to| architecture.is_server(*to));
+        let index = (*client_index).min(config.clients - 1);
+        let client = NodeId(config.servers + index);
+        let to = target.filter(|to| config.is_server(*to));
         let keeps = |server: &NodeId| player.world().node(*server).as_server().is_some();
-        let keepers: Vec<NodeId> = architecture.server_ids().filter(keeps).collect();
+        let keepers: Vec<NodeId> = config.server_ids().filter(keeps).collect();
         let send = |op: Option<KVSOperation>, to: Option<NodeId>| {
             let send = props.send.clone();
             Callback::from(move |_: MouseEvent| {
@@ -78,11 +78,11 @@ pub fn Operations(props: &OperationsProps) -> Html {
             })
         };
         let put = parsed_key.as_ref().ok().zip(parsed_value.as_ref().ok());
-        let has_versions = architecture.versioned().is_some();
+        let has_versions = config.versioned().is_some();
         let typed = version.trim().trim_start_matches('@');
         let named = if typed.is_empty() || !has_versions { Some(None) } else { Version::parse(typed).map(Some) };
-        let workload = architecture.workload();
-        let can_compare = architecture.has_cas();
+        let workload = config.workload();
+        let can_compare = config.has_cas();
         let expected = Value::new(&only_if).ok().filter(|_| can_compare && !only_if.is_empty());
         let put = put.zip(named).map(|((key, value), version)| match (version, expected) {
             (Some(version), _) => KVSOperation::PutIf(key.clone(), value.clone(), version),
@@ -106,7 +106,7 @@ pub fn Operations(props: &OperationsProps) -> Html {
                 if is_long { <div class="fields">
                     <label>{ "Client" }
                         <select data-testid="client" onchange={pick_client}>
-                            { for (0_u32..).zip(architecture.client_ids()).map(|(n, id)| html! {
+                            { for (0_u32..).zip(config.client_ids()).map(|(n, id)| html! {
                                 <option value={n.to_string()} selected={n == index}>{ names.name(id) }</option>
                             }) }
                         </select>
@@ -114,7 +114,7 @@ pub fn Operations(props: &OperationsProps) -> Html {
                     <label>{ "asks" }
                         <select data-testid="target" onchange={pick_target}>
                             <option value="" selected={to.is_none()}>{ default_target(player, index) }</option>
-                            { for architecture.server_ids().map(|id| html! {
+                            { for config.server_ids().map(|id| html! {
                                 <option value={id.0.to_string()} selected={to == Some(id)}>{ names.name(id) }</option>
                             }) }
                         </select>
@@ -156,7 +156,7 @@ pub fn Operations(props: &OperationsProps) -> Html {
                 if named.is_none() {
                     <p class="trouble">{ "Enter a version such as 3, or 0 for a new key." }</p>
                 }
-                if architecture.has_transactions() {
+                if config.has_transactions() {
                     { transaction(player, client, &|op| send(Some(KVSOperation::Transaction(op)), None)) }
                 }
                 { trouble(parsed_key.as_ref().map(|_| ())) }
@@ -168,18 +168,18 @@ pub fn Operations(props: &OperationsProps) -> Html {
                     <button data-testid="get" disabled={get.is_none()} onclick={send(get.clone(), to)}>
                         { "Get" }
                     </button>
-                    if architecture.properties().takes_deletes {
+                    if config.properties().takes_deletes {
                         <button data-testid="delete" disabled={delete.is_none()} onclick={send(delete, to)}>
                             { "Delete" }
                         </button>
                     }
                 </div>
                 </> }
-                if is_long && architecture.smr().is_some() {
+                if is_long && config.smr().is_some() {
                     <Commands store={props.store.clone()} send={props.send.clone()} {client} {to}
                         keyed={parsed_key.clone().ok()} value={parsed_value.clone().ok()} />
                 }
-                if is_long && architecture.sharding.is_some() && architecture.transactions().is_none() {
+                if is_long && config.sharding.is_some() && config.transactions().is_none() {
                     <div class="fields several">
                         <label>{ "Several keys" }
                             <input data-testid="keys" dir="auto" autocapitalize="off" autocomplete="off"
@@ -197,7 +197,7 @@ pub fn Operations(props: &OperationsProps) -> Html {
                         </button>
                     </div>
                 }
-                if let Some(get) = get.filter(|_| architecture.sharding.is_none() && (2..=5).contains(&keepers.len())) {
+                if let Some(get) = get.filter(|_| config.sharding.is_none() && (2..=5).contains(&keepers.len())) {
                     <div class="verbs small" aria-label="One-click reads">
                         { for keepers.into_iter().map(|server| html! {
                             <button data-testid={format!("get-{}", names.name(server))}
@@ -251,12 +251,12 @@ fn keyless(
     on_value: Callback<InputEvent>,
     send: &dyn Fn(KVSOperation, Option<NodeId>) -> Callback<MouseEvent>,
 ) -> Html {
-    let store = player.architecture();
-    let counts = store.workload() == Workload::Counter;
+    let config = player.config();
+    let counts = config.workload() == Workload::Counter;
     let parsed = Value::new(value).ok().filter(|value| !counts || value.as_str().parse::<i64>().is_ok());
     let add = |value| send(KVSOperation::Keyless(Keyless::Add(value)), to);
     let read = |from| send(KVSOperation::Keyless(Keyless::Read), from);
-    let servers: Vec<NodeId> = store.asked_ids().collect();
+    let servers: Vec<NodeId> = config.asked_ids().collect();
     html! { <>
         <div class="fields">
             <label>{ if counts { "Number" } else { "Value" } }
@@ -293,15 +293,15 @@ fn several_keys(text: &str) -> Option<KVSOperation> {
 
 fn default_target(player: &Player, index: u32) -> String {
     use kvs_process::routing::RoutingOptions;
-    let architecture = player.architecture();
-    if architecture.sharding.is_some() && architecture.proxy().is_none() {
+    let config = player.config();
+    if config.sharding.is_some() && config.proxy().is_none() {
         return "the key's owner".into();
     }
-    let asked: Vec<NodeId> = architecture.asked_ids().collect();
+    let asked: Vec<NodeId> = config.asked_ids().collect();
     if let [only] = asked.as_slice() {
         return player.names().name(*only).into();
     }
-    match architecture.routing {
+    match config.routing {
         RoutingOptions::Sticky => {
             let own = asked.get(index as usize % asked.len().max(1)).copied().unwrap_or(NodeId(0));
             player.names().name(own).to_string() + " (default)"
@@ -333,7 +333,7 @@ fn traffic(player: &Player, send: &Callback<Command>) -> Html {
 /// Lists the requests that wait for a reply.
 fn under_way(player: &Player) -> Html {
     let names = player.names();
-    let clients = player.architecture().client_ids();
+    let clients = player.config().client_ids();
     let busy = clients.filter_map(|id| Some((id, player.world().node(id).as_client()?)));
     let lines = busy.filter_map(|(id, client)| {
         let (request, server) = client.pending()?;

@@ -1,6 +1,6 @@
 use kvs_draw::command::Command;
 use kvs_process::options::{Kind, OptionSpec, OptionValue};
-use kvs_process::store::Architecture;
+use kvs_process::store::ClusterConfig;
 use yew::prelude::*;
 
 use super::{open_list, value_of};
@@ -15,19 +15,19 @@ pub struct OptionsProps {
 /// Shows all options of the store. A change repeats the run.
 #[component]
 pub fn Options(props: &OptionsProps) -> Html {
-    // The last option that was rejected, with the reason. The architecture only ever has valid values.
+    // The last option that was rejected, with the reason. The configuration only ever has valid values.
     let trouble = use_state(|| None::<(&'static str, String)>);
     props.store.read(|player| {
-        let architecture = player.architecture();
-        let usual = architecture.with_page_options();
+        let config = player.config();
+        let usual = config.with_page_options();
         let mut groups: Vec<(&str, Vec<Html>)> = Vec::new();
-        for (option, value) in architecture.options() {
+        for (option, value) in config.options() {
             let sentence =
                 trouble.as_ref().filter(|(name, _)| *name == option.name).map(|(_, sentence)| sentence.clone());
             let change = {
-                let (send, trouble, architecture) = (props.send.clone(), trouble.clone(), architecture.clone());
+                let (send, trouble, config) = (props.send.clone(), trouble.clone(), config.clone());
                 Callback::from(move |value: String| {
-                    let mut tried = architecture.clone();
+                    let mut tried = config.clone();
                     match tried.set(option.name, &value).and_then(|()| tried.validate()) {
                         Ok(()) => {
                             trouble.set(None);
@@ -49,7 +49,7 @@ pub fn Options(props: &OptionsProps) -> Html {
                 <h2>{ "Options" }</h2>
                 <p class="hint">
                     { "All settings of this store. Changing one repeats the run with it. " }
-                    <button class="quiet" onclick={reset} disabled={is_usual(architecture)}>
+                    <button class="quiet" onclick={reset} disabled={is_usual(config)}>
                         { "Reset to defaults" }
                     </button>
                 </p>
@@ -63,8 +63,8 @@ pub fn Options(props: &OptionsProps) -> Html {
     })
 }
 
-fn is_usual(architecture: &Architecture) -> bool {
-    architecture.changes_since(&architecture.with_page_options()).next().is_none()
+fn is_usual(config: &ClusterConfig) -> bool {
+    config.changes_since(&config.with_page_options()).next().is_none()
 }
 
 fn row(

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use kvs_process::store::{Architecture, Claim, Fault, Guarantee};
+use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee};
 use yew::prelude::*;
 
 use super::emphasis::with_terms;
@@ -36,7 +36,7 @@ enum Showing {
 /// Shows the guarantees and the numbers.
 #[component]
 pub fn Overview(props: &OverviewProps) -> Html {
-    let store = props.store.read(|player| player.architecture().clone());
+    let store = props.store.read(|player| player.config().clone());
     let showing = use_search(&store, &props.on_step);
     if let Some(steps) = props.store.guided(steps) {
         return html! { <div class="overview" data-testid="overview">{ steps }</div> };
@@ -69,11 +69,11 @@ pub fn Overview(props: &OverviewProps) -> Html {
 
 /// Runs workers while the returned state is [`Showing::Searching`], and has the page play what they find.
 #[hook]
-fn use_search(store: &Architecture, on_step: &Callback<GuideStep>) -> UseStateHandle<Showing> {
+fn use_search(config: &ClusterConfig, on_step: &Callback<GuideStep>) -> UseStateHandle<Showing> {
     let showing = use_state_eq(|| Showing::Idle);
     let setter = showing.setter();
-    use_effect_with(store.clone(), move |_| setter.set(Showing::Idle));
-    let (setter, store, on_step) = (showing.setter(), store.clone(), on_step.clone());
+    use_effect_with(config.clone(), move |_| setter.set(Showing::Idle));
+    let (setter, config, on_step) = (showing.setter(), config.clone(), on_step.clone());
     let goal = if let Showing::Searching(goal) = *showing { Some(goal) } else { None };
     use_effect_with(goal, move |goal| {
         let team = goal.map(|goal| {
@@ -89,7 +89,7 @@ fn use_search(store: &Architecture, on_step: &Callback<GuideStep>) -> UseStateHa
                 Report::Refused(why) => setter.set(Showing::Nothing(goal, sentence(&why))),
                 _ => {}
             };
-            Team::search(&search_against(goal, &store), on_report.clone())
+            Team::search(&search_against(goal, &config), on_report.clone())
                 .map_err(|why| on_report(Report::Refused(why)))
         });
         move || drop(team)
@@ -144,10 +144,10 @@ fn lacking_row(guarantee: Guarantee, showing: &UseStateHandle<Showing>) -> Html 
 type Bar = (u64, u64, String);
 
 fn numbers(run: &mut GuidedPlayer) -> Option<Html> {
-    let (now, store) = (Numbers::of(&run.player)?, run.player.architecture());
+    let (now, store) = (Numbers::of(&run.player)?, run.player.config());
     let before = run.before.as_mut().and_then(|before| before.numbers(&run.player));
     let difference = run.before.as_ref().map(|before| {
-        let types = StoreType::of(before.store()).zip(StoreType::of(store));
+        let types = StoreType::of(before.config()).zip(StoreType::of(store));
         types.and_then(|(old, new)| old.difference_from(&new)).unwrap_or_else(|| "the old options".into())
     });
     let row = |title: &'static str, bar_of: fn(Numbers) -> Bar| {

@@ -36,7 +36,7 @@ pub fn Popover(props: &PopoverProps) -> Html {
     let (x, y) = props.at;
     let popover = use_position(x, y, props.reach);
     let body = props.store.read(|player| match props.selected {
-        Selection::Node(node) if player.architecture().is_server(node) => Some(server(player, node, &props.send)),
+        Selection::Node(node) if player.config().is_server(node) => Some(server(player, node, &props.send)),
         Selection::Node(node) => {
             let (store, send) = (props.store.clone(), props.send.clone());
             let form = html! { <Operations {store} {send} selected={props.selected} is_short=true /> };
@@ -97,13 +97,13 @@ fn button(send: &Callback<Command>, id: &'static str, label: &'static str, input
 
 /// Returns the links between a server and all others.
 fn links_of(player: &Player, node: NodeId) -> Links {
-    let others = player.architecture().server_ids().filter(|&other| other != node).collect();
+    let others = player.config().server_ids().filter(|&other| other != node).collect();
     Links::Between(vec![vec![node], others])
 }
 
 /// Returns the input that isolates a server, or reconnects it if it is isolated. None if there are no other servers.
 pub fn isolate(player: &Player, node: NodeId) -> Option<Input> {
-    let mut others = player.architecture().server_ids().filter(|&other| other != node).peekable();
+    let mut others = player.config().server_ids().filter(|&other| other != node).peekable();
     others.peek()?;
     let world = player.world();
     let is_isolated = others.all(|other| world.is_cut(node, other) && world.is_cut(other, node));
@@ -166,7 +166,7 @@ fn timers(player: &Player, node: NodeId, send: &Callback<Command>) -> Vec<Html> 
 fn name_field(player: &Player, node: NodeId, send: &Callback<Command>) -> Html {
     let standard = player.names().standard(node).to_owned();
     let mut others = String::new();
-    for (other, name) in player.architecture().names.iter() {
+    for (other, name) in player.config().names.iter() {
         if !other.eq_ignore_ascii_case(&standard) {
             others += &[other, ":", name, ","].concat();
         }

@@ -195,7 +195,7 @@ fn steps((shown, all): (usize, usize), attempt: Option<&Attempt>, on_turn: &Call
 /// Renders each person with the outcome of their last request and with their buttons, and then the other buttons.
 fn people(attempt: &Attempt, offers: &[Offer], on_turn: &Callback<Turn>) -> Html {
     let runner = attempt.shown().runner();
-    let (store, names) = (runner.architecture(), Names::new(runner.architecture()));
+    let (store, names) = (runner.config(), Names::new(runner.config()));
     let button = |Offer { node, label, action }: &Offer| {
         let is_hinted = matches!(attempt.hint(), Some(Hint::Move(hinted, _)) if hinted == action);
         let (action, name) = (action.clone(), node.map(|node| format!("{}: {label}", names.name(node))));

@@ -1,7 +1,7 @@
 use std::cell::RefCell;
 
 use kvs_draw::command::Command;
-use kvs_process::store::{Architecture, Guarantee};
+use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::explore::Hunt;
@@ -42,17 +42,17 @@ enum SearchStage {
 pub fn SearchPanel(props: &SearchProps) -> Html {
     let stage = use_state(|| SearchStage::Idle);
     // The workers, and the store that they search.
-    let team = use_mut_ref(|| None::<(Architecture, Team)>);
+    let team = use_mut_ref(|| None::<(ClusterConfig, Team)>);
     // The store and the checks of the last search, with its first seed.
     let last = use_mut_ref(|| None);
     let inside = use_state(|| true);
-    let architecture = props.store.read(|player| player.architecture().clone());
-    let (goal, goal_choice) = use_goal(&architecture);
+    let config = props.store.read(|player| player.config().clone());
+    let (goal, goal_choice) = use_goal(&config);
     {
         // Stops the search when the store changes. A result stays, because replaying it loads the store in which it was
         // found.
         let (stage, team) = (stage.clone(), team.clone());
-        use_effect_with(architecture.clone(), move |now| {
+        use_effect_with(config.clone(), move |now| {
             let is_searched = team.borrow().as_ref().is_some_and(|(searched, _)| searched == now);
             if !is_searched && !matches!(*stage, SearchStage::Found(_)) {
                 *team.borrow_mut() = None;
@@ -63,7 +63,7 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
     let begin = {
         let (stage, team, inside) = (stage.clone(), team.clone(), *inside);
         Callback::from(move |_: MouseEvent| {
-            let run = share::encode(&Recording::new(architecture.clone(), 1), Time::ZERO);
+            let run = share::encode(&Recording::new(config.clone(), 1), Time::ZERO);
             // The first search of a store begins with seed 1, as in a test and in `kvs hunt`.
             let question = (run.clone(), goal, inside);
             let earlier = last.take().filter(|(asked, _)| *asked == question);
@@ -93,7 +93,7 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
             };
             match Team::search(&order, on_report) {
                 Ok(started) => {
-                    *team.borrow_mut() = Some((architecture.clone(), started));
+                    *team.borrow_mut() = Some((config.clone(), started));
                     stage.set(SearchStage::Running(Report::Searching(0)));
                 }
                 Err(why) => stage.set(SearchStage::Failed(why)),
@@ -161,16 +161,16 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
 
 /// Returns the guarantee to break, with the list to choose it from. None stands for any guarantee that the store gives.
 #[hook]
-fn use_goal(architecture: &Architecture) -> (Option<Guarantee>, Html) {
+fn use_goal(config: &ClusterConfig) -> (Option<Guarantee>, Html) {
     let chosen = use_state(|| None::<Guarantee>);
     let (goal, setter) = (*chosen, chosen.setter());
-    use_effect_with(architecture.clone(), move |_| setter.set(None));
+    use_effect_with(config.clone(), move |_| setter.set(None));
     let onchange = Callback::from(move |event: Event| chosen.set(Guarantee::named(&value_of(&event))));
     let list = html! {
         <label class="search-goal">{ "Guarantee to break" }
             <select data-testid="search-goal" onkeydown={open_list} {onchange}>
                 <option value="" selected={goal.is_none()}>{ "Any that this store gives" }</option>
-                { for Hunt::goals(architecture).map(|guarantee| html! {
+                { for Hunt::goals(config).map(|guarantee| html! {
                     <option value={guarantee.name()} selected={goal == Some(guarantee)}>{ guarantee.title() }</option>
                 }) }
             </select>
@@ -212,7 +212,7 @@ fn running(report: &Report, since_ms: Option<f64>, cancel: Callback<MouseEvent>)
 fn show(found: &FoundRun, props: &SearchProps) -> Html {
     let watch = {
         let (found, send, on_step) = (found.clone(), props.send.clone(), props.on_step.clone());
-        let given = props.store.read(|player| given(player.architecture()));
+        let given = props.store.read(|player| given(player.config()));
         let is_lacking = |it: &Guarantee| given.iter().all(|claim| claim.guarantee != *it);
         // The run would not pause for a guarantee that the store lacks.
         let is_example = Guarantee::ALL.into_iter().filter(is_lacking).any(|it| it.title() == found.name);

@@ -99,7 +99,7 @@ pub fn SharePanel(props: &SharePanelProps) -> Html {
 fn jepsen(player: &Player) -> String {
     let mut text = String::new();
     // Writing to a string can't fail, but the format may. Then the text ends where it failed.
-    match export::jepsen(&mut text, player.architecture(), &history(player)) {
+    match export::jepsen(&mut text, player.config(), &history(player)) {
         Ok(()) => text,
         Err(std::fmt::Error) => text + "\n",
     }

@@ -2,7 +2,7 @@
 
 use kvs_core::catalog;
 use kvs_draw::command::Command;
-use kvs_process::store::{Architecture, Store};
+use kvs_process::store::{ClusterConfig, Store};
 use yew::prelude::*;
 
 use super::clipboard::use_copied;
@@ -13,22 +13,22 @@ use crate::model::zoo::parts::{Choice, Slot, StoreType};
 
 #[derive(Properties)]
 pub struct TypeBarProps {
-    pub architecture: Architecture,
+    pub config: ClusterConfig,
     pub send: Callback<Command>,
 }
 
 impl PartialEq for TypeBarProps {
     fn eq(&self, other: &Self) -> bool {
         // `send` is new in every render, and always does the same.
-        self.architecture == other.architecture
+        self.config == other.config
     }
 }
 
 /// Shows the presets, and below them the store's type. A store that has none shows its description.
 #[component]
-pub fn TypeBar(TypeBarProps { architecture, send }: &TypeBarProps) -> Html {
+pub fn TypeBar(TypeBarProps { config, send }: &TypeBarProps) -> Html {
     let (copied, copy) = use_copied();
-    let contents = if let Some(own) = StoreType::of(architecture) {
+    let contents = if let Some(own) = StoreType::of(config) {
         let program = own.program();
         let onclick = copy.reform(move |_: MouseEvent| (program.clone(), "Copied."));
         html! { <>
@@ -36,13 +36,13 @@ pub fn TypeBar(TypeBarProps { architecture, send }: &TypeBarProps) -> Html {
             <div class="copy">{ copied }<button data-testid="copy-rust" {onclick}>{ "Copy as Rust" }</button></div>
         </> }
     } else {
-        html! { <p>{ architecture.introduction().0 }</p> }
+        html! { <p>{ config.introduction().0 }</p> }
     };
-    html! { <>{ presets(architecture) }<div class="type-bar">{ contents }</div></> }
+    html! { <>{ presets(config) }<div class="type-bar">{ contents }</div></> }
 }
 
 /// Returns the links to the named stores. Each has its own address, so that Back returns to the one before.
-fn presets(shown: &Architecture) -> Html {
+fn presets(shown: &ClusterConfig) -> Html {
     // "Sharded Raft" is also the store behind the shards of other protocols.
     let fits_title = shown.info().protocols.is_none() || shown.protocol.part() == shown.with_defaults().protocol.part();
     let link = |name: &'static str, label: Html| {

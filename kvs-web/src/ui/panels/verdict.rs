@@ -57,7 +57,7 @@ pub fn Verdict(props: &VerdictProps) -> Html {
 /// Says what has become of the latest request. Before the first one, it may suggest an experiment.
 fn latest(player: &Player) -> String {
     let Some(operation) = player.history().latest(player.now()).next() else {
-        let experiment = player.architecture().introduction().1;
+        let experiment = player.config().introduction().1;
         return experiment.map(|text| format!("Try it: {text}")).unwrap_or_default();
     };
     let (client, op) = (player.names().name(operation.client()), operation.op());

@@ -20,9 +20,9 @@ impl Explanation {
     pub fn guarantee(&self) -> String {
         let guarantee = self.anomaly.guarantee;
         if guarantee == Guarantee::Replies {
-            return format!("The rule: {}", self.store().workload().rule());
+            return format!("The rule: {}", self.config().workload().rule());
         }
-        let usual = self.store().with_defaults().claims();
+        let usual = self.config().with_defaults().claims();
         let claim = match &self.claim {
             None if usual.iter().any(|claim| claim.guarantee == guarantee) => {
                 "With these options, the store doesn't guarantee it.".into()

@@ -85,7 +85,7 @@ impl Explanation {
                     _ => replies.join(", and "),
                 }
             }
-            Ending::Allowed if self.store().has_transactions() => {
+            Ending::Allowed if self.config().has_transactions() => {
                 format!("the clients get the same values, but from versions that {guarantee} allows")
             }
             Ending::Allowed => format!("the replies are the same, but in an order that {guarantee} allows"),

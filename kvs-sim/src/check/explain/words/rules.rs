@@ -34,11 +34,11 @@ impl Explanation {
         }
         let mut inputs = self.recording.inputs().iter().take_while(|(at, _)| at.time <= self.anomaly.at);
         inputs.find_map(|(_, input)| match *input {
-            Input::Wipe(node) if self.store().timestamp_server() == Some(node) => Some(
+            Input::Wipe(node) if self.config().timestamp_server() == Some(node) => Some(
                 "Without its disk, the timestamp server counts from 1 again, and gives out old timestamps a second \
                  time. A read finds only versions up to its timestamp.",
             ),
-            Input::Wipe(node) if self.store().role(node) == Role::ViewService => {
+            Input::Wipe(node) if self.config().role(node) == Role::ViewService => {
                 Some("Without its disk, the view service no longer knows which servers have the newest data.")
             }
             _ => None,
@@ -46,7 +46,7 @@ impl Explanation {
     }
 
     fn rule_of_transactions(&self) -> Option<&'static str> {
-        self.store().transactions()?;
+        self.config().transactions()?;
         let Contradiction::NotIsolated(phenomenon, ..) = self.contradiction else { return None };
         Some(match (phenomenon, &self.claim) {
             (Phenomenon::WriteSkew | Phenomenon::LostUpdate, None) => {
@@ -58,7 +58,7 @@ impl Explanation {
 
     /// Says how replicas choose among the writes of a key, if this write has a rival.
     fn rule_of_values(&self, write: usize) -> Option<String> {
-        let StorageOptions::Lattice(values) = self.store().storage else { return None };
+        let StorageOptions::Lattice(values) = self.config().storage else { return None };
         let op = self.operations[write].op();
         let key = self.contradiction.key().or(op.key())?;
         if self.operations.iter().filter(|each| each.op().writes(key)).count() < 2 {
@@ -84,7 +84,7 @@ impl Explanation {
     /// Says which time a write got from a wall clock. It can lose before any server stores it, so that no step has it.
     fn clock_at(&self, write: usize) -> Option<String> {
         let operation = &self.operations[write];
-        if self.store().server.timestamps != Timestamps::WallClock || !operation.op().is_write() {
+        if self.config().server.timestamps != Timestamps::WallClock || !operation.op().is_write() {
             return None;
         }
         let (request, at) = *self.seen.requests.get(&operation.id)?;

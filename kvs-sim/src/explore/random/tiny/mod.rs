@@ -129,7 +129,7 @@ impl<'a> Batch<'a> {
         Self {
             size: if has_logs { Size::WITH_LOGS[usize::from(number % 2 == 1)] } else { Size::WITHOUT_LOGS },
             shows_terms: run.shows_terms(),
-            keeps_states: !run.hunt.architecture.properties().lacks_clone,
+            keeps_states: !run.hunt.config.properties().lacks_clone,
             archive: Archive::default(),
             run,
             notes,
@@ -151,7 +151,7 @@ impl<'a> Batch<'a> {
 
     fn begin_run(&mut self) -> Result<(), Violation> {
         let run = &mut self.run;
-        let recording = Recording::new(run.hunt.architecture.clone(), run.random.below(u32::MAX).into());
+        let recording = Recording::new(run.hunt.config.clone(), run.random.below(u32::MAX).into());
         run.watch = run.hunt.checks();
         run.runner = Runner::new(recording, &mut run.watch);
         run.values = 0;
@@ -163,7 +163,7 @@ impl<'a> Batch<'a> {
     fn return_to_rare_state(&mut self) {
         let Some(checkpoint) = self.archive.draw(&mut self.run.random) else { return };
         self.run.runner = checkpoint.runner.clone();
-        self.run.watch = checkpoint.watch.fork(&self.run.hunt.architecture);
+        self.run.watch = checkpoint.watch.fork(&self.run.hunt.config);
         self.run.values = checkpoint.values;
         self.notes = checkpoint.notes.clone();
     }
@@ -184,7 +184,7 @@ impl<'a> Batch<'a> {
         }
         for _ in 0..STEPS_PER_LEG {
             // If only timeouts are left, a move mostly comes before them.
-            let soon = self.run.now() + self.run.hunt.architecture.links.latency_max;
+            let soon = self.run.now() + self.run.hunt.config.links.latency_max;
             let is_quiet = !self.run.runner.has_step_by(soon);
             if self.run.random.one_in(pace) || (is_quiet && !self.run.random.one_in(5)) {
                 let next = self.run.random.pick(&moves, Move::Request);
@@ -263,7 +263,7 @@ impl<'a> Batch<'a> {
             return Ok(());
         }
         let mut drawn = vec![self.draw_server()];
-        for _ in 1..self.run.hunt.architecture.group_size().saturating_sub(1) / 2 {
+        for _ in 1..self.run.hunt.config.group_size().saturating_sub(1) / 2 {
             drawn.extend(self.run.random.choose(&self.run.servers));
         }
         let (minority, others) = self.run.servers.iter().partition(|server| drawn.contains(server));
@@ -298,7 +298,7 @@ impl<'a> Batch<'a> {
     /// Draws a transaction, or a request of an idle client.
     fn draw_calls(&mut self) -> Option<Vec<Input>> {
         let run = &mut self.run;
-        if run.hunt.architecture.has_transactions() {
+        if run.hunt.config.has_transactions() {
             let writes = [run.random.one_in(2), run.random.one_in(2)];
             return run.draw_transaction(writes);
         }
@@ -358,7 +358,7 @@ impl<'a> Batch<'a> {
             notes.cost.changes += 1;
             self.archive.visit(notes.outline.shape(), notes.cost, || Checkpoint {
                 runner: run.runner.clone(),
-                watch: run.watch.fork(&run.hunt.architecture),
+                watch: run.watch.fork(&run.hunt.config),
                 values: run.values,
                 notes: notes.clone(),
             });

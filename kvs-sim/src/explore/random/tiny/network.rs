@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::{Sequence, WorldEvent};
-use kvs_process::store::{Architecture, Fault, Faults};
+use kvs_process::store::{ClusterConfig, Fault, Faults};
 use kvs_process::time::Time;
 
 use crate::check::Violation;
@@ -23,8 +23,8 @@ pub(super) struct Sent {
 }
 
 impl Sent {
-    fn is_between_servers(&self, store: &Architecture) -> bool {
-        self.from != self.to && store.is_server(self.from) && store.is_server(self.to)
+    fn is_between_servers(&self, config: &ClusterConfig) -> bool {
+        self.from != self.to && config.is_server(self.from) && config.is_server(self.to)
     }
 }
 
@@ -139,12 +139,12 @@ impl Delays {
         run: &mut RandomRun<'_>,
         held: &mut HeldMessages,
     ) -> Result<(), Violation> {
-        let store = &run.hunt.architecture;
+        let config = &run.hunt.config;
         // In a partition, hardly more than a bare majority is left anyway.
         let is_cut = run.runner().world().cuts().next().is_some();
-        let late = if is_cut { Vec::new() } else { self.late_part_of_broadcast(&sent, store, &mut run.random) };
+        let late = if is_cut { Vec::new() } else { self.late_part_of_broadcast(&sent, config, &mut run.random) };
         for message in sent {
-            let percent = match message.is_between_servers(store) {
+            let percent = match message.is_between_servers(config) {
                 true => self.between_servers,
                 false if self.others == 0 => continue,
                 false => self.others,
@@ -160,8 +160,8 @@ impl Delays {
     }
 
     /// If a step ends with messages of one kind to several servers, draws those that are held.
-    fn late_part_of_broadcast(&self, sent: &[Sent], store: &Architecture, random: &mut Random) -> Vec<Sequence> {
-        let to_servers = sent.iter().filter(|message| message.is_between_servers(store));
+    fn late_part_of_broadcast(&self, sent: &[Sent], config: &ClusterConfig, random: &mut Random) -> Vec<Sequence> {
+        let to_servers = sent.iter().filter(|message| message.is_between_servers(config));
         let Some(last) = to_servers.clone().next_back() else { return Vec::new() };
         let mut late: Vec<Sequence> = to_servers.filter(|it| it.kind == last.kind).map(|it| it.id).collect();
         if late.len() < 2 {

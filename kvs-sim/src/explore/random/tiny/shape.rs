@@ -37,10 +37,10 @@ pub(super) struct Outline {
 
 impl Outline {
     pub(super) fn new(runner: &Runner) -> Self {
-        let store = runner.architecture();
-        let mut rows: Vec<Rc<[Fact]>> = store.server_ids().map(|node| facts_of_server(node, runner).into()).collect();
+        let config = runner.config();
+        let mut rows: Vec<Rc<[Fact]>> = config.server_ids().map(|node| facts_of_server(node, runner).into()).collect();
         rows.push(facts_of_clients(runner.history().operations()).into());
-        Self { rows, has_logs: store.server_ids().any(|node| runner.world().node(node).status().log.is_some()) }
+        Self { rows, has_logs: config.server_ids().any(|node| runner.world().node(node).status().log.is_some()) }
     }
 
     pub(super) fn has_logs(&self) -> bool {
@@ -49,7 +49,7 @@ impl Outline {
 
     /// Looks at a node that has taken a step. Returns whether a fact has changed.
     pub(super) fn update(&mut self, node: NodeId, runner: &Runner) -> bool {
-        let (row, facts) = if runner.architecture().is_server(node) {
+        let (row, facts) = if runner.config().is_server(node) {
             (node.index(), facts_of_server(node, runner))
         } else if self.has_logs {
             // The logs already say what is committed.

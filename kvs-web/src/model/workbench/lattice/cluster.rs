@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::rc::Rc;
 
 use kvs_interpreter::{Error, Lattice, Operation, State};
-use kvs_process::store::{Architecture, Names};
+use kvs_process::store::{ClusterConfig, Names};
 use kvs_sim::schedule::{Check, LatticeScene};
 use serde::{Deserialize, Serialize};
 
@@ -119,7 +119,7 @@ impl Model {
             return Self::of_file(&code.draft.text());
         }
         let script = code.script()?;
-        let (exercise, store) = (Exercise::new(&script)?, script.store());
+        let (exercise, store) = (Exercise::new(&script)?, script.config());
         let (Source::Lattice(listing), Some(scene)) = (exercise.source, script.front.lattice.clone()) else {
             return Err("this scene has no lattice".into());
         };
@@ -152,7 +152,7 @@ impl Model {
         Self::new(lattice, scene, &cast()).map(Ok)
     }
 
-    fn new(lattice: Lattice, scene: LatticeScene, store: &Architecture) -> Result<Self, String> {
+    fn new(lattice: Lattice, scene: LatticeScene, config: &ClusterConfig) -> Result<Self, String> {
         let (count, mut moves) = (scene.replicas.len(), Vec::new());
         for (replica, names) in scene.replicas.iter().enumerate() {
             for name in names {
@@ -168,8 +168,8 @@ impl Model {
         }
         moves.extend((0..count * (count - 1) / 2).map(|one| Move::Exchange(one, (one + 1) % count)));
 
-        let names = Names::new(store);
-        let nodes = zip(store.server_ids(), store.client_ids()).take(count);
+        let names = Names::new(config);
+        let nodes = zip(config.server_ids(), config.client_ids()).take(count);
         let places = nodes.map(|(server, client)| (names.name(server).into(), names.name(client).into())).collect();
         Ok(Self { lattice, scene, names, places, moves, answers: BTreeMap::new(), complaints: BTreeMap::new() })
     }

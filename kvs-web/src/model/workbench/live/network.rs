@@ -28,7 +28,7 @@ pub(super) struct Network {
 impl Network {
     /// Begins with those of the moves that are possible.
     pub(super) fn new(tester: &Tester, moves: &[Move]) -> Self {
-        let store = if tester.script.is_some() { tester.store.clone() } else { tester.search().hunt.architecture };
+        let store = if tester.script.is_some() { tester.config.clone() } else { tester.search().hunt.config };
         Self::after(Play::new(&tester.program.install(&store), 1, ManualNetwork::default()).after(moves), tester)
     }
 
@@ -96,7 +96,7 @@ impl Network {
 
     fn status(&self, tester: &Tester) -> Status {
         let (play, offers, mut status) = (self.attempt.shown(), self.attempt.offers(), Status::default());
-        let (store, shown) = (play.runner().architecture(), play.moves().len());
+        let (store, shown) = (play.runner().config(), play.moves().len());
         let names = Names::new(store);
         for client in store.client_ids() {
             let own = offers.iter().filter(|offer| offer.node == Some(client));
@@ -115,7 +115,7 @@ impl Network {
 /// Lets the reader fire each timer that a server has now, and reboot any server.
 fn allowed(play: &Play) -> Vec<Allowed> {
     let (world, mut allowed) = (play.runner().world(), Vec::new());
-    for server in play.runner().architecture().server_ids() {
+    for server in play.runner().config().server_ids() {
         for timer in world.timers(server).into_iter().map(|(timer, _)| timer).chain(world.node(server).actions()) {
             let button = Allowed { timer: Some((timer.name().into(), timer.name().to_lowercase())), nodes: Vec::new() };
             if allowed.len() < TIMERS_MAX && !allowed.contains(&button) {
@@ -132,7 +132,7 @@ fn requests(play: &Play) -> Option<Vec<Button>> {
     let writes = play.runner().history().operations().iter().filter(|operation| operation.op().is_write()).count();
     let (key, value) = (Key::new("x").ok()?, Value::new(&(writes + 1).to_string()).ok()?);
     let mut buttons = Vec::new();
-    for client in play.runner().architecture().client_ids() {
+    for client in play.runner().config().client_ids() {
         for op in [KVSOperation::Put(key.clone(), value.clone()), KVSOperation::Get(key.clone())] {
             let request = Statement::Call { client, call: Call { op, to: None }.into(), expect: None };
             buttons.push(Button { label: None, statements: [request].into() });

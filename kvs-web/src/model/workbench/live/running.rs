@@ -31,8 +31,8 @@ pub(super) struct Running {
 
 impl Running {
     pub(super) fn new(tester: &Tester) -> Self {
-        let recording = Recording::new(tester.program.install(&tester.store), 1);
-        let (mut player, mut check) = (Player::new(recording.clone()), RunCheck::for_invariants(&tester.store));
+        let recording = Recording::new(tester.program.install(&tester.config), 1);
+        let (mut player, mut check) = (Player::new(recording.clone()), RunCheck::for_invariants(&tester.config));
         player.set_standard(Standard::OwnGuarantees);
         player.set_stops(true);
         let checked = (Runner::new(recording, &mut check), check);
@@ -122,7 +122,7 @@ impl Running {
     fn violation(&mut self) -> Option<Counterexample> {
         let ((runner, check), recording) = (&mut self.checked, self.player.recording());
         if !runner.follow(recording) {
-            *check = RunCheck::for_invariants(&recording.architecture);
+            *check = RunCheck::for_invariants(&recording.config);
             *runner = Runner::new(recording.clone(), check);
         }
         loop {

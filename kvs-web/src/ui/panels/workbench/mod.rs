@@ -225,15 +225,15 @@ impl Frame {
     fn of_ending(scenes: &[String], ctx: &Context<WorkbenchView>) -> Result<Self, String> {
         let script = &ctx.props().script;
         let chapter = Chapter::of(script, scenes).ok_or("the rules of this chapter can't be loaded")?;
-        let versions = Versions::new(script.store().name(), &chapter.rules[chapter.open].name);
-        let attacks = schedules_of(script.store().name(), scenes).filter_map(|scene| scene.front.title).collect();
+        let versions = Versions::new(script.config().name(), &chapter.rules[chapter.open].name);
+        let attacks = schedules_of(script.config().name(), scenes).filter_map(|scene| scene.front.title).collect();
         let bench = Workbench::in_chapter(script, with_kept_rules(chapter, script))?;
         Ok(Self { versions, attacks, is_loading: false, tab: Tab::Run, ..Self::new(bench, ctx) })
     }
 
     fn new(mut bench: Workbench, ctx: &Context<WorkbenchView>) -> Self {
         let (link, script) = (ctx.link().clone(), ctx.props().script.clone());
-        let versions = Versions::new(written_name(script.store()), &name_of(&script));
+        let versions = Versions::new(written_name(script.config()), &name_of(&script));
         if let Some(answer) = versions.latest_first().first() {
             bench.replace(bench.exercise().with_answer(answer), Origin::Reader);
         }
@@ -254,7 +254,7 @@ impl Frame {
             is_loading: script.front.carry.is_some(),
             tab: if bench.origin() == Origin::Start { Tab::Scene } else { Tab::Code },
             tools: Tools::new(
-                bench.session().is_none().then(|| script.store().name().into()),
+                bench.session().is_none().then(|| script.config().name().into()),
                 link.callback(Msg::Tool),
             ),
             attack: ctx.props().attack.clone(),
@@ -419,7 +419,7 @@ impl Frame {
 
     fn search(&mut self) {
         let (Some(test), link) = (self.bench.test(), self.link.clone()) else { return };
-        let search = Search::of_scene(&self.script, &self.bench.exercise().store, Some(test.code.clone()));
+        let search = Search::of_scene(&self.script, &self.bench.exercise().config, Some(test.code.clone()));
         let shrinker = if let Activity::Testing(worker) = mem::replace(&mut self.activity, Activity::None) {
             Some(worker)
         } else {

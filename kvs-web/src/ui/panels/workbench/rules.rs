@@ -18,7 +18,7 @@ pub(super) struct Replaced(Option<Answer>);
 
 /// Returns a chapter with the reader's answers.
 pub(super) fn with_kept_rules(chapter: Chapter, script: &Script) -> Chapter {
-    chapter.with_answers(|rule| kept_rule(script.store().name(), &rule.name))
+    chapter.with_answers(|rule| kept_rule(script.config().name(), &rule.name))
 }
 
 impl Frame {
@@ -58,7 +58,7 @@ impl Frame {
         }
         let activity = mem::replace(&mut self.activity, Activity::None);
         let Some(old) = self.exchange(Chapter { open, ..self.bench.chapter().clone() }) else { return };
-        self.versions = Versions::new(self.script.store().name(), &self.bench.chapter().rules[open].name);
+        self.versions = Versions::new(self.script.config().name(), &self.bench.chapter().rules[open].name);
         self.tab = Tab::Code;
         if is_culprit || self.is_ending() {
             self.bench.adopt_test(old);

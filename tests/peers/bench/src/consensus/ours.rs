@@ -31,12 +31,12 @@ pub struct Cluster {
 
 impl Cluster {
     pub fn new(clients: u32) -> Self {
-        let mut architecture = catalog::get("raft").architecture();
+        let mut config = catalog::get("raft").config();
         let options = [("replicas", SERVERS.into()), ("snapshot-every", SNAPSHOT_EVERY), ("batch", clients.into())];
         for (name, value) in options {
-            architecture.set(name, &value.to_string()).expect("Raft has this option");
+            config.set(name, &value.to_string()).expect("Raft has this option");
         }
-        let servers = architecture.build().into_iter().take(SERVERS as usize);
+        let servers = config.build().into_iter().take(SERVERS as usize);
         let mut cluster = Self {
             members: servers
                 .map(|node| Member { node, disk: Arc::new(Disk::new(Honesty::Honest)), last_timer: None })
@@ -45,7 +45,7 @@ impl Cluster {
             effects: Vec::new(),
             choices: Stream::new(1, Purpose::Workload),
         };
-        for node in architecture.server_ids() {
+        for node in config.server_ids() {
             cluster.step(node, Event::Boot);
         }
         let election = cluster.members[LEADER.index()].last_timer.take().expect("a follower sets its election timer");

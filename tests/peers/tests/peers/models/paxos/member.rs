@@ -10,7 +10,7 @@ use kvs_process::message::PeerMessage;
 use kvs_process::process::{self, Clocks, Effect, Event, Host, NodeId, Process, Server};
 use kvs_process::random::Choose;
 use kvs_process::status::Ballot;
-use kvs_process::store::{Architecture, Node};
+use kvs_process::store::{ClusterConfig, Node};
 use kvs_sim::explore::exhaustive::fingerprint_of;
 
 use super::names::{Mentions, mentions};
@@ -125,7 +125,7 @@ impl Steps {
     pub(super) fn new(config: PaxosConfig) -> Self {
         let nodes: Vec<NodeId> = (0..config.nodes()).map(NodeId).collect();
         let cluster = Arc::new(Cluster::new(&config, &nodes));
-        let store = Architecture { servers: config.nodes(), ..Architecture::new(config) };
+        let store = ClusterConfig { servers: config.nodes(), ..ClusterConfig::new(config) };
         let fresh = store
             .build()
             .into_iter()

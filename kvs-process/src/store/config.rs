@@ -24,8 +24,8 @@ use crate::time::Span;
 /// The components and options of a store, its clients, links and disks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(remote = "Self")]
-pub struct Architecture {
-    /// The store that this architecture is a variant of, if it has a name.
+pub struct ClusterConfig {
+    /// The store that this configuration is a variant of, if it has a name.
     #[serde(skip)]
     pub store: Option<Store>,
     /// The protocol of the servers, with its options.
@@ -75,7 +75,7 @@ pub enum StorageOptions {
     Transactions(TransactionOptions),
 }
 
-impl Architecture {
+impl ClusterConfig {
     /// Creates a store of one server and two clients, with the default options.
     pub fn new(protocol: impl StoreProtocol) -> Self {
         Self {
