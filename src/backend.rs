@@ -1,11 +1,8 @@
 //! The built-in ways to store and replicate values.
 
+use kvs_core::catalog::parts::Backend as Part;
 use kvs_core::gossip::{Delivery, GossipConfig};
-use kvs_core::stores::primary_backup::{self, Form};
-use kvs_core::stores::{abd, local, paxos, rabia, raft, replicated, versioned};
-use kvs_process::store::component::engine::{EmbeddedDbOptions, EngineOptions, FlatFileOptions};
-use kvs_process::store::component::versioned::VersionedOptions;
-use kvs_process::store::{AnyProtocol, ClusterConfig, Shards, StorageOptions};
+use kvs_process::store::{AnyProtocol, ClusterConfig};
 
 #[cfg(doc)]
 use crate::Causal;
@@ -48,7 +45,7 @@ pub struct Local;
 
 impl Backend<KeyValue> for Local {
     fn blueprint(&self) -> Blueprint {
-        Blueprint::of(local::store().config())
+        Blueprint::of(Part::LOCAL.config())
     }
 }
 
@@ -75,20 +72,20 @@ impl<V: Crdt> Backend<V> for Gossip {
     fn blueprint(&self) -> Blueprint {
         let delivery = if self.is_causal { Delivery::Causal } else { Delivery::Eventual };
         let protocol = AnyProtocol::new(GossipConfig { delivery, ..GossipConfig::default() });
-        crdt::add_to::<V>(Blueprint::of(ClusterConfig { protocol, ..replicated::store().config() }))
+        crdt::add_to::<V>(Blueprint::of(ClusterConfig { protocol, ..Part::GOSSIP.config() }))
     }
 }
 
 /// Declares backends that execute the commands of any state machine in one order.
 macro_rules! ordered {
-    ($($(#[$about:meta])* $Name:ident = $store:expr;)*) => {$(
+    ($($(#[$about:meta])* $Name:ident = $part:expr;)*) => {$(
         $(#[$about])*
         #[derive(Clone, Copy, Debug, Default)]
         pub struct $Name;
 
         impl<M: StateMachine> Backend<M> for $Name {
             fn blueprint(&self) -> Blueprint {
-                machine::add_to::<M>(Blueprint::of($store))
+                machine::add_to::<M>(Blueprint::of($part.config()))
             }
         }
     )*};
@@ -98,24 +95,21 @@ ordered! {
     /// Raft: an elected leader replicates its log.
     ///
     /// Ongaro and Ousterhout, *In Search of an Understandable Consensus Algorithm*, USENIX ATC 2014.
-    Raft = raft::store().config();
+    Raft = Part::RAFT;
     /// Multi-Paxos, with a proxy `P1`, proposers `L1`…, acceptors `A1`… and replicas `R1`….
     ///
     /// Van Renesse and Altinbuken, *Paxos Made Moderately Complex*, ACM Computing Surveys 2015.
-    MultiPaxos = paxos::store().config();
+    MultiPaxos = Part::MULTI_PAXOS;
     /// Rabia: replicas agree on each slot with a common coin, without a leader.
     ///
     /// Pan et al., *Rabia: Simplifying State-Machine Replication Through Randomization*, SOSP 2021.
-    Rabia = rabia::store().config();
+    Rabia = Part::RABIA;
     /// A primary and its backups. A view service `VS` replaces servers that fail.
-    PrimaryBackup = primary_backup::store().config();
+    PrimaryBackup = Part::PRIMARY_BACKUP;
     /// Chain replication: writes enter at the head, and the tail replies.
     ///
     /// Van Renesse and Schneider, *Chain Replication for Supporting High Throughput and Availability*, OSDI 2004.
-    Chain = ClusterConfig {
-        protocol: AnyProtocol::new(primary_backup::Options { form: Form::Chain, ..Default::default() }),
-        ..primary_backup::store().config()
-    };
+    Chain = Part::CHAIN;
 }
 
 /// Registers that a majority keeps: linearizable reads and writes without an order of requests.
@@ -126,20 +120,19 @@ pub struct Abd;
 
 impl Backend<KeyValue> for Abd {
     fn blueprint(&self) -> Blueprint {
-        Blueprint::of(abd::store().config())
+        Blueprint::of(Part::ABD.config())
     }
 }
 
 macro_rules! engines {
-    ($($(#[$about:meta])* $Name:ident = $engine:expr;)*) => {$(
+    ($($(#[$about:meta])* $Name:ident = $part:expr;)*) => {$(
         $(#[$about])*
         #[derive(Clone, Copy, Debug, Default)]
         pub struct $Name;
 
         impl Backend<Versioned> for $Name {
             fn blueprint(&self) -> Blueprint {
-                let storage = StorageOptions::Versioned(VersionedOptions { engine: $engine, ..Default::default() });
-                Blueprint::of(ClusterConfig { storage, ..versioned::store().config() })
+                Blueprint::of($part.config())
             }
         }
     )*};
@@ -147,11 +140,11 @@ macro_rules! engines {
 
 engines! {
     /// One server with versioned values in memory. A crash loses them.
-    InMemory = EngineOptions::Memory;
+    InMemory = Part::IN_MEMORY;
     /// One server with versioned values in a text file, which it replaces atomically.
-    FlatFile = EngineOptions::FlatFile(FlatFileOptions::default());
+    FlatFile = Part::FLAT_FILE;
     /// One server with versioned values in a log-structured merge tree.
-    EmbeddedDb = EngineOptions::Embedded(EmbeddedDbOptions::SMALL);
+    EmbeddedDb = Part::EMBEDDED_DB;
 }
 
 /// Divides the keys among shards by consistent hashing. Each shard is an instance of the backend `S`.
@@ -184,12 +177,7 @@ impl<V, S: Backend<V>> Backend<V> for Sharded<S> {
             let why = "shards don't nest, because a store has one shard map: use one `Sharded` with more shards";
             return Blueprint { refusal: Some(why), ..blueprint };
         }
-        let properties = blueprint.config.properties();
-        let replicas = blueprint.config.servers - properties.nodes_without_copies;
-        let shards =
-            Shards { shards: self.shards, replicas, spares: properties.moves_keys.into(), ..Shards::default() };
-        // Shards of one server would have the backend's letter.
-        blueprint.config = ClusterConfig { store: None, ..blueprint.config }.sharded(shards);
+        blueprint.config = blueprint.config.in_shards(self.shards);
         blueprint
     }
 }

@@ -28,14 +28,10 @@ impl Blueprint {
 
     /// Returns the store for the simulator, with this number of clients. One that the catalog has gets its name.
     pub(crate) fn config(&self, clients: u32) -> Result<ClusterConfig, Error> {
-        // Reports name a built-in store that would prevent a failure.
-        catalog::default_to_built_in();
         let composed = self.with_options(clients)?;
-        // A program may have added stores to its catalog, which the usual page and `kvs` don't know.
-        let is_built_in = |known: &ClusterConfig| catalog::built_in().iter().any(|store| store.name == known.name());
-        let mut store = catalog::identify(&composed).filter(is_built_in).unwrap_or(composed);
-        protect(&mut store);
-        Ok(store)
+        let mut config = catalog::built_in().identify(&composed).unwrap_or(composed);
+        protect(&mut config);
+        Ok(config)
     }
 
     pub(crate) fn with_options(&self, clients: u32) -> Result<ClusterConfig, Error> {

@@ -56,7 +56,7 @@ use std::marker::PhantomData;
 pub use kvs_process::model::Crdt;
 use kvs_process::model::{Change, Compared, KVSOperation as Op, Key, Stored, check_laws};
 use kvs_process::status::StorageRef;
-use kvs_process::store::StorageOptions;
+use kvs_process::store::{AnyValueType, InitialState};
 use kvs_sim::check::{Run, Violation, have_caught_up};
 use kvs_sim::explore::{CustomCheck, specification};
 use kvs_sim::{Input, Runner};
@@ -68,11 +68,12 @@ use crate::{Guarantee, NodeId, Random};
 /// Makes a store that gossips keep values of this type.
 pub(crate) fn add_to<V: Crdt>(mut blueprint: Blueprint) -> Blueprint {
     // The page, the judge and the invariants know the built-in registers by their option.
-    if let Some(values) = kvs_core::crdt::choice_of::<V>() {
-        blueprint.config.storage = StorageOptions::Lattice(values);
+    if let Some(values) = kvs_core::crdt::CrdtType::of::<V>() {
+        blueprint.config.values = AnyValueType::new(values);
         return blueprint;
     }
-    blueprint.config.custom.values = Some(Stored::new(V::default()));
+    blueprint.config.values = AnyValueType::new(InitialState::Crdt(Stored::new(V::default())));
+    blueprint.config.custom.has_own_storage = true;
     blueprint.config.custom.specification = Some(specification(random_request::<V>, Guarantee::Convergence, || {
         Box::new(Laws::<V> {
             checked: BTreeMap::new(),

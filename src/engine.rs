@@ -61,11 +61,13 @@ pub use kvs_core::storage::engine::{
     Batch, BatchEffect, Change, ExpectedVersion, Files, Incarnation, KeyRange, Plan, Storage, StorageError,
 };
 use kvs_core::storage::engine::{CustomEngine, OpenEngine};
+use kvs_core::stores::versioned::ConditionalPuts;
 use kvs_process::data::Part;
 pub use kvs_process::disk::StorageFault;
 use kvs_process::disk::{Disk, Honesty};
 pub use kvs_process::model::{Generation, Key, Value};
 use kvs_process::random::{Purpose, Stream};
+use kvs_process::store::AnyProtocol;
 
 use crate::blueprint::Blueprint;
 use crate::{Backend, Error, FlatFile, Random, Version, Versioned};
@@ -111,7 +113,9 @@ impl<E: Engine> Backend<Versioned> for OnDisk<E> {
         // In place of an engine that keeps its values on the disk, so that the checks expect this.
         let mut blueprint = FlatFile.blueprint();
         let engine: Part<dyn CustomEngine> = Part(Arc::new(Opener::<E>(PhantomData)));
-        blueprint.config.custom.engine = Some(Part(Arc::new(engine)));
+        let flat_file = blueprint.config.protocol.downcast_ref().cloned().unwrap_or_default();
+        blueprint.config.protocol = AnyProtocol::new(ConditionalPuts { engine: Some(engine), ..flat_file });
+        blueprint.config.custom.has_own_storage = true;
         blueprint
     }
 }

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use kvs_process::model::{KVStoreError, TooLong};
+use kvs_process::store::CatalogError;
 
 use crate::Failure;
 
@@ -54,6 +55,12 @@ impl fmt::Debug for Error {
 
 impl From<TooLong> for Error {
     fn from(why: TooLong) -> Self {
+        Self::invalid(why)
+    }
+}
+
+impl From<CatalogError> for Error {
+    fn from(why: CatalogError) -> Self {
         Self::invalid(why)
     }
 }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use kvs_check::linearizable::Linearizability;
 use kvs_check::model::Model;
 use kvs_check::{Budget, Undecided, Verdict};
+use kvs_core::catalog::parts::Values;
 /// Your own state machine, for [`Raft`](crate::Raft), [`MultiPaxos`](crate::MultiPaxos), [`Rabia`](crate::Rabia) and
 /// the other backends that order requests.
 ///
@@ -64,7 +65,7 @@ use kvs_process::model::{
     KVSOperation as Op, KVSResponse as Answer, Key, MachineState, Outcome, Value, takes_operations,
 };
 pub(crate) use kvs_process::model::{from_answer, to_op};
-use kvs_process::store::StorageOptions;
+use kvs_process::store::InitialState;
 use kvs_sim::check::Proof;
 use kvs_sim::explore::{CustomCheck, specification};
 use kvs_sim::{HistoryEvent, Runner};
@@ -79,14 +80,13 @@ use crate::{Guarantee, KVStoreSMR, KeyValue, Random};
 pub(crate) fn add_to<M: StateMachine>(mut blueprint: Blueprint) -> Blueprint {
     let machine = MachineState::new(M::default());
     if machine.get::<KVStoreSMR>().is_some() {
-        blueprint.config.storage = StorageOptions::Smr(blueprint.config.smr().copied().unwrap_or_default());
-        return blueprint;
-    }
-    blueprint.config.storage = StorageOptions::Core;
-    if !takes_operations::<M>() {
-        blueprint.config.custom.machine = Some(MachineState::new(PerKey::<M>::default()));
-    } else if machine.get::<KeyValue>().is_none() {
-        blueprint.config.custom.machine = Some(machine);
+        blueprint.config = Values::Smr.put_into(blueprint.config);
+    } else if machine.get::<KeyValue>().is_some() {
+        blueprint.config = Values::KeyValue.put_into(blueprint.config);
+    } else {
+        let initial = if takes_operations::<M>() { machine } else { MachineState::new(PerKey::<M>::default()) };
+        blueprint.config = blueprint.config.with_values(InitialState::Machine(initial));
+        blueprint.config.custom.has_own_storage = true;
     }
     specify::<M>(blueprint)
 }

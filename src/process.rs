@@ -80,7 +80,7 @@ pub use kvs_process::status::{
     Ballot, Field, LogEntry, Lookup, Memory, Record, ServerRole, ServerStatus, ServerValues, Term,
 };
 pub use kvs_process::store::Servers;
-use kvs_process::store::{ClusterConfig, ProcessOptions};
+use kvs_process::store::{AnyProtocol, ClusterConfig, ProcessOptions};
 pub use kvs_process::time::{Instant, Span, Time};
 
 use crate::blueprint::Blueprint;
@@ -88,6 +88,6 @@ use crate::{Backend, StateMachine, machine};
 
 impl<M: StateMachine, P: Process<M, Options: ProcessOptions>> Backend<M> for Servers<P, M> {
     fn blueprint(&self) -> Blueprint {
-        machine::specify::<M>(Blueprint::of(ClusterConfig::without_retries(self.clone())))
+        machine::specify::<M>(Blueprint::of(ClusterConfig::without_retries(AnyProtocol::new(self.clone()))))
     }
 }

@@ -16,9 +16,8 @@
 //! # Ok::<(), Error>(())
 //! ```
 
-pub use kvs_core::storage::smr::{Metrics, SnapshotError};
+pub use kvs_core::storage::smr::{Eviction, KVStoreConfig, Metrics, SnapshotError};
 pub use kvs_process::message::Notice;
 pub use kvs_process::model::{
     BatchData, BatchOperation, BatchResult, Cause, ChangeNotification, ChangePosition, PublishedChange, Queued,
 };
-pub use kvs_process::store::component::smr::{Eviction, KVStoreConfig};

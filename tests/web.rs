@@ -45,7 +45,7 @@ fn stage(player: &Player) -> markup::Element {
 
 #[wasm_bindgen_test]
 fn the_painter_changes_only_what_differs() {
-    let mut player = Player::new(Recording::new(catalog::stores()[1].config(), 1));
+    let mut player = Player::new(Recording::new(catalog::built_in().stores()[1].config(), 1));
     let place = place();
     let mut painter = Painter::new(place.clone());
     painter.paint(stage(&player)).expect("it is painted");
@@ -66,7 +66,7 @@ fn the_painter_changes_only_what_differs() {
 
 #[wasm_bindgen_test]
 fn the_painted_picture_equals_the_printed_svg() {
-    let mut player = Player::new(Recording::new(catalog::stores()[0].config(), 1));
+    let mut player = Player::new(Recording::new(catalog::built_in().stores()[0].config(), 1));
     let _changes = player.apply(Command::Seek(Time::from_us(1))).expect("a seek");
     let picture = stage(&player);
     let mut printed = String::new();

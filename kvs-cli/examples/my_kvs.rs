@@ -51,7 +51,6 @@ impl Process for Relay {
 fn main() -> Result<ExitCode, Error> {
     // This claim is wrong, as `hunt relay` shows: the network can duplicate a forwarded write.
     let servers = Servers::<Relay>::new().claiming(Claim::new(Guarantee::Linearizability, &[]));
-    let mut stores = catalog::built_in();
-    stores.push(KVSServer::<KeyValue, _, _>::new(servers, Sticky).into_store(StoreInfo::named("relay"))?);
-    Ok(kvs_cli::main(stores))
+    let relay = KVSServer::<KeyValue, _, _>::new(servers, Sticky).into_store(StoreInfo::named("relay"))?;
+    Ok(kvs_cli::main(catalog::built_in().with([relay])?))
 }

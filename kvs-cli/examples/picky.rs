@@ -2,6 +2,7 @@
 
 use std::process::ExitCode;
 
+use kvs_process::store::Catalog;
 use kvs_zoo::prelude::*;
 
 #[derive(Clone, Debug)]
@@ -27,5 +28,5 @@ impl Process for Picky {
 fn main() -> Result<ExitCode, Error> {
     let servers = Servers::<Picky>::new().claiming(Claim::new(Guarantee::Linearizability, &[]));
     let store = KVSServer::<KeyValue, _, _>::new(servers, Sticky).replicas(1);
-    Ok(kvs_cli::main(vec![store.into_store(StoreInfo::named("picky"))?]))
+    Ok(kvs_cli::main(Catalog::new([store.into_store(StoreInfo::named("picky"))?])?))
 }

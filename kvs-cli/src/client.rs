@@ -9,7 +9,7 @@ use std::{io, thread};
 use kvs_process::message::{Call, Message};
 use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::process::NodeId;
-use kvs_process::store::{ClusterConfig, Node};
+use kvs_process::store::{Catalog, ClusterConfig, Node};
 
 use crate::host::{Envelope, Host, Transport};
 use crate::network::{Deployment, Inbox, Network};
@@ -104,8 +104,14 @@ impl Transport for ClientTransport {
 }
 
 /// Asks one of these servers about the cluster, then connects a number of clients to all its servers.
-pub fn connect(addresses: &[String], secret: Option<Secret>, clients: usize, witness: &Witness) -> Result<Vec<Client>> {
-    let (cluster, _) = find(addresses, secret.as_ref())?;
+pub fn connect(
+    addresses: &[String],
+    secret: Option<Secret>,
+    clients: usize,
+    witness: &Witness,
+    catalog: &Catalog,
+) -> Result<Vec<Client>> {
+    let (cluster, _) = find(addresses, secret.as_ref(), catalog)?;
     let nodes: Vec<_> = (0..clients).map(|_| new_client(&cluster.config, (random() >> 32) as u32)).collect();
     let (network, inboxes) = Network::join(cluster, nodes.iter().map(|(id, _)| *id), secret, false);
     let start = |(node, inbox)| Client::start(node, inbox, network.clone(), witness.clone());
@@ -114,7 +120,7 @@ pub fn connect(addresses: &[String], secret: Option<Secret>, clients: usize, wit
 
 /// Asks all these servers about their cluster. Returns the reply of the first in the list that is up, with the nodes
 /// of its process.
-pub fn find(addresses: &[String], secret: Option<&Secret>) -> Result<(Deployment, Vec<NodeId>)> {
+pub fn find(addresses: &[String], secret: Option<&Secret>, catalog: &Catalog) -> Result<(Deployment, Vec<NodeId>)> {
     check_addresses("--server", addresses, secret)?;
     let (sender, replies) = channel();
     for (place, address) in addresses.iter().enumerate() {
@@ -139,7 +145,9 @@ pub fn find(addresses: &[String], secret: Option<&Secret>) -> Result<(Deployment
         match reply {
             Some(Ok((cluster, nodes))) => {
                 check_addresses("--peers of the server", cluster.addresses.values(), secret)?;
-                return Ok((cluster, nodes));
+                let unknown = || error(format!("{address} runs a store that this program lacks: use the server's own"));
+                let config = catalog.decode(&cluster.config).ok_or_else(unknown)?;
+                return Ok((Deployment { config, addresses: cluster.addresses }, nodes));
             }
             Some(Err(why)) => complaints.push(format!("{address}: {why}")),
             None => {}

@@ -10,7 +10,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use kvs_process::process::NodeId;
-use kvs_process::store::{ClusterConfig, Names};
+use kvs_process::store::{Catalog, ClusterConfig, Names};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::network::Fault;
@@ -55,16 +55,30 @@ struct Member {
 impl Cluster {
     /// Starts the processes, with their files in a folder. `program` is the path of `kvs`, `store` the store and
     /// its options. Fails unless all of them accept connections.
-    pub fn start(program: &Path, store: &[String], processes: usize, data: &Path, settings: Settings) -> Result<Self> {
-        let mut cluster = Self::spawn(program, store, processes, data, settings)?;
+    pub fn start(
+        program: &Path,
+        store: &[String],
+        processes: usize,
+        data: &Path,
+        settings: Settings,
+        catalog: &Catalog,
+    ) -> Result<Self> {
+        let mut cluster = Self::spawn(program, store, processes, data, settings, catalog)?;
         (0..cluster.size()).try_for_each(|member| cluster.wait_for(member))?;
         Ok(cluster)
     }
 
     /// Like [`start`](Self::start), but doesn't [wait for](Self::wait_for) the processes.
-    pub fn spawn(program: &Path, store: &[String], processes: usize, data: &Path, settings: Settings) -> Result<Self> {
+    pub fn spawn(
+        program: &Path,
+        store: &[String],
+        processes: usize,
+        data: &Path,
+        settings: Settings,
+        catalog: &Catalog,
+    ) -> Result<Self> {
         let secret = settings.secret.as_deref().map(Secret::read).transpose()?;
-        let config = parse_store(store)?;
+        let config = parse_store(store, catalog)?;
         let assigned = assign(&config, processes);
         // All ports are reserved at the same time, so that they differ.
         let ports = (0..).take(assigned.len()).map(|place| reserve(settings.first_port, place));

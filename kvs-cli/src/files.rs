@@ -8,11 +8,11 @@ use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use kvs_core::storage::engine::{self, Directory, Files};
+use kvs_core::storage::engine::{self, Directory, EngineOptions, Files};
+use kvs_core::stores::versioned::ConditionalPuts;
 use kvs_process::disk::frame::records;
 use kvs_process::disk::{Disk, DiskWrite, Honesty, StorageFault};
 use kvs_process::store::ClusterConfig;
-use kvs_process::store::component::engine::EngineOptions;
 
 /// The file that says which node of which store wrote the others. Nodes don't see it.
 const STORE: &str = "written-by";
@@ -94,7 +94,7 @@ fn create_durably(path: &Path) -> io::Result<()> {
 }
 
 fn unreadable_bytes(file: &str, content: &[u8], config: &ClusterConfig) -> u64 {
-    match config.versioned().map(|options| &options.engine) {
+    match config.protocol.downcast_ref::<ConditionalPuts>().map(|protocol| &protocol.server.engine) {
         Some(EngineOptions::FlatFile(options)) if file == engine::STORE => {
             engine::unreadable_bytes(options.format, content)
         }
@@ -201,7 +201,6 @@ impl Unsynced<'_> {
 
 #[cfg(test)]
 mod tests {
-    use kvs_core::catalog;
 
     use super::*;
 
@@ -209,7 +208,7 @@ mod tests {
     fn a_directory_gets_what_was_written_out_and_nothing_else() -> Result<(), Box<dyn std::error::Error>> {
         let data = tempfile::tempdir()?;
         let folder = data.path().join("S1");
-        let config = catalog::find("raft").ok_or("it is in the catalog")?.config();
+        let config = kvs_core::catalog::built_in().find("raft").ok_or("it is in the catalog")?.config();
         let Opened { mut directory, mut disk, .. } = open(&folder, "S1", &config)?;
         disk.append("log", b"one");
         disk.append("temp", b"old");
@@ -235,7 +234,7 @@ mod tests {
     fn a_folder_of_another_node_or_store_is_refused() -> Result<(), Box<dyn std::error::Error>> {
         let data = tempfile::tempdir()?;
         let folder = data.path().join("S1");
-        let mut config = catalog::find("local").ok_or("it is in the catalog")?.config();
+        let mut config = kvs_core::catalog::built_in().find("local").ok_or("it is in the catalog")?.config();
         config.set("journal", "on")?;
         drop(open(&folder, "S1", &config)?);
         config.set("retries", "3")?;

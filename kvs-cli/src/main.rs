@@ -9,6 +9,5 @@ use mimalloc::MiMalloc;
 static ALLOCATOR: MiMalloc = MiMalloc;
 
 fn main() -> ExitCode {
-    kvs_web::model::workbench::lattice::install(&kvs_book::lattices::LISTINGS);
-    kvs_cli::main(kvs_book::stores())
+    kvs_cli::main(kvs_book::library())
 }

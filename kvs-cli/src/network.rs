@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 use kvs_process::message::Message;
 use kvs_process::process::NodeId;
-use kvs_process::store::ClusterConfig;
+use kvs_process::store::{ClusterConfig, EncodedConfig};
 use serde::{Deserialize, Serialize};
 
 use crate::connection::{Admission, Connection, PATIENCE};
@@ -35,7 +35,7 @@ const RETRY: Duration = Duration::from_millis(100);
 const COMPLAINTS: usize = 1_000;
 
 /// What every process of a cluster knows.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Deployment {
     /// The store and its options.
     pub config: ClusterConfig,
@@ -43,12 +43,27 @@ pub struct Deployment {
     pub addresses: Addresses,
 }
 
+/// A [`Deployment`] as a server tells it to those that connect.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EncodedDeployment {
+    /// The store and its options.
+    pub config: EncodedConfig,
+    /// The addresses of the servers.
+    pub addresses: Addresses,
+}
+
+impl From<&Deployment> for EncodedDeployment {
+    fn from(Deployment { config, addresses }: &Deployment) -> Self {
+        Self { config: config.into(), addresses: addresses.clone() }
+    }
+}
+
 #[derive(Serialize, Deserialize)]
 enum Frame {
     /// The first frame of the side that has opened the connection, with the nodes of its process.
     Hello(Vec<NodeId>),
     /// The reply to it, also with the nodes of the process.
-    Welcome(Box<Deployment>, Vec<NodeId>),
+    Welcome(Box<EncodedDeployment>, Vec<NodeId>),
     Envelope {
         from: NodeId,
         to: NodeId,
@@ -188,7 +203,7 @@ impl Network {
         let (mut incoming, mut outgoing) = seal(connection, self.secret.as_ref(), Side::Accepts)?;
         let Frame::Hello(nodes) = read_frame(&mut incoming, GREETING_MAX)? else { return Err(unexpected()) };
         let here = self.here.keys().copied().collect();
-        write_frame(&mut outgoing, &Frame::Welcome(self.cluster.clone().into(), here))?;
+        write_frame(&mut outgoing, &Frame::Welcome(Box::new((&self.cluster).into()), here))?;
         outgoing.flush()?;
         connection.establish()?;
         self.complaints.forget(from);
@@ -262,7 +277,7 @@ impl Network {
     fn open(&self, address: &str, nodes: &[NodeId]) -> io::Result<(Connection, Incoming, Outgoing)> {
         let here = self.here.keys().copied().collect();
         let (connection, incoming, outgoing, cluster, there) = open(address, self.secret.as_ref(), here)?;
-        if cluster.config != self.cluster.config {
+        if cluster.config != EncodedConfig::from(&self.cluster.config) {
             return Err(io::Error::other("it runs a different store: start all nodes with the same STORE and options"));
         }
         if !nodes.iter().all(|node| there.contains(node)) {
@@ -333,7 +348,7 @@ impl Transport for Network {
 }
 
 /// Asks a server about its cluster. Also returns the nodes of its process.
-pub fn ask(address: &str, secret: Option<&Secret>) -> io::Result<(Deployment, Vec<NodeId>)> {
+pub fn ask(address: &str, secret: Option<&Secret>) -> io::Result<(EncodedDeployment, Vec<NodeId>)> {
     open(address, secret, Vec::new()).map(|(_, _, _, cluster, nodes)| (cluster, nodes))
 }
 
@@ -344,7 +359,7 @@ pub fn inflict(address: &str, secret: Option<&Secret>, faults: &[Fault]) -> io::
     outgoing.flush()
 }
 
-type Opened = (Connection, Incoming, Outgoing, Deployment, Vec<NodeId>);
+type Opened = (Connection, Incoming, Outgoing, EncodedDeployment, Vec<NodeId>);
 
 fn open(address: &str, secret: Option<&Secret>, nodes: Vec<NodeId>) -> io::Result<Opened> {
     let mut last = io::Error::other("this host name has no IP address");

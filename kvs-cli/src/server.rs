@@ -92,7 +92,7 @@ impl Server {
 
 /// Checks that the messages of a store can travel over a real network.
 pub(crate) fn check_encoding(config: &ClusterConfig) -> Result<()> {
-    if config.properties().lacks_serde {
+    if !config.testability().can_encode {
         return Err(error("real processes must encode their messages: use `Servers::new` or `Servers::with_serde`"));
     }
     Ok(())

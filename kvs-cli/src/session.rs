@@ -10,9 +10,9 @@ use std::time::Duration;
 
 use kvs_process::client::Client;
 use kvs_process::message::{Call, Message, Watch};
-use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome};
+use kvs_process::model::{KVSOperation, KVSResponse, Key, OperationKind, Outcome};
 use kvs_process::process::NodeId;
-use kvs_process::store::{ClusterConfig, Node, StorageOptions};
+use kvs_process::store::{Catalog, ClusterConfig, Node};
 use kvs_sim::{Input, Refusal, Sim};
 
 use crate::client::{find, new_id, new_session};
@@ -36,8 +36,8 @@ pub(crate) struct Session {
 
 impl Session {
     /// Connects to the cluster of these servers. Requests go to the first of them that is up, if it has the key.
-    pub(crate) fn open(addresses: &[String], secret: Option<Secret>) -> Result<Self> {
-        let (cluster, contacted) = find(addresses, secret.as_ref())?;
+    pub(crate) fn open(addresses: &[String], secret: Option<Secret>, catalog: &Catalog) -> Result<Self> {
+        let (cluster, contacted) = find(addresses, secret.as_ref(), catalog)?;
         let (config, id) = (cluster.config.clone(), new_id());
         let (network, inboxes) = Network::join(cluster, [id], secret, false);
         let (calls, inbox) = inboxes.into_iter().next().ok_or_else(stopped)?;
@@ -98,8 +98,8 @@ impl Session {
     /// Returns the servers from which a write must read its key first. The write goes to the first of them.
     fn servers_to_read_before(&self, op: &KVSOperation) -> Vec<NodeId> {
         let (KVSOperation::Put(key, _) | KVSOperation::Delete(key)) = op else { return Vec::new() };
-        let has_siblings = matches!(self.config.storage, StorageOptions::Lattice(_));
-        if !has_siblings && self.config.versioned().is_none() {
+        let has_siblings = self.config.values.merging().is_some();
+        if !has_siblings && !self.config.takes(OperationKind::ConditionalPut) {
             return Vec::new();
         }
         let (router, is_delete) = (self.client.router(), matches!(op, KVSOperation::Delete(_)));

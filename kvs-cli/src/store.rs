@@ -1,26 +1,24 @@
 use std::collections::BTreeMap;
 
-use kvs_core::catalog;
+use kvs_lesson::author::is_rust;
 use kvs_process::process::NodeId;
-use kvs_process::store::{ClusterConfig, DistinctOptions, OptionError, Role, Sites, Store};
-use kvs_web::model::author::is_rust;
+use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, OptionError, Role, Sites, Store};
 
 use crate::{Result, error};
 
 /// Returns the store with this name. The error lists all names.
-pub(crate) fn find_store(name: &str) -> Result<&'static Store> {
-    // Not a user's own store: its program needs the page's engine.
-    catalog::find(name).ok_or_else(|| {
-        let hint = suggestion(name, store_names());
-        let names: Vec<_> = catalog::stores().iter().map(|store| store.common_name()).collect();
+pub(crate) fn find_store(name: &str, catalog: &Catalog) -> Result<Store> {
+    catalog.find(name).ok_or_else(|| {
+        let hint = suggestion(name, store_names(catalog));
+        let names: Vec<_> = catalog.stores().iter().map(|store| store.common_name()).collect();
         let hint = hint.unwrap_or_else(|| format!("choose one of {}", names.join(", ")));
         error(format!("there is no store `{name}`; {hint}"))
     })
 }
 
 /// Returns all names of all stores.
-pub(crate) fn store_names() -> impl Iterator<Item = &'static str> {
-    catalog::stores().iter().flat_map(|store| store.other_names.iter().copied().chain([store.name]))
+pub(crate) fn store_names(catalog: &Catalog) -> impl Iterator<Item = &'static str> {
+    catalog.stores().iter().flat_map(|store| store.other_names.iter().copied().chain([store.name]))
 }
 
 /// Asks whether a mistyped name stands for the closest known one. None if all differ from it by more than a third.
@@ -50,12 +48,12 @@ pub(crate) fn set_options(mut config: ClusterConfig, words: &[String]) -> Result
 }
 
 /// Parses a store and its options, such as `raft replicas=5`, with the defaults for real processes.
-pub fn parse_store(words: &[String]) -> Result<ClusterConfig> {
+pub fn parse_store(words: &[String], catalog: &Catalog) -> Result<ClusterConfig> {
     let (name, options) = words.split_first().ok_or_else(|| error("the store is missing; see `kvs stores`"))?;
     if is_rust(name) {
         return Err(error(format!("{name} runs only in the simulator: real processes need a compiled store")));
     }
-    let mut config = find_store(name)?.config();
+    let mut config = find_store(name, catalog)?.config();
     // In a cluster of three real processes, any of them may die. So each process has a proxy. The view service has a
     // process of its own, because no server can be replaced without it.
     let default = if config.has_role(Role::Proxy) && config.proxy().is_none() {

@@ -146,8 +146,8 @@ type Probe = (KVSOperation, KVSOperation);
 
 fn probes(config: &ClusterConfig) -> Vec<Probe> {
     let value = Value::abridged("1");
-    if !config.workload().has_keys() {
-        return vec![(KVSOperation::Keyless(Keyless::Add(value)), KVSOperation::Keyless(Keyless::Read))];
+    if let Some(object) = config.workload().object() {
+        return vec![(object.updates[0].request(value), KVSOperation::Keyless(Keyless::Read))];
     }
     let client = config.new_client(0);
     let mut keys: Vec<Key> = (0..KEYS_MAX).map(|number| Key::abridged(&format!("k{number}"))).collect();
@@ -158,7 +158,6 @@ fn probes(config: &ClusterConfig) -> Vec<Probe> {
 
 #[cfg(test)]
 mod tests {
-    use kvs_core::catalog;
 
     use super::*;
     use crate::{Result, assign, parse_store};
@@ -177,14 +176,15 @@ mod tests {
             ("sharded journal=on", &["S2"], Partial),
             ("transactions", &["T1"], Stopped),
         ] {
-            let config = parse_store(&store.split(' ').map(String::from).collect::<Vec<_>>())?;
+            let config =
+                parse_store(&store.split(' ').map(String::from).collect::<Vec<_>>(), &kvs_core::catalog::built_in())?;
             let names = Names::new(&config);
             let nodes: Vec<NodeId> = absent.iter().map(|name| names.node(name).expect(name)).collect();
             assert_eq!(without(&config, &nodes), left, "{store} without {absent:?}");
         }
-        for name in catalog::stores().iter().map(|store| store.name) {
+        for name in kvs_core::catalog::built_in().stores().iter().map(|store| store.name) {
             let left = if name == "primary-backup" { Stopped } else { All };
-            assert_eq!(without(&parse_store(&[name.into()])?, &[]), left, "{name}");
+            assert_eq!(without(&parse_store(&[name.into()], &kvs_core::catalog::built_in())?, &[]), left, "{name}");
         }
         Ok(())
     }
@@ -192,7 +192,8 @@ mod tests {
     #[test]
     fn exactly_the_processes_that_must_not_die_are_named() -> Result<()> {
         let of = |store: &str, processes| {
-            let store = parse_store(&store.split(' ').map(String::from).collect::<Vec<_>>())?;
+            let store =
+                parse_store(&store.split(' ').map(String::from).collect::<Vec<_>>(), &kvs_core::catalog::built_in())?;
             Ok(warnings(&store, &assign(&store, processes)))
         };
         for store in ["raft", "paxos", "rabia", "abd", "gossip", "primary-backup", "sharded-raft replicas=3"] {

@@ -22,7 +22,17 @@ impl Zoo {
         let folder = tempfile::tempdir()?;
         let words: Vec<String> = store.split(' ').map(str::to_owned).collect();
         let program = Path::new(crate::KVS);
-        Ok(Self { cluster: Cluster::start(program, &words, 3, folder.path(), Settings::default())?, _folder: folder })
+        Ok(Self {
+            cluster: Cluster::start(
+                program,
+                &words,
+                3,
+                folder.path(),
+                Settings::default(),
+                &kvs_core::catalog::built_in(),
+            )?,
+            _folder: folder,
+        })
     }
 
     fn command(&self, words: &[&str]) -> Command {

@@ -328,7 +328,8 @@ fn start_cluster(store: &str, data: &Path) -> Result<(Server, String)> {
 /// Writes `x`, stops the cluster, damages the nodes, and starts it again.
 fn restart_damaged(store: &str, nodes: &[&str], damage: Damage, data: &Path) -> Result<(Server, String)> {
     let words: Vec<String> = store.split(' ').map(String::from).collect();
-    let cluster = Cluster::start(Path::new(crate::KVS), &words, 3, data, Settings::default())?;
+    let cluster =
+        Cluster::start(Path::new(crate::KVS), &words, 3, data, Settings::default(), &kvs_core::catalog::built_in())?;
     assert!(insist(&cluster.addresses().join(","), "put x 1").starts_with("ok"), "{store}");
     let journals = |node: &str| -> Result<Vec<PathBuf>> {
         let paths = fs::read_dir(data.join(node))?.map(|entry| Ok(entry?.path())).collect::<Result<Vec<_>>>()?;

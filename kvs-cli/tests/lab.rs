@@ -3,12 +3,12 @@
 use std::fs;
 use std::process::Command;
 
-use kvs_labs::{PAXOS, RAFT};
+use kvs_lesson::lab::{PAXOS, RAFT};
 use serde_json::Value;
 
 use crate::KVS;
 
-const SOLVED_PAXOS: &str = include_str!("../../book/labs/tests/solutions/paxos.rs");
+const SOLVED_PAXOS: &str = include_str!("../../kvs-lesson/tests/labs/solutions/paxos.rs");
 
 /// Grades texts as the files `0.rs`, `1.rs`, …. Returns the exit code, and the output followed by the errors.
 fn grade(arguments: &str, texts: &[&str]) -> (i32, String) {

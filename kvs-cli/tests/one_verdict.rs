@@ -3,12 +3,12 @@
 
 use std::env;
 use std::process::{Command, ExitCode};
+use std::sync::LazyLock;
 
-use kvs_core::catalog;
+use kvs_lesson::library::Library;
+use kvs_lesson::share;
+use kvs_lesson::work::{Dispatcher, Job, Report, Search};
 use kvs_sim::Recording;
-use kvs_web::model::share;
-use kvs_web::model::work::team::Dispatcher;
-use kvs_web::model::work::{Job, Report, Search};
 use kvs_zoo::prelude::*;
 use serde::de::DeserializeOwned;
 
@@ -65,12 +65,19 @@ fn records<const IS_RIGHT: bool>() -> KVSServer<Record<IS_RIGHT>, Gossip, Sticky
     KVSServer::new(Gossip::default(), Sticky)
 }
 
+/// Returns the stores of the book, and two that only this test has.
+fn library() -> &'static Library {
+    static LIBRARY: LazyLock<Library> = LazyLock::new(|| {
+        let right = records::<true>().into_store(StoreInfo::named("records")).unwrap();
+        let wrong = records::<false>().into_store(StoreInfo::named("wrong-records")).unwrap();
+        kvs_book::library().catalog().with([right, wrong]).unwrap().into()
+    });
+    &LIBRARY
+}
+
 fn main() -> ExitCode {
-    let mut stores = kvs_book::stores();
-    stores.push(records::<true>().into_store(StoreInfo::named("records")).unwrap());
-    stores.push(records::<false>().into_store(StoreInfo::named("wrong-records")).unwrap());
     if env::var_os(AS_COMMAND).is_some() {
-        return kvs_cli::main(stores);
+        return kvs_cli::main(library().clone());
     }
     // `cargo test` passes its filters and flags to each test program.
     let selects_others = |word: String| {
@@ -80,7 +87,6 @@ fn main() -> ExitCode {
         eprintln!("one_verdict is not selected");
         return ExitCode::SUCCESS;
     }
-    catalog::install(stores).unwrap();
 
     let raft = KVSServer::<KeyValue, _, _>::new(Raft, Leader);
     let gossip = KVSServer::<Siblings, _, _>::new(Gossip::default(), Sticky);
@@ -108,7 +114,7 @@ fn compare<V, S: Backend<V> + Clone, R: Routing>(
     broken: Option<&str>,
 ) {
     let words: Vec<&str> = words.split(' ').collect();
-    let (mut composed, mut listed) = (store.clone(), catalog::get(words[0]).config());
+    let (mut composed, mut listed) = (store.clone(), library().catalog().get(words[0]).config());
     for (name, value) in words[1..].iter().map(|option| option.split_once('=').unwrap()) {
         composed = composed.option(name, value);
         listed.set(name, value).unwrap();
@@ -166,18 +172,20 @@ fn in_page(run: &Recording, goal: Option<Guarantee>) -> (Verdict, Option<String>
         code: None,
         lab: None,
     };
-    let mut dispatcher = Dispatcher::new(order).unwrap();
+    let mut dispatcher = Dispatcher::new(order, library().catalog()).unwrap();
     let mut jobs: Vec<Job> = (0..3).filter_map(|_| dispatcher.next_job(Vec::new())).collect();
     loop {
         let mut last = None;
         posted(&jobs.pop().expect("the last job gives a verdict"))
-            .execute(&mut None, &mut |report| last = Some(report));
+            .execute(library(), &mut |report| last = Some(report));
         match posted(&last.unwrap()) {
             Report::Simulated(results) => jobs.extend(dispatcher.next_job(results)),
             Report::Nothing(_, text) => {
                 return (Verdict::Passed(text.split(" Not tested").next().unwrap().into()), None);
             }
-            Report::Found(found) => return (Verdict::failed(&share::decode(&found.run).unwrap().0), Some(found.name)),
+            Report::Found(found) => {
+                return (Verdict::failed(&share::decode(&found.run, library().catalog()).unwrap().0), Some(found.name));
+            }
             other => panic!("{other:?}"),
         }
     }

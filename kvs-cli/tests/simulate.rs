@@ -32,10 +32,11 @@ fn stories_run_as_they_say() {
 
 #[test]
 fn every_name_of_a_store_runs_a_story_of_that_store() {
-    for store in catalog::stores() {
+    for store in catalog::built_in().stores() {
         for name in store.other_names.iter().copied().chain([store.name]) {
-            catalog::default_to_built_in();
-            let schedule = kvs_sim::schedule::Schedule::parse(&out(&kvs("run", &[name, "--source"]))).expect("a story");
+            let schedule =
+                kvs_sim::schedule::Schedule::parse(&out(&kvs("run", &[name, "--source"])), &catalog::built_in())
+                    .expect("a story");
             assert_eq!(schedule.config.name(), store.name, "{name}");
             assert!(!schedule.lines.is_empty() && kvs("stores", &[name]).status.success(), "{name}");
         }
@@ -325,7 +326,7 @@ fn search_says_what_it_has_tested_and_fails_if_that_is_nothing() {
     check("hunt", "zoo local\nget x", "FILE --exhaustive", 2, "at least one write");
     check("hunt", "zoo local\nput x=1", "FILE --exhaustive", 0, "has no read");
     check("hunt", "zoo raft\nput x=1", "FILE --exhaustive", 2, "allow more --timers");
-    let silent = include_str!("../../kvs-web/templates/store.rs").replace(".claiming(claim)", "");
+    let silent = include_str!("../../kvs-lesson/templates/store.rs").replace(".claiming(claim)", "");
     std::fs::write(file.with_file_name("silent.rs"), silent).expect("it is written");
     check("hunt", "zoo \"silent.rs\"\nput x=1", "FILE --exhaustive", 2, "no guarantee to test");
     check(

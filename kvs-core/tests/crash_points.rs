@@ -7,13 +7,13 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use kvs_core::storage::engine::{Batch, Change, Engine, ExpectedVersion, Files, Incarnation, KeyRange, Storage};
+use kvs_core::storage::engine::{
+    Batch, Change, EmbeddedDbOptions, Engine, EngineOptions, ExpectedVersion, Files, FlatFileMode, FlatFileOptions,
+    Incarnation, KeyRange, LineFormat, Storage,
+};
 use kvs_process::disk::{CrashFate, Disk, Honesty, StorageFault};
 use kvs_process::model::{Key, Value, Versioned};
 use kvs_process::random::{Choose, Odometer};
-use kvs_process::store::component::engine::{
-    EmbeddedDbOptions, EngineOptions, FlatFileMode, FlatFileOptions, LineFormat,
-};
 
 /// So small that the log becomes a table after a few changes, and tables are merged after a few more.
 const TINY: EmbeddedDbOptions = EmbeddedDbOptions { log_bytes: 120, block_bytes: 40, buffer_bytes: 100, sync: true };

@@ -6,12 +6,12 @@
 
 use std::collections::BTreeMap;
 
-use kvs_core::storage::engine::{Batch, Change, Engine, ExpectedVersion, Incarnation, KeyRange, Storage, StorageError};
+use kvs_core::storage::engine::{
+    Batch, Change, EmbeddedDbOptions, Engine, EngineOptions, ExpectedVersion, FlatFileMode, FlatFileOptions,
+    Incarnation, KeyRange, LineFormat, Storage, StorageError,
+};
 use kvs_process::disk::{Disk, Honesty};
 use kvs_process::model::{Key, Value};
-use kvs_process::store::component::engine::{
-    EmbeddedDbOptions, EngineOptions, FlatFileMode, FlatFileOptions, LineFormat,
-};
 
 /// The expected entries of a store.
 type Map = BTreeMap<Key, Value>;

@@ -9,15 +9,12 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use kvs_core::storage::engine::{
-    Batch, Change, Database, Directory, EmbeddedDbStorage, Engine, ExpectedVersion, Files, InMemoryStorage,
-    Incarnation, KeyRange, Storage, StorageError,
+    Batch, Change, Database, Directory, EmbeddedDbOptions, EmbeddedDbStorage, Engine, EngineOptions, ExpectedVersion,
+    Files, FlatFileMode, FlatFileOptions, InMemoryStorage, Incarnation, KeyRange, LineFormat, Storage, StorageError,
 };
 use kvs_process::disk::{Disk, Honesty, StorageFault};
 use kvs_process::model::{Generation, Key, Value, Version, Versioned};
 use kvs_process::random::{Choose as _, Odometer};
-use kvs_process::store::component::engine::{
-    EmbeddedDbOptions, EngineOptions, FlatFileMode, FlatFileOptions, LineFormat,
-};
 use proptest::prelude::*;
 
 const SMALL: EmbeddedDbOptions = EmbeddedDbOptions { log_bytes: 400, block_bytes: 100, buffer_bytes: 100, sync: true };

@@ -1,8 +1,9 @@
 //! Checks that each message of the built-in stores has a color and a meaning.
 
+use kvs_core::storage::smr::subscriptions;
 use kvs_core::stores::{abd, paxos, primary_backup, rabia, raft};
 use kvs_core::{catalog, gossip};
-use kvs_process::message::{Message, MessageKind, sharding, subscriptions};
+use kvs_process::message::{Message, MessageKind, sharding};
 use strum::VariantNames;
 
 fn names(kinds: &[MessageKind]) -> Vec<&str> {
@@ -20,7 +21,7 @@ fn each_protocol_lists_all_its_kinds() {
         ("raft", raft::Message::VARIANTS),
         ("replicated", gossip::Message::VARIANTS),
     ] {
-        assert_eq!(names(catalog::find(store).unwrap().properties().messages), variants, "{store}");
+        assert_eq!(names(catalog::built_in().get(store).config().protocol.vocabulary().messages), variants, "{store}");
     }
     let common = [subscriptions::Message::VARIANTS, sharding::Message::VARIANTS].concat();
     assert!(names(Message::common_kinds()).ends_with(&common));

@@ -5,18 +5,18 @@ use std::fs;
 use std::path::Path;
 
 use kvs_core::catalog;
-use kvs_core::catalog::options;
 
 /// Returns the list of all options, in Markdown.
 fn list_of_options() -> String {
-    let stores = catalog::stores();
+    let catalog = catalog::built_in();
+    let stores = catalog.stores();
     let mut list = String::from(
         "# Options\n\nThese names work in links, in schedules and in the attribute `options`, such as `replicas=5 \
          loss=10%`. An option without a store applies only together with other options. An option that would \
          have no effect is refused; a need counts only in stores that have the option that it names.\n",
     );
     let (mut groups, mut listed): (Vec<(&str, String)>, _) = (Vec::new(), BTreeSet::new());
-    for option in options().filter(|option| listed.insert((option.name, option.help))) {
+    for option in catalog::built_in().options().into_iter().filter(|option| listed.insert((option.name, option.help))) {
         let with = stores.iter().filter_map(|store| {
             let found = store.config().options().find(|(each, _)| (each.name, each.help) == (option.name, option.help));
             Some((store.name, found?.1.to_string()))

@@ -4,12 +4,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use kvs_core::storage::smr::{ENTRY_OVERHEAD, KVStoreSMR, SnapshotError, room};
+use kvs_core::storage::smr::{
+    Batches, ENTRY_OVERHEAD, Eviction, Expiry, KVStoreConfig, KVStoreSMR, SnapshotError, Touch, room,
+};
 use kvs_process::model::{
     BatchData, BatchOperation, BatchResult, Cause, ChangeNotification, ChangePosition, KVStoreError, Key,
     PublishedChange, Queued, SubscriptionId, Value,
 };
-use kvs_process::store::component::smr::{Batches, Eviction, Expiry, KVStoreConfig, Touch};
 use kvs_process::time::{Span, Time};
 use proptest::prelude::*;
 

@@ -4,10 +4,9 @@
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
-use kvs_sim::moves::Action;
-use kvs_sim::puzzle::{Attempt, Hint, Puzzle, Turn};
+use kvs_sim::Recording;
+use kvs_sim::schedule::Front;
 use kvs_sim::story::{Culprit, Report};
-use kvs_sim::{Fate, Recording};
 
 use crate::command::Command;
 use crate::figure::{self, Circle, Controls, Drawing, Moves, Tone, View};
@@ -33,40 +32,6 @@ pub struct Board {
 }
 
 impl Board {
-    /// The attributes of the buttons in its picture. The value of each is an index.
-    pub const BUTTONS: [&str; 4] = ["data-deliver", "data-exchange", "data-offer", "data-more"];
-
-    /// Returns the figure on which a puzzle is played. That of a disk has no place for messages that wait.
-    pub fn figure_of(Puzzle { front, config, .. }: &Puzzle) -> Figure {
-        let has_messages = config.servers > 1 || front.network.holds_clients(config);
-        if front.figure == Some(Figure::Disk) && !has_messages { Figure::Disk } else { Figure::Time }
-    }
-
-    /// Returns the board of a reader's attempt, at the moment that is shown.
-    pub fn of_attempt(attempt: &Attempt) -> Self {
-        let (front, play) = (&attempt.puzzle().front, attempt.play());
-        let instants: Vec<Time> = attempt.story().steps.iter().map(|step| step.at.time).collect();
-        let hinted = if let Some(Hint::Move(action, _)) = attempt.hint() { Some(action.clone()) } else { None };
-        let is_locked = attempt.caption().is_some();
-        let controls = Controls { inbox: attempt.inbox(), offers: attempt.offers(), hinted, turned: None, is_locked };
-        let moves = Moves {
-            instants: instants.clone(),
-            set_up: attempt.set_up(),
-            shows_people: front.shows_people || play.network().holds_clients(play.runner().config()),
-            controls: (attempt.is_open() || is_locked).then_some(controls),
-        };
-        Self {
-            recording: play.runner().recording().clone(),
-            figure: Self::figure_of(attempt.puzzle()),
-            circle: attempt.culprit().and_then(|culprit| circle(culprit, &instants, attempt.is_repelled())),
-            instants,
-            shown: attempt.shown().moves().len(),
-            card: front.card.clone(),
-            hidden: front.hidden.clone(),
-            moves: Some(moves),
-        }
-    }
-
     /// Returns the board of a run in real time, after `shown` of its steps, which end at these instants.
     pub fn of_steps(recording: Recording, instants: Vec<Time>, culprit: Option<Culprit>, shown: usize) -> Self {
         let circle = culprit.and_then(|culprit| circle(culprit, &instants, false));
@@ -80,6 +45,23 @@ impl Board {
             circle,
             moves: None,
         }
+    }
+
+    /// Returns the board of a run that is made of moves, after `shown` of them.
+    pub fn of_moves(recording: Recording, moves: Moves, shown: usize) -> Self {
+        Self { moves: Some(moves.clone()), ..Self::of_steps(recording, moves.instants, None, shown) }
+    }
+
+    /// Returns it as the header of a scene directs, on this figure.
+    #[must_use]
+    pub fn directed_by(self, front: &Front, figure: Figure) -> Self {
+        Self { figure, card: front.card.clone(), hidden: front.hidden.clone(), ..self }
+    }
+
+    /// Returns it with a circle at the step in which the run goes wrong, or in which a rule now prevents that.
+    #[must_use]
+    pub fn circling(self, culprit: Option<Culprit>, is_prevented: bool) -> Self {
+        Self { circle: culprit.and_then(|culprit| circle(culprit, &self.instants, is_prevented)), ..self }
     }
 
     /// Returns the board of a report after `shown` of its steps. None if it has no steps.
@@ -112,20 +94,6 @@ impl Board {
     /// Returns the moves that the reader can make.
     pub fn controls(&self) -> Option<&Controls> {
         self.moves.as_ref()?.controls.as_ref()
-    }
-
-    /// Returns the turn of one of the [buttons](Self::BUTTONS). That for more messages only changes the picture.
-    pub fn press(&mut self, attribute: &str, index: usize) -> Option<Turn> {
-        let Controls { inbox, offers, .. } = self.controls()?;
-        match attribute {
-            "data-deliver" => Some(Turn::Move(Action::Message(Fate::Deliver, inbox.get(index)?.name.clone()))),
-            "data-exchange" => Some(Turn::Exchange(inbox.get(index)?.name.clone())),
-            "data-offer" => Some(Turn::Move(offers.get(index)?.action.clone())),
-            _ => {
-                self.turn_inbox(NodeId(u32::try_from(index).ok()?));
-                None
-            }
-        }
     }
 
     /// Shows the next page of a node's inbox.

@@ -2,7 +2,7 @@
 //!
 //! A [`Player`](player::Player) holds a run at a moment, with as much of its past as the figures show.
 //! [`stage`] draws its people, servers and messages, and [`figure`] one idea of it: the logs, the votes, the ring, and
-//! so on. A [`scene`] is a schedule as an author directs it. A [`report`] shows a run that fails as one HTML page.
+//! so on. A [`report`] shows a run that fails as one HTML page.
 //! A [`board`] is the picture of a puzzle or a failure, and [`order`] makes a game of a run's history.
 
 // `wasm-pack test` selects this crate, too, but its tests are native.
@@ -19,7 +19,6 @@ pub mod markup;
 pub mod order;
 pub mod player;
 pub mod report;
-pub mod scene;
 mod selection;
 pub mod stage;
 mod text;

@@ -3,7 +3,6 @@
 use std::fs;
 use std::path::Path;
 
-use kvs_core::catalog;
 use kvs_draw::command::Command;
 use kvs_draw::figure::{Drawing, View, draw, to_svg};
 use kvs_draw::markup::Element;
@@ -13,7 +12,8 @@ use kvs_process::time::Time;
 use kvs_sim::check::play;
 use kvs_sim::schedule::Schedule;
 
-use crate::support::parse_schedule;
+use crate::drawing::{attribute, extent, misfits_in, parts, texts};
+use crate::support::{catalog, parse_schedule};
 
 const SCENES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../book/src/scenes");
 const RUNS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/runs");
@@ -52,50 +52,6 @@ fn wide(figure: Figure, player: &Player) -> Drawing {
     draw(figure, player, &View::new(780.0, 290.0))
 }
 
-pub(crate) fn attribute<'a>(element: &'a Element, name: &str) -> &'a str {
-    element.attributes.iter().find(|(known, _)| *known == name).map_or("", |(_, value)| value)
-}
-
-pub(crate) fn parts(drawing: &Drawing) -> impl Iterator<Item = &Element> {
-    drawing.root.children.iter().flat_map(|layer| &layer.children)
-}
-
-/// Returns the texts that have a class, or all texts.
-pub(crate) fn texts<'a>(drawing: &'a Drawing, class: &str) -> Vec<&'a str> {
-    let found = parts(drawing).filter(|part| part.tag == "text" && attribute(part, "class").contains(class));
-    found.map(|text| text.text.as_str()).collect()
-}
-
-/// The widths of the characters from space to tilde in Helvetica and Arial, in thousandths of the font size.
-#[rustfmt::skip]
-const WIDTHS: [u16; 95] = [
-    278, 278, 355, 556, 556, 889, 667, 191, 333, 333, 389, 584, 278, 333, 278, 278, 556, 556, 556, 556, 556, 556, 556,
-    556, 556, 556, 278, 278, 584, 584, 584, 556, 1015, 667, 667, 722, 722, 667, 611, 778, 722, 278, 500, 667, 556, 833,
-    722, 778, 667, 778, 722, 667, 611, 722, 667, 944, 667, 667, 611, 278, 278, 278, 469, 556, 333, 556, 556, 500, 556,
-    556, 278, 556, 556, 222, 222, 500, 222, 833, 556, 556, 556, 556, 333, 500, 278, 556, 500, 722, 500, 500, 500, 334,
-    260, 334, 584,
-];
-
-/// Returns the width of a text that isn't bold, in ems.
-pub(crate) fn regular_width(text: &str) -> f64 {
-    text.chars().map(|character| f64::from(*WIDTHS.get(character as usize - 32).unwrap_or(&850)) / 1_000.0).sum()
-}
-
-/// Returns the left and right edge and the baseline of a text.
-fn extent(text: &Element) -> [f64; 3] {
-    let [x, y] = ["x", "y"].map(|name| attribute(text, name).parse::<f64>().unwrap());
-    // Bold letters are about 7 % wider.
-    let sizes = [("f-large", 19.0 * 1.07), ("f-strong", 13.0 * 1.07), ("f-bold", 11.5 * 1.07), ("f-small", 10.5)];
-    let size = sizes.iter().find(|(class, _)| attribute(text, "class").contains(class)).map_or(12.0, |(_, size)| *size);
-    let width = regular_width(&text.text) * size;
-    let left = match attribute(text, "text-anchor") {
-        "start" => x,
-        "middle" => x - width / 2.0,
-        _ => x - width,
-    };
-    [left, left + width, y]
-}
-
 /// Returns the texts that leave their figure or overlap, in all figures, on a phone and in a book.
 fn misfits(what: &str, player: &Player, hidden: &[String]) -> Vec<String> {
     let mut found = Vec::new();
@@ -103,22 +59,6 @@ fn misfits(what: &str, player: &Player, hidden: &[String]) -> Vec<String> {
         let drawing = draw(figure, player, &View { hidden, ..View::new(width, 270.0) });
         assert!(drawing.description.len() > figure.title().len(), "{what}, {figure:?}");
         found.extend(misfits_in(&drawing, width).iter().map(|it| format!("{what}, {figure:?}, {width} px: {it}")));
-    }
-    found
-}
-
-pub(crate) fn misfits_in(drawing: &Drawing, width: f64) -> Vec<String> {
-    let texts: Vec<_> = parts(drawing).filter(|part| part.tag == "text").map(|it| (&it.text, extent(it))).collect();
-    let mut found = Vec::new();
-    for (index, (text, [left, right, y])) in texts.iter().enumerate() {
-        if *left < 0.0 || *right > width || *y < 9.0 || *y > drawing.height {
-            found.push(format!("`{text}` is outside, at {left}, {y}"));
-        }
-        for (other, [from, to, baseline]) in &texts[..index] {
-            if left < to && from < right && (y - baseline).abs() < 12.0 {
-                found.push(format!("`{text}` overlaps `{other}`"));
-            }
-        }
     }
     found
 }
@@ -145,7 +85,7 @@ fn no_text_overlaps_another_or_leaves_a_figure_in_any_scene_or_scenario() {
 
 #[test]
 fn every_figure_fits_for_every_store_also_when_rewound() {
-    for store in catalog::stores() {
+    for store in catalog().stores() {
         assert_fits(store.name, &run_on_page(&format!("zoo {}", store.name)));
         let mut player = run_on_page(&format!("zoo {}\ntraffic every 100ms\nrun 2s", store.name));
         assert_fits(store.name, &player);
@@ -349,7 +289,7 @@ fn given_names_survive_printing() {
 
 #[test]
 fn the_messages_of_every_store_have_their_own_look() {
-    for store in catalog::stores() {
+    for store in catalog().stores() {
         let player = run(&format!("zoo {}\ntraffic every 100ms\nrun 2s", store.name));
         for entry in player.trace() {
             if let kvs_sim::TraceEvent::Sent { message, .. } = &entry.what
@@ -364,9 +304,9 @@ fn the_messages_of_every_store_have_their_own_look() {
 
 #[test]
 fn the_log_of_a_users_store_is_drawn() {
-    let file = include_str!("../../kvs-web/templates/followers.rs");
+    let file = include_str!("../../kvs-lesson/templates/followers.rs");
     let store = kvs_interpreter::load("followers.rs", file).unwrap();
-    let player = played(&Schedule::parse_for("put x=1 expect ok\nrun 500ms", store.config()).unwrap());
+    let player = played(&Schedule::parse_for("put x=1 expect ok\nrun 500ms", &store.config()).unwrap());
     let description = wide(Figure::Logs, &player).description;
     assert!(description.contains("S2, follower, term 1; 1: put x=1, committed"), "{description}");
 }

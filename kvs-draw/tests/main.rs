@@ -3,12 +3,11 @@
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "tests may panic")]
 #![cfg(not(target_arch = "wasm32"))]
 
-mod board;
+#[path = "../../tests/support/drawing.rs"]
+mod drawing;
 mod figures;
 mod numbers;
-mod order;
 mod player;
 mod stage;
-mod stills;
 #[path = "../../tests/support/schedule.rs"]
 mod support;

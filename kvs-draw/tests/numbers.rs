@@ -10,7 +10,8 @@ use kvs_process::store::Figure;
 use kvs_process::time::Time;
 use kvs_sim::world::World;
 
-use crate::figures::{attribute, parts, played, run, run_on_page, saved, texts};
+use crate::drawing::{attribute, parts, texts};
+use crate::figures::{played, run, run_on_page, saved};
 
 fn roomy(figure: Figure, player: &Player) -> Drawing {
     draw(figure, player, &View::new(1_000.0, 400.0))

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use kvs_core::catalog;
 use kvs_draw::command::{Command, Speed};
 use kvs_draw::keyspace::Keyspace;
 use kvs_draw::player::Player;
@@ -15,8 +14,10 @@ use kvs_process::time::{Span, Time};
 use kvs_sim::{Fate, History, Input, Links, Recording, Replay, Trace, TraceEntry, TraceEvent};
 use proptest::prelude::*;
 
+use crate::support::catalog;
+
 fn player(kind: usize) -> Player {
-    Player::new(Recording::new(catalog::stores()[kind].config(), 7))
+    Player::new(Recording::new(catalog().stores()[kind].config(), 7))
 }
 
 fn put(client: u32, value: &str) -> Command {
@@ -59,7 +60,7 @@ fn check(player: &Player) {
 
 #[test]
 fn a_step_back_reverts_an_event_and_a_step_forward_repeats_it() {
-    for (kind, store) in catalog::stores().iter().enumerate() {
+    for (kind, store) in catalog().stores().iter().enumerate() {
         let mut player = player(kind);
         apply(&mut player, put(store.config().servers, "x"));
         let mut seen = vec![look(&player)];
@@ -167,7 +168,7 @@ proptest! {
 
 #[test]
 fn the_ring_marks_keys_moved_by_the_current_shard_map() {
-    let config = catalog::find("sharded").expect("it is in the catalog").config();
+    let config = catalog().find("sharded").expect("it is in the catalog").config();
     let first = config.first_map();
     let mut player = Player::new(Recording::new(config, 7));
     let seconds = |seconds: u64| Command::Seek(Time::from_us(seconds * 1_000_000));

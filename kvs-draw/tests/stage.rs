@@ -1,6 +1,5 @@
 //! The stage: what it shows is what has happened, and all of it can be read.
 
-use kvs_core::catalog;
 use kvs_draw::command::Command;
 use kvs_draw::markup::Element;
 use kvs_draw::player::Player;
@@ -8,7 +7,9 @@ use kvs_draw::stage::{Direction, Interaction, Point, Segment, Stage};
 use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};
 
-use crate::figures::{attribute, regular_width, run, run_on_page};
+use crate::drawing::{attribute, regular_width};
+use crate::figures::{run, run_on_page};
+use crate::support::catalog;
 
 /// The sizes of a stage on a phone, in a chapter, and on a store's page.
 const SIZES: [(f64, f64); 3] = [(356.0, 400.0), (748.0, 380.0), (870.0, 510.0)];
@@ -86,7 +87,7 @@ pub(crate) fn misfits(player: &Player, direction: &Direction) -> Vec<String> {
 #[test]
 fn no_text_overlaps_another_or_leaves_the_stage_in_any_store() {
     let mut found = Vec::new();
-    for store in catalog::stores().iter().map(|store| store.name).chain(["paxos roles=together"]) {
+    for store in catalog().stores().iter().map(|store| store.name).chain(["paxos roles=together"]) {
         let last =
             run(&format!("zoo {store}")).names().iter().filter(|it| !it.starts_with('C')).last().unwrap().to_owned();
         let mut player =

@@ -10,11 +10,10 @@ use kvs_check::transactions::CommitStatus;
 use kvs_process::data::SortedMap;
 use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{
-    BatchData, BatchOperation, BatchResult, KVSOperation, KVSResponse, KVStoreError, Key, Keyless, OperationOf,
-    Outcome, Value, Version, Versioned, Workload,
+    BatchData, BatchOperation, BatchResult, KVSOperation, KVSResponse, KVStoreError, Key, Keyless, ObjectModel,
+    OperationKind, OperationOf, Outcome, Value, Version, Versioned, Workload,
 };
-use kvs_process::store::component::smr::Eviction;
-use kvs_process::store::{ClusterConfig, StorageOptions};
+use kvs_process::store::ClusterConfig;
 
 use crate::check::observed::{Access, transactions};
 use crate::{Ended, History, HistoryEvent, Operation};
@@ -28,7 +27,8 @@ use crate::{Ended, History, HistoryEvent, Operation};
 /// {:process 0, :type :ok, :f :put, :key "k", :value "v", :time 21000000, :index 1}
 /// ```
 ///
-/// - The first line is a comment. It names the model with which `kvs_check::foreign` checks the history.
+/// - The first line is a comment. It names the model with which `kvs_check::foreign` checks the history. An
+///   object without a model has no such line.
 /// - Operations that the model lacks are left out if they change no value: moves, and what the store can only refuse.
 /// - For a counter or a set, `:f` is `:add` or `:read`, which returns a number or a vector.
 /// - `:f` is `:put`, `:get` or `:delete`. The `:value` of a completed get is `nil`, a string, or a vector of concurrent
@@ -47,7 +47,9 @@ use crate::{Ended, History, HistoryEvent, Operation};
 /// - `:time` is in nanoseconds.
 pub fn jepsen(out: &mut impl fmt::Write, config: &ClusterConfig, history: &History) -> fmt::Result {
     let model = model(config);
-    writeln!(out, "{MODEL_COMMENT}{model}")?;
+    if let Some(model) = model {
+        writeln!(out, "{MODEL_COMMENT}{model}")?;
+    }
     if config.has_transactions() {
         return write_transactions(out, history);
     }
@@ -55,11 +57,11 @@ pub fn jepsen(out: &mut impl fmt::Write, config: &ClusterConfig, history: &Histo
     for event in history.events() {
         let (operation, ended) = look_up(history, *event);
         let function = match operation.op() {
-            KVSOperation::Get(_) if config.has_cas() => "read",
-            KVSOperation::Put(..) if config.has_cas() => "write",
+            KVSOperation::Get(_) if config.takes(OperationKind::CompareAndSet) => "read",
+            KVSOperation::Put(..) if config.takes(OperationKind::CompareAndSet) => "write",
             op => name(op),
         };
-        if !is_of(model, function, operation.op()) && !has_used_values(operation) {
+        if !model.is_none_or(|model| is_of(model, function, operation.op())) && !has_used_values(operation) {
             continue;
         }
         let client = operation.id.client;
@@ -80,7 +82,9 @@ pub fn jepsen(out: &mut impl fmt::Write, config: &ClusterConfig, history: &Histo
 fn is_of(model: ModelName, function: &str, op: &KVSOperation) -> bool {
     match op {
         KVSOperation::Put(..) if model == ModelName::Versioned => false,
-        KVSOperation::Keyless(Keyless::Add(amount)) if model == ModelName::Counter => whole(amount).is_some(),
+        KVSOperation::Keyless(Keyless::Update { argument: amount, .. }) if model == ModelName::Counter => {
+            whole(amount).is_some()
+        }
         _ => model.has(function),
     }
 }
@@ -154,19 +158,27 @@ fn request(name: &str, key: &Key, value: Datum) -> Datum {
     Datum::List([keyword(name), text(key.as_str()), value].into())
 }
 
-fn model(config: &ClusterConfig) -> ModelName {
-    match config.workload() {
-        Workload::Set => ModelName::Set,
-        Workload::Counter => ModelName::Counter,
-        Workload::Map => match config.storage {
-            _ if config.has_transactions() => ModelName::RwRegister,
-            _ if config.has_cas() => ModelName::CasRegister,
-            StorageOptions::Versioned(_) => ModelName::Versioned,
-            StorageOptions::Smr(smr) if smr.eviction == Eviction::None => ModelName::Store,
-            StorageOptions::Smr(_) => ModelName::Cache,
-            _ => ModelName::Map,
-        },
+/// Returns the model against which a store's history can be checked. An object may have none.
+fn model(config: &ClusterConfig) -> Option<ModelName> {
+    if let Some(object) = config.workload().object() {
+        return object.model.map(|model| match model {
+            ObjectModel::Set => ModelName::Set,
+            ObjectModel::Counter => ModelName::Counter,
+        });
     }
+    Some(if config.has_transactions() {
+        ModelName::RwRegister
+    } else if config.takes(OperationKind::CompareAndSet) {
+        ModelName::CasRegister
+    } else if config.takes(OperationKind::ConditionalPut) {
+        ModelName::Versioned
+    } else if config.values.evicts() {
+        ModelName::Cache
+    } else if config.takes(OperationKind::Command) {
+        ModelName::Store
+    } else {
+        ModelName::Map
+    })
 }
 
 /// Writes a call, or a return if `ended` is given.
@@ -191,9 +203,11 @@ fn write_event(
         Some(Outcome::Ok(response)) => Some(response),
         _ => None,
     };
-    let (op, counts) = (operation.op(), workload == Workload::Counter);
+    let (op, counts) = (operation.op(), workload.model() == Some(ObjectModel::Counter));
     let value = match op {
-        KVSOperation::Keyless(Keyless::Add(amount)) if counts => whole(amount).unwrap_or(Datum::Nil),
+        KVSOperation::Keyless(Keyless::Update { argument: amount, .. }) if counts => {
+            whole(amount).unwrap_or(Datum::Nil)
+        }
         KVSOperation::Keyless(Keyless::Read) => match response {
             Some(KVSResponse::GetResult { values, .. }) if counts => {
                 values.first().and_then(whole).unwrap_or_else(|| found(values))
@@ -215,7 +229,7 @@ fn write_event(
     writeln!(out, ", :time {}, :index {index}}}", u128::from(time.as_us()) * 1_000)
 }
 
-fn name<B>(op: &OperationOf<B>) -> &'static str {
+fn name<B>(op: &OperationOf<B>) -> &str {
     match op {
         OperationOf::Put(..) | OperationOf::PutIf(..) => "put",
         OperationOf::Get(_) => "get",
@@ -229,7 +243,7 @@ fn name<B>(op: &OperationOf<B>) -> &'static str {
         OperationOf::Size => "size",
         OperationOf::Batch(_) => "batch",
         OperationOf::Cas(..) => "cas",
-        OperationOf::Keyless(Keyless::Add(_)) => "add",
+        OperationOf::Keyless(Keyless::Update { verb, .. }) => verb.as_str(),
         OperationOf::Keyless(Keyless::Read) => "read",
         OperationOf::Transaction(TransactionOp::Commit) => "commit",
         OperationOf::Move(_) => "move",
@@ -270,7 +284,7 @@ fn value(op: &KVSOperation, response: Option<&KVSResponse>) -> Datum {
         (_, Some(KVSResponse::Items(items) | KVSResponse::All { items, .. })) => {
             Datum::Map(items.iter().map(|item| (text(item.key.as_str()), found(&item.values))).collect())
         }
-        (KVSOperation::Keyless(Keyless::Add(value)), _) => text(value.as_str()),
+        (KVSOperation::Keyless(Keyless::Update { argument: value, .. }), _) => text(value.as_str()),
         (KVSOperation::MGet(keys), _) => Datum::Map(keys.iter().map(|key| (text(key.as_str()), Datum::Nil)).collect()),
         (KVSOperation::GetAll, _) => Datum::Map(Vec::new()),
         (KVSOperation::Batch(commands), response) => {

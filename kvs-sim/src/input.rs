@@ -323,8 +323,8 @@ pub enum Refusal {
     /// The store does not support subscriptions.
     #[error("clients can't subscribe to changes in this store")]
     NoNotifications,
-    /// The store keeps a set or a counter, which has no such operation.
-    #[error("this store keeps a counter or a set: use `add` and `read`")]
+    /// The store keeps one object, which has no such operation.
+    #[error("this store keeps one object, such as a set: use its own requests, such as `add` and `read`")]
     NoKeys,
     /// The servers don't take compare-and-set.
     #[error("this store has no compare-and-set")]

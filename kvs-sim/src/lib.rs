@@ -8,7 +8,7 @@
 //! use kvs_sim::{Recording, Sim};
 //!
 //! // A run is a value: a configuration, a seed, and the user's inputs with their times.
-//! let store = catalog::find("replicated").expect("it is in the catalog");
+//! let store = catalog::built_in().get("replicated");
 //! let recording = Recording::new(store.config(), 42);
 //! let mut sim = Sim::new(&recording.config, recording.seed, &mut ());
 //! while sim.world().now() < Time::from_us(1_000_000) && sim.step(&mut ()) {}
@@ -25,7 +25,7 @@
 //! A [`schedule`] is a run as text. [`check`] judges runs and explains what broke. [`explore`] makes random runs, and a
 //! [`search`] tries them until one fails. [`edit`] changes a run so that it keeps its meaning, and [`shrink`] makes one
 //! smaller while it still fails. [`moves`] reduces it to single deliveries and timeouts, and a [`story`] tells it in a
-//! few steps. In a [`puzzle`], a reader makes such moves by hand.
+//! few steps.
 
 #![no_std]
 // `wasm-pack test` selects this crate, too, but its tests are native.
@@ -46,7 +46,6 @@ mod history;
 mod input;
 mod manual;
 pub mod moves;
-pub mod puzzle;
 mod recording;
 mod runner;
 pub mod schedule;

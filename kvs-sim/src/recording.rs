@@ -2,13 +2,12 @@ use alloc::vec::Vec;
 
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
-use serde::{Deserialize, Serialize};
 
 use crate::world::{Moment, Observer};
 use crate::{Input, Refusal, Sim};
 
 /// All that is needed to repeat a run.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Recording {
     /// The store and its environment.
     pub config: ClusterConfig,

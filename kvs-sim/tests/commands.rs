@@ -4,21 +4,19 @@
 use std::sync::Arc;
 
 use kvs_check::{Budget, Verdict};
-use kvs_core::catalog;
 use kvs_core::consensus::FOREIGN_SNAPSHOT;
 use kvs_core::storage::Machine;
-use kvs_core::storage::smr::KVStoreSMR;
+use kvs_core::storage::smr::{Batches, Eviction, KVStoreConfig, KVStoreSMR};
 use kvs_process::data::encode;
 use kvs_process::message::{Message, Return};
 use kvs_process::model::{
-    BatchOperation, BatchResult, ClientId, CustomOp, KVSOperation, KVSResponse, KVStoreError, Key, MachineState,
-    Outcome, Request, RequestId, Seen, StateMachine, Value, VectorClock, from_op,
+    BatchOperation, BatchResult, ClientId, CustomOp, KVSOperation, KVSResponse, KVStoreError, Key, KeyValue,
+    MachineState, OperationKind, Outcome, Request, RequestId, Seen, StateMachine, Value, VectorClock, from_op,
 };
 use kvs_process::process::{Clocks, Effect, Event, Host, NodeId};
 use kvs_process::random::{Purpose, Random, Stream};
-use kvs_process::store::component::smr::{Batches, Eviction, KVStoreConfig};
 use kvs_process::store::invariant::WorldEvent;
-use kvs_process::store::{ClusterConfig, Guarantee, Role, StorageOptions};
+use kvs_process::store::{ClusterConfig, Guarantee, Role};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Judge, Run, play};
 use kvs_sim::world::Observer;
@@ -26,7 +24,7 @@ use kvs_sim::{History, Input, Runner, Sim};
 use proptest::prelude::*;
 use serde::{Deserialize, Serialize};
 
-use crate::support::parse_schedule;
+use crate::support::{catalog, parse_schedule};
 
 fn key(name: &str) -> Key {
     Key::new(name).expect("short")
@@ -136,9 +134,11 @@ fn server_refuses_to_start_on_the_disk_of_another_machine() {
         let mut runner = Runner::new(outcome.recording, &mut ());
         runner.advance_to(outcome.end, &mut ());
 
-        let mut other = schedule.config;
-        other.storage =
-            if other.smr().is_some() { StorageOptions::Core } else { StorageOptions::Smr(KVStoreConfig::default()) };
+        let other = if schedule.config.takes(OperationKind::Command) {
+            schedule.config.with_values(KeyValue::default())
+        } else {
+            schedule.config.with_values(KVStoreConfig::default())
+        };
         let mut nodes = other.build();
         let me =
             other.server_ids().find(|server| matches!(other.role(*server), Role::Server | Role::Replica)).expect(store);
@@ -184,7 +184,7 @@ fn command_that_cannot_be_decoded_is_refused() {
 
 #[test]
 fn simple_stores_refuse_state_machine_operations() {
-    let config = catalog::find("local").expect("a store").config();
+    let config = catalog().find("local").expect("a store").config();
     let sim = Sim::new(&config, 1, &mut ());
     for op in [KVSOperation::Size, KVSOperation::Clear, batch(&[set("a", "1")]), KVSOperation::Exists(key("a"))] {
         let call = kvs_process::message::Call { op, to: None };
@@ -270,8 +270,8 @@ fn snapshots_round_trip_with_and_without_compression() {
 // ---- the linearizability checker
 
 fn cluster_with(smr: KVStoreConfig) -> ClusterConfig {
-    let local = catalog::find("local").expect("a store").config();
-    ClusterConfig { storage: StorageOptions::Smr(smr), clients: 4, ..local }
+    let local = catalog().find("local").expect("a store").config();
+    ClusterConfig { clients: 4, ..local.with_values(smr) }
 }
 
 /// A history under construction, with its clock.

@@ -2,13 +2,12 @@
 //!
 //! `KVS_EFFORT=long` makes ten times as many runs.
 
-use kvs_core::catalog;
 use kvs_sim::explore::Target;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::search::{Limits, Search, Verdict};
 
 use crate::effort::effort;
-use crate::support::parse_schedule;
+use crate::support::{catalog, parse_schedule};
 
 /// Stores whose options bring in code that the defaults don't run.
 const VARIANTS: [&str; 22] = [
@@ -55,7 +54,7 @@ fn assert_pass<'a>(stores: impl IntoIterator<Item = &'a str>, runs: u32) {
 }
 
 fn built_in() -> impl Iterator<Item = &'static str> {
-    catalog::stores().iter().map(|store| store.name)
+    catalog().stores().iter().map(|store| store.name)
 }
 
 #[test]

@@ -1,7 +1,6 @@
 //! Tests the searches: a counterexample must replay, and a shrunk one must be minimal.
 
 use kvs_check::{Budget, Verdict};
-use kvs_core::catalog;
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
@@ -13,10 +12,10 @@ use kvs_sim::explore::{Counterexample, Hunt, first_violation, shrink};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::{Input, Recording, Runner};
 
-use crate::support::parse_schedule;
+use crate::support::{catalog, parse_schedule};
 
 fn config(name: &str, options: &[(&str, &str)]) -> ClusterConfig {
-    let mut config = catalog::find(name).expect("it is in the catalog").config();
+    let mut config = catalog().find(name).expect("it is in the catalog").config();
     for (name, value) in options {
         config.set(name, value).unwrap_or_else(|error| panic!("{error}"));
     }

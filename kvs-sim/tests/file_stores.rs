@@ -2,11 +2,11 @@
 
 use std::sync::Once;
 
-use kvs_core::catalog;
+use crate::support::catalog;
 
 const FILES: [(&str, &str); 2] = [
     ("dynamo.rs", include_str!("../../book/src/scenes/quorums/dynamo.rs")),
-    ("followers.rs", include_str!("../../kvs-web/templates/followers.rs")),
+    ("followers.rs", include_str!("../../kvs-lesson/templates/followers.rs")),
 ];
 
 /// Lets schedules name these files after `zoo`.
@@ -14,7 +14,7 @@ pub(crate) fn load() {
     static LOADED: Once = Once::new();
     LOADED.call_once(|| {
         for (name, text) in FILES {
-            catalog::add(kvs_interpreter::load(name, text).unwrap_or_else(|error| panic!("{name}: {error}")));
+            catalog().add(kvs_interpreter::load(name, text).unwrap_or_else(|error| panic!("{name}: {error}")));
         }
     });
 }

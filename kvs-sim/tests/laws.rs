@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use kvs_core::catalog;
 use kvs_core::lattice::{DomPair, LwwWrapper, SetUnion};
 use kvs_process::message::Traffic;
 use kvs_process::model::{BrokenLaw, Key, Merge, ReplicaId, Stored, VectorClock, check_laws};
@@ -11,9 +10,11 @@ use kvs_process::status::StorageRef;
 use kvs_process::time::{Span, Time};
 use kvs_sim::{Input, Recording, Replay};
 
+use crate::support::catalog;
+
 /// Returns the distinct states of each key that replicas reach while clients write over slow links.
 fn reached(values: &str) -> Vec<Vec<Stored>> {
-    let mut config = catalog::find("replicated").expect("a store").config();
+    let mut config = catalog().find("replicated").expect("a store").config();
     for (name, value) in [("values", values), ("clients", "3"), ("latency-max", "400ms"), ("loss", "10%")] {
         config.set(name, value).expect("an option");
     }

@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use kvs_check::Budget;
 use kvs_check::linearizable::Linearizability;
 use kvs_check::model::{Access, Modification, Observed, StoreModel, StoreOp};
-use kvs_core::catalog;
 use kvs_process::model::{KVSOperation, Key, Outcome, Value};
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{ClusterConfig, Guarantee};
@@ -17,7 +16,7 @@ use kvs_sim::explore::Hunt;
 use kvs_sim::world::Observer;
 use kvs_sim::{History, HistoryEvent, Replay};
 
-use crate::support::parse_schedule;
+use crate::support::{catalog, parse_schedule};
 
 /// Runs both checkers, and records the operation at which each of them first finds a wrong reply.
 struct Both {
@@ -116,7 +115,7 @@ fn finds_the_same_first_wrong_reply_as_a_full_search() {
         ("replicated", &[("values", "lww")]),
         ("replicated", &[("values", "lww"), ("replicas", "2"), ("latency-max", "400ms")]),
     ] {
-        let mut config = catalog::find(store).expect("a store").config();
+        let mut config = catalog().find(store).expect("a store").config();
         for (name, value) in options {
             config.set(name, value).expect("an option");
         }

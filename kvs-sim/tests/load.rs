@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use kvs_core::catalog;
 use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
@@ -10,7 +9,7 @@ use kvs_process::time::{Span, Time};
 use kvs_sim::explore::load_curve::{Capacity, LoadPoint, capacity, measure, with_service_times};
 use kvs_sim::{History, Operation, Replay};
 
-use crate::support::parse_schedule;
+use crate::support::{catalog, parse_schedule};
 
 fn run(text: &str) -> History {
     let outcome = parse_schedule(text).expect("it parses").run(&mut ());
@@ -83,7 +82,7 @@ fn share_of_the_busiest(config: &ClusterConfig, history: &History) -> u64 {
 #[test]
 fn most_requests_a_second_follow_from_the_service_time_and_the_busiest_shard() {
     for (name, shards) in [("local", 1), ("sharded", 3), ("sharded", 6)] {
-        let mut config = catalog::find(name).expect("a store").config();
+        let mut config = catalog().find(name).expect("a store").config();
         config.set("request-time", "5ms").expect("an option");
         if shards > 1 {
             config.set("shards", &shards.to_string()).expect("an option");
@@ -102,7 +101,7 @@ fn most_requests_a_second_follow_from_the_service_time_and_the_busiest_shard() {
 fn popular_key_keeps_its_shard_busy_and_no_other() {
     let options = "request-time=5ms retries=0 retry-after=60s";
     let history = run(&format!("zoo sharded {options}\nopen-traffic 500/s keys 100 popular 50%\nrun 20s"));
-    let map = catalog::find("sharded").expect("a store").config().first_map();
+    let map = catalog().find("sharded").expect("a store").config().first_map();
     let popular = map.shard_of(&Key::new("k1").expect("a key"));
     let (of_popular, others): (Vec<_>, Vec<_>) = (history.operations().iter())
         .filter(|operation| (5_000_000..15_000_000).contains(&operation.called.as_us()))
@@ -115,7 +114,7 @@ fn popular_key_keeps_its_shard_busy_and_no_other() {
 #[test]
 fn more_replicas_take_fewer_requests() {
     let rates = ["3", "5"].map(|replicas| {
-        let mut store = with_service_times(&catalog::find("raft").expect("a store").config());
+        let mut store = with_service_times(&catalog().find("raft").expect("a store").config());
         let options = [("latency-min", "1ms"), ("latency-max", "2ms"), ("replicas", replicas), ("retry-after", "60s")];
         options.into_iter().for_each(|(name, value)| store.set(name, value).expect("an option"));
         let Capacity { rate, limit } = capacity(&store).expect("requests take time");

@@ -5,8 +5,8 @@
 //! independent simulation confirmed the paper's values. They depend on two details: a site counts consecutive contacts,
 //! and judges them by what was known when the cycle began.
 
+use kvs_core::gossip;
 use kvs_core::gossip::{Contacts, Cooling, GossipConfig, Ticks};
-use kvs_core::{catalog, gossip};
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
@@ -16,6 +16,8 @@ use kvs_process::store::{ClusterConfig, LinkOptions};
 use kvs_process::time::{Span, Time};
 use kvs_sim::world::Observer;
 use kvs_sim::{Input, Sim};
+
+use crate::support::catalog;
 
 const SITES: u32 = 1_000;
 const CYCLE: Span = Span::from_ms(100);
@@ -43,9 +45,9 @@ fn rumor(gossip: &GossipConfig, seed: u64) -> (f64, f64) {
         links: LinkOptions {
             latency_min: Span::from_ms(1),
             latency_max: Span::from_ms(40),
-            ..catalog::get("replicated").config().links
+            ..catalog().get("replicated").config().links
         },
-        ..catalog::get("replicated").config()
+        ..catalog().get("replicated").config()
     };
     let mut told = Told::default();
     let mut sim = Sim::new(&config, seed, &mut told);

@@ -6,11 +6,11 @@ use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
 use kvs_sim::check::Violation;
 use kvs_sim::check::invariants::Invariants;
-use kvs_sim::schedule::Schedule;
+use kvs_sim::schedule::{Schedule, message_kinds};
 use kvs_sim::world::Observer;
 use kvs_sim::{Replay, explore};
 
-use crate::support::parse_schedule;
+use crate::support::{catalog, parse_schedule};
 
 /// Counts the sent messages of each kind.
 #[derive(Default)]
@@ -36,7 +36,7 @@ fn cost(head: &str, rest: &str) -> Vec<(&'static str, u32)> {
     let head = format!("{head}\nrun 600ms\nC1: put a=1 expect ok\nrun 600ms\n");
     let (before, after) = (sent(&head), sent(&format!("{head}{rest}\nrun 600ms\n")));
     let at_all_times = ["IAmLeader", "Applied", "Lease", "LeaseGrant", "Truncate"];
-    let kinds = kvs_core::catalog::message_kinds().into_iter().filter(|kind| !at_all_times.contains(kind));
+    let kinds = kinds_of_messages().filter(|kind| !at_all_times.contains(kind));
     let count = |sent: &BTreeMap<_, u32>, kind| sent.get(kind).copied().unwrap_or(0);
     let costs = kinds.map(|kind| (kind, count(&after, kind) - count(&before, kind)));
     costs.filter(|(_, count)| *count > 0).collect()
@@ -297,6 +297,10 @@ fn known_runs_with_all_rules_break_no_invariant() {
     }
 }
 
+fn kinds_of_messages() -> impl Iterator<Item = &'static str> {
+    message_kinds(&catalog().get("paxos").config()).into_iter().map(|kind| kind.name)
+}
+
 fn listed(kind: &str) -> &'static str {
-    kvs_core::catalog::message_kinds().into_iter().find(|listed| *listed == kind).expect("a listed kind")
+    kinds_of_messages().find(|listed| *listed == kind).expect("a listed kind")
 }

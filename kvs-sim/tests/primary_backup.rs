@@ -1,7 +1,6 @@
 //! Schedules for primary-backup replication, event by event.
 
 use kvs_check::{Budget, Verdict};
-use kvs_core::catalog;
 use kvs_process::process::NodeId;
 use kvs_process::store::{Fault, Guarantee};
 use kvs_sim::check::{Judge, Judgement, Run, is_stuck, play};
@@ -9,7 +8,7 @@ use kvs_sim::schedule::{Schedule, ScheduleOutcome};
 use kvs_sim::world::World;
 use kvs_sim::{Input, Replay};
 
-use crate::support::parse_schedule;
+use crate::support::{catalog, parse_schedule};
 
 /// Runs a schedule, in which all expectations must hold.
 fn run(text: &str) -> ScheduleOutcome {
@@ -225,7 +224,7 @@ fn tail_answers_reads_alone_only_during_its_lease() {
 /// Leases need a view service that hears from the servers. Views from outside can't grant any.
 #[test]
 fn leases_need_a_view_service() {
-    let mut config = catalog::find("primary-backup").expect("it is there").config();
+    let mut config = catalog().find("primary-backup").expect("it is there").config();
     config.set("primary-reads", "lease").expect("a valid option");
     assert_eq!(config.validate(), Ok(()));
     config.set("views", "external").expect("a valid option");
@@ -235,7 +234,7 @@ fn leases_need_a_view_service() {
 /// A primary-backup store has 2 to 5 servers besides the view service.
 #[test]
 fn number_of_servers_is_limited() {
-    let mut config = catalog::find("primary-backup").expect("it is there").config();
+    let mut config = catalog().find("primary-backup").expect("it is there").config();
     for (replicas, servers) in [("2", 3), ("5", 6)] {
         config.set("replicas", replicas).expect("a valid option");
         assert_eq!((config.servers, config.validate()), (servers, Ok(())));

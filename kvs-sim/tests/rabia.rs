@@ -16,9 +16,10 @@ use kvs_process::replication::LogCommand;
 use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
+use kvs_sim::schedule::message_kinds;
 use kvs_sim::world::Observer;
 
-use crate::support::parse_schedule;
+use crate::support::{catalog, parse_schedule};
 
 /// Returns a command that differs from others by its client.
 fn command(client: u32) -> LogCommand {
@@ -227,5 +228,6 @@ fn announced_request_survives_a_crash() {
 }
 
 fn listed(kind: &str) -> &'static str {
-    kvs_core::catalog::message_kinds().into_iter().find(|listed| *listed == kind).expect("a listed kind")
+    let kinds = message_kinds(&catalog().get("rabia").config());
+    kinds.iter().map(|listed| listed.name).find(|listed| *listed == kind).expect("a listed kind")
 }

@@ -4,7 +4,6 @@
 use std::collections::BTreeSet;
 
 use kvs_check::Verdict;
-use kvs_core::catalog;
 use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::WorldEvent;
@@ -15,12 +14,12 @@ use kvs_sim::world::Observer;
 use kvs_sim::{History, Input, Recording, Replay, Trace, TraceEvent, first_difference};
 use proptest::prelude::*;
 
-use crate::support::parse_schedule;
+use crate::support::{catalog, parse_schedule};
 
 const EVERY: Span = Span::from_ms(500);
 
 fn config(name: &str) -> ClusterConfig {
-    catalog::find(name).expect("a store").config()
+    catalog().find(name).expect("a store").config()
 }
 
 fn horizon() -> Time {
@@ -75,7 +74,7 @@ fn all_stores_get_the_same_requests_at_the_same_times() {
             expected.iter().map(|(_, client, _)| client).collect::<BTreeSet<_>>().len()
                 == ScenarioRun::CLIENTS as usize
         );
-        for store in catalog::stores() {
+        for store in catalog().stores() {
             let recording = run.recording(&store.config());
             assert_eq!(asked(&recording), expected, "{} under {}", store.name, scenario.name());
             let mut history = History::default();
@@ -91,7 +90,7 @@ fn every_fault_can_be_applied_and_ends() {
     for seed in 0..6 {
         let run = ScenarioRun::new(FaultScenario::All, seed);
         assert!(run.periods().len() > 2 && run.periods().iter().all(|period| period.from < period.until));
-        for store in catalog::stores() {
+        for store in catalog().stores() {
             let recording = run.recording(&store.config());
             assert_eq!(refusals(&recording), Vec::<String>::new(), "{} with seed {seed}", store.name);
             let replay = replay_until(&recording, horizon(), &mut ());
@@ -148,8 +147,8 @@ fn crash_at_a_site_without_servers_hits_another_server() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
     #[test]
-    fn equal_seeds_give_equal_runs(seed: u64, scenario in 0..5_usize, kind in 0..catalog::stores().len()) {
-        let (scenario, config) = (FaultScenario::ALL[scenario], catalog::stores()[kind].config());
+    fn equal_seeds_give_equal_runs(seed: u64, scenario in 0..5_usize, kind in 0..catalog().stores().len()) {
+        let (scenario, config) = (FaultScenario::ALL[scenario], catalog().stores()[kind].config());
         let recording = ScenarioRun::new(scenario, seed).recording(&config);
         prop_assert_eq!(&recording, &ScenarioRun::new(scenario, seed).recording(&config));
         prop_assert!(recording.inputs().is_sorted_by_key(|(at, _)| *at));

@@ -7,20 +7,19 @@ mod statements;
 
 use std::sync::Arc;
 
-use kvs_core::catalog;
 use kvs_process::message::{Call, PacketLoss, Traffic};
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
 use kvs_process::random::Probability;
-use kvs_process::store::{LinkOptions, Names};
+use kvs_process::store::{ClusterConfig, LinkOptions, Names};
 use kvs_process::time::{Span, Time};
-use kvs_sim::schedule::Schedule;
+use kvs_sim::schedule::{Schedule, message_kinds, timer_names};
 use kvs_sim::{Fate, Input, Links, Pattern, Recording, Replay, Trace, TraceHash, describe};
 use proptest::prelude::*;
 use proptest::sample::Index;
 
 use self::arbitrary::schedule;
-use crate::support::parse_schedule;
+use crate::support::{catalog, parse_schedule};
 
 const FATES: [Fate; 5] = [Fate::Drop, Fate::Duplicate, Fate::Hold, Fate::Release, Fate::Deliver];
 
@@ -34,13 +33,15 @@ fn trace_hash(recording: &Recording, until: Time) -> u64 {
 /// One random input: its kind, two numbers that select nodes and keys, and the delay before it.
 type Move = (u8, u32, u32, u64);
 
-fn input_of((which, a, b, _): Move, replay: &Replay, servers: u32) -> Option<Input> {
+fn input_of((which, a, b, _): Move, replay: &Replay, config: &ClusterConfig) -> Option<Input> {
+    let servers = config.servers;
+    let kinds = message_kinds(config);
     let (server, other) = (NodeId(a % servers), NodeId(b % servers));
     let client = NodeId(servers + b % 2);
     let key = Key::new(&format!("k {}", a % 3)).expect("short");
     let call = |op, to| Input::Call { client, call: Arc::new(Call { op, to }) };
     let pattern = Pattern {
-        kind: (a % 3 > 0).then(|| catalog::message_kinds()[b as usize % 8].into()),
+        kind: (a % 3 > 0).then(|| kinds[b as usize % kinds.len()].name.into()),
         from: (b % 3 > 0).then_some(NodeId(a % (servers + 2))),
         to: (a % 2 > 0).then_some(NodeId(b % (servers + 2))),
     };
@@ -68,7 +69,7 @@ fn input_of((which, a, b, _): Move, replay: &Replay, servers: u32) -> Option<Inp
         14 => Input::Traffic((b % 2 == 0).then_some(Traffic { every: Span::from_ms(50), keys: 3, reads_percent: 50 })),
         15 => {
             let node = NodeId(a % (servers + 2));
-            let timers = catalog::timer_names();
+            let timers = timer_names(config);
             Input::Fire { node, timer: timers[b as usize % timers.len()].into() }
         }
         16 => Input::Hold(pattern),
@@ -92,8 +93,7 @@ fn input_of((which, a, b, _): Move, replay: &Replay, servers: u32) -> Option<Inp
 
 /// Applies random inputs to a store. Returns the recording and its end.
 fn play(kind: usize, seed: u64, moves: &[Move]) -> (Recording, Time) {
-    let config = catalog::stores()[kind].config();
-    let servers = config.servers;
+    let config = catalog().stores()[kind].config();
     let mut recording = Recording::new(config, seed);
     let mut replay = Replay::new(&recording, &mut ());
     for &each in moves {
@@ -105,7 +105,7 @@ fn play(kind: usize, seed: u64, moves: &[Move]) -> (Recording, Time) {
             let until = replay.moment().time + Span::from_us(wait * 100);
             replay.advance_to(until, &recording, &mut ());
         }
-        if let Some(input) = input_of(each, &replay, servers) {
+        if let Some(input) = input_of(each, &replay, &recording.config) {
             // Refused inputs are not recorded.
             let _refused = replay.act(&mut recording, input, &mut ());
         }

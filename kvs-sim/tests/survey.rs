@@ -1,7 +1,6 @@
 //! Checks the survey of the stores: which side of a partition gets replies, what a crash loses, and the cost.
 
 use kvs_check::Budget;
-use kvs_core::catalog;
 use kvs_process::store::Guarantee;
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Judge, Run};
@@ -9,14 +8,16 @@ use kvs_sim::explore::FaultScenario;
 use kvs_sim::explore::survey::{ConsistencyLevel, Trial, cost, trial, worst};
 use kvs_sim::{History, Replay};
 
+use crate::support::catalog;
+
 fn of(name: &str, scenario: FaultScenario) -> Trial {
-    trial(&catalog::find(name).expect("it is in the catalog").config(), scenario, 1)
+    trial(&catalog().find(name).expect("it is in the catalog").config(), scenario, 1)
 }
 
 /// The served time on each side, in thousandths.
 /// Returns the tenths of messages per operation and the median latency, without faults.
 fn cost_of(name: &str) -> (u64, Span) {
-    let figures = cost(&catalog::find(name).expect("a store").config(), FaultScenario::Calm, 1);
+    let figures = cost(&catalog().find(name).expect("a store").config(), FaultScenario::Calm, 1);
     (figures.tenths_of_messages_an_operation().expect("requests"), figures.latency.expect("replies").p50)
 }
 
@@ -43,7 +44,7 @@ fn single_server_is_linearizable_but_loses_data_in_a_crash() {
     assert_eq!((crashed.level, crashed.durable), (ConsistencyLevel::Nothing, Some(false)));
     assert!(served(&crashed)[0] < 100, "no server is up to reply");
     // With a journal, the server recovers everything.
-    let mut careful = catalog::get("local").config();
+    let mut careful = catalog().get("local").config();
     careful.set("journal", "on").expect("an option");
     let crashed = trial(&careful, FaultScenario::OneDown, 1);
     assert_eq!((crashed.level, crashed.durable), (ConsistencyLevel::Linearizable, Some(true)));
@@ -73,7 +74,7 @@ fn a_transaction_asks_for_a_timestamp_and_then_a_shard() {
 
 #[test]
 fn gossip_is_inconsistent_in_a_partition_but_loses_nothing() {
-    let replicated = catalog::get("replicated").config();
+    let replicated = catalog().get("replicated").config();
     let worst = worst(&replicated, FaultScenario::Cut, 1..4).expect("three runs");
     assert!(worst.level < ConsistencyLevel::Sequential, "{:?}", worst.level);
     assert_eq!(worst.durable, Some(true));

@@ -8,7 +8,7 @@ use kvs_sim::explore::{Counterexample, Hunt, first_violation, first_violation_of
 use kvs_sim::schedule::Schedule;
 use kvs_sim::story::Story;
 
-use crate::support::parse_schedule;
+use crate::support::{catalog, parse_schedule};
 
 fn counterexample(schedule: &str) -> Counterexample {
     let outcome = parse_schedule(schedule).expect("a schedule").run(&mut ());
@@ -90,7 +90,7 @@ fn steps_end_where_a_replay_shows_them() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn shrinking_removes_time_in_which_nothing_happens() {
-    let mut config = kvs_core::catalog::find("raft").expect("a store").config();
+    let mut config = catalog().find("raft").expect("a store").config();
     config.set("reads", "local").expect("an option");
     let hunt = Hunt { target: Some(Guarantee::Linearizability).into(), ..Hunt::new(config) };
     for found in (1..50).filter_map(|seed| hunt.run(seed)).take(3) {

@@ -3,7 +3,7 @@
 //! `click · key · link → Command → Player::apply → Changes → the panels that show what changed`, and
 //! `requestAnimationFrame → Player::advance → scene at that instant → painter`.
 //!
-//! There is one program: the binary `playground` of `book/code`, which adds the book's stores to the built-in ones. The
+//! There is one program: the binary `playground`, which adds the book's stores to the built-in ones. The
 //! page, the element, their workers and the package for JavaScript all run it. A browser compiles it once, and the page
 //! posts the compiled module to each worker.
 //!

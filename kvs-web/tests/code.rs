@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use kvs_core::catalog;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_process::message::Traffic;
@@ -24,8 +23,8 @@ fn read(line: SourceLine) -> (String, String) {
 }
 
 fn at_end_of(schedule: &str) -> GuidedPlayer {
-    let Start { recording, at, .. } = Start::parse([("schedule", schedule)]).unwrap();
-    GuidedPlayer::new(Player::at(recording, at))
+    let Start { recording, at, .. } = Start::parse([("schedule", schedule)], crate::library()).unwrap();
+    GuidedPlayer::new(Player::at(recording, at), crate::library().catalog())
 }
 
 fn function_of(run: &GuidedPlayer) -> String {
@@ -48,7 +47,7 @@ fn every_message_of_every_store_has_a_line_that_sends_it() {
         ".redirect(",
         ".refuse(",
     ];
-    for store in catalog::stores() {
+    for store in crate::library().catalog().stores() {
         let config = store.config();
         let first = config.server_ids().next().unwrap();
         let mut player = Player::new(Recording::new(config, 1));

@@ -1,6 +1,5 @@
 //! Comparisons: lanes advance together, links round-trip, and charts lead to events.
 
-use kvs_core::catalog;
 use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
 use kvs_sim::explore::{FaultScenario, Figures, Measure, Sample, survey};
@@ -15,7 +14,7 @@ fn ms(ms: u64) -> Time {
 }
 
 fn comparison(fragment: &str) -> Comparison {
-    let link = ComparisonLink::decode(fragment).expect("it is valid");
+    let link = ComparisonLink::decode(fragment, crate::library().catalog()).expect("it is valid");
     Comparison::new(link.runs(), link.at, ComparisonLink::horizon())
 }
 
@@ -178,21 +177,28 @@ fn charts_of_all_lanes_share_one_scale() {
 fn a_link_restores_the_comparison() {
     let link = ComparisonLink::decode(
         "compare?scenario=lossy&seed=18446744073709551615&store=replicated&replicas=5&loss=2.5%25&store=raft&at=1.25s",
+        crate::library().catalog(),
     )
     .expect("it is valid");
     assert_eq!((link.scenario, link.seed, link.at), (FaultScenario::Lossy, u64::MAX, ms(1_250)));
     assert_eq!((link.stores[0].servers, link.stores.len()), (5, 2));
-    assert_eq!(ComparisonLink::decode(&link.encode()), Ok(link));
-    assert_eq!(ComparisonLink::decode("compare"), Ok(ComparisonLink::default()));
-    assert_eq!(ComparisonLink::decode(&ComparisonLink::default().encode()), Ok(ComparisonLink::default()));
+    assert_eq!(ComparisonLink::decode(&link.encode(), crate::library().catalog()), Ok(link));
+    assert_eq!(
+        ComparisonLink::decode("compare", crate::library().catalog()),
+        Ok(ComparisonLink::usual(crate::library().catalog()))
+    );
+    assert_eq!(
+        ComparisonLink::decode(&ComparisonLink::usual(crate::library().catalog()).encode(), crate::library().catalog()),
+        Ok(ComparisonLink::usual(crate::library().catalog()))
+    );
     assert!(
         ComparisonLink::is_one("compare")
             && ComparisonLink::is_one("compare?x")
             && !ComparisonLink::is_one("compared?x")
     );
-    let abd = catalog::find("abd").expect("a store").config();
-    assert_eq!(ComparisonLink::with(&abd).stores.len(), 3);
-    assert_eq!(ComparisonLink::with(&abd).stores[0], abd);
+    let abd = crate::library().catalog().find("abd").expect("a store").config();
+    assert_eq!(ComparisonLink::with(&abd, crate::library().catalog()).stores.len(), 3);
+    assert_eq!(ComparisonLink::with(&abd, crate::library().catalog()).stores[0], abd);
 }
 
 #[test]
@@ -210,18 +216,18 @@ fn invalid_links_are_rejected_with_a_clear_error() {
         ("compare?store=replicated&fanout=9&store=raft", "fanout (9) must not exceed"),
         ("compare?nonsense", "`nonsense`"),
     ] {
-        let sentence = ComparisonLink::decode(fragment).expect_err(fragment).to_string();
+        let sentence = ComparisonLink::decode(fragment, crate::library().catalog()).expect_err(fragment).to_string();
         assert!(sentence.contains(words) && sentence.contains("the default comparison"), "{sentence}");
     }
     let long = format!("compare?{}", "store=raft&".repeat(100_000));
-    assert_eq!(ComparisonLink::decode(&long), Err(ComparisonError::TooLong));
+    assert_eq!(ComparisonLink::decode(&long, crate::library().catalog()), Err(ComparisonError::TooLong));
 }
 
 proptest! {
     #[test]
     fn arbitrary_fragments_do_not_panic(text in "\\PC{0,80}", tail in "[a-z0-9=&?%-]{0,60}") {
-        let _decoded = ComparisonLink::decode(&text);
-        let _decoded = ComparisonLink::decode(&format!("compare?store=replicated&{tail}&store=raft"));
+        let _decoded = ComparisonLink::decode(&text, crate::library().catalog());
+        let _decoded = ComparisonLink::decode(&format!("compare?store=replicated&{tail}&store=raft"), crate::library().catalog());
     }
 }
 

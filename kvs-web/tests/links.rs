@@ -1,11 +1,12 @@
 //! A link and a schedule contain the run that is on the screen.
 
 use kvs_draw::command::Command;
+use kvs_draw::player::Player;
+use kvs_lesson::share;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
 use kvs_web::model::embed::Start;
 use kvs_web::model::guide::GuidedPlayer;
-use kvs_web::model::share;
 
 use crate::support::parse_schedule;
 
@@ -24,8 +25,8 @@ run 1s
 ";
 
 fn open(attributes: &[(&str, &str)]) -> GuidedPlayer {
-    let start = Start::parse(attributes.iter().copied()).unwrap();
-    let mut run = GuidedPlayer::of(&Start { scene: None, ..start.clone() });
+    let start = Start::parse(attributes.iter().copied(), crate::library()).unwrap();
+    let mut run = GuidedPlayer::of(&Start { scene: None, ..start.clone() }, crate::library().catalog());
     let _changes = run.arrive([Command::StepsBack(start.steps_back)]).unwrap();
     run.player.finish_seek();
     run
@@ -55,8 +56,8 @@ fn a_schedule_ends_at_the_step_that_is_shown() {
 
 #[test]
 fn a_frame_can_show_a_schedule() {
-    let start = Start::parse([("run", share::encode_schedule(STALE_READ).as_str())]).unwrap();
-    assert_eq!(start, Start::parse([("schedule", STALE_READ)]).unwrap());
+    let start = Start::parse([("run", share::encode_schedule(STALE_READ).as_str())], crate::library()).unwrap();
+    assert_eq!(start, Start::parse([("schedule", STALE_READ)], crate::library()).unwrap());
 }
 
 #[test]
@@ -65,4 +66,48 @@ fn a_new_name_changes_nothing_else() {
     let before = run.player.recording().inputs().to_vec();
     let _changes = run.apply(Command::SetOption { name: "names", value: "S1:Paris".into() }).unwrap();
     assert_eq!((run.player.recording().inputs(), run.player.names().iter().next()), (&before[..], Some("Paris")));
+}
+
+#[test]
+fn a_link_opens_the_exact_step() {
+    let mut player = Player::new(share::decode("replicated?seed=3", crate::library().catalog()).expect("a store").0);
+    let moves = kvs_draw::player::script::command(&player, "cut R1 | R2; put x=1; run 2s").expect("moves");
+    for command in [moves, Command::Seek(Time::ZERO), Command::StepBack] {
+        let _changes = player.apply(command).expect("it is done");
+    }
+    let run = GuidedPlayer::new(player, crate::library().catalog());
+    let (player, start) =
+        (&run.player, Start::parse([("run", &*run.link())], crate::library()).expect("it is one of ours"));
+    assert_eq!((start.at, start.steps_back), (Time::ZERO, 1));
+    let mut again = Player::new(start.recording);
+    for command in [Command::Seek(start.at), Command::StepsBack(start.steps_back)] {
+        let _changes = again.apply(command).expect("it is done");
+    }
+    assert_eq!((again.progress(), again.now()), (player.progress(), player.now()));
+}
+
+#[test]
+fn a_link_to_a_run_that_has_stopped_at_a_violation_stops_there() {
+    let mut player = Player::new(share::decode("replicated?seed=3", crate::library().catalog()).expect("a store").0);
+    player.set_stops(true);
+    let moves = "cut R1 | R2 R3; C1: put x=1 -> R1; run 1s; C2: get x -> R3; run 1s";
+    let moves = kvs_draw::player::script::command(&player, moves).expect("moves");
+    for command in [moves, Command::Seek(Time::ZERO), Command::Play] {
+        let _changes = player.apply(command).expect("it is done");
+    }
+    while player.is_playing() {
+        let _changes = player.advance(16.0);
+    }
+    let run = GuidedPlayer::new(player, crate::library().catalog());
+    let (player, link) = (&run.player, run.link());
+    let (recording, at) = share::decode(&link, crate::library().catalog()).expect("it is one of ours");
+    let mut again = Player::new(recording);
+    again.set_stops(true);
+    for command in
+        [Command::Seek(at), Command::StepsBack(share::Presentation::decode(&link).expect("valid").steps_back)]
+    {
+        let _changes = again.apply(command).expect("it is done");
+    }
+    assert!(again.pause_at_violation());
+    assert_eq!(again.broken(), player.broken());
 }

@@ -1,17 +1,16 @@
 //! Stores under load: the limits and curves that the page shows.
 
-use kvs_core::catalog;
+use kvs_lesson::share;
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::explore::load_curve::{capacity, with_service_times};
-use kvs_web::model::share;
-use kvs_web::model::work::Report;
+use kvs_web::model::work::WorkerReport;
 use kvs_web::model::work::load::load_curves;
 
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn each_store_has_a_limit_unless_its_clients_send_one_request_at_a_time() {
-    for store in catalog::stores() {
+    for store in crate::library().catalog().stores() {
         let found = capacity(&with_service_times(&store.page_config()));
         assert_eq!(found.is_some(), store.name != "transactions", "{}", store.name);
     }
@@ -19,16 +18,18 @@ fn each_store_has_a_limit_unless_its_clients_send_one_request_at_a_time() {
 
 #[test]
 fn load_curve_rises_until_the_server_is_overloaded() {
-    let local = catalog::find("local").expect("a store").config();
+    let local = crate::library().catalog().find("local").expect("a store").config();
     let mut reports = Vec::new();
-    load_curves(&[share::encode(&Recording::new(local, 1), Time::ZERO)], &mut |report| reports.push(report));
-    let [Report::Load(curve)] = &reports[..] else { panic!("{reports:?}") };
+    load_curves(&[share::encode(&Recording::new(local, 1), Time::ZERO)], crate::library().catalog(), &mut |report| {
+        reports.push(report)
+    });
+    let [WorkerReport::Load(curve)] = &reports[..] else { panic!("{reports:?}") };
     assert_eq!((curve.limit, &*curve.limited_by), (200, "the server"));
     let (first, last) = (&curve.points[0], &curve.points[curve.points.len() - 1]);
     assert!(!first.is_overloaded() && last.is_overloaded());
     let median = |point: &kvs_web::model::work::load::CurvePoint| point.latency_ms.map(|(median, _)| median);
     assert!(median(first) < Some(150), "{first:?}");
     // The point leads to its run.
-    let (recording, at) = share::decode(&first.run).expect("a link");
+    let (recording, at) = share::decode(&first.run, crate::library().catalog()).expect("a link");
     assert_eq!((recording.inputs().len(), at), (1, Time::from_us(14_000_000)));
 }

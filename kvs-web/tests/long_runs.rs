@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use kvs_core::catalog;
 use kvs_draw::command::{Command, Speed};
 use kvs_draw::player::Player;
 use kvs_process::message::{Call, Traffic};
@@ -14,10 +13,10 @@ use kvs_sim::check::{Anomaly, AnomalyKind, Judge};
 use kvs_sim::{History, Input, Links, Recording, Replay};
 use kvs_web::model::anomaly::Explained;
 use kvs_web::model::work::check::Checked;
-use kvs_web::model::work::{Explain, Report};
+use kvs_web::model::work::{Explain, WorkerReport};
 
 fn player(store: &str, options: &[(&str, &str)]) -> Player {
-    let mut config = catalog::find(store).expect("a store").config();
+    let mut config = crate::library().catalog().find(store).expect("a store").config();
     for (name, value) in options {
         config.set(name, value).expect("an option");
     }
@@ -165,8 +164,8 @@ fn break_guarantee(player: &mut Player) -> Anomaly {
 }
 
 fn explained_by_worker(player: &Player, anomaly: &Anomaly) -> Explained {
-    match Explain::new(player, anomaly).execute() {
-        Report::Explained(explained) => *explained,
+    match Explain::new(player, anomaly).execute(crate::library().catalog()) {
+        WorkerReport::Explained(explained) => *explained,
         report => panic!("{report:?}"),
     }
 }
@@ -188,7 +187,7 @@ fn the_page_says_at_once_what_happened_and_a_worker_adds_why() {
     assert_eq!((partial.is_partial, partial.steps.len(), &partial.remedy), (true, 0, &None));
     assert!(!whole.is_partial && !whole.steps[0].evidence.operations.is_empty(), "{whole:?}");
     let fix = whole.remedy.expect("a run with the fix");
-    let (fixed, at) = kvs_web::model::share::decode(&fix.run).expect("a link");
+    let (fixed, at) = kvs_lesson::share::decode(&fix.run, crate::library().catalog()).expect("a link");
     assert_eq!(kvs_draw::player::violations(&fixed, at), []);
     assert_eq!((partial.outcome, partial.guarantee), (whole.outcome, whole.guarantee));
     assert_eq!((&partial.legs, whole.legs[1].0), (&whole.legs, HopRole::Missing));
@@ -216,7 +215,8 @@ fn a_run_with_random_traffic_links_to_a_small_run_that_is_explained() {
     let anomaly = break_guarantee(&mut player);
     let long = explained_by_worker(&player, &anomaly);
     assert!(long.steps.is_empty() && long.background.as_ref().is_some_and(|it| it.contains("too long")), "{long:?}");
-    let (recording, at) = kvs_web::model::share::decode(&long.small_run.expect("it shrinks")).expect("a link");
+    let (recording, at) =
+        kvs_lesson::share::decode(&long.small_run.expect("it shrinks"), crate::library().catalog()).expect("a link");
     let anomaly = kvs_draw::player::violations(&recording, at).pop().expect("the page stops there");
     let mut small = Player::at(recording, at);
     small.finish_seek();

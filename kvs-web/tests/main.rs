@@ -22,3 +22,13 @@ mod support;
 mod verdicts;
 mod work;
 mod zoo;
+
+use std::sync::LazyLock;
+
+use kvs_lesson::library::Library;
+
+/// Returns all that tests can name: the built-in stores.
+fn library() -> &'static Library {
+    static LIBRARY: LazyLock<Library> = LazyLock::new(|| kvs_core::catalog::built_in().into());
+    &LIBRARY
+}

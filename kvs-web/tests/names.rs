@@ -1,16 +1,15 @@
 //! The plain names of the page, in schedules and links.
 
-use kvs_core::catalog;
+use kvs_lesson::share;
 use kvs_process::time::Time;
 use kvs_sim::schedule::{Schedule, Statement};
-use kvs_web::model::share;
 
 use crate::support::parse_schedule;
 
 const TEXT: &str = "zoo raft\nnames C1=Ann\nsay \"C1 crashes S2, and C2 writes.\"\ncrash S2\nC2: put x=1 -> S3";
 
 fn on_page() -> Schedule {
-    Schedule::parse_for(TEXT, catalog::get("raft").with_plain_names().config()).expect("a schedule")
+    Schedule::parse_for(TEXT, &crate::library().catalog().get("raft").with_plain_names().config()).expect("a schedule")
 }
 
 #[test]

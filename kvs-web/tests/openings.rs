@@ -1,6 +1,5 @@
 //! The runs with which the pages of the built-in stores open.
 
-use kvs_core::catalog;
 use kvs_draw::command::Command;
 use kvs_process::time::Span;
 use kvs_sim::Input;
@@ -8,27 +7,26 @@ use kvs_sim::explore::verify;
 use kvs_sim::schedule::Schedule;
 use kvs_web::model::guide::GuidedPlayer;
 use kvs_web::model::route::Route;
-use kvs_web::model::zoo::opening::OPENINGS;
 
 fn open(fragment: &str) -> GuidedPlayer {
-    let Ok(Route::Run(start)) = Route::parse(fragment) else { panic!("{fragment} is no run") };
-    let mut run = GuidedPlayer::of(&start);
+    let Ok(Route::Run(start)) = Route::parse(fragment, crate::library()) else { panic!("{fragment} is no run") };
+    let mut run = GuidedPlayer::of(&start, crate::library().catalog());
     run.player.finish_seek();
     run
 }
 
 #[test]
 fn the_expectations_of_each_opening_hold() {
-    catalog::default_to_built_in();
-    for (store, text) in OPENINGS {
-        let failure = verify(&Schedule::parse(text).unwrap(), &mut ()).failure;
-        assert!(failure.is_none(), "{store}: {failure:?}");
+    let catalog = crate::library().catalog().with_plain_names();
+    for store in catalog.stores() {
+        let failure = verify(&Schedule::parse(store.opening, &catalog).unwrap(), &mut ()).failure;
+        assert!(failure.is_none(), "{store:?}: {failure:?}");
     }
 }
 
 #[test]
 fn each_store_opens_with_a_caption_and_buttons_that_get_replies() {
-    for store in catalog::stores() {
+    for store in crate::library().catalog().stores() {
         let mut run = open(store.name);
         assert!(run.caption().is_some() && run.player.config().name() == store.name, "{store:?}");
         let _changes = run.apply(Command::Input(Input::HealAll)).unwrap();

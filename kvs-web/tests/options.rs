@@ -13,7 +13,7 @@ fn outcomes(player: &Player) -> Vec<Option<Outcome>> {
 }
 
 fn changed(schedule: &str, name: &'static str, value: &str) -> Vec<String> {
-    let start = Start::parse([("schedule", schedule)]).expect("it runs");
+    let start = Start::parse([("schedule", schedule)], crate::library()).expect("it runs");
     let mut player = Player::at(start.recording, start.at);
     let before = outcomes(&player);
     let _changes = player.apply(Command::SetOption { name, value: value.into() }).expect("it is valid");

@@ -1,24 +1,19 @@
 //! Plays small scenes as a reader does, frame by frame.
 
-use kvs_draw::command::Command;
+use kvs_lesson::author::{FRAME_MS, Reader, Review};
+use kvs_lesson::reading::{Pane, Phase, SceneStep, Success, heads};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
 use kvs_sim::{Input, Links};
-use kvs_web::model::author::{FRAME_MS, Reader, Review};
 use kvs_web::model::embed::Start;
-use kvs_web::model::scene::{Pane, Phase, SceneStep, Success, heads};
 
 fn open(text: &str) -> Reader {
-    Reader::new(Start::parse([("schedule", text)]).unwrap().scene.unwrap()).unwrap()
-}
-
-fn input(reader: &mut Reader, input: Input) {
-    let _changes = reader.run.apply(Command::Input(input)).expect("it is valid");
+    Reader::new(Start::parse([("schedule", text)], crate::library()).unwrap().scene.unwrap()).unwrap()
 }
 
 fn check_scene(text: &str) -> Result<(), String> {
-    Review::new(text).and_then(|review| review.play()).map_err(|mistake| mistake.to_string())
+    Review::new(text, crate::library()).and_then(|review| review.play()).map_err(|mistake| mistake.to_string())
 }
 
 const QUORUMS: &str = r#"title "Quorums"
@@ -66,7 +61,7 @@ run 1s
 fn the_stage_is_in_front_until_its_task_is_done_unless_the_reader_chooses() {
     let (mut reader, figure) = (open(QUORUMS), Pane::Figure(Figure::Time));
     let front = |reader: &Reader, chosen| {
-        let scene = reader.run.scene.as_ref().expect("a scene");
+        let scene = reader.scene();
         scene.front_pane(&scene.panes(Some(Figure::Time), false), chosen)
     };
     assert_eq!([front(&reader, None), front(&reader, Some(figure))], [Pane::Stage, figure]);
@@ -95,11 +90,11 @@ put x=1 -> R1\nC2: get x -> R2 expect none";
 #[test]
 fn a_story_stops_before_captions_and_at_questions_and_shows_nothing_early() {
     let mut reader = open(STORY);
-    assert!(reader.run.player.now() > Time::ZERO, "the set-up is over");
-    input(&mut reader, Input::Crash(NodeId(0)));
-    assert_eq!((reader.watch_passages().unwrap(), reader.run.player.inputs_done()), (Phase::Waiting, 2));
+    assert!(reader.player.now() > Time::ZERO, "the set-up is over");
+    reader.act(Input::Crash(NodeId(0))).unwrap();
+    assert_eq!((reader.watch_passages().unwrap(), reader.player.inputs_done()), (Phase::Waiting, 2));
     reader.step(SceneStep::Next).unwrap();
-    assert_eq!((reader.watch_passages().unwrap(), reader.run.player.recording().inputs().len()), (Phase::Asking, 4));
+    assert_eq!((reader.watch_passages().unwrap(), reader.player.recording().inputs().len()), (Phase::Asking, 4));
     let head = reader.scene().head();
     assert_eq!((head.caption, head.question), (Some("Two."), Some("What does C2 read?")));
     reader.step(SceneStep::Next).unwrap();
@@ -110,35 +105,35 @@ fn a_story_stops_before_captions_and_at_questions_and_shows_nothing_early() {
     let foot = reader.scene().foot();
     assert_eq!((foot.chosen, foot.has_reasons, foot.rule), (Some(0), true, None));
     assert!(heads(&reader.script()).contains(&reader.scene().head()));
-    input(&mut reader, Input::HealAll);
-    assert!(reader.run.player.is_playing(), "an action starts the clock");
+    reader.act(Input::HealAll).unwrap();
+    assert!(reader.player.is_playing(), "an action starts the clock");
     reader.step(SceneStep::Next).unwrap();
-    assert_eq!((reader.watch_passages().unwrap(), reader.run.player.config().servers), (Phase::End, 4));
+    assert_eq!((reader.watch_passages().unwrap(), reader.player.config().servers), (Phase::End, 4));
     assert!(reader.scene().is_finished() && reader.scene().foot().rule.is_some());
 }
 
 #[test]
 fn a_setting_judges_the_goals_anew_and_again_keeps_it() {
     let mut reader = open(QUORUMS);
-    assert!(reader.run.player.is_playing() && reader.run.direction().notes.len() == 1);
-    input(&mut reader, Input::Cut(Links::Between(vec![vec![NodeId(0), NodeId(1)], vec![NodeId(2)]])));
+    assert!(reader.player.is_playing() && reader.scene().direction(&reader.player).notes.len() == 1);
+    reader.act(Input::Cut(Links::Between(vec![vec![NodeId(0), NodeId(1)], vec![NodeId(2)]]))).unwrap();
     for button in [0, 1] {
         reader.step(SceneStep::Press(button)).unwrap();
         reader.wait(5_000).unwrap();
     }
-    assert!(reader.has_won() && reader.run.player.is_playing() && reader.scene().foot().question.is_some());
+    assert!(reader.has_won() && reader.player.is_playing() && reader.scene().foot().question.is_some());
     for (position, has_won) in [(1, false), (0, true), (1, false)] {
         reader.step(SceneStep::Move { control: 0, position }).unwrap();
         reader.wait(FRAME_MS).unwrap();
         assert_eq!(reader.has_won(), has_won);
     }
     reader.step(SceneStep::Again).unwrap();
-    assert_eq!((reader.scene().position(0, &reader.run.player), reader.run.player.inputs_done()), (Some(1), 1));
+    assert_eq!((reader.scene().position(0, &reader.player), reader.player.inputs_done()), (Some(1), 1));
     reader.step(SceneStep::ShowMe).unwrap();
     reader.watch_passages().unwrap();
     reader.wait(1_000).unwrap();
     assert_eq!(reader.scene().success(), Some(Success::Author));
-    assert_eq!(reader.scene().position(0, &reader.run.player), Some(0));
+    assert_eq!(reader.scene().position(0, &reader.player), Some(0));
 }
 
 #[test]
@@ -161,20 +156,20 @@ set read-quorum=2
 expect C2 1"#;
     assert_eq!(check_scene(text), Ok(()));
     let mut reader = open(text);
-    assert_eq!(reader.scene().position(1, &reader.run.player), Some(0));
+    assert_eq!(reader.scene().position(1, &reader.player), Some(0));
     reader.step(SceneStep::ShowMe).unwrap();
     reader.watch_passages().unwrap();
-    assert_eq!([0, 1].map(|control| reader.scene().position(control, &reader.run.player)), [Some(1), Some(1)]);
+    assert_eq!([0, 1].map(|control| reader.scene().position(control, &reader.player)), [Some(1), Some(1)]);
 }
 
 #[test]
 fn in_the_dare_time_stands_still_and_only_the_cut_wins() {
     for (other, wins) in [(1, true), (2, false)] {
-        let mut reader = Reader::new(kvs_web::model::front::dare().scene.unwrap()).unwrap();
+        let mut reader = Reader::new(kvs_web::model::front::dare(crate::library()).scene.unwrap()).unwrap();
         reader.watch_passages().unwrap();
         reader.wait(5_000).unwrap();
-        assert!(reader.scene().waits_for_action(&reader.run.player));
-        input(&mut reader, Input::Cut(Links::pair(NodeId(0), NodeId(other))));
+        assert!(reader.scene().waits_for_action(&reader.player));
+        reader.act(Input::Cut(Links::pair(NodeId(0), NodeId(other)))).unwrap();
         reader.step(SceneStep::Press(0)).unwrap();
         assert_eq!(reader.watch(10_000, &mut Reader::has_won).unwrap(), wins);
     }
@@ -182,23 +177,23 @@ fn in_the_dare_time_stands_still_and_only_the_cut_wins() {
 
 #[test]
 fn with_reduced_motion_each_action_takes_one_frame() {
-    let mut reader = Reader::new(kvs_web::model::front::dare().scene.unwrap()).unwrap();
-    reader.run.is_still = true;
+    let mut reader = Reader::new(kvs_web::model::front::dare(crate::library()).scene.unwrap()).unwrap();
+    reader.wants_reduced_motion = true;
     reader.wait(FRAME_MS).unwrap();
     assert_eq!(reader.scene().phase(), Phase::Turn);
-    input(&mut reader, Input::Cut(Links::pair(NodeId(0), NodeId(1))));
+    reader.act(Input::Cut(Links::pair(NodeId(0), NodeId(1)))).unwrap();
     reader.wait(FRAME_MS).unwrap();
     reader.step(SceneStep::Press(0)).unwrap();
     reader.wait(FRAME_MS).unwrap();
-    assert!(reader.has_won() && !reader.run.player.is_playing());
+    assert!(reader.has_won() && !reader.player.is_playing());
 }
 
 #[test]
 fn a_schedule_without_texts_plays_once_from_its_first_input() {
     let mut reader = open("zoo raft\nrun 2s\nput x=1 expect ok");
-    assert_eq!((reader.scene().phase(), reader.run.player.now()), (Phase::Playing, Time::from_us(2_000_000)));
+    assert_eq!((reader.scene().phase(), reader.player.now()), (Phase::Playing, Time::from_us(2_000_000)));
     assert_eq!(reader.watch_passages().unwrap(), Phase::End);
-    assert!(!reader.run.player.is_playing() && !reader.script().has_stops());
+    assert!(!reader.player.is_playing() && !reader.script().has_stops());
 }
 
 #[test]
@@ -225,12 +220,12 @@ fn a_try_that_fails_is_told_the_first_goal_that_it_misses() {
 fn the_caption_fits_only_the_first_run_of_the_author() {
     let mut reader =
         open("zoo replicated\ntask \"Crash it.\"\ngoal R1 down\ncrash R1\nfix replicas=4\nsay \"More.\"\nrun 1s");
-    input(&mut reader, Input::Crash(NodeId(0)));
+    reader.act(Input::Crash(NodeId(0))).unwrap();
     assert!(reader.watch(1_000, &mut Reader::has_won).unwrap() && !reader.scene().fits_caption());
     reader.step(SceneStep::ShowMe).unwrap();
     reader.watch_passages().unwrap();
     assert!(reader.scene().fits_caption());
-    input(&mut reader, Input::Restart(NodeId(0)));
+    reader.act(Input::Restart(NodeId(0))).unwrap();
     assert!(!reader.scene().fits_caption());
     reader.step(SceneStep::Next).unwrap();
     assert_eq!((reader.watch_passages().unwrap(), reader.scene().fits_caption()), (Phase::End, false));
@@ -241,8 +236,8 @@ fn a_dial_follows_the_clock_that_the_reader_turns_on_the_stage() {
     let dial = "dial \"Behind\" 0 to 3 by 1: clock R2 -{}s\nsetting";
     let mut reader = open(&QUORUMS.replace("setting", dial));
     for (offset_us, position) in [(-1_000_000, 1), (-1_800_000, 2), (500_000, 0)] {
-        input(&mut reader, Input::Clock { node: NodeId(1), offset_us });
-        assert_eq!(reader.scene().position(0, &reader.run.player), Some(position));
+        reader.act(Input::Clock { node: NodeId(1), offset_us }).unwrap();
+        assert_eq!(reader.scene().position(0, &reader.player), Some(position));
     }
 }
 

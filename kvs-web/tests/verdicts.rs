@@ -1,15 +1,15 @@
 //! The page, a schedule and the search agree on the same run.
 
-use kvs_core::catalog;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
+use kvs_lesson::share;
+use kvs_lesson::work::{Report, Search};
 use kvs_process::store::Guarantee;
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::check::{Judge, play};
 use kvs_sim::explore::first_violation_of;
-use kvs_web::model::share;
-use kvs_web::model::work::{Check, Checked, Checker, Report, Search};
+use kvs_web::model::work::{Check, Checked, Checker, WorkerReport};
 
 use crate::support::parse_schedule;
 
@@ -39,7 +39,9 @@ fn page_and_schedule_give_the_same_verdict_for_a_quiet_store() {
 
         let run = share::encode(&outcome.recording, outcome.end);
         let check = Check { run, events: u32::MAX, looks: 0 };
-        let Report::Checked(checked) = Checker::check(&mut None, &check) else { panic!("{text}") };
+        let WorkerReport::Checked(checked) = Checker::check(&mut None, &check, crate::library().catalog()) else {
+            panic!("{text}")
+        };
         assert_eq!(checked.of(guarantee).expect("it is judged").holds, Some(holds), "{text}");
     }
 }
@@ -47,7 +49,7 @@ fn page_and_schedule_give_the_same_verdict_for_a_quiet_store() {
 /// Raft with local reads no longer claims linearizability, so a search for what it claims finds nothing.
 #[test]
 fn a_search_can_break_a_guarantee_that_the_store_does_not_give() {
-    let mut config = catalog::find("raft").expect("a store").config();
+    let mut config = crate::library().catalog().find("raft").expect("a store").config();
     config.set("reads", "local").expect("an option");
     let run = share::encode(&Recording::new(config, 1), Time::ZERO);
     let order = |goal, runs| Search {
@@ -63,7 +65,7 @@ fn a_search_can_break_a_guarantee_that_the_store_does_not_give() {
     };
     let last = |order: &Search| {
         let mut last = None;
-        order.execute(&mut |report| last = Some(report));
+        order.execute(crate::library(), &mut |report| last = Some(report));
         last.expect("a report")
     };
     let Report::Nothing(20, said) = last(&order(None, 20)) else { panic!("it keeps what it claims") };
@@ -72,6 +74,6 @@ fn a_search_can_break_a_guarantee_that_the_store_does_not_give() {
     let goal = Guarantee::Linearizability;
     let Report::Found(found) = last(&order(Some(goal), 200)) else { panic!("local reads can be stale") };
     assert_eq!(found.name, "Linearizable");
-    let (recording, at) = share::decode(&found.run).expect("it is one of ours");
+    let (recording, at) = share::decode(&found.run, crate::library().catalog()).expect("it is one of ours");
     assert!(first_violation_of(goal, &recording, at).is_some(), "{found:?}");
 }

@@ -1,18 +1,17 @@
 //! The worker's jobs.
 
 use kvs_check::Budget;
-use kvs_core::catalog;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
+use kvs_lesson::share;
+use kvs_lesson::work::{Report, Search};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::check::Judgement;
 use kvs_sim::explore::first_violation;
-use kvs_web::model::share;
-use kvs_web::model::work::{Report, Search};
 
 fn run(name: &str, options: &[(&str, &str)]) -> String {
-    let mut config = catalog::find(name).expect("it is in the catalog").config();
+    let mut config = crate::library().catalog().find(name).expect("it is in the catalog").config();
     for (name, value) in options {
         config.set(name, value).unwrap_or_else(|error| panic!("{error}"));
     }
@@ -21,7 +20,7 @@ fn run(name: &str, options: &[(&str, &str)]) -> String {
 
 fn reports(order: &Search) -> Vec<Report> {
     let mut reports = Vec::new();
-    order.execute(&mut |report| reports.push(report));
+    order.execute(crate::library(), &mut |report| reports.push(report));
     reports
 }
 
@@ -44,10 +43,13 @@ fn a_search_reports_its_progress_and_the_smallest_run_it_found() {
         let searching = reports.iter().filter(|report| matches!(report, Report::Searching(_))).count();
         assert_eq!(searching, found.runs as usize);
         let Report::Shrinking { inputs: before, .. } = reports[searching] else { panic!("it isn't shrunk") };
-        assert!(found.replay().expect("it is one of ours").0.inputs().len() < before, "{found:?}");
+        assert!(
+            found.replay(crate::library().catalog()).expect("it is one of ours").0.inputs().len() < before,
+            "{found:?}"
+        );
 
         // The found run breaks the guarantee exactly at its moment.
-        let (recording, at) = share::decode(&found.run).expect("it is one of ours");
+        let (recording, at) = share::decode(&found.run, crate::library().catalog()).expect("it is one of ours");
         let again = first_violation(&recording, at, watches_inside).expect("it breaks");
         assert_eq!((again.violation.name(), again.at), (found.name.as_str(), at));
     }
@@ -72,7 +74,7 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
             lab: None,
         };
         let Some(Report::Found(found)) = reports(&order).pop() else { panic!("nothing was found") };
-        let (recording, before) = found.replay().expect("it is one of ours");
+        let (recording, before) = found.replay(crate::library().catalog()).expect("it is one of ours");
         // The player doesn't look for lost deletes.
         if found.what.starts_with("A deleted value is back") {
             continue;
@@ -83,7 +85,7 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
         for command in [Command::Load(Box::new(recording), before), Command::Play] {
             let _changes = player.apply(command).expect("it can be done");
         }
-        let (_, end) = share::decode(&found.run).expect("it is one of ours");
+        let (_, end) = share::decode(&found.run, crate::library().catalog()).expect("it is one of ours");
         while player.is_playing() {
             assert!(
                 player.world().now() < end + kvs_process::time::Span::from_secs(5),

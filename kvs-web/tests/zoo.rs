@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use kvs_core::catalog;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_draw::stage::{Point, Segment, Stage, to_bare_svg};
+use kvs_lesson::work::Report;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
@@ -14,7 +14,7 @@ use kvs_sim::search::{Search, Verdict};
 use kvs_web::model::embed::Start;
 use kvs_web::model::guide::{GuideStep, GuidedPlayer};
 use kvs_web::model::route::Route;
-use kvs_web::model::work::{Checked, Report};
+use kvs_web::model::work::Checked;
 use kvs_web::model::zoo::guarantees::{lacking, search_against};
 use kvs_web::model::zoo::numbers::Numbers;
 use kvs_web::model::zoo::parts::{Slot, StoreType};
@@ -30,12 +30,12 @@ struct Page(GuidedPlayer);
 
 impl Page {
     fn open(fragment: &str) -> Self {
-        let Ok(Route::Run(start)) = Route::parse(fragment) else { panic!("{fragment} is no run") };
+        let Ok(Route::Run(start)) = Route::parse(fragment, crate::library()) else { panic!("{fragment} is no run") };
         Self::visit(&start)
     }
 
     fn visit(start: &Start) -> Self {
-        let mut run = GuidedPlayer::new(Player::new(start.recording.clone()));
+        let mut run = GuidedPlayer::new(Player::new(start.recording.clone()), crate::library().catalog());
         run.stops = true;
         let _changes = run.visit(start).unwrap();
         Self(run)
@@ -76,22 +76,22 @@ impl Page {
 }
 
 fn offered(config: &ClusterConfig, part: &str) -> Result<ClusterConfig, String> {
-    let own = StoreType::of(config).unwrap();
+    let own = StoreType::of(config, crate::library().catalog()).unwrap();
     SLOTS.into_iter().flat_map(|slot| own.choices(slot)).find(|choice| choice.name == part).unwrap().store
 }
 
 /// Returns a store of each type that the menus lead to, by name. Other sizes don't count as other types.
 fn all_types() -> BTreeMap<String, ClusterConfig> {
-    let (mut found, mut open) = (BTreeMap::new(), vec![catalog::default_store().config()]);
+    let (mut found, mut open) = (BTreeMap::new(), vec![crate::library().catalog().default_store().config()]);
     while let Some(store) = open.pop() {
-        let own = StoreType::of(&store).unwrap();
+        let own = StoreType::of(&store, crate::library().catalog()).unwrap();
         for slot in SLOTS {
             for choice in own.choices(slot) {
                 let Ok(other) = choice.store else { continue };
-                let its = StoreType::of(&other).unwrap();
+                let its = StoreType::of(&other, crate::library().catalog()).unwrap();
                 assert_eq!(its.name(slot), choice.name);
                 let name = SLOTS.map(|slot| its.name(slot))[..4].join(", ");
-                if its.shards.is_none_or(|shards| shards == 2) && !found.contains_key(&name) {
+                if its.parts.shards.is_none_or(|shards| shards == 2) && !found.contains_key(&name) {
                     found.insert(name, other.clone());
                     open.push(other);
                 }
@@ -140,7 +140,9 @@ fn each_type_keeps_its_own_guarantees_in_a_short_search() {
 fn the_presets_have_the_types_of_the_original_zoo() {
     let types = PRESETS.map(|(name, _)| {
         let page = Page::open(name);
-        SLOTS.map(|slot| StoreType::of(page.0.player.config()).unwrap().name(slot)).join(", ")
+        SLOTS
+            .map(|slot| StoreType::of(page.0.player.config(), crate::library().catalog()).unwrap().name(slot))
+            .join(", ")
     });
     let expected = [
         "KeyValue, no shards, Local, Sticky, 1",
@@ -164,7 +166,7 @@ fn a_part_that_does_not_fit_says_why() {
         ("sharded-replicated", "UpDownCounter", "can't divide"),
         ("abd", "2 shards", "On this page"),
     ] {
-        let why = offered(&catalog::get(store).config(), part).unwrap_err();
+        let why = offered(&crate::library().catalog().get(store).config(), part).unwrap_err();
         assert!(why.contains(words), "{store} with {part}: {why}");
     }
 }
@@ -211,7 +213,7 @@ fn only_a_broken_guarantee_of_the_store_is_red_and_pauses_the_run() {
         ("local", "C1: put x=1 expect ok\ncrash S1", false),
         ("replicated values=causal wait-for-causes=off", roaming, true),
     ] {
-        let start = Start::parse([("schedule", &*format!("zoo {store}\n{story}"))]).unwrap();
+        let start = Start::parse([("schedule", &*format!("zoo {store}\n{story}"))], crate::library()).unwrap();
         let mut page = Page::visit(&Start { autoplay: true, at: Time::ZERO, scene: None, ..start });
         let player = &mut page.0.player;
         let has_paused = player.pass_while(Span::from_secs(5), || true).broken;
@@ -229,7 +231,7 @@ fn show_me_plays_a_run_without_each_guarantee_that_gossip_lacks_and_returns() {
     assert_eq!(lacks, [Guarantee::Linearizability, Guarantee::CausalConsistency, Guarantee::Durability]);
     for guarantee in lacks {
         let mut last = None;
-        search_against(guarantee, &own.config).execute(&mut |report| last = Some(report));
+        search_against(guarantee, &own.config).execute(crate::library(), &mut |report| last = Some(report));
         let Some(Report::Found(found)) = last else { panic!("{guarantee:?}: {last:?}") };
         let _changes = page.0.step(GuideStep::Show(found)).unwrap();
         assert_ne!(page.holds(guarantee), Some(false));

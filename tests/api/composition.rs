@@ -88,7 +88,14 @@ fn failure_of_a_built_in_store_is_a_schedule_that_breaks_the_guarantee() {
     let file = report.split([' ', '`']).find(|word| word.ends_with(&format!("KeyValue-Raft-{}.kvs", failure.seed().0)));
     let text = std::fs::read_to_string(file.unwrap()).unwrap();
     assert!(text.contains("linearizable"), "{text}");
-    assert_eq!(kvs_sim::check::play(&kvs_sim::schedule::Schedule::parse(&text).unwrap(), &mut ()).failure, None);
+    assert_eq!(
+        kvs_sim::check::play(
+            &kvs_sim::schedule::Schedule::parse(&text, &kvs_core::catalog::built_in()).unwrap(),
+            &mut ()
+        )
+        .failure,
+        None
+    );
 
     let again = hunt(&store).seed(failure.seed()).runs(1).check(Guarantee::Linearizability);
     assert_eq!(again.unwrap_err().failure(), Some(&failure));

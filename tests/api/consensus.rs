@@ -1,5 +1,6 @@
 //! The standard invariants, and the runs that aim at a leader.
 
+use kvs_process::store::AnyProtocol;
 use kvs_zoo::prelude::*;
 
 use crate::fails;
@@ -105,7 +106,7 @@ impl<const BUG: u8> Process for Scripted<BUG> {
 
 /// Returns the name of the invariant that the search of the page finds broken, with its sentence.
 fn violation<const BUG: u8>() -> String {
-    let store = kvs_process::store::ClusterConfig::without_retries(Servers::<Scripted<BUG>>::new());
+    let store = kvs_process::store::ClusterConfig::without_retries(AnyProtocol::new(Servers::<Scripted<BUG>>::new()));
     let hunt =
         kvs_sim::explore::Hunt { faults: kvs_process::store::Faults::NONE, ..kvs_sim::explore::Hunt::new(store) };
     hunt.run(1).map(|found| format!("{}: {}", found.violation.name(), found.what())).unwrap_or_default()

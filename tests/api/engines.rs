@@ -1,7 +1,8 @@
 //! Storage engines.
 
-use kvs_core::storage::engine::{EmbeddedDbStorage, FlatFileStorage, InMemoryStorage};
-use kvs_process::store::component::engine::{EmbeddedDbOptions, FlatFileMode, FlatFileOptions};
+use kvs_core::storage::engine::{
+    EmbeddedDbOptions, EmbeddedDbStorage, FlatFileMode, FlatFileOptions, FlatFileStorage, InMemoryStorage,
+};
 use kvs_zoo::prelude::*;
 
 use crate::{fails, passes};

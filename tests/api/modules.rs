@@ -35,13 +35,14 @@ fn no_modules_depend_on_each_other_in_a_cycle() {
 }
 
 #[test]
-fn the_simulator_and_the_stores_know_nothing_of_each_other() {
+fn crates_side_by_side_know_nothing_of_each_other() {
     let built_with = |package: &str| {
         let arguments = ["tree", "--offline", "--edges=normal,build", "--prefix=none", "--package", package];
         let tree = Command::new(env!("CARGO")).args(arguments).output().unwrap();
         String::from_utf8(tree.stdout).unwrap()
     };
-    for (package, unknown) in [("kvs-draw", "kvs-core"), ("kvs-core", "kvs-sim")] {
+    let strangers = [("kvs-draw", "kvs-core"), ("kvs-core", "kvs-sim"), ("kvs-cli", "kvs-web"), ("kvs-web", "kvs-cli")];
+    for (package, unknown) in strangers {
         let crates = built_with(package);
         assert!(crates.contains("kvs-process") && !crates.contains(unknown), "{package} is built with:\n{crates}");
     }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kvs_process::store::AnyProtocol;
 use kvs_sim::explore;
 use kvs_zoo::prelude::*;
 
@@ -144,7 +145,7 @@ fn a_pass_says_which_progress_was_checked() {
 #[test]
 fn the_search_of_the_command_and_the_page_finds_a_stall_that_is_no_list_of_moves() {
     let servers = Servers::<Central<KeyValue, RIGHT>>::new().surviving(Survives::AnyMinority);
-    let hunt = explore::Hunt::new(kvs_process::store::ClusterConfig::without_retries(servers));
+    let hunt = explore::Hunt::new(kvs_process::store::ClusterConfig::without_retries(AnyProtocol::new(servers)));
     let stall = explore::shrink(&(1..=20).find_map(|seed| hunt.run(seed)).unwrap(), &mut |_| true);
     assert_eq!((stall.violation.name(), stall.recording.inputs().len()), ("Progress", 2));
     assert!(kvs_sim::moves::reduce(&stall).is_none());
@@ -154,7 +155,7 @@ fn the_search_of_the_command_and_the_page_finds_a_stall_that_is_no_list_of_moves
 fn the_search_of_the_command_and_the_page_checks_the_invariant_of_a_process() {
     fn violation<const BUG: u8>() -> Option<&'static str> {
         let servers = Servers::<Central<KeyValue, BUG>>::new().with_invariant(Central::invariant);
-        let store = kvs_process::store::ClusterConfig::without_retries(servers);
+        let store = kvs_process::store::ClusterConfig::without_retries(AnyProtocol::new(servers));
         let hunt = explore::Hunt::new(store);
         (1..=5).find_map(|seed| hunt.run(seed)).map(|counterexample| counterexample.violation.name())
     }

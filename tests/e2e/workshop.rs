@@ -7,7 +7,7 @@ use crate::harness::{LAPTOP, NARROW, Page, browse, site};
 use crate::webdriver::key;
 use crate::workbench::EDITOR;
 
-const STORE: &str = include_str!("../../kvs-web/templates/store.rs");
+const STORE: &str = include_str!("../../kvs-lesson/templates/store.rs");
 
 impl Page {
     /// Replaces the whole file.

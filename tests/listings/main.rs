@@ -35,7 +35,7 @@ fn assert_same(one: &(u64, Option<Violation>), other: &(u64, Option<Violation>),
 }
 
 fn edited(name: &str, edit: impl FnOnce(&mut String)) -> ClusterConfig {
-    let store = kvs_book::stores().iter().find(|store| store.name == name).unwrap().config();
+    let store = kvs_book::library().catalog().get(name).config();
     let mut text = listing(&store).unwrap().text.to_owned();
     edit(&mut text);
     Program::new(listing(&store).unwrap(), &text, &[]).unwrap().install(&store)
@@ -53,7 +53,7 @@ fn panic_of(violation: Option<&Violation>) -> Option<&str> {
 
 #[test]
 fn each_listing_runs_as_it_does_compiled_also_with_each_rule_off() {
-    let stores = kvs_book::stores().iter().map(Store::config).collect::<Vec<_>>();
+    let stores = kvs_book::library().catalog().stores().iter().map(Store::config).collect::<Vec<_>>();
     let editable: Vec<_> = stores.iter().filter(|store| listing(store).is_some()).collect();
     assert_eq!(editable.len(), 11);
     for store in editable {

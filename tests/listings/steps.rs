@@ -21,7 +21,7 @@ struct Edit {
 impl Edit {
     /// Replaces `old` with the reader's lines, after some other changes.
     fn new(config: &str, old: &str, own: &str, changes: &[(&str, &str)]) -> Self {
-        let config = kvs_book::stores().iter().find(|it| it.name == config).unwrap().config();
+        let config = kvs_book::library().catalog().get(config).config();
         let listing = listing(&config).unwrap();
         let text = changes.iter().fold(listing.text.to_owned(), |text, (old, new)| text.replacen(old, new, 1));
         let (before, after) = text.split_once(old).unwrap();
@@ -90,7 +90,7 @@ fn steps_with_the_same_effects_are_alike() {
 
 #[test]
 fn a_comparison_leaves_the_run_as_it_is() {
-    for store in kvs_book::stores().iter().map(kvs_zoo::Store::config) {
+    for store in kvs_book::library().catalog().stores().iter().map(kvs_zoo::Store::config) {
         let Some(listing) = listing(&store) else { continue };
         let program = Program::new(listing, listing.text, std::slice::from_ref(&(1..2))).unwrap();
         let [compared, compiled] = [program.compared_with(&program).failing_at_difference().install(&store), store]

@@ -44,7 +44,7 @@ pub(crate) struct Fixed {
 /// Returns the fixed runs. Each store has at least one.
 pub(crate) fn all() -> Vec<Fixed> {
     let runs = RUNS.map(|(name, seed, hash)| Fixed { name, recording: recording(name, seed), hash });
-    for store in catalog::stores() {
+    for store in catalog::built_in().stores() {
         assert!(runs.iter().any(|run| run.recording.config.name() == store.name), "{} has no run", store.name);
     }
     runs.into()
@@ -59,8 +59,7 @@ pub(crate) fn hash(recording: &Recording) -> u64 {
 }
 
 fn recording(store: &str, seed: u64) -> Recording {
-    catalog::default_to_built_in();
-    let config = Schedule::parse(&format!("zoo {store}")).expect("a store").config;
+    let config = Schedule::parse(&format!("zoo {store}"), &catalog::built_in()).expect("a store").config;
     let servers = config.servers;
     let (first, last, client) = (NodeId(0), NodeId(servers - 1), NodeId(servers));
     let key = Key::new("🦓").expect("short");

@@ -1,9 +1,17 @@
-//! Parses the schedules of tests.
+//! The catalog of a test program, and its schedules.
 
+use std::sync::LazyLock;
+
+use kvs_process::store::Catalog;
 use kvs_sim::schedule::{ParseError, Schedule};
 
-/// Parses a schedule that may name any built-in store.
+/// Returns the built-in stores. A store that a test adds is there for all tests.
+pub(crate) fn catalog() -> &'static Catalog {
+    static CATALOG: LazyLock<Catalog> = LazyLock::new(kvs_core::catalog::built_in);
+    &CATALOG
+}
+
+/// Parses a schedule that may name any store of the catalog.
 pub(crate) fn parse_schedule(text: &str) -> Result<Schedule, ParseError> {
-    kvs_core::catalog::default_to_built_in();
-    Schedule::parse(text)
+    Schedule::parse(text, catalog())
 }

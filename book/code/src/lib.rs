@@ -19,14 +19,22 @@ pub mod time;
 pub mod two_phase;
 
 use kvs_interpreter::{editable, without_switches};
+use kvs_lesson::library::{Library, Programs};
 use kvs_zoo::{Store, catalog};
 
 pub use self::programs::{program_with, programs};
 
-/// Returns the stores of the page: the built-in ones, and those of the book.
+/// Returns all that the book's scenes can name: the built-in stores, and the book's own stores, lattices and programs.
+#[expect(clippy::expect_used, clippy::missing_panics_doc, reason = "a test builds this list")]
+pub fn library() -> Library {
+    let catalog = catalog::built_in().with(stores()).expect("all stores have different names");
+    let programs = Programs { all: programs, with_listing: program_with };
+    Library::from(catalog).with_lattices(&lattices::LISTINGS).with_programs(programs)
+}
+
 #[expect(clippy::expect_used, reason = "a test builds this list")]
-pub fn stores() -> Vec<Store> {
-    let mut stores = catalog::built_in();
+fn stores() -> Vec<Store> {
+    let mut stores = Vec::new();
     stores.push(editable(&one_server::store().expect("its options fit together"), &listings::ONE_SERVER));
     stores.push(editable(&one_server::store_with_cas().expect("its options fit together"), &listings::ONE_SERVER));
     stores.push(editable(&lsm::store().expect("its options fit together"), &listings::LSM));

@@ -33,8 +33,7 @@ fn holds(store: &Server, level: Guarantee) -> bool {
 
 /// Plays a schedule, with its expectations.
 fn play(text: &str) -> ScheduleOutcome {
-    crate::install_stores();
-    let outcome = explore::verify(&Schedule::parse(text).unwrap(), &mut ());
+    let outcome = explore::verify(&Schedule::parse(text, crate::library().catalog()).unwrap(), &mut ());
     assert_eq!(outcome.failure, None, "{text}");
     outcome
 }
@@ -157,8 +156,8 @@ fn the_answer_to_the_exercise_on_paper() {
 
 #[test]
 fn its_page_opens_with_a_committed_value() {
-    crate::install_stores();
-    let mut run = GuidedPlayer::of(&Start::parse([("store", "database")]).unwrap());
+    let mut run =
+        GuidedPlayer::of(&Start::parse([("store", "database")], crate::library()).unwrap(), crate::library().catalog());
     let _changes = run.warm_up().unwrap();
     run.player.finish_seek();
     assert_eq!(run.player.world().node(NodeId(0)).as_server().unwrap().lines(), ["x = 1"]);

@@ -1,15 +1,16 @@
 //! Puzzles with the line `finish`, whose last moves are made for the reader.
 
+use kvs_lesson::puzzle::{Attempt, Hint, Puzzle, Turn};
 use kvs_process::random::{Choose, Purpose, Stream};
 use kvs_sim::Fate;
 use kvs_sim::moves::{Action, Move};
-use kvs_sim::puzzle::{Attempt, Hint, Puzzle, Turn};
 use kvs_sim::schedule::Schedule;
 
 use crate::scenes::{scenes_with, text_of};
 
 fn open(text: &str) -> Attempt {
-    let mut attempt = Attempt::new(Puzzle::new(&Schedule::parse(text).unwrap()).unwrap().unwrap().into());
+    let mut attempt =
+        Attempt::new(Puzzle::new(&Schedule::parse(text, crate::library().catalog()).unwrap()).unwrap().unwrap().into());
     attempt.take(Turn::Reset);
     attempt
 }
@@ -86,7 +87,10 @@ fn the_ending_goes_and_comes_with_the_switch() {
 fn only_one_request_can_finish_and_only_a_puzzle() {
     let text = text_of("raft/who_may_lead");
     for wrong in ["finish", "finish crash Lima", "finish get a expect none", "finish get a\nfinish get b"] {
-        assert!(Schedule::parse(&text.replace("finish Alice: get seat", wrong)).is_err(), "{wrong}");
+        assert!(
+            Schedule::parse(&text.replace("finish Alice: get seat", wrong), crate::library().catalog()).is_err(),
+            "{wrong}"
+        );
     }
-    assert!(Schedule::parse("zoo small-raft\nfinish get seat\nrun 1s").is_err());
+    assert!(Schedule::parse("zoo small-raft\nfinish get seat\nrun 1s", crate::library().catalog()).is_err());
 }

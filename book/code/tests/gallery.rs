@@ -4,9 +4,8 @@
 #![cfg(not(target_arch = "wasm32"))]
 
 use std::fs;
-use std::sync::Once;
 
-use kvs_draw::scene::{Moments, Script, Still};
+use kvs_lesson::scene::{Moments, Script, Still};
 use kvs_sim::schedule::Schedule;
 
 const GALLERY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../src/reference/gallery");
@@ -43,12 +42,12 @@ const FIGURES: [(&str, &[&str]); 8] = [
 
 /// Returns the files of a figure with a seed, for a book and for a phone.
 fn draw(name: &str, seed: u32) -> [String; 2] {
-    static INSTALL: Once = Once::new();
-    INSTALL.call_once(|| kvs_web::model::install(kvs_book::stores()).unwrap());
     let text = fs::read_to_string(format!("{GALLERY}/{name}.kvs")).unwrap();
-    kvs_zoo::catalog::default_to_built_in();
-    let schedule = Schedule::parse(&text.replacen("\nfigure ", &format!("\nseed {seed}\nfigure "), 1)).unwrap();
-    let script = Script::new(&schedule).unwrap_or_else(|failure| unreachable!("{name}, seed {seed}: {failure}"));
+    let schedule =
+        Schedule::parse(&text.replacen("\nfigure ", &format!("\nseed {seed}\nfigure "), 1), crate::library().catalog())
+            .unwrap();
+    let script = Script::new(&schedule, crate::library())
+        .unwrap_or_else(|failure| unreachable!("{name}, seed {seed}: {failure}"));
     let pictures = [script.main_picture()];
     let still = |width| Still { width, ..Still::new(&pictures) };
     [720.0, 375.0].map(|width| still(width).of_script(&script, &script.parts[0], Moments::Story))

@@ -1,11 +1,11 @@
 //! The scenes of lattices. Their verdicts are compared with those of compiled code: brute force, and the real gossip.
 
 use kvs_book::lattices::{LISTINGS, amount, cart, checkout, likes, register, removal, score};
-use kvs_draw::scene::Script;
 use kvs_interpreter::{Lattice, Operation, State};
+use kvs_lesson::scene::Script;
+use kvs_lesson::workbench::lattice::{Judgment, View};
+use kvs_lesson::workbench::{Task, Verdict, Workbench};
 use kvs_sim::schedule::{Check, Schedule};
-use kvs_web::model::workbench::lattice::{Judgment, View};
-use kvs_web::model::workbench::{Task, Verdict, Workbench};
 use kvs_zoo::prelude::*;
 
 use crate::effort::effort;
@@ -19,8 +19,11 @@ struct Page {
 
 impl Page {
     fn open(name: &str) -> Self {
-        crate::install_stores();
-        let script = Script::new(&Schedule::parse(&text_of(name.trim_end_matches(".kvs"))).unwrap()).unwrap();
+        let script = Script::new(
+            &Schedule::parse(&text_of(name.trim_end_matches(".kvs")), crate::library().catalog()).unwrap(),
+            crate::library(),
+        )
+        .unwrap();
         Self { bench: Workbench::new(&script).unwrap(), script }
     }
 
@@ -30,7 +33,7 @@ impl Page {
     }
 
     fn execute(&mut self, task: Task) {
-        task.execute(&mut |reply| self.bench.receive(reply)).unwrap();
+        task.execute(crate::library(), &mut |reply| self.bench.receive(reply)).unwrap();
     }
 
     fn judge(&mut self) -> Judgment {
@@ -264,7 +267,6 @@ fn an_error_a_panic_and_a_hostile_text_are_shown_at_the_readers_line() {
 
 #[test]
 fn a_mistake_in_a_scene_is_named() {
-    crate::install_stores();
     for (old, new, words) in [
         ("search 3", "search 30", "from 0 to 9"),
         ("check commutative", "replica\ncheck commutative", "a server and a client"),
@@ -273,9 +275,12 @@ fn a_mistake_in_a_scene_is_named() {
         ("\"I want 3\"", "\"3 cows\"", "no update `3 cows`"),
         ("check commutative", "", "a `check`"),
     ] {
-        let schedule = Schedule::parse(&text_of("merge/swap").replace(old, new)).map_err(|error| error.to_string());
-        let bench = schedule.and_then(|schedule| Workbench::new(&Script::new(&schedule).unwrap()));
-        let problem = bench.and_then(|mut bench| Task::Judge(bench.begin_test()).execute(&mut drop)).expect_err(new);
+        let schedule = Schedule::parse(&text_of("merge/swap").replace(old, new), crate::library().catalog())
+            .map_err(|error| error.to_string());
+        let bench = schedule.and_then(|schedule| Workbench::new(&Script::new(&schedule, crate::library()).unwrap()));
+        let problem = bench
+            .and_then(|mut bench| Task::Judge(bench.begin_test()).execute(crate::library(), &mut drop))
+            .expect_err(new);
         assert!(problem.contains(words), "{problem}");
     }
 }

@@ -12,7 +12,7 @@ fn run(options: &str, statements: &str) -> History {
         let (name, value) = option.split_once('=').unwrap();
         shop.set(name, value).unwrap();
     }
-    let outcome = Schedule::parse_for(statements, shop).unwrap().run(&mut ());
+    let outcome = Schedule::parse_for(statements, &shop).unwrap().run(&mut ());
     assert_eq!(outcome.failure, None);
     outcome.history
 }

@@ -10,6 +10,7 @@ mod database;
 #[path = "../../../tests/support/effort.rs"]
 mod effort;
 mod endings;
+mod gallery;
 #[path = "../../../tests/support/known_seed.rs"]
 mod known_seed;
 mod lattices;
@@ -36,14 +37,12 @@ mod workbench;
 mod workshop;
 mod zoo;
 
-use std::sync::Once;
+use std::sync::LazyLock;
 
-use kvs_web::model::workshop::Programs;
+use kvs_lesson::library::Library;
 
-/// Lets schedules name the book's stores.
-fn install_stores() {
-    static ONCE: Once = Once::new();
-    kvs_web::model::workbench::lattice::install(&kvs_book::lattices::LISTINGS);
-    kvs_web::model::workshop::install(Programs { all: kvs_book::programs, with_listing: kvs_book::program_with });
-    ONCE.call_once(|| kvs_zoo::catalog::install(kvs_book::stores()).unwrap());
+/// Returns all that tests can name: the stores, lattices and programs of the book.
+fn library() -> &'static Library {
+    static LIBRARY: LazyLock<Library> = LazyLock::new(kvs_book::library);
+    &LIBRARY
 }

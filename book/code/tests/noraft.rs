@@ -92,11 +92,10 @@ fn a_longer_search_breaks_the_next_release() {
 /// The exercise: if the leader has repaired the log of the server that was cut off, its crash does no harm.
 #[test]
 fn healing_first_saves_the_booking() {
-    crate::install_stores();
     let (set_up, _) = include_str!("../../src/scenes/libraries/lost_booking.kvs").split_once("\ntask").unwrap();
     let text =
         format!("{set_up}\nheal\nrun 3s\ncrash Tokyo\nrun 3s\nexpect Berlin seat = Bob\nexpect Lima seat = Bob\n");
-    let schedule = Schedule::parse(&text).unwrap();
+    let schedule = Schedule::parse(&text, crate::library().catalog()).unwrap();
     let failure = verify(schedule.halves().next().unwrap(), &mut ()).failure;
     assert_eq!(failure.map(|failure| failure.to_string()), None);
 }

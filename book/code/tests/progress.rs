@@ -45,11 +45,12 @@ const STORES: &[(&str, usize)] = &[
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn no_correct_store_stalls() {
-    crate::install_stores();
     let runs = std::env::var("KVS_RUNS").map_or(40, |runs| runs.parse().unwrap());
     let mut failures = Vec::new();
     for &(store, losses) in STORES {
-        let hunt = Hunt::new(kvs_sim::schedule::Schedule::parse(&format!("zoo {store}")).unwrap().config);
+        let hunt = Hunt::new(
+            kvs_sim::schedule::Schedule::parse(&format!("zoo {store}"), crate::library().catalog()).unwrap().config,
+        );
         let (mut tally, mut observer) = (Tally::default(), ());
         for seed in 1..=runs {
             let mut run = RandomRun::new(&hunt, seed, &mut observer);

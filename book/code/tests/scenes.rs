@@ -10,14 +10,13 @@
 use std::path::Path;
 use std::{env, fs};
 
-use kvs_draw::scene::{Moments, Picture, Script, Still};
-use kvs_sim::puzzle::Turn;
+use kvs_lesson::author::{Effort, Reader, Review, link};
+use kvs_lesson::puzzle::Turn;
+use kvs_lesson::reading::{Outcome, SceneStep, Trial, TrialStep};
+use kvs_lesson::scene::{Moments, Picture, Script, Still};
+use kvs_lesson::work::{RUNS, Search};
 use kvs_sim::schedule::Schedule;
-use kvs_web::model::author::{Effort, Reader, Review, link};
 use kvs_web::model::embed::Start;
-use kvs_web::model::guide::GuideStep;
-use kvs_web::model::scene::{Outcome, SceneStep, Trial, TrialStep};
-use kvs_web::model::work::{RUNS, Search};
 
 use crate::effort::effort;
 
@@ -55,7 +54,6 @@ pub(crate) fn check_all(scenes: &[(String, String)], check: &dyn Fn(&str, &str) 
 }
 
 fn scenes() -> Vec<(String, String)> {
-    crate::install_stores();
     let top = Path::new(ROOT).join("book/src/scenes");
     let paths = fs::read_dir(&top).unwrap().map(|entry| entry.unwrap().path());
     paths.filter(|path| path.is_dir()).chain([top]).flat_map(|folder| scenes_in(&folder)).collect()
@@ -67,8 +65,7 @@ fn comment<'a>(text: &'a str, start: &str) -> Option<&'a str> {
 }
 
 fn open(text: &str) -> Reader {
-    crate::install_stores();
-    Reader::new(Start::parse([("schedule", text)]).unwrap().scene.unwrap()).unwrap()
+    Reader::new(Start::parse([("schedule", text)], crate::library()).unwrap().scene.unwrap()).unwrap()
 }
 
 pub(crate) fn text_of(name: &str) -> String {
@@ -77,14 +74,13 @@ pub(crate) fn text_of(name: &str) -> String {
 
 /// Reads a scene, and loads the files that it names.
 fn linked(path: &Path) -> String {
-    crate::install_stores();
     let read = |file: &str| fs::read_to_string(path.with_file_name(file)).map_err(|why| why.to_string());
-    link(&fs::read_to_string(path).unwrap(), &read).unwrap_or_else(|why| panic!("{}: {why}", path.display()))
+    link(&fs::read_to_string(path).unwrap(), &read, crate::library())
+        .unwrap_or_else(|why| panic!("{}: {why}", path.display()))
 }
 
 #[test]
 fn the_last_picture_of_a_scene_has_the_state_that_it_is_about() {
-    crate::install_stores();
     for (name, words, servers) in [
         // Alice writes after 6 s, and Bob 250 ms later, by a clock that is 2 s slow.
         ("time/slow_clock", "draft 6.06 s, final 4.31 s", 2),
@@ -94,7 +90,9 @@ fn the_last_picture_of_a_scene_has_the_state_that_it_is_about() {
         ("shards/power_cut", "shard 4: cart", 2),
         ("shards/what_to_freeze", "shard 4: cart", 1),
     ] {
-        let script = Script::new(&Schedule::parse(&text_of(name)).unwrap()).unwrap();
+        let script =
+            Script::new(&Schedule::parse(&text_of(name), crate::library().catalog()).unwrap(), crate::library())
+                .unwrap();
         let svg = Still::new(&[Picture::Stage]).of_script(&script, &script.parts[0], Moments::End);
         assert_eq!(svg.matches(&format!(">{words}<")).count(), servers, "{name}");
     }
@@ -143,7 +141,7 @@ fn trial_of(reader: &Reader) -> &Trial {
 fn search(reader: &mut Reader, runs: u32) -> Outcome {
     reader.step(SceneStep::Trial(TrialStep::Search)).unwrap();
     let job = Search { runs, ..Search::clone(trial_of(reader).job().expect("a search")) };
-    job.execute(&mut |report| _ = reader.run.step(GuideStep::Searched(report)).unwrap());
+    job.execute(crate::library(), &mut |report| reader.report(report));
     trial_of(reader).outcome().expect("a search").clone()
 }
 
@@ -191,7 +189,7 @@ fn check_listing(name: &str, text: &str) -> Checked {
 fn every_scene_plays_to_its_end_and_is_no_race() {
     check_all(&scenes(), &|_, text| {
         comment(text, "title ").ok_or("it needs a `title`")?;
-        Review::new(text).and_then(|review| review.play()).map_err(|mistake| mistake.to_string())
+        Review::new(text, crate::library()).and_then(|review| review.play()).map_err(|mistake| mistake.to_string())
     });
 }
 
@@ -199,7 +197,9 @@ fn every_scene_plays_to_its_end_and_is_no_race() {
 #[ignore = "slow: the second tier runs it"]
 fn each_idea_gets_its_verdict() {
     check_all(&scenes_with("hole"), &|name, text| {
-        let mistakes = Review::new(text).unwrap().try_ideas(Effort { runs: effort(4, 100), scenes: &attacks_on(name) });
+        let mistakes = Review::new(text, crate::library())
+            .unwrap()
+            .try_ideas(Effort { runs: effort(4, 100), scenes: &attacks_on(name) });
         if mistakes.is_empty() { Ok(()) } else { Err(format!("{mistakes:#?}")) }
     });
 }
@@ -227,7 +227,9 @@ fn the_check_of_listings_finds_false_claims() {
 #[test]
 fn workers_get_the_same_scene() {
     check_all(&scenes_with("hole"), &|_, text| {
-        let parse = |text: &str| Script::new(&Schedule::parse(text).unwrap()).unwrap();
+        let parse = |text: &str| {
+            Script::new(&Schedule::parse(text, crate::library().catalog()).unwrap(), crate::library()).unwrap()
+        };
         let script = parse(text);
         let copy = parse(script.text.as_ref().unwrap());
         let is_same =
@@ -268,8 +270,11 @@ fn the_vote_that_elects_the_old_log_is_blamed_and_no_vote_of_the_set_up() {
 
 #[test]
 fn each_server_shows_both_siblings() {
-    crate::install_stores();
-    let script = Script::new(&Schedule::parse(include_str!("../../src/scenes/time/dots.kvs")).unwrap()).unwrap();
+    let script = Script::new(
+        &Schedule::parse(include_str!("../../src/scenes/time/dots.kvs"), crate::library().catalog()).unwrap(),
+        crate::library(),
+    )
+    .unwrap();
     let stage = Still::new(&[Picture::Stage]).of_script(&script, &script.parts[0], Moments::End);
     for cart in [">tea+milk<", ">tea+eggs<"] {
         assert_eq!(stage.matches(cart).count(), 2, "{cart}");
@@ -278,10 +283,9 @@ fn each_server_shows_both_siblings() {
 
 #[test]
 fn only_the_second_value_that_is_chosen_in_a_slot_is_red() {
-    crate::install_stores();
     let text = "zoo small-paxos ask-first=off clients=2\nfigure votes\nC1: put seat=Alice -> S1 expect ok\ncrash S1\n\
                 C2: put seat=Bob -> S2 expect ok";
-    let script = Script::new(&Schedule::parse(text).unwrap()).unwrap();
+    let script = Script::new(&Schedule::parse(text, crate::library().catalog()).unwrap(), crate::library()).unwrap();
     let votes = Still::new(&[script.main_picture()]).of_script(&script, &script.parts[0], Moments::End);
     let tag_of = |words: &str| votes.split("<text").find(|tag| tag.contains(&format!(">{words}<"))).unwrap();
     assert!(tag_of("Alice chosen").contains("f-good"));

@@ -63,8 +63,7 @@ fn an_old_receipt_deletes_no_shard() {
         run 1s
         expect S2 cart = none
         get cart  expect milk";
-    crate::install_stores();
-    assert_eq!(explore::verify(&Schedule::parse(text).unwrap(), &mut ()).failure, None);
+    assert_eq!(explore::verify(&Schedule::parse(text, crate::library().catalog()).unwrap(), &mut ()).failure, None);
 }
 
 #[test]

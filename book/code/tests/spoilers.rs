@@ -2,10 +2,10 @@
 
 use std::fs;
 
-use kvs_draw::scene::Script;
 use kvs_interpreter::without_switches;
+use kvs_lesson::scene::Script;
+use kvs_lesson::workbench::Exercise;
 use kvs_sim::schedule::Schedule;
-use kvs_web::model::workbench::Exercise;
 
 use crate::scenes::{Checked, ROOT, check_all, text_of};
 
@@ -65,7 +65,8 @@ fn included_by(line: &str) -> Option<String> {
 
 /// Returns the lines of a hole's answer that are neither in the rest of its file nor in a wrong idea.
 fn telling_lines(scene: &str) -> Result<Vec<String>, String> {
-    let script = Script::new(&Schedule::parse(&text_of(scene)).unwrap()).unwrap();
+    let script =
+        Script::new(&Schedule::parse(&text_of(scene), crate::library().catalog()).unwrap(), crate::library()).unwrap();
     let Exercise { hole, start, solution, .. } = Exercise::new(&script)?;
     let wrong = hole.ideas.iter().filter(|idea| !idea.answer.is_right).map(|idea| idea.code.concat());
     let known: String = wrong.chain([start.text()]).collect();

@@ -4,7 +4,7 @@
 
 #[path = "../../src/scenes/quorums/dynamo.rs"]
 mod dynamo;
-#[path = "../../../kvs-web/templates/followers.rs"]
+#[path = "../../../kvs-lesson/templates/followers.rs"]
 mod followers;
 
 use kvs_zoo::prelude::*;

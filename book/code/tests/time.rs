@@ -39,7 +39,6 @@ fn exactly_the_writes_stay_that_no_later_writer_had_seen() {
     use kvs_process::model::Outcome;
     use kvs_process::random::{Choose, Purpose, Stream};
 
-    crate::install_stores();
     for seed in 1..=20 {
         let mut random = Stream::new(seed, Purpose::Workload);
         let mut text = format!("zoo leaderless clients=3\nseed {seed}\n");
@@ -52,7 +51,7 @@ fn exactly_the_writes_stay_that_no_later_writer_had_seen() {
             };
         }
         text += "heal\nrun 2s\nC1: get k -> S1\nrun 1s\n";
-        let outcome = Schedule::parse(&text).unwrap().run(&mut ());
+        let outcome = Schedule::parse(&text, crate::library().catalog()).unwrap().run(&mut ());
         assert!(outcome.failure.is_none());
 
         let (mut unseen, mut last_read) = (BTreeSet::new(), BTreeSet::new());

@@ -31,7 +31,8 @@ fn a_key_is_locked_until_the_coordinator_returns_and_aborts() {
     let scene = include_str!("../../src/scenes/transactions/in_doubt.kvs");
     let ending = "run 60s\nBob: get june -> Hotel  expect unavailable\nrestart Agency\nrun 1s\n\
                   Bob: get june -> Hotel  expect none\nBob: get june -> Airline  expect none\n";
-    crate::install_stores();
-    let schedule = Schedule::parse(&format!("{}\n{ending}", scene.split("\nask ").next().unwrap())).unwrap();
+    let schedule =
+        Schedule::parse(&format!("{}\n{ending}", scene.split("\nask ").next().unwrap()), crate::library().catalog())
+            .unwrap();
     assert_eq!(explore::verify(&schedule, &mut ()).failure, None);
 }

@@ -147,6 +147,6 @@ fn each_link_to_the_page_opens() {
     let fragments: Vec<&str> = links.filter_map(|rest| rest.split([')', '\n']).next()).collect();
     assert!(!fragments.is_empty());
     for fragment in fragments {
-        assert!(Route::parse(fragment).is_ok(), "{fragment}");
+        assert!(Route::parse(fragment, crate::library()).is_ok(), "{fragment}");
     }
 }

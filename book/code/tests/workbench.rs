@@ -5,16 +5,16 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use kvs_draw::scene::Script;
-use kvs_sim::moves::Move;
-use kvs_sim::schedule::{Idea, Schedule};
-use kvs_web::model::author::first_different_run;
-use kvs_web::model::work::{Job, RUNS, Report, Search};
-use kvs_web::model::workbench::live::{Click, Mode, Order};
-use kvs_web::model::workbench::{
+use kvs_lesson::author::first_different_run;
+use kvs_lesson::scene::Script;
+use kvs_lesson::work::{Job, RUNS, Report, Search};
+use kvs_lesson::workbench::live::{Click, Mode, Order};
+use kvs_lesson::workbench::{
     Answer, Chapter, Draft, Origin, Replay, Reply, Shared, Stage, Step, Task, Verdict, Workbench, name_of,
 };
-use kvs_web::model::workshop::File;
+use kvs_lesson::workshop::File;
+use kvs_sim::moves::Move;
+use kvs_sim::schedule::{Idea, Schedule};
 
 use crate::effort::effort;
 use crate::scenes::{Checked, attacks_on, check_all, scenes_with, server_scenes_with, text_of};
@@ -29,8 +29,13 @@ struct Page {
 
 impl Page {
     fn open(name: &str) -> Self {
-        crate::install_stores();
-        let script = Rc::new(Script::new(&Schedule::parse(&text_of(name.trim_end_matches(".kvs"))).unwrap()).unwrap());
+        let script = Rc::new(
+            Script::new(
+                &Schedule::parse(&text_of(name.trim_end_matches(".kvs")), crate::library().catalog()).unwrap(),
+                crate::library(),
+            )
+            .unwrap(),
+        );
         Self { bench: Workbench::new(&script).unwrap(), script, scenes: attacks_on(name), attack: Vec::new() }
     }
 
@@ -52,10 +57,10 @@ impl Page {
     fn test(&mut self, runs: u32) -> &Verdict {
         let code = self.bench.begin_test();
         let task = Task::Test { code: code.clone(), attack: self.attack.clone(), scenes: self.scenes.clone() };
-        Job::Workbench(task).execute(&mut None, &mut |report| self.receive(&report));
+        Job::Workbench(task).execute(crate::library(), &mut |report| self.receive(&report));
         if let Verdict::Differs(_) = self.verdict() {
             let search = Search { runs, ..Search::of_scene(&self.script, &self.bench.exercise().config, Some(code)) };
-            search.execute(&mut |report| self.receive(&report));
+            search.execute(crate::library(), &mut |report| self.receive(&report));
         }
         self.verdict()
     }
@@ -74,7 +79,7 @@ impl Page {
 
     fn picture(&self) -> String {
         let mut replies = Vec::new();
-        self.bench.draw((640, 400)).unwrap().execute(&mut |reply| replies.push(reply)).unwrap();
+        self.bench.draw((640, 400)).unwrap().execute(crate::library(), &mut |reply| replies.push(reply)).unwrap();
         let [Reply::Drawn(picture)] = &replies[..] else { panic!("{replies:?}") };
         picture.svg.clone()
     }
@@ -206,7 +211,8 @@ fn a_harmless_difference_fails_in_no_hole() {
         let code = exercise.hole.ideas[exercise.solution].code.join("\n");
         // This differs from the book's answer, but breaks no guarantee.
         let code = page.write(&format!("cx.disk().append(\"notes\", &[0]);\n{code}")).bench.begin_test();
-        Task::Test { code, attack: Vec::new(), scenes: Vec::new() }.execute(&mut |reply| page.bench.receive(reply))?;
+        Task::Test { code, attack: Vec::new(), scenes: Vec::new() }
+            .execute(crate::library(), &mut |reply| page.bench.receive(reply))?;
         if let Verdict::Differs(_) = page.verdict() {
             Ok(())
         } else {
@@ -284,8 +290,9 @@ fn changes_that_no_longer_fit_the_file_are_kept_as_a_comment() {
 
 /// Opens a scene for a reader who has these answers to the rules with these numbers.
 fn with_rules(name: &str, answers: &[(u32, Answer)]) -> Page {
-    crate::install_stores();
-    let script = Rc::new(Script::new(&Schedule::parse(&text_of(name)).unwrap()).unwrap());
+    let script = Rc::new(
+        Script::new(&Schedule::parse(&text_of(name), crate::library().catalog()).unwrap(), crate::library()).unwrap(),
+    );
     let (scenes, answers) = (attacks_on(name), BTreeMap::from_iter(answers.to_vec()));
     let chapter = Chapter::of(&script, &scenes).unwrap().with_answers(|rule| answers.get(&rule.number).cloned());
     Page { bench: Workbench::in_chapter(&script, chapter).unwrap(), script, scenes, attack: Vec::new() }
@@ -370,7 +377,7 @@ fn the_cluster_of_an_ending_runs_the_readers_rules() {
             let clicks = std::mem::take(&mut clicks);
             let order = Order { code: code.clone(), mode: Mode::Running, clicks, elapsed_ms: None, size: (600, 400) };
             let mut replies = Vec::new();
-            Task::Play(order).execute(&mut |reply| replies.push(reply)).unwrap();
+            Task::Play(order).execute(crate::library(), &mut |reply| replies.push(reply)).unwrap();
             let Some(Reply::Played(frame)) = replies.pop() else { panic!("no picture") };
             failure = frame.status.failure;
         }

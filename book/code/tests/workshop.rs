@@ -2,13 +2,13 @@
 
 #![allow(unreachable_pub, dead_code, reason = "a template is the root of a reader's crate")]
 
-#[path = "../../../kvs-web/templates/gossip.rs"]
+#[path = "../../../kvs-lesson/templates/gossip.rs"]
 mod gossip;
-#[path = "../../../kvs-web/templates/lattice.rs"]
+#[path = "../../../kvs-lesson/templates/lattice.rs"]
 mod lattice;
-#[path = "../../../kvs-web/templates/primary.rs"]
+#[path = "../../../kvs-lesson/templates/primary.rs"]
 mod primary;
-#[path = "../../../kvs-web/templates/store.rs"]
+#[path = "../../../kvs-lesson/templates/store.rs"]
 mod store;
 
 use std::cell::RefCell;
@@ -17,19 +17,17 @@ use std::io::Write;
 use std::process::{Command, Stdio};
 use std::rc::Rc;
 
-use kvs_web::model::stage::Part;
-use kvs_web::model::work::team::Dispatcher;
-use kvs_web::model::work::{Job, Report};
-use kvs_web::model::workbench::live::{Click, Frame, Mode, Order};
-use kvs_web::model::workbench::{Bench, LabTest, Reply, Stage, Task, Verdict};
-use kvs_web::model::workshop::{self, Exam, File, Open, Shelf, Storage, Template};
+use kvs_draw::stage::Part;
+use kvs_lesson::work::{Dispatcher, Job, Report};
+use kvs_lesson::workbench::live::{Click, Frame, Mode, Order};
+use kvs_lesson::workbench::{Bench, LabTest, Reply, Stage, Task, Verdict};
+use kvs_lesson::workshop::{self, Exam, File, Open, Shelf, Storage, Template};
 use kvs_zoo::prelude::{Error, Gossip, Guarantee, KVSServer, NodeId, Sticky, hunt};
 
 const ROOM: (u32, u32) = (640, 420);
 
-fn templates() -> &'static [Template] {
-    crate::install_stores();
-    workshop::templates()
+fn templates() -> Vec<Template> {
+    workshop::templates(crate::library())
 }
 
 fn template(address: &str) -> File {
@@ -39,7 +37,9 @@ fn template(address: &str) -> File {
 /// Executes a job. Its reports are encoded and decoded, as on their way from a worker.
 fn execute(job: Job) -> Vec<Report> {
     let mut reports = Vec::new();
-    job.execute(&mut None, &mut |it| reports.push(postcard::from_bytes(&postcard::to_allocvec(&it).unwrap()).unwrap()));
+    job.execute(crate::library(), &mut |it| {
+        reports.push(postcard::from_bytes(&postcard::to_allocvec(&it).unwrap()).unwrap())
+    });
     reports
 }
 
@@ -84,7 +84,7 @@ fn play(text: &str, mode: Mode, clicks: &[Click]) -> Frame {
 
 #[test]
 fn each_template_has_its_own_address_and_runs() {
-    for each @ Template { file, .. } in templates() {
+    for each @ Template { file, .. } in &templates() {
         assert_eq!(template(&each.address()), *file);
         if let Some(figure) = Bench::of_file(&file.text).draw(ROOM) {
             assert!(matches!(ask(figure), Reply::Viewed(_, Ok(_))), "{}", file.name());
@@ -203,7 +203,7 @@ struct Browser {
 impl Browser {
     fn tab(&self) -> (Shelf, Open) {
         templates();
-        let shelf = Shelf::new(Box::new(self.clone()));
+        let shelf = Shelf::new(Box::new(self.clone()), crate::library());
         let open = shelf.latest();
         (shelf, open)
     }

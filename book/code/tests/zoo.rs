@@ -5,8 +5,8 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
+use kvs_lesson::share;
 use kvs_process::store::ClusterConfig;
-use kvs_web::model::share;
 use kvs_web::model::zoo::parts::{Slot, StoreType};
 
 include!("snapshots/copied_programs.rs");
@@ -38,15 +38,14 @@ const LINKS: [&str; 22] = [
 ];
 
 fn on_page() -> [ClusterConfig; LINKS.len()] {
-    crate::install_stores();
-    LINKS.map(|link| share::decode(link).expect(link).0.config)
+    LINKS.map(|link| share::decode(link, crate::library().catalog()).expect(link).0.config)
 }
 
 #[test]
 fn the_compiled_programs_are_those_of_the_page_and_have_each_part() {
     let (mut text, mut calls) = (String::from("// `zoo.rs` has generated this file.\n"), String::new());
     let stores = on_page();
-    let types = stores.each_ref().map(|store| StoreType::of(store).unwrap());
+    let types = stores.each_ref().map(|store| StoreType::of(store, crate::library().catalog()).unwrap());
     for (index, own) in types.iter().enumerate() {
         let allow = "#[allow(dead_code, unreachable_pub, clippy::print_stdout, reason = \"it is a whole program\")]";
         writeln!(text, "\n{allow}\nmod program_{index} {{\n{}}}", own.program()).unwrap();
@@ -75,8 +74,8 @@ fn each_program_builds_the_store_of_the_page() {
         let mut built = built.expect(link);
         if !shown.workload().has_keys() {
             // In Rust, each key has a set or a counter of its own, as with the `Crdt` of a user.
-            assert!(built.custom.values.is_some(), "{link}");
-            built.storage = shown.storage;
+            assert!(built.has_custom_crdt(), "{link}");
+            built.values = shown.values.clone();
         }
         let ClusterConfig { store, clients, custom, .. } = shown.clone();
         assert_eq!(ClusterConfig { store, clients, custom, ..built }, shown, "{link}");

@@ -1,14 +1,15 @@
 //! `kvs draw`: writes the picture of a schedule as SVG.
 
-use kvs_draw::scene::{Moments, Picture, Script, Still};
+use kvs_lesson::author::check_opening;
+use kvs_lesson::library::Library;
+use kvs_lesson::scene::{Moments, Picture, Script, Still};
 use kvs_process::options::parse_span;
 use kvs_process::time::Time;
 use kvs_sim::schedule::{ParseError, Schedule};
-use kvs_web::model::author::check_opening;
 use serde_json::json;
 
 use super::output::{Format, Status, report, say};
-use super::stories;
+use super::schedules;
 use crate::{Result, error};
 
 const EXAMPLES: &str = "\
@@ -53,11 +54,11 @@ fn moment(text: &str) -> std::result::Result<Moments, &'static str> {
 }
 
 impl Arguments {
-    pub(super) fn execute(self, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, format: Format, library: &Library) -> Result<Status> {
         let name = &self.schedule;
-        let text = stories::linked(name)?;
-        let schedule = parse(&text).map_err(|why| error(format!("{name}: {why}")))?;
-        let script = match Script::new(&schedule) {
+        let text = schedules::linked(name, library)?;
+        let schedule = parse(&text, library).map_err(|why| error(format!("{name}: {why}")))?;
+        let script = match Script::new(&schedule, library) {
             Ok(script) => script,
             Err(failure) => {
                 report(format_args!("{name}: {failure}"));
@@ -85,8 +86,8 @@ impl Arguments {
 }
 
 /// Parses a schedule as the page does, with Alice and Berlin in place of `C1` and `S1`.
-pub(super) fn parse(text: &str) -> std::result::Result<Schedule, ParseError> {
-    let mut config = Schedule::parse(text)?.config;
+pub(super) fn parse(text: &str, library: &Library) -> std::result::Result<Schedule, ParseError> {
+    let mut config = Schedule::parse(text, library.catalog())?.config;
     config.store = config.store.map(|store| store.with_plain_names());
-    Schedule::parse_for(text, config)
+    Schedule::parse_for(text, &config)
 }

@@ -8,6 +8,8 @@ use std::time::Duration;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::value_parser;
 use kvs_interpreter::LatticeListing;
+use kvs_lesson::author::is_rust;
+use kvs_lesson::library::Library;
 use kvs_process::message::{Call, Traffic};
 use kvs_process::process::NodeId;
 use kvs_process::store::{Claim, ClusterConfig, Fault, Faults, Guarantee};
@@ -16,7 +18,6 @@ use kvs_sim::explore::{Counterexample, RequestMix, Target, shrink};
 use kvs_sim::schedule::{Line, Schedule, Statement};
 use kvs_sim::search::{Limits, Progress, Search, Summary, Verdict, parse_time, setting};
 use kvs_sim::story::Report;
-use kvs_web::model::author::{file_named, is_rust};
 use serde_json::{Value, json};
 
 use super::output::{self, BAD, Format, Status, paint, progress, say};
@@ -125,7 +126,7 @@ struct EveryOrder {
 }
 
 impl Arguments {
-    pub(super) fn execute(self, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, format: Format, library: &Library) -> Result<Status> {
         if is_rust(&self.store)
             && let text = output::read(&self.store)?
             && LatticeListing::is_lattice(&text)
@@ -136,14 +137,14 @@ impl Arguments {
             }
             return lattice::hunt(&self.store, &text, format);
         }
-        let (config, calls) = self.target()?;
+        let (config, calls) = self.target(library)?;
         let (verdict, search, mut summary) = if self.exhaustive.exhaustive {
             let search = Search::new(config.clone(), Target::Claims, &[]);
             search.start().map_err(|why| error(format!("{why} (--guarantee NAME, without --exhaustive)")))?;
             let (found, summary) = self.exhaustive.search(&config, &calls)?;
             (found.map(|found| (if self.keep { found } else { shrink(&found, &mut |_| true) }, None)), search, summary)
         } else {
-            let search = self.search(config);
+            let search = self.search(config, library);
             let (found, summary) = self.random.run(&search)?;
             (found, search, summary)
         };
@@ -193,7 +194,7 @@ impl Arguments {
         self.store == "-" || (self.store.contains(['.', '/']) && !is_rust(&self.store))
     }
 
-    fn search(&self, config: ClusterConfig) -> Search {
+    fn search(&self, config: ClusterConfig, library: &Library) -> Search {
         let RandomRuns { guarantee, moves, keys, reads, deletes, .. } = self.random;
         let set_by_user: Vec<&str> = self.options.iter().filter_map(|option| option.split('=').next()).collect();
         let mut search = Search::new(config, guarantee.into(), &set_by_user);
@@ -207,18 +208,18 @@ impl Arguments {
         hunt.workload = RequestMix { moves, keys, reads_percent: reads, deletes_percent };
         (hunt.watches_inside, hunt.checks_progress) = (!self.random.claims_only, !self.random.safety_only);
         // A file is slower, and gets the runs that it has under `cargo test`.
-        let runs = if file_named(hunt.config.name()).is_some() { search.runs } else { DEFAULT_RUNS };
+        let runs = if library.file(hunt.config.name()).is_some() { search.runs } else { DEFAULT_RUNS };
         Search { runs, shrinks: !self.keep, ..search }
     }
 
     /// Returns the store, and the requests of its schedule if it has one.
-    fn target(&self) -> Result<(ClusterConfig, Vec<(NodeId, Call)>)> {
+    fn target(&self, library: &Library) -> Result<(ClusterConfig, Vec<(NodeId, Call)>)> {
         let Self { store, options, .. } = self;
         if !self.names_schedule() {
-            return Ok((set_options(source::store(store)?.config(), options)?, Vec::new()));
+            return Ok((set_options(source::store(store, library)?.config(), options)?, Vec::new()));
         }
-        let schedule = run::parse(store, options)?;
-        if file_named(schedule.config.name()).is_some_and(|file| file.running_text() != file.text) {
+        let schedule = run::parse(store, options, library)?;
+        if library.file(schedule.config.name()).is_some_and(|file| file.running_text() != file.text) {
             return Err(error(format!(
                 "{store} runs the starting code of its hole: use `kvs scenes`, or hunt its FILE.rs"
             )));
@@ -291,7 +292,7 @@ fn check_faults(summary: &Summary, faults: Faults) -> Result<()> {
 impl EveryOrder {
     /// Returns the first violation, and a summary for `--json`.
     fn search(&self, config: &ClusterConfig, calls: &[(NodeId, Call)]) -> Result<(Option<Counterexample>, Value)> {
-        if config.properties().lacks_clone {
+        if !config.testability().can_clone {
             return Err(error("--exhaustive must clone the process: use `Servers::new` or `Servers::with_clone`"));
         }
         let writes = calls.iter().filter(|(_, call)| call.op.is_write()).count();

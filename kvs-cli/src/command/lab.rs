@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use std::{env, thread};
 
 use clap::Args;
-use kvs_labs::{LABS, Lab, Test};
+use kvs_lesson::lab::{LABS, Lab, Test};
 use kvs_process::store::ClusterConfig;
 use serde::Serialize;
 use serde_json::json;
@@ -155,7 +155,7 @@ impl Arguments {
             Err(why) => sender.send(Err(why)),
             Ok(store) => tests.iter().try_for_each(|(_, test)| {
                 sender.send(Ok(match lab.judge(test, &store, seed, runs) {
-                    Ok(summary) => Ok(summary.as_ref().map(kvs_labs::tested)),
+                    Ok(summary) => Ok(summary.as_ref().map(kvs_lesson::lab::tested)),
                     Err(failure) => Err(failure.to_string()),
                 }))
             }),
@@ -200,7 +200,7 @@ impl Graded {
 }
 
 fn find_lab(name: &str) -> Result<&'static Lab> {
-    kvs_labs::find(name).ok_or_else(|| error(format!("the labs are {}", LABS.map(|lab| lab.name).join(" and "))))
+    kvs_lesson::lab::find(name).ok_or_else(|| error(format!("the labs are {}", LABS.map(|lab| lab.name).join(" and "))))
 }
 
 fn load(file: &str) -> Result<ClusterConfig> {

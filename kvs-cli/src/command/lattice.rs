@@ -1,8 +1,8 @@
 //! `kvs hunt` for a value that merges: the search of the page's workbench.
 
+use kvs_lesson::author::Mistake;
+use kvs_lesson::workbench::lattice::{FILE_CHECKS, FILE_SEARCHED, Judgment, judge_file};
 use kvs_sim::schedule::Check;
-use kvs_web::model::author::Mistake;
-use kvs_web::model::workbench::lattice::{FILE_CHECKS, FILE_SEARCHED, Judgment, judge_file};
 use serde_json::json;
 
 use super::output::{BAD, Format, Status, paint, say};

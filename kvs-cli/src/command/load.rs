@@ -5,6 +5,7 @@ use std::thread;
 use std::time::Duration;
 
 use clap::value_parser;
+use kvs_lesson::library::Library;
 use kvs_process::message::OpenTraffic;
 use kvs_sim::explore::Percentiles;
 use serde_json::json;
@@ -43,15 +44,15 @@ pub(super) struct Arguments {
 }
 
 impl Arguments {
-    pub(super) fn execute(self, before: Connection, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, before: Connection, format: Format, library: &Library) -> Result<Status> {
         let (servers, secret) = self.connection.resolve(before)?;
-        let store = find(&servers, secret.as_ref())?.0.config;
+        let store = find(&servers, secret.as_ref(), library.catalog())?.0.config;
         if !store.workload().has_keys() {
             return Err(error("load sends puts and gets, but this store keeps a counter or a set"));
         }
         let (load, duration) = (Load::default(), Duration::from_secs(self.seconds));
-        let mut clients = connect(&servers, secret, CLIENTS, &load.witness())?;
-        match (self.rate, store.transactions()) {
+        let mut clients = connect(&servers, secret, CLIENTS, &load.witness(), library.catalog())?;
+        match (self.rate, store.timestamp_server()) {
             (Some(_), Some(_)) => Err(error("clients of this store send one request at a time: leave out --rate")),
             (Some(rate), None) => measure(&load, clients, rate, duration, format),
             (None, Some(_)) => transfer(&load, clients, duration, format),

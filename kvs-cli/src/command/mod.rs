@@ -12,10 +12,10 @@ mod output;
 mod request;
 mod run;
 mod scenes;
+mod schedules;
 mod serve;
 mod source;
 mod stores;
-mod stories;
 mod stress;
 mod survey;
 
@@ -24,8 +24,7 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory, Parser, Subcommand};
 use clap_complete::Shell;
-use kvs_core::catalog;
-use kvs_process::store::Store;
+use kvs_lesson::library::Library;
 
 use self::output::{Format, Status};
 use self::request::Connection;
@@ -86,18 +85,16 @@ enum Command {
     },
 }
 
-/// Runs the command `kvs` with this list of stores, and with the arguments of the process.
+/// Runs the command `kvs` with these stores, and with the arguments of the process.
 ///
 /// Call it first in `main`: `kvs serve` starts the same executable again for each process of a cluster. The example
 /// `my_kvs` adds a store of its own to the built-in ones.
-pub fn main(stores: Vec<Store>) -> ExitCode {
+pub fn main(library: impl Into<Library>) -> ExitCode {
     end_on_panic();
-    if let Err(why) = catalog::install(stores) {
-        return output::report(why).into();
-    }
+    let library = library.into();
     let arguments = Arguments::try_parse();
     let format = if arguments.as_ref().is_ok_and(|arguments| arguments.json) { Format::Json } else { Format::Text };
-    match arguments.map_or_else(|usage| print_usage(&usage), |arguments| execute(arguments, format)) {
+    match arguments.map_or_else(|usage| print_usage(&usage), |arguments| execute(arguments, format, &library)) {
         Ok(status) => status.into(),
         // As in `kvs … | head`: the reader has what it wanted.
         Err(Error::Output(why)) if why.kind() == ErrorKind::BrokenPipe => ExitCode::from(CLOSED_PIPE),
@@ -111,24 +108,24 @@ fn print_usage(usage: &clap::Error) -> Result<Status> {
     Ok(if usage.use_stderr() { Status::Error } else { Status::Success })
 }
 
-fn execute(Arguments { command, connection, .. }: Arguments, format: Format) -> Result<Status> {
+fn execute(Arguments { command, connection, .. }: Arguments, format: Format, library: &Library) -> Result<Status> {
     match command {
-        Command::Request(command) => command.execute(connection, format),
-        Command::Load(arguments) => arguments.execute(connection, format),
+        Command::Request(command) => command.execute(connection, format, library),
+        Command::Load(arguments) => arguments.execute(connection, format, library),
         _ if connection.is_given() => {
             Err(error("--server and --secret before a command are for requests, such as put and get: leave them out"))
         }
-        Command::Stores(arguments) => arguments.execute(format),
-        Command::Run(arguments) => arguments.execute(format),
-        Command::Draw(arguments) => arguments.execute(format),
-        Command::Scenes(arguments) => arguments.execute(format),
-        Command::Mdbook(arguments) => arguments.execute(),
-        Command::Hunt(arguments) => arguments.execute(format),
+        Command::Stores(arguments) => arguments.execute(format, library),
+        Command::Run(arguments) => arguments.execute(format, library),
+        Command::Draw(arguments) => arguments.execute(format, library),
+        Command::Scenes(arguments) => arguments.execute(format, library),
+        Command::Mdbook(arguments) => arguments.execute(library),
+        Command::Hunt(arguments) => arguments.execute(format, library),
         Command::Check(arguments) => arguments.execute(format),
         Command::Lab(arguments) => arguments.execute(format),
-        Command::Survey(arguments) => arguments.execute(format),
+        Command::Survey(arguments) => arguments.execute(format, library),
         Command::Stress(arguments) => arguments.execute(format),
-        Command::Serve(arguments) => arguments.execute(format),
+        Command::Serve(arguments) => arguments.execute(format, library),
         Command::Completions { shell } => {
             // Into memory first, because the generator panics if it can't write.
             let mut script = Vec::new();

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use kvs_lesson::library::Library;
 use kvs_process::model::{KVSOperation, Key, Keyless, Outcome, Value, Version};
 use kvs_process::options::parse_span;
 use kvs_process::store::ClusterConfig;
@@ -154,10 +155,10 @@ enum Order {
 }
 
 impl Command {
-    pub(super) fn execute(self, before: Connection, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, before: Connection, format: Format, library: &Library) -> Result<Status> {
         let (order, connection) = self.into_order()?;
         let (servers, secret) = connection.resolve(before)?;
-        let mut session = Session::open(&servers, secret)?;
+        let mut session = Session::open(&servers, secret, library.catalog())?;
         let outcomes = match order {
             Order::Call(op) => vec![session.call(op)?],
             Order::Line(line) => {
@@ -203,7 +204,7 @@ impl Command {
             Self::Clear(connection) => (Call(Op::Clear), connection),
             Self::Read(connection) => (Call(Op::Keyless(Keyless::Read)), connection),
             Self::Add(Request { arguments, connection }) => {
-                (Call(Op::Keyless(Keyless::Add(arguments.value))), connection)
+                (Call(Op::Keyless(Keyless::update("add", arguments.value))), connection)
             }
             Self::Txn(Request { arguments, connection }) => {
                 (Line(format!("txn {}", arguments.words.join(" "))), connection)
@@ -259,7 +260,7 @@ fn parse_line(line: &str, config: &ClusterConfig) -> Result<Vec<KVSOperation>> {
     if line.starts_with("txn") && !config.has_transactions() {
         return Err(error("this store has no transactions: start one with `kvs serve transactions`"));
     }
-    let parsed = Schedule::parse_for(line, config.clone()).map_err(|why| error(format!("{line}: {}", why.problem)))?;
+    let parsed = Schedule::parse_for(line, config).map_err(|why| error(format!("{line}: {}", why.problem)))?;
     let operations = parsed.lines.into_iter().map(|parsed| match parsed.statement {
         Statement::Call { call, expect: None, .. } if parsed.number == 1 && call.to.is_none() => Ok(call.op.clone()),
         _ => Err(error(format!("{line}: this works only in a schedule; see kvs run --help"))),

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use clap::ValueEnum;
 use kvs_check::Budget;
+use kvs_lesson::library::Library;
 use kvs_process::data::quotes::quoted;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
@@ -13,12 +14,11 @@ use kvs_sim::explore::{Counterexample, RunCheck, first_found, shrink_anomaly, ve
 use kvs_sim::schedule::{Schedule, ScheduleOutcome, Words};
 use kvs_sim::story::Report;
 use kvs_sim::{Runner, Trace, describe, export};
-use kvs_web::model::author::file_named;
 use serde::Serialize;
 use serde_json::json;
 
 use super::output::{BAD, BOLD, DIM, Format, GOOD, Status, UNSURE, paint, progress, report, say};
-use super::stories;
+use super::schedules;
 use crate::{Result, error, print, set_options};
 
 /// The most operations of a run whose whole history is judged after each of them. Longer runs are judged key by key.
@@ -69,7 +69,7 @@ enum Export {
 }
 
 impl Arguments {
-    pub(super) fn execute(self, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, format: Format, library: &Library) -> Result<Status> {
         let is_option = |word: &String| word.contains('=') && !Path::new(word).exists();
         let (options, schedules): (Vec<_>, Vec<_>) = self.schedules.iter().cloned().partition(is_option);
         if schedules.is_empty() || (self.source && !options.is_empty()) {
@@ -81,16 +81,16 @@ impl Arguments {
                 return Err(error(format!("{option} takes one schedule, and no --json")));
             };
             return match self.export {
-                Some(export) => print_export(name, &options, export),
-                None => print(stories::read(name)?).map(|()| Status::Success),
+                Some(export) => print_export(name, &options, export, library),
+                None => print(schedules::read(name, library)?).map(|()| Status::Success),
             };
         }
         let mut worst = Status::Success;
         for name in &schedules {
-            match parse(name, &options) {
+            match parse(name, &options, library) {
                 Ok(schedule) => {
                     for half in schedule.halves() {
-                        worst = worst.max(self.replay(name, half, format)?);
+                        worst = worst.max(self.replay(name, half, format, library)?);
                     }
                 }
                 Err(why) => worst = worst.max(format.fail(Some(name), why)),
@@ -99,7 +99,7 @@ impl Arguments {
         Ok(worst)
     }
 
-    fn replay(&self, name: &str, schedule: &Schedule, format: Format) -> Result<Status> {
+    fn replay(&self, name: &str, schedule: &Schedule, format: Format, library: &Library) -> Result<Status> {
         let schedule = &mut schedule.clone();
         kvs_process::store::guard::protect(&mut schedule.config);
         let spinner = progress(0, "{spinner} simulating, {elapsed}");
@@ -107,9 +107,9 @@ impl Arguments {
         let outcome = if self.quiet { verify(schedule, &mut ()) } else { verify(schedule, &mut trace) };
         let steps = if self.quiet { Vec::new() } else { self.steps(schedule, &trace, &outcome) };
         drop(spinner);
-        let store = store_words(&schedule.config);
+        let store = store_words(&schedule.config, library);
         if format == Format::Json {
-            let (findings, failure) = (findings(&outcome), outcome.failure.as_ref().map(ToString::to_string));
+            let (findings, failure) = (findings(&outcome, library), outcome.failure.as_ref().map(ToString::to_string));
             let object = json!({
                 "schedule": name, "store": store, "steps": steps, "findings": findings, "failure": failure,
                 "end_us": outcome.end.as_us(),
@@ -126,7 +126,7 @@ impl Arguments {
                 false => say!("{}  {text}", paint(DIM, format_args!("{:>12}", Time::from_us(at_us).to_string())))?,
             }
         }
-        findings(&outcome).iter().try_for_each(|finding| finding.print(name))?;
+        findings(&outcome, library).iter().try_for_each(|finding| finding.print(name))?;
         match &outcome.failure {
             None => say!("{name}: {}; ended at {}", paint(GOOD, "all expectations hold"), outcome.end)?,
             Some(failure) => say!("{name}: {}", paint(BAD, failure))?,
@@ -185,7 +185,7 @@ struct SmallRun {
 }
 
 impl Explained {
-    fn new(kind: &'static str, report: &Report) -> Self {
+    fn new(kind: &'static str, report: &Report, library: &Library) -> Self {
         let lines = |report: &Report| report.to_string().lines().map(String::from).collect();
         let fixed = report.remedy.as_ref().map(|remedy| &remedy.experiment);
         let small = match (&report.story, report.counterexample.anomaly()) {
@@ -196,7 +196,7 @@ impl Explained {
             kind,
             at_us: report.counterexample.at.as_us(),
             sentences: lines(report),
-            prevented_by: fixed.map(|fixed| store_words(&fixed.recording.config)),
+            prevented_by: fixed.map(|fixed| store_words(&fixed.recording.config, library)),
             replay: fixed
                 .map(|Experiment { recording, at, .. }| format!("{}at {at}\n", Schedule::from_recording(recording))),
             small_run: small.map(|small| SmallRun {
@@ -230,14 +230,15 @@ const ANOMALY: &str = "anomaly";
 const UNDECIDED: &str = "undecided";
 
 /// Explains the first violation of what the store guarantees, and the first anomaly unless that is the same.
-fn findings(outcome: &ScheduleOutcome) -> Vec<Explained> {
+fn findings(outcome: &ScheduleOutcome, library: &Library) -> Vec<Explained> {
     let _spinner = progress(0, "{spinner} checking the guarantees, {elapsed}");
     let mut check = RunCheck::new(&outcome.recording.config, true);
     let violation = first_found(&mut check, &outcome.recording, outcome.end);
     let explained = violation.as_ref().and_then(Counterexample::anomaly).map(|anomaly| anomaly.subject);
-    let mut findings = Vec::from_iter(violation.iter().map(|found| Explained::new(VIOLATION, &Report::of_run(found))));
+    let mut findings =
+        Vec::from_iter(violation.iter().map(|found| Explained::new(VIOLATION, &Report::of_run(found), library)));
     if let Some(anomaly) = first_anomaly(outcome).filter(|anomaly| Some(anomaly.subject) != explained) {
-        findings.push(Explained::new(ANOMALY, &Report::of_anomaly(&outcome.recording, &anomaly)));
+        findings.push(Explained::new(ANOMALY, &Report::of_anomaly(&outcome.recording, &anomaly), library));
     }
     if violation.is_none() && !check.out_of_budget().is_empty() {
         let open: Vec<&str> = check.out_of_budget().iter().map(|guarantee| guarantee.title()).collect();
@@ -267,24 +268,30 @@ fn first_anomaly(ScheduleOutcome { recording, history, end, .. }: &ScheduleOutco
 }
 
 /// Parses the schedule in a file, or a built-in one, and sets these options of its store.
-pub(super) fn parse(name: &str, options: &[String]) -> Result<Schedule> {
-    let (text, invalid) = (stories::linked(name)?, |why| error(format!("{name}: {why}")));
-    let schedule = Schedule::parse(&text).map_err(invalid)?;
-    if options.is_empty() {
-        return Ok(schedule);
+pub(super) fn parse(name: &str, options: &[String], library: &Library) -> Result<Schedule> {
+    let text = schedules::linked(name, library)?;
+    let invalid = |why| error(format!("{name}: {why}"));
+    let mut config = Schedule::parse(&text, library.catalog()).map_err(invalid)?.config;
+    if schedules::store_named(name, library).is_some_and(|store| !store.opening.is_empty()) {
+        // Its captions use the names of the page.
+        config.store = config.store.map(|store| store.with_plain_names());
+        config.name_by_site();
     }
-    Schedule::parse_for(&text, set_options(schedule.config, options)?).map_err(invalid)
+    if !options.is_empty() {
+        config = set_options(config, options)?;
+    }
+    Schedule::parse_for(&text, &config).map_err(invalid)
 }
 
 /// Returns a store with the options that differ from its defaults, as in the first line of a schedule.
-fn store_words(config: &ClusterConfig) -> String {
+fn store_words(config: &ClusterConfig, library: &Library) -> String {
     let options = config.changes().map(|(option, value)| format!(" {}={value}", option.name));
-    let name = file_named(config.name()).map_or(config.info().common_name(), |file| &file.path);
+    let name = library.file(config.name()).map_or(config.info().common_name(), |file| &file.path);
     quoted(name).into_owned() + &options.collect::<String>()
 }
 
-fn print_export(name: &str, options: &[String], export: Export) -> Result<Status> {
-    let ScheduleOutcome { recording, history, failure, .. } = play(&parse(name, options)?, &mut ());
+fn print_export(name: &str, options: &[String], export: Export, library: &Library) -> Result<Status> {
+    let ScheduleOutcome { recording, history, failure, .. } = play(&parse(name, options, library)?, &mut ());
     let mut text = String::new();
     let written = match export {
         Export::Jepsen => export::jepsen(&mut text, &recording.config, &history),

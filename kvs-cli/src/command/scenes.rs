@@ -4,7 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use include_dir::{Dir, File, include_dir};
-use kvs_web::model::author::{Effort, Mistake, Review};
+use kvs_lesson::author::{Effort, Mistake, Review};
+use kvs_lesson::library::Library;
 use serde_json::json;
 
 use super::output::{Format, GOOD, Status, paint, progress, report, say, warn};
@@ -43,7 +44,7 @@ pub(super) struct Checks {
 }
 
 impl Arguments {
-    pub(super) fn execute(self, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, format: Format, library: &Library) -> Result<Status> {
         let mut scenes = Vec::new();
         for path in &self.paths {
             let found = scenes_at(path)?;
@@ -52,7 +53,7 @@ impl Arguments {
             }
             scenes.extend(found);
         }
-        let mistakes = self.checks.mistakes(&scenes);
+        let mistakes = self.checks.mistakes(&scenes, library);
         match format {
             Format::Json => say!("{}", json!({ "scenes": scenes.len(), "mistakes": mistakes }))?,
             Format::Text if mistakes.is_empty() => {
@@ -91,11 +92,11 @@ fn attacks_of_book() -> Vec<String> {
 
 impl Checks {
     /// Returns the mistakes of all scenes, and prints the warnings.
-    pub(super) fn mistakes(&self, scenes: &[Source]) -> Vec<Located> {
+    pub(super) fn mistakes(&self, scenes: &[Source], library: &Library) -> Vec<Located> {
         let attacks = attacks_of_book();
         let (bar, mut mistakes) = (progress(scenes.len() as u64, "{wide_bar} {pos} of {len} scenes"), Vec::new());
         for scene in bar.wrap_iter(scenes.iter()) {
-            for mistake in self.check(scene, &attacks).unwrap_or_else(|first| vec![first]) {
+            for mistake in self.check(scene, &attacks, library).unwrap_or_else(|first| vec![first]) {
                 // A mistake in a store shows in each of its scenes.
                 let mistake = scene.locate(mistake);
                 if !mistakes.contains(&mistake) {
@@ -107,8 +108,13 @@ impl Checks {
     }
 
     /// Returns the mistakes of the ideas, or fails with an earlier one.
-    fn check(&self, scene: &Source, attacks: &[String]) -> std::result::Result<Vec<Mistake>, Mistake> {
-        let review = Review::new(&scene.link()?)?;
+    fn check(
+        &self,
+        scene: &Source,
+        attacks: &[String],
+        library: &Library,
+    ) -> std::result::Result<Vec<Mistake>, Mistake> {
+        let review = Review::new(&scene.link(library)?, library)?;
         if let Some(warning) = review.unchecked_listing() {
             warn(scene.locate(warning));
         }

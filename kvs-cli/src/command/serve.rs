@@ -6,8 +6,9 @@ use std::time::Duration;
 use std::{io, thread};
 
 use clap::value_parser;
+use kvs_lesson::library::Library;
 use kvs_process::process::NodeId;
-use kvs_process::store::{ClusterConfig, Names};
+use kvs_process::store::{Catalog, ClusterConfig, Names};
 use serde_json::json;
 
 use super::output::{BOLD, Format, Status, paint, say, warn};
@@ -89,9 +90,9 @@ struct Member {
 }
 
 impl Arguments {
-    pub(super) fn execute(self, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, format: Format, library: &Library) -> Result<Status> {
         let words = [std::slice::from_ref(&self.store), &self.options].concat();
-        let config = parse_store(&words)?;
+        let config = parse_store(&words, library.catalog())?;
         check_encoding(&config)?;
         if let Some(workload) = self.maelstrom {
             return maelstrom::run(&config, workload, self.data.as_deref()).map(|()| Status::Success);
@@ -106,7 +107,9 @@ impl Arguments {
         let data = self.data.clone().unwrap_or_else(|| Path::new("kvs-data").join(&self.store));
         match self.member.id.as_deref().zip(self.member.peers.as_deref()) {
             Some((id, peers)) => self.run_member(&config, id, peers, data),
-            None => check_restart(&config, &data).and_then(|()| self.run_cluster(&words, &data, format)),
+            None => {
+                check_restart(&config, &data).and_then(|()| self.run_cluster(&words, &data, format, library.catalog()))
+            }
         }
     }
 
@@ -132,11 +135,11 @@ impl Arguments {
         Err(running.wait())
     }
 
-    fn run_cluster(&self, words: &[String], data: &Path, format: Format) -> Result<Status> {
+    fn run_cluster(&self, words: &[String], data: &Path, format: Format, catalog: &Catalog) -> Result<Status> {
         let program = std::env::current_exe().map_err(|why| error(why.to_string()))?;
         let settings =
             Settings { secret: self.secret.clone(), prints_events: self.events, first_port: self.local.port };
-        let mut cluster = Cluster::spawn(&program, words, self.local.cluster.into(), data, settings)?;
+        let mut cluster = Cluster::spawn(&program, words, self.local.cluster.into(), data, settings, catalog)?;
         wait_for_start(&mut cluster)?;
         self.announce(&cluster, data, format)?;
         while (0..cluster.size()).any(|member| cluster.is_up(member)) {

@@ -3,8 +3,9 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use kvs_lesson::author::{self, Mistake};
+use kvs_lesson::library::Library;
 use kvs_process::store::Store;
-use kvs_web::model::author::{self, Mistake};
 use serde::Serialize;
 
 use super::output;
@@ -57,8 +58,8 @@ impl Source {
     }
 
     /// Loads the files that the text names, and returns it ready to be parsed.
-    pub(super) fn link(&self) -> std::result::Result<String, Mistake> {
-        author::link(&self.text, &|path| self.read_named(path))
+    pub(super) fn link(&self, library: &Library) -> std::result::Result<String, Mistake> {
+        author::link(&self.text, &|path| self.read_named(path), library)
     }
 
     pub(super) fn locate(&self, Mistake { file, line, column, message }: Mistake) -> Located {
@@ -71,9 +72,9 @@ impl Source {
 }
 
 /// Returns the store with this name, or that of this file of Rust.
-pub(super) fn store(name: &str) -> Result<&'static Store> {
+pub(super) fn store(name: &str, library: &Library) -> Result<Store> {
     if !author::is_rust(name) {
-        return find_store(name);
+        return find_store(name, library.catalog());
     }
-    author::load_store(name, &output::read(name)?).map_err(|mistake| error(mistake.to_string()))
+    author::load_store(name, &output::read(name)?, library).map_err(|mistake| error(mistake.to_string()))
 }

@@ -1,6 +1,6 @@
 //! `kvs stores`: lists the stores, or describes one.
 
-use kvs_core::catalog::stores;
+use kvs_lesson::library::Library;
 use kvs_process::message::MessageKind;
 use kvs_process::store::{ClusterConfig, Store};
 use kvs_sim::schedule::{message_kinds, timer_names};
@@ -22,13 +22,15 @@ pub(super) struct Arguments {
 }
 
 impl Arguments {
-    pub(super) fn execute(self, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, format: Format, library: &Library) -> Result<Status> {
         match (self.store, format) {
-            (None, Format::Text) => list()?,
-            (None, Format::Json) => stores().iter().try_for_each(|store| say!("{}", to_json(store)))?,
+            (None, Format::Text) => list(library)?,
+            (None, Format::Json) => {
+                library.catalog().stores().iter().try_for_each(|store| say!("{}", to_json(store)))?
+            }
             (Some(name), _) => {
-                let store = source::store(&name)?;
-                describe(store, &set_options(store.config(), &self.options)?, format)?;
+                let store = source::store(&name, library)?;
+                describe(&store, &set_options(store.config(), &self.options)?, format)?;
             }
         }
         Ok(Status::Success)
@@ -39,8 +41,8 @@ fn names(store: &Store) -> Vec<&'static str> {
     store.other_names.iter().copied().chain([store.name]).collect()
 }
 
-fn list() -> Result<()> {
-    for store in stores() {
+fn list(library: &Library) -> Result<()> {
+    for store in library.catalog().stores() {
         say!("{}", paint(BOLD, names(store).join(", ")))?;
         if !store.summary.is_empty() {
             say!("    {}", store.summary)?;

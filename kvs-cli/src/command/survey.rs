@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use kvs_core::catalog;
+use kvs_lesson::library::Library;
 use kvs_process::store::Store;
 use kvs_sim::explore::survey::{SURVEYED, Share, Trial, cost, worst};
 use kvs_sim::explore::{FaultScenario, Figures};
@@ -34,10 +34,10 @@ pub(super) struct Arguments {
 }
 
 impl Arguments {
-    pub(super) fn execute(self, format: Format) -> Result<Status> {
-        let mut stores = self.stores.iter().map(|name| source::store(name)).collect::<Result<Vec<_>>>()?;
+    pub(super) fn execute(self, format: Format, library: &Library) -> Result<Status> {
+        let mut stores = self.stores.iter().map(|name| source::store(name, library)).collect::<Result<Vec<_>>>()?;
         if stores.is_empty() {
-            stores.extend(catalog::stores());
+            stores.extend(library.catalog().stores().iter().cloned());
         }
         let seeds = u64::from(self.seed)..u64::from(self.seed) + RUNS;
         let bar = progress(stores.len() as u64, "{wide_bar} {pos} of {len} stores");

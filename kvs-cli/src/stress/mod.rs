@@ -6,13 +6,13 @@ mod config;
 pub use config::{ConfigError, StressClient, StressConfig};
 use kvs_check::{Budget, Undecided, Verdict};
 use kvs_core::stores::versioned;
-use kvs_process::client::{ClerkOptions, ClientOptions};
+use kvs_core::stores::versioned::{ConditionalPuts, VersionedOptions};
+use kvs_process::client::ClientOptions;
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Value};
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Purpose, Stream};
-use kvs_process::store::component::versioned::VersionedOptions;
-use kvs_process::store::{ClusterConfig, Guarantee, LinkOptions, OptionError, StorageOptions};
+use kvs_process::store::{AnyProtocol, ClusterConfig, Guarantee, LinkOptions, OptionError};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Judge, Proof, Run};
 use kvs_sim::explore::{Counterexample, first_violation_of};
@@ -132,13 +132,6 @@ impl<'a> ServerRunner<'a> {
     pub fn with(self, name: &str, value: &str) -> Result<Self, OptionError> {
         let mut config = self.runner.config().clone();
         config.set(name, value)?;
-        // Each client has its own options, which need the new value, too.
-        if let Some(clerk) = &config.client.clerk {
-            for own in &mut config.own_clients {
-                let request_loss = own.clerk.as_ref().map_or(clerk.request_loss, |clerk| clerk.request_loss);
-                own.clerk = Some(ClerkOptions { request_loss, ..clerk.clone() });
-            }
-        }
         Ok(Self::of(self.stress, config, self.runner.recording().seed))
     }
 
@@ -261,23 +254,20 @@ impl<'a> ServerRunner<'a> {
 
 fn cluster_for(stress: &StressConfig, engine: &str) -> Result<ClusterConfig, OptionError> {
     let defaults = versioned::store().config();
-    let clerk = defaults.client.clerk.clone().unwrap_or_default();
     let of_client = |client: &StressClient| ClientOptions {
         retry_after: REPLY_TIMEOUT + client.error_sleep,
         retries: stress.max_retries,
-        clerk: Some(ClerkOptions { request_loss: client.packet_loss, ..clerk.clone() }),
         ..defaults.client.clone()
     };
-    let storage = match defaults.storage {
-        StorageOptions::Versioned(options) => {
-            StorageOptions::Versioned(VersionedOptions { reply_loss: stress.server_packet_loss, ..options })
-        }
-        other => other,
+    let protocol = ConditionalPuts {
+        server: VersionedOptions { reply_loss: stress.server_packet_loss, ..VersionedOptions::default() },
+        own_request_loss: stress.clients.iter().map(|client| client.packet_loss).collect(),
+        ..ConditionalPuts::default()
     };
     let mut config = ClusterConfig {
         clients: u32::try_from(stress.clients.len()).unwrap_or(u32::MAX),
         own_clients: stress.clients.iter().map(of_client).collect(),
-        storage,
+        protocol: AnyProtocol::new(protocol),
         links: LinkOptions { latency_min: Span::from_ms(1), latency_max: Span::from_ms(5), ..defaults.links },
         ..defaults
     };

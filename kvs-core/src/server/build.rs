@@ -3,28 +3,24 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::model::MachineState;
 use kvs_process::process::{NodeId, Server};
-use kvs_process::store::component::values::Values;
-use kvs_process::store::{ClusterConfig, StorageOptions};
+use kvs_process::store::{CausalityTracking, ClusterConfig, InitialState};
 
 use super::proxy::ShardProxy;
 use super::{DirectServer, ReplicatedLog};
 use crate::consensus::Agreement;
 use crate::gossip::{EpidemicGossip, GossipConfig};
 use crate::sharding::Sharding;
-use crate::storage::smr::KVStoreSMR;
-use crate::storage::transactions::Records;
 use crate::storage::{Entries, Group, KVSCore, LatticeKVSCore, Machine};
 
 /// Creates servers that execute requests as they arrive, and their proxy if they have one.
 pub fn direct_servers(config: &ClusterConfig, gossip: Option<&GossipConfig>) -> Vec<Server> {
     let map = Arc::new(config.first_map());
-    let entries = match config.storage {
-        StorageOptions::Lattice(values) => {
-            Entries::Lattice(LatticeKVSCore::new(values, config.custom.values.clone(), config.server.timestamps))
+    let entries = match config.values.initial_state() {
+        InitialState::Crdt(initial) => {
+            Entries::Lattice(LatticeKVSCore::new(initial, config.workload(), config.server.timestamps))
         }
-        _ => Entries::Core(KVSCore::default()),
+        InitialState::Machine(_) => Entries::Core(KVSCore::default()),
     };
     let (servers, options): (Arc<[NodeId]>, _) = (config.server_ids().collect(), Arc::new(config.server.clone()));
     let gossip = gossip.map(|gossip| Arc::new(gossip.clone()));
@@ -51,7 +47,7 @@ pub fn direct_servers(config: &ClusterConfig, gossip: Option<&GossipConfig>) -> 
 
 /// Whether replicas hold a write back until its dependencies are at their site. A single site always has them.
 pub fn checks_dependencies(config: &ClusterConfig) -> bool {
-    config.storage == StorageOptions::Lattice(Values::CausalWrapper) && config.sites() > 1
+    config.causality_tracking() == Some(CausalityTracking::Dependencies) && config.sites() > 1
 }
 
 /// Creates a server that executes requests in the order on which a protocol agrees.
@@ -61,11 +57,8 @@ pub fn replicated_log<A: Agreement>(
     servers: &Arc<[NodeId]>,
     agreement: A,
 ) -> Server {
-    let state = match config.storage {
-        _ if let Some(machine) = &config.custom.machine => machine.clone(),
-        StorageOptions::Smr(smr) => MachineState::new(KVStoreSMR::new(Arc::new(smr))),
-        StorageOptions::Transactions(options) => MachineState::new(Records::new(options)),
-        _ => MachineState::new(KVSCore::default()),
+    let InitialState::Machine(state) = config.values.initial_state() else {
+        unreachable!("no type of store and no option puts values that merge on a log");
     };
     let machine = Machine::new(state, config.server.dedupe, first_group(config, me));
     Server::new::<ReplicatedLog<A>, _>(Arc::new(ReplicatedLog::new(machine, agreement)), servers.clone())

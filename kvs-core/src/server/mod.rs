@@ -10,7 +10,6 @@
 
 mod build;
 mod direct;
-mod notifier;
 mod proxy;
 mod replicated_log;
 

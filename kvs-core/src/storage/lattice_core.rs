@@ -4,9 +4,11 @@ use core::sync::atomic::AtomicU64;
 use core::sync::atomic::Ordering::Relaxed;
 
 use kvs_process::data::{SortedMap, SortedSet};
-use kvs_process::model::{Clocks, HybridTimestamp, KVSOperation, KVStoreError, Key, Merge, Replica, Stored, Value};
+use kvs_process::model::{
+    Clocks, HybridTimestamp, KVSOperation, KVStoreError, Key, Merge, ObjectType, Replica, Stored, Value, Workload,
+};
 use kvs_process::status::MergedValues;
-use kvs_process::store::component::values::{Timestamps, Values};
+use kvs_process::store::component::server::Timestamps;
 use serde::Serialize;
 
 use crate::crdt;
@@ -56,7 +58,9 @@ impl Eq for Digested {}
 /// A store for operations that arrive in any order: states are merged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct LatticeKVSCore {
-    values: Values,
+    /// The key of the object, if requests are about one and name no key.
+    #[serde(skip)]
+    only_key: Option<Key>,
     /// The value of a key before its first write. All values have its type.
     #[serde(skip)]
     initial: Stored,
@@ -71,10 +75,10 @@ pub struct LatticeKVSCore {
 }
 
 impl LatticeKVSCore {
-    /// Creates an empty store. `custom`: the initial value of a user's type, which replaces that of `values`.
-    pub fn new(values: Values, custom: Option<Stored>, timestamps: Timestamps) -> Self {
-        let initial = custom.unwrap_or_else(|| crdt::initial(values));
-        Self { values, initial, entries: SortedMap::new(), timestamps, clocks: Clocks::default(), changed: None }
+    /// Creates an empty store, in which each key has the `initial` value before its first write.
+    pub fn new(initial: Stored, workload: Workload, timestamps: Timestamps) -> Self {
+        let only_key = workload.object().map(ObjectType::key);
+        Self { only_key, initial, entries: SortedMap::new(), timestamps, clocks: Clocks::default(), changed: None }
     }
 
     pub(crate) fn remembering_changes(mut self) -> Self {
@@ -105,12 +109,12 @@ impl LatticeKVSCore {
         op.written().cloned().or_else(|| self.only_key())
     }
 
-    /// Returns the key of the set or counter, if the store keeps one.
+    /// Returns the key of the object, if the store keeps one.
     pub fn only_key(&self) -> Option<Key> {
-        self.values.only_key()
+        self.only_key.clone()
     }
 
-    /// Returns the elements of the set, or the value of the counter. None if the store keeps neither.
+    /// Returns the values of the object, such as the elements of a set. None if the store keeps a map.
     pub fn total(&self) -> Option<Vec<Value>> {
         Some(self.get(&self.only_key()?).unwrap_or(&self.initial).values())
     }

@@ -11,8 +11,6 @@ use kvs_process::time::Time;
 use serde::{Deserialize, Serialize};
 
 use super::group::{Group, GroupSnapshot};
-use super::smr;
-use super::transactions::Records;
 
 /// The client table: the last response to each client. It lets a retried request take effect only once.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -71,7 +69,7 @@ pub struct Machine {
 }
 
 /// A snapshot of a machine for totally ordered operations, to be sent to another server or written to disk.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct MachineSnapshot {
     /// The values; None in the snapshot of a server that has not taken one yet.
     pub state: Option<Snapshot>,
@@ -79,26 +77,30 @@ pub struct MachineSnapshot {
     pub served: Sessions,
     /// The keys that the replicas own, if the keys are divided into shards.
     pub group: Option<GroupSnapshot>,
+    /// The machine that it was taken of, in which checks and pictures look values up. It isn't encoded.
+    #[serde(skip)]
+    pub origin: Option<MachineState>,
 }
+
+impl PartialEq for MachineSnapshot {
+    fn eq(&self, other: &Self) -> bool {
+        self.state == other.state && self.served == other.served && self.group == other.group
+    }
+}
+
+impl Eq for MachineSnapshot {}
 
 impl MachineSnapshot {
     pub(crate) fn key_count(&self) -> Option<usize> {
         Some(self.state.as_ref()?.get::<KeyValue>()?.iter().count())
     }
 
-    /// Whether the value of a key is the result of this write. False for a user's machine.
+    /// Whether the value of a key is the result of this write. False for a snapshot that has been decoded.
     pub fn carries(&self, write: &Write) -> bool {
-        let Some(state) = &self.state else { return write.value.is_none() };
-        let value = if let Some(values) = state.get::<KeyValue>() {
-            values.get(&write.key)
-        } else if let Some(smr) = state.get::<smr::Snapshot>() {
-            smr.state.data.get(&write.key).map(|entry| &entry.value)
-        } else if let Some(records) = state.get::<Records>() {
-            records.newest(&write.key)
-        } else {
-            return false;
-        };
-        value == write.value.as_ref()
+        if self.state.is_none() {
+            return write.value.is_none();
+        }
+        self.origin.as_ref().is_some_and(|machine| machine.value(&write.key) == write.value)
     }
 }
 
@@ -201,7 +203,12 @@ impl Machine {
     /// Takes a snapshot.
     pub fn snapshot(&self) -> MachineSnapshot {
         let group = self.group.as_ref().map(|group| group.snapshot());
-        MachineSnapshot { state: Some(self.state.save()), served: self.served.clone(), group }
+        MachineSnapshot {
+            state: Some(self.state.save()),
+            served: self.served.clone(),
+            group,
+            origin: Some(self.state.clone()),
+        }
     }
 
     /// Replaces the whole state with a snapshot. Returns false, and changes nothing, if it is that of another type of

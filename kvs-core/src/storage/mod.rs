@@ -7,8 +7,6 @@ mod lattice_core;
 mod machine;
 mod moves;
 pub mod smr;
-pub mod transactions;
-pub mod versioned;
 
 pub use entries::Entries;
 pub use group::{Group, GroupSnapshot};

@@ -14,6 +14,7 @@ pub mod lattice;
 mod lineage;
 mod load;
 mod logs;
+mod offer;
 pub mod order;
 mod ring;
 mod versions;
@@ -30,12 +31,13 @@ use kvs_sim::Operation;
 use kvs_sim::schedule::Front;
 use kvs_sim::world::World;
 
+pub use self::offer::{Offer, WaitingMessage};
 use crate::colors::{hue, hue_of_client};
 use crate::markup::Element;
 use crate::player::Player;
 
 /// The styles of exported figures, with plain colors. `tests/scripts/styles.test.mjs` generates them.
-pub(crate) const STYLES: &str = include_str!("../../styles/plain/figures.css");
+pub const STYLES: &str = include_str!("../../styles/plain/figures.css");
 /// Figures are never drawn narrower than this, in pixels.
 const WIDTH_MIN: f64 = 300.0;
 /// How many of the latest operations are searched for the one that wrote a value.
@@ -140,7 +142,7 @@ pub fn draw_time_bar(player: &Player, width: f64) -> Drawing {
 }
 
 /// Draws a text in a width, in as many lines as it needs.
-pub(crate) fn draw_caption(text: &str, width: f64) -> Drawing {
+pub fn draw_caption(text: &str, width: f64) -> Drawing {
     let mut canvas = Canvas::new(width);
     let height = canvas.note("strong", canvas::MARGIN, text);
     let (mut root, _) = canvas.finish(Figure::Time, height);
@@ -250,7 +252,7 @@ fn restarted(world: &World, node: NodeId) -> World {
 
 /// Rounds down to a count.
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it saturates")]
-pub(crate) fn count(number: f64) -> usize {
+pub fn count(number: f64) -> usize {
     number as usize
 }
 

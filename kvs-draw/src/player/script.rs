@@ -56,7 +56,7 @@ fn parsed(player: &Player, text: &str) -> Result<(u32, Vec<Line>), String> {
     let begins: Vec<String> = open.map(|client| format!("{}: begin\n", player.names().name(client))).collect();
     let head = head.to_string() + PRESENT + &begins.concat();
     let first = u32::try_from(head.lines().count()).unwrap_or(u32::MAX).saturating_add(1);
-    let schedule = Schedule::parse(&(head + text)).map_err(|error| {
+    let schedule = Schedule::parse_for(&(head + text), &recording.config).map_err(|error| {
         format!("line {}, column {}: {}", error.line.saturating_sub(first) + 1, error.column, error.problem)
     })?;
     Ok((first, schedule.lines.into_iter().skip(1 + begins.len()).collect()))
@@ -118,7 +118,7 @@ mod tests {
     use super::*;
 
     fn player() -> Player {
-        Player::new(Recording::new(catalog::stores()[1].config(), 7))
+        Player::new(Recording::new(catalog::built_in().stores()[1].config(), 7))
     }
 
     fn run(player: &mut Player, text: &str) {

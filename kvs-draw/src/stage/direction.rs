@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use kvs_process::message::Call;
 use kvs_process::model::transaction::TransactionOp;
-use kvs_process::model::{KVSOperation, Key, Value};
+use kvs_process::model::{KVSOperation, Key, Keyless, Value};
 use kvs_process::process::NodeId;
 use kvs_sim::Input;
 
@@ -51,9 +51,14 @@ impl Direction {
     pub fn for_play(player: &Player) -> Self {
         let config = player.config();
         let calls = u32::try_from(player.inputs_done()).unwrap_or(u32::MAX);
-        let requests = [false, true].map(|reads| config.workload().request(reads, calls + 1).or_else(|| usual(reads)));
-        let mut requests: Vec<_> = requests.into_iter().flatten().collect();
-        if config.properties().takes_transactions {
+        let mut requests: Vec<KVSOperation> = match config.workload().object() {
+            Some(object) => {
+                let updates = object.updates.iter().map(|update| update.request((update.argument)(calls + 1)));
+                updates.chain([KVSOperation::Keyless(Keyless::Read)]).collect()
+            }
+            None => [false, true].into_iter().filter_map(usual).collect(),
+        };
+        if config.servers_run_transactions() {
             requests.insert(0, KVSOperation::Transaction(TransactionOp::Begin));
             requests.push(KVSOperation::Transaction(TransactionOp::Commit));
         }

@@ -9,6 +9,7 @@ mod direction;
 mod layout;
 mod links;
 mod messages;
+mod part;
 mod people;
 mod quorums;
 mod servers;
@@ -24,6 +25,7 @@ use kvs_process::store::ClusterConfig;
 use kvs_sim::world::World;
 use layout::Layout;
 pub use messages::{MESSAGES_MAX, kind_of};
+pub use part::Part;
 pub use people::has_siblings;
 pub use spotlight::Spotlight;
 use wall::Wall;
@@ -36,7 +38,7 @@ use crate::player::script::Lit;
 use crate::player::{News, Player};
 
 /// The styles of exported pictures, with plain colors. `tests/scripts/styles.test.mjs` generates them.
-pub(crate) const STYLES: [&str; 2] =
+pub const STYLES: [&str; 2] =
     [include_str!("../../styles/plain/stage.css"), include_str!("../../styles/plain/figures.css")];
 /// The stage is never drawn smaller than this in either direction, in pixels.
 const SIZE_MIN: f64 = 240.0;
@@ -96,7 +98,7 @@ impl<'a> Stage<'a> {
     }
 
     /// Returns its height in pixels.
-    pub(crate) fn height(&self) -> f64 {
+    pub fn height(&self) -> f64 {
         self.layout.whole.height()
     }
 

@@ -331,7 +331,7 @@ impl Stage<'_> {
 
     /// Says how many rumors a server spreads. They go cold after a while, and its values stay.
     fn rumors(&self, server: NodeId) -> String {
-        if !self.direction.shows_rumors || !self.config.properties().gossips() {
+        if !self.direction.shows_rumors || !self.config.replication().gossips() {
             return String::new();
         }
         match self.world.node(server).status().spreading {

@@ -1,6 +1,6 @@
 //! Tokens: a value in its writer's color, in a server or on a link.
 
-use kvs_process::model::{KVSOperation, KVSResponse, Key, Value, Version, Write};
+use kvs_process::model::{KVSOperation, KVSResponse, Key, OperationKind, Value, Version, Write};
 use kvs_process::process::NodeId;
 
 use super::Stage;
@@ -90,7 +90,7 @@ impl Stage<'_> {
     /// Returns ` v2` where clients name versions. Those of transactions are timestamps, which only their protocol
     /// needs.
     pub(super) fn version_words(&self, version: Version) -> String {
-        if self.config.versioned().is_some() { format!(" v{version}") } else { String::new() }
+        if self.config.takes(OperationKind::ConditionalPut) { format!(" v{version}") } else { String::new() }
     }
 
     /// Returns `x=1` for a put, and `read x` for a get.

@@ -17,12 +17,12 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
 
-use kvs_process::model::KeyValue;
+use kvs_process::model::{KeyValue, OperationKinds};
 use kvs_process::options::{OptionSpec, OptionValue, Options};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::invariant::{ClusterView, InvariantList};
 use kvs_process::store::{
-    AnyProtocol, Claim, ClusterConfig, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, Survives,
+    AnyProtocol, Claim, ClusterConfig, OptionError, Part, Store, StoreInfo, StoreProtocol, Survives, Testability,
 };
 
 pub use self::difference::Difference;
@@ -116,9 +116,13 @@ impl StoreProtocol for Editable {
         }
     }
 
-    fn properties(&self) -> Properties {
-        let original = self.original.properties();
-        if self.program.is_some() { Properties { lacks_serde: true, slowdown: Some(20), ..original } } else { original }
+    fn operations(&self) -> OperationKinds {
+        self.original.operations()
+    }
+
+    fn testability(&self) -> Testability {
+        let compiled = self.original.testability();
+        if self.program.is_some() { Testability { can_encode: false, step_cost: 20, ..compiled } } else { compiled }
     }
 
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {

@@ -5,9 +5,10 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
-use super::{Call, Client, ClientEvent, ClientTimer};
+use super::{Client, ClientEvent, ClientTimer, Connection};
 use crate::data::SortedMap;
 use crate::message;
+use crate::message::Call;
 use crate::message::open_traffic::{Message, OpenTraffic};
 use crate::model::{ClientId, KVSOperation, Value};
 use crate::process::{Context, Effect, Event, NodeId};
@@ -68,7 +69,7 @@ impl OpenRequests {
     /// Passes an event on to a session, and keeps the time of its retry.
     fn step(&mut self, number: u32, event: ClientEvent, cx: &mut Context<'_, Client>) {
         let Some(session) = self.sessions.get_mut(&number) else { return };
-        let was_open = session.client.pending.is_some();
+        let was_open = session.client.is_busy();
         let mut effects = Vec::new();
         session.client.step(event, &mut cx.collecting(&mut effects));
         for effect in effects {
@@ -86,8 +87,8 @@ impl OpenRequests {
                 effect => cx.request(effect),
             }
         }
-        if was_open && session.client.pending.is_none() {
-            if session.client.session == number {
+        if was_open && !session.client.is_busy() {
+            if session.client.connection.session == number {
                 self.idle.push(number);
             } else {
                 // The outcome is unknown, so the client has begun another session. Its number may be in use.
@@ -137,7 +138,7 @@ impl Client {
         let is_popular = random.choose(100) < traffic.popular_percent;
         let key = random.choose(traffic.keys) + 1;
         let is_read = random.choose(100) < traffic.reads_percent;
-        let op = self.invent_operation(if is_popular { 1 } else { key }, is_read, cx.me());
+        let op = self.connection.invent_operation(if is_popular { 1 } else { key }, is_read, cx.me());
         let Some(open) = &mut self.open else { return };
         open.await_arrival(cx);
         let Some(mut op) = op else { return };
@@ -147,7 +148,9 @@ impl Client {
         }
         let session = open.idle.pop().unwrap_or_else(|| {
             open.last_session += 1;
-            let client = Self::new(self.options.clone(), self.router.clone()).in_session(open.last_session);
+            let Connection { options, router, workload, .. } = &self.connection;
+            let connection = Connection::new(options.clone(), router.clone(), *workload);
+            let client = Self::of(connection, self.unused_library.clone()).in_session(open.last_session);
             open.sessions.insert(open.last_session, Session { client, retry_at: None });
             open.last_session
         });

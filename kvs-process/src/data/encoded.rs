@@ -1,9 +1,7 @@
 //! Parts of a store that a user has written in Rust, with their types erased.
 //!
-//! The crate `kvs-zoo` adapts the traits that users implement to those of
-//! [`CustomParts`](crate::store::CustomParts). Their data travels through messages and journals as [`Encoded`]. So
-//! servers, protocols and the simulator are compiled once, and run a user's parts and the built-in ones with the same
-//! code.
+//! Their data travels through messages and journals as [`Encoded`]. So servers, protocols and the simulator are
+//! compiled once, and run a user's parts and the built-in ones with the same code.
 
 use alloc::sync::Arc;
 use core::fmt;

@@ -3,6 +3,7 @@
 //! [`SortedMap`], [`SortedSet`] and [`ChunkedMap`] are the collections of nodes. They are cheap to copy, and their order
 //! is the same in every run.
 
+mod boxed;
 mod chunked;
 mod encoded;
 mod erased;
@@ -18,6 +19,7 @@ use core::fmt::Debug;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+pub use self::boxed::{Boxable, Boxed};
 pub use self::chunked::ChunkedMap;
 pub use self::encoded::{Encoded, Part};
 pub use self::erased::{AnyData, Erased};

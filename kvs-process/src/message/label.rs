@@ -1,10 +1,11 @@
 use alloc::borrow::Cow;
 use alloc::string::{String, ToString};
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt::{self, Debug, Display, Write as _};
 
 use super::{Color, MessageKind, RoundId, RoundStep, Routine};
-use crate::model::{Key, Value, Write};
+use crate::model::{Key, Request, Response, Value, Write};
 
 /// The description of a message or a timer, for figures, reports and schedules. `Display` writes its words.
 pub struct Label<'a> {
@@ -46,6 +47,16 @@ pub trait Payload: Display {
 
     /// Returns the round of votes that the message belongs to, and its part in it.
     fn round(&self) -> Option<(RoundId, RoundStep)> {
+        None
+    }
+
+    /// Returns the client's request, if this message of a client library takes one to a server.
+    fn request(&self) -> Option<&Arc<Request>> {
+        None
+    }
+
+    /// Returns the response, if this message takes one back to a client library.
+    fn response(&self) -> Option<&Arc<Response>> {
         None
     }
 }
@@ -146,6 +157,16 @@ impl<'a> Label<'a> {
     pub fn round(&self) -> Option<(RoundId, RoundStep)> {
         let Words::Payload(message) = self.words else { return None };
         message.round()
+    }
+
+    pub(super) fn request(&self) -> Option<&'a Arc<Request>> {
+        let Words::Payload(message) = self.words else { return None };
+        message.request()
+    }
+
+    pub(super) fn response(&self) -> Option<&'a Arc<Response>> {
+        let Words::Payload(message) = self.words else { return None };
+        message.response()
     }
 }
 

@@ -1,7 +1,6 @@
 //! The messages of all nodes. Those between clients, servers and the user are common to all stores. Those between
 //! servers are the store's own, and travel as a [`PeerMessage`].
 
-mod clerk;
 mod client;
 mod kind;
 mod label;
@@ -9,14 +8,13 @@ pub mod open_traffic;
 mod peer;
 mod round;
 pub mod sharding;
-pub mod subscriptions;
+mod subscriptions;
 
 use alloc::borrow::Cow;
 use alloc::string::String;
 use alloc::sync::Arc;
 use core::{fmt, slice};
 
-pub use clerk::ClerkMessage;
 pub use client::{Call, Fill, PacketLoss, Return, Traffic};
 pub use kind::{Color, MessageKind, Routine};
 pub use label::{Label, Payload};
@@ -27,6 +25,7 @@ use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 pub use subscriptions::{Notice, Noticed, Watch};
 
+use crate::data::Data;
 use crate::model::{KVSResponse, Request, RequestId, Response, Seen, Write};
 use crate::node_id::NodeId;
 
@@ -58,11 +57,9 @@ pub enum Message {
     Watch(Arc<Watch>),
     /// Client to user: a notification has arrived.
     Noticed(Arc<Noticed>),
-    /// Messages between subscribers and replicas.
-    Subscription(subscriptions::Message),
-    /// Messages between a clerk and a server of versioned values.
-    Clerk(ClerkMessage),
-    /// User to clerks and servers of versioned values: drop messages at these rates.
+    /// Between a [client library](crate::client::ClientLibrary) and a server: a message of the store's own.
+    Library(PeerMessage),
+    /// User to clients and servers that [can](crate::store::StoreProtocol::packet_loss): drop messages at these rates.
     PacketLoss(PacketLoss),
     /// Shard maps, handoffs and forwarded requests.
     Sharding(sharding::Message),
@@ -76,9 +73,6 @@ const KINDS: &[MessageKind] = &[
     MessageKind::new("Request", Color::Request, "a client's request"),
     MessageKind::new("Response", Color::Response, "a server's reply"),
     MessageKind::new("Redirect", Color::Rejection, "sends the client to another server"),
-    MessageKind::new("Subscribe", Color::Request, "a client subscribes to changes"),
-    MessageKind::new("Unsubscribe", Color::Request, "a client unsubscribes"),
-    MessageKind::new("Notify", Color::Response, "a notification of a change"),
     MessageKind::new("View", Color::Election, "a new shard map"),
     MessageKind::new("ViewRequest", Color::Election, "asks for a newer shard map"),
     MessageKind::new("Handoff", Color::Transfer, "keys that move to their new owner"),
@@ -103,13 +97,24 @@ impl Message {
         Self::Response(Arc::new(Response { id, result, seen: Seen::default() }))
     }
 
+    /// Wraps a message between a client library and a server. `describe` returns its label.
+    pub fn of_library<T: Data>(message: T, describe: fn(&T) -> Label<'_>) -> Self {
+        Self::Library(PeerMessage::new(message, describe))
+    }
+
+    /// Unwraps a message between a client library and a server, also one from a real network. None if it is no `T`.
+    pub fn to_library<T: Data>(&self) -> Option<T> {
+        match self {
+            Self::Library(message) => message.clone().take(Some(Codec::of::<T>())),
+            _ => None,
+        }
+    }
+
     /// Describes the message.
     pub fn label(&self) -> Label<'_> {
         let label = match self {
-            Self::Peer(message) => return message.label(),
+            Self::Peer(message) | Self::Library(message) => return message.label(),
             Self::Sharding(message) => Label::lazy(message.into(), message),
-            Self::Clerk(message) => Label::lazy(message.into(), self),
-            Self::Subscription(message) => Label::lazy(message.into(), self),
             _ => Label::lazy(self.into(), self),
         };
         label.among(KINDS)
@@ -123,7 +128,7 @@ impl Message {
     /// Returns a message of the store's own if it has the type `T`.
     pub fn get<T: 'static>(&self) -> Option<&T> {
         match self {
-            Self::Peer(message) => message.get(),
+            Self::Peer(message) | Self::Library(message) => message.get(),
             _ => None,
         }
     }
@@ -135,8 +140,7 @@ impl Message {
             Self::Request(_)
                 | Self::Response(_)
                 | Self::Redirect { .. }
-                | Self::Subscription(_)
-                | Self::Clerk(_)
+                | Self::Library(_)
                 | Self::Sharding(_)
                 | Self::Peer(_)
         )
@@ -145,7 +149,8 @@ impl Message {
     /// Returns the client's request, if the message sends one to a server.
     pub fn as_request(&self) -> Option<&Arc<Request>> {
         match self {
-            Self::Request(request) | Self::Clerk(ClerkMessage::Ask { request, .. }) => Some(request),
+            Self::Request(request) => Some(request),
+            Self::Library(message) => message.label().request(),
             _ => None,
         }
     }
@@ -153,7 +158,8 @@ impl Message {
     /// Returns the response to a client, if the message contains one.
     pub fn as_response(&self) -> Option<&Arc<Response>> {
         match self {
-            Self::Response(response) | Self::Clerk(ClerkMessage::Answer { response, .. }) => Some(response),
+            Self::Response(response) => Some(response),
+            Self::Library(message) => message.label().response(),
             _ => None,
         }
     }
@@ -161,9 +167,8 @@ impl Message {
     /// Returns the ID of the request to which a server replies.
     pub fn replied_to(&self) -> Option<RequestId> {
         match self {
-            Self::Response(response) | Self::Clerk(ClerkMessage::Answer { response, .. }) => Some(response.id),
             Self::Redirect { id, .. } | Self::Sharding(sharding::Message::WrongShard { id, .. }) => Some(*id),
-            _ => None,
+            _ => self.as_response().map(|response| response.id),
         }
     }
 }
@@ -173,10 +178,8 @@ impl fmt::Display for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Invoke(call) => call.op.fmt(f),
-            Self::Called(request) | Self::Request(request) | Self::Clerk(ClerkMessage::Ask { request, .. }) => {
-                request.op.fmt(f)
-            }
-            Self::Response(response) | Self::Clerk(ClerkMessage::Answer { response, .. }) => response.result.fmt(f),
+            Self::Called(request) | Self::Request(request) => request.op.fmt(f),
+            Self::Response(response) => response.result.fmt(f),
             Self::Fill(fill) => write!(f, "put {} keys", fill.keys),
             Self::Traffic(Some(_)) => f.write_str("random traffic on"),
             Self::Traffic(None) => f.write_str("random traffic off"),
@@ -186,10 +189,9 @@ impl fmt::Display for Message {
             Self::Redirect { to: None, .. } => f.write_str("not the leader"),
             Self::Watch(watch) => f.write_str(if watch.is_on { "subscribe" } else { "unsubscribe" }),
             Self::Noticed(noticed) => noticed.notice.fmt(f),
-            Self::Subscription(message) => message.fmt(f),
             Self::Sharding(message) => message.fmt(f),
             Self::OpenTraffic(message) => message.fmt(f),
-            Self::Peer(message) => message.label().fmt(f),
+            Self::Peer(message) | Self::Library(message) => message.label().fmt(f),
         }
     }
 }
@@ -197,7 +199,7 @@ impl fmt::Display for Message {
 impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         match self {
-            Self::Peer(message) => message.label().carries(write),
+            Self::Peer(message) | Self::Library(message) => message.label().carries(write),
             Self::Sharding(message) => message.carries(write),
             _ => self.as_request().is_some_and(|request| write.is_among(slice::from_ref(request))),
         }
@@ -208,21 +210,9 @@ impl Payload for Message {
     }
 }
 
-impl From<subscriptions::Message> for Message {
-    fn from(message: subscriptions::Message) -> Self {
-        Self::Subscription(message)
-    }
-}
-
 impl From<open_traffic::Message> for Message {
     fn from(message: open_traffic::Message) -> Self {
         Self::OpenTraffic(message)
-    }
-}
-
-impl From<ClerkMessage> for Message {
-    fn from(message: ClerkMessage) -> Self {
-        Self::Clerk(message)
     }
 }
 

@@ -150,6 +150,9 @@ pub enum Timer {
 }
 
 impl Timer {
+    /// The names of the timers in schedules.
+    pub const NAMES: &[&str] = <Self as VariantNames>::VARIANTS;
+
     /// Describes what happens when the timer fires.
     pub fn label(&self) -> Label<'_> {
         let words = match self {

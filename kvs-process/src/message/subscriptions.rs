@@ -1,16 +1,10 @@
-//! Subscriptions to changes. One replica notifies the client, one notice at a time.
-//!
-//! The client subscribes with the last notice and change that it has received ([`Message::Subscribe`]). The replica
-//! sends the next notice and keeps it until the client acknowledges it by subscribing again, so no notice is lost. The
-//! client also repeats this message periodically, so a replica that lost the subscription in a crash knows where to
-//! continue. A slow subscriber doesn't block the replica: its oldest notices are dropped, and it is told how many.
+//! Subscriptions to changes, as a client's user sees them.
 
 use core::fmt;
 
 use serde::{Deserialize, Serialize};
-use strum::{IntoStaticStr, VariantNames};
 
-use crate::model::{Cause, ChangeNotification, ChangePosition, Key, Queued};
+use crate::model::{Cause, ChangeNotification, Key, Queued};
 use crate::node_id::NodeId;
 
 /// A user's order to a client: subscribe to changes, or unsubscribe.
@@ -22,51 +16,6 @@ pub struct Watch {
     pub prefix: Key,
     /// Whether to subscribe (true) or unsubscribe (false).
     pub is_on: bool,
-}
-
-/// The messages between subscribers and replicas.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames)]
-pub enum Message {
-    /// Client to replica: subscribe, or acknowledge the last notice and ask for the next.
-    Subscribe {
-        /// The subscription's ID, which the client never reuses.
-        id: u32,
-        /// The prefix of the keys to watch.
-        prefix: Key,
-        /// The position of the last change that the client knows.
-        after: Option<ChangePosition>,
-        /// The number of the last notice that the client has received.
-        heard: NoticeNumber,
-    },
-    /// Client to replica: unsubscribe.
-    Unsubscribe {
-        /// The subscription's ID.
-        id: u32,
-    },
-    /// Replica to client: a notice.
-    Notify {
-        /// The subscription's ID.
-        id: u32,
-        /// The notice's number.
-        number: NoticeNumber,
-        /// The content.
-        notice: Notice,
-    },
-}
-
-/// The number of a notice within a subscription. A replica forgets its subscriptions in a crash, so the number includes
-/// the replica's incarnation: notices of a later incarnation are always new.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct NoticeNumber {
-    /// The replica's incarnation: how often it had crashed before.
-    pub incarnation: u32,
-    /// The notice's number within that incarnation, from 1; 0 is before the first notice.
-    pub index: u32,
-}
-
-impl NoticeNumber {
-    /// Before the first notice of any incarnation.
-    pub const NONE: Self = Self { incarnation: 0, index: 0 };
 }
 
 /// The content of a notice.
@@ -89,19 +38,6 @@ pub struct Noticed {
     pub prefix: Key,
     /// The notice.
     pub notice: Notice,
-}
-
-impl fmt::Display for Message {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Subscribe { prefix, heard, .. } => {
-                f.write_str(if *heard == NoticeNumber::NONE { "subscribe" } else { "next change" })?;
-                if prefix.as_str().is_empty() { Ok(()) } else { write!(f, " under {prefix}…") }
-            }
-            Self::Unsubscribe { .. } => f.write_str("unsubscribe"),
-            Self::Notify { notice, .. } => notice.fmt(f),
-        }
-    }
 }
 
 impl fmt::Display for Notice {

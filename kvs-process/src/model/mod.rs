@@ -14,6 +14,7 @@ mod machine;
 mod merge;
 mod notification;
 mod operation;
+mod operation_kind;
 mod request;
 pub mod transaction;
 mod version;
@@ -34,6 +35,7 @@ pub use self::operation::{
     BatchOperation, Commands, CustomOp, KVSOperation, KVSResponse, Kept, KeyMove, Keyless, MoveStep, NoBatch,
     OperationOf, Outcome, ShownValues,
 };
+pub use self::operation_kind::{OperationKind, OperationKinds};
 pub use self::request::{Request, Response, Seen, Write};
 pub use self::version::{Generation, Version, Versioned};
-pub use self::workload::{Workload, numbered_key};
+pub use self::workload::{ObjectModel, ObjectType, UpdateType, Workload, numbered_key};

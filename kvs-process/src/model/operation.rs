@@ -40,9 +40,9 @@ pub enum OperationOf<B> {
     /// Store a value only if the key has this version, or, with [`Version::ABSENT`], only if the key does not exist.
     PutIf(Key, Value, Version),
     /// Compare and set: store the second value only if the key has the first. In simulations, only
-    /// [some stores](crate::store::ClusterConfig::has_cas) get it.
+    /// [some stores](super::OperationKind::CompareAndSet) get it.
     Cas(Key, Value, Value),
-    /// An operation on a set or a counter. See [`workload`](crate::model).
+    /// An operation on the one [object](super::ObjectType) of a store, such as a set or a counter.
     Keyless(Keyless),
     /// Move keys between groups of replicas. Only servers request this.
     Move(KeyMove),
@@ -85,19 +85,31 @@ impl fmt::Display for KeyMove {
     }
 }
 
-/// An operation on a set or a counter.
+/// An operation on the one [object](super::ObjectType) of a store, such as a set or a counter.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Keyless {
-    /// Add this element to the set, or this number to the counter.
-    Add(Value),
-    /// Return all values, or the counter.
+    /// Change the object.
+    Update {
+        /// The name of the update, such as `add`.
+        verb: Key,
+        /// Its argument.
+        argument: Value,
+    },
+    /// Return the object's values.
     Read,
+}
+
+impl Keyless {
+    /// Creates an update.
+    pub fn update(verb: &str, argument: Value) -> Self {
+        Self::Update { verb: Key::abridged(verb), argument }
+    }
 }
 
 impl fmt::Display for Keyless {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Add(value) => write!(f, "add {value}"),
+            Self::Update { verb, argument } => write!(f, "{verb} {argument}"),
             Self::Read => f.write_str("read"),
         }
     }
@@ -204,6 +216,14 @@ impl<B: Commands> OperationOf<B> {
         }
     }
 
+    /// Returns the verb and the argument, if the operation updates an object.
+    pub fn as_update(&self) -> Option<(&str, &Value)> {
+        match self {
+            Self::Keyless(Keyless::Update { verb, argument }) => Some((verb.as_str(), argument)),
+            _ => None,
+        }
+    }
+
     /// Returns the key that the operation may change, if it can change only one.
     pub fn written(&self) -> Option<&Key> {
         match self {
@@ -220,7 +240,7 @@ impl<B: Commands> OperationOf<B> {
     /// Whether the operation may change the store.
     pub fn is_write(&self) -> bool {
         match self {
-            Self::Clear | Self::Move(_) | Self::Keyless(Keyless::Add(_)) => true,
+            Self::Clear | Self::Move(_) | Self::Keyless(Keyless::Update { .. }) => true,
             Self::Transaction(op) => op.is_write(),
             Self::Batch(batch) => batch.commands().iter().any(BatchOperation::is_write),
             _ => self.written().is_some(),

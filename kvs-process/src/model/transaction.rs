@@ -162,6 +162,12 @@ impl TransactionOp {
     }
 }
 
+impl From<ShardCommand> for TransactionOp {
+    fn from(command: ShardCommand) -> Self {
+        Self::Command(Arc::new(command))
+    }
+}
+
 impl fmt::Display for TransactionOp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -82,17 +82,15 @@ pub enum Needs {
     SeveralCopies,
     /// A journal that servers can switch on.
     Journal,
-    /// A disk that servers write to.
-    Disk,
-    /// Unversioned values. Versioned values need no deduplication, because each version is applied only once.
-    Unversioned,
+    /// The servers that the built-in stores share.
+    SharedServer,
     /// Values that replicas merge.
     MergedValues,
-    /// `values=lww`.
-    LastWriteWins,
-    /// `values=mv-register`.
-    Siblings,
-    /// `values=causal`.
+    /// Values of which the one with the later timestamp wins.
+    Timestamps,
+    /// Values whose writes are identified by dots.
+    Dots,
+    /// Values that name the versions on which they depend.
     Dependencies,
 }
 
@@ -178,8 +176,15 @@ impl OptionSpec {
         Self { reason: Some(Mark(reason)), ..self }
     }
 
+    /// Sets the values of an option that is no field of [`options!`]: the name and the label of each.
+    #[must_use]
+    pub const fn among(self, choices: &'static [(&'static str, &'static str)]) -> Self {
+        Self { kind: Kind::Choice(choices), ..self }
+    }
+
     /// Sets the help, if several components share the option. Otherwise the help is the doc comment.
-    pub(crate) const fn help(self, help: &'static str) -> Self {
+    #[must_use]
+    pub const fn help(self, help: &'static str) -> Self {
         Self { help, ..self }
     }
 

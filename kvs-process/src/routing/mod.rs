@@ -119,7 +119,7 @@ impl Router {
     /// Makes the router ignore which server responded. For stores in which the contacted server lets another one
     /// respond.
     #[must_use]
-    pub fn answered_by_others(self) -> Self {
+    pub(crate) fn answered_by_others(self) -> Self {
         Self { heeds_answers: false, ..self }
     }
 

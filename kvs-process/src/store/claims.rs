@@ -9,8 +9,6 @@ use super::{ClusterConfig, Names};
 use crate::data::SortedSet;
 use crate::replication::ReadMode;
 use crate::store::Fault;
-use crate::store::component::smr::Eviction;
-use crate::store::component::transactions::Isolation;
 
 /// A consistency or durability guarantee of a store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -40,7 +38,7 @@ pub enum Guarantee {
     Convergence,
     /// An acknowledged write is kept until another one replaces it, which may be a concurrent one.
     Durability,
-    /// Every read of a set or a counter follows the [rule](crate::model::Workload::rule) of the store's workload.
+    /// Every read of a set or a counter follows the [rule](crate::model::ObjectModel::rule) of its model.
     Replies,
     /// Strict serializability: one order of all transactions explains every reply, and agrees with real time.
     StrictSerializability,
@@ -112,7 +110,9 @@ impl Guarantee {
         let has_keys = config.workload().has_keys();
         let has_transactions = config.has_transactions();
         match self {
-            Self::Replies => !has_keys,
+            Self::Replies => config.workload().model().is_some(),
+            // Without a model, that is all that can be said about an object.
+            Self::Convergence if !has_keys => config.workload().model().is_none(),
             _ if !has_keys => false,
             // An operation of a transaction isn't judged alone: it may read an old snapshot, and its write may never
             // take effect.
@@ -245,23 +245,7 @@ impl ClusterConfig {
 
     /// Returns the guarantees without those that follow from them.
     pub(super) fn stated_claims(&self) -> Vec<Claim> {
-        let mut claims = self.protocol.claims(self);
-        if let Some(options) = self.transactions() {
-            // Transactions are isolated as long as the shards are linearizable. A stale read may miss a lock.
-            claims.retain(|claim| claim.guarantee == Guarantee::Linearizability);
-            for claim in &mut claims {
-                claim.guarantee = match options.isolation {
-                    Isolation::ReadCommitted => Guarantee::ReadCommitted,
-                    Isolation::Snapshot => Guarantee::SnapshotIsolation,
-                    Isolation::Serializable => Guarantee::StrictSerializability,
-                };
-            }
-        }
-        // A store that evicts entries loses writes.
-        if self.smr().is_some_and(|smr| smr.eviction != Eviction::None) {
-            claims.retain(|claim| claim.guarantee != Guarantee::Durability);
-        }
-        claims
+        self.values.claims(self.protocol.claims(self))
     }
 
     /// Says what the store guarantees: the catalog's text, or if options have changed the guarantees, a list of them

@@ -3,33 +3,27 @@
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use serde::{Deserialize, Serialize};
-
-use super::{AnyProtocol, CustomParts, GivenNames, Properties, Role, Shards, Store, StoreProtocol};
+use super::{AnyProtocol, CustomParts, GivenNames, Role, Shards, Store, StoreProtocol};
 use crate::client::ClientOptions;
-use crate::message::PacketLoss;
-use crate::model::Workload;
+use crate::message::MessageKind;
+use crate::model::{KeyValue, OperationKind, OperationKinds, Workload};
 use crate::process::NodeId;
 use crate::replication::ReadMode;
 use crate::routing::RoutingOptions;
 use crate::routing::view::ShardName;
 use crate::store::component::server::ServerOptions;
-use crate::store::component::smr::KVStoreConfig;
-use crate::store::component::transactions::TransactionOptions;
-use crate::store::component::values::Values;
-use crate::store::component::versioned::VersionedOptions;
-use crate::store::{DiskOptions, LinkOptions, LoadOptions};
+use crate::store::{
+    AnyValueType, CausalityTracking, ConflictResolution, DiskOptions, LinkOptions, LoadOptions, Membership,
+    Replication, Resharding, Testability, ValueType,
+};
 use crate::time::Span;
 
 /// The components and options of a store, its clients, links and disks.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(remote = "Self")]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterConfig {
     /// The store that this configuration is a variant of, if it has a name.
-    #[serde(skip)]
     pub store: Option<Store>,
     /// The protocol of the servers, with its options.
-    #[serde(skip, default = "AnyProtocol::none")]
     pub protocol: AnyProtocol,
     /// The number of servers: all nodes that are not clients, whatever their role.
     pub servers: u32,
@@ -39,8 +33,8 @@ pub struct ClusterConfig {
     pub routing: RoutingOptions,
     /// The mapping of keys to servers. None: all servers store all keys.
     pub sharding: Option<Shards>,
-    /// The storage component, which determines the values and commands.
-    pub storage: StorageOptions,
+    /// The type of the values, with its options.
+    pub values: AnyValueType,
     /// The server options for retries and crashes.
     pub server: ServerOptions,
     /// The client options, for example for retries.
@@ -56,36 +50,24 @@ pub struct ClusterConfig {
     /// The time that servers need for messages.
     pub load: LoadOptions,
     /// The parts that a user has written in Rust. No link or schedule has them.
-    #[serde(skip)]
     pub custom: CustomParts,
-}
-
-/// The storage component.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum StorageOptions {
-    /// One value per key, for operations in one order.
-    Core,
-    /// Values that replicas merge.
-    Lattice(Values),
-    /// A replicated state machine, which runs more commands in one order.
-    Smr(KVStoreConfig),
-    /// Versioned values, stored in an engine.
-    Versioned(VersionedOptions),
-    /// Versions and locks, for transactions.
-    Transactions(TransactionOptions),
 }
 
 impl ClusterConfig {
     /// Creates a store of one server and two clients, with the default options.
     pub fn new(protocol: impl StoreProtocol) -> Self {
+        Self::with_protocol(AnyProtocol::new(protocol))
+    }
+
+    pub(super) fn with_protocol(protocol: AnyProtocol) -> Self {
         Self {
             store: None,
-            protocol: AnyProtocol::new(protocol),
+            protocol,
             servers: 1,
             clients: 2,
             routing: RoutingOptions::Sticky,
             sharding: None,
-            storage: StorageOptions::Core,
+            values: AnyValueType::new(KeyValue::default()),
             server: ServerOptions::default(),
             client: ClientOptions::default(),
             own_clients: Vec::new(),
@@ -106,6 +88,17 @@ impl ClusterConfig {
         self
     }
 
+    /// Returns a store without a name, in which each of so many shards is like this whole store. If keys can move, there
+    /// is a spare shard.
+    #[must_use]
+    pub fn in_shards(self, shards: u32) -> Self {
+        let membership = self.membership();
+        let replicas = self.servers - membership.nodes_without_copies;
+        let spares = u32::from(membership.resharding != Resharding::Unsupported);
+        // Shards of one server would have the letter of the named store.
+        Self { store: None, ..self }.sharded(Shards { shards, replicas, spares, ..Shards::default() })
+    }
+
     /// Returns this store with another router. A proxy is one more server.
     #[must_use]
     pub fn routed(mut self, routing: RoutingOptions) -> Self {
@@ -114,14 +107,60 @@ impl ClusterConfig {
         self
     }
 
-    /// Returns the properties of the protocol.
-    pub fn properties(&self) -> Properties {
-        self.protocol.properties()
+    /// Returns this store with another type of values.
+    #[must_use]
+    pub fn with_values(self, values: impl ValueType) -> Self {
+        Self { values: AnyValueType::new(values), ..self }
+    }
+
+    /// Returns how the servers keep copies.
+    pub fn replication(&self) -> Replication {
+        self.protocol.replication()
+    }
+
+    /// Returns which nodes run the protocol, and how that can change.
+    pub fn membership(&self) -> Membership {
+        self.protocol.membership()
+    }
+
+    /// Returns what a search can do with the servers.
+    pub fn testability(&self) -> Testability {
+        self.protocol.testability()
+    }
+
+    /// Returns the kinds of operation that the store takes.
+    pub fn operations(&self) -> OperationKinds {
+        self.values.operations(self.protocol.operations())
+    }
+
+    /// Whether the store takes operations of this kind.
+    pub fn takes(&self, kind: OperationKind) -> bool {
+        self.operations().contains(kind)
+    }
+
+    /// Whether the store has clients. An election has none.
+    pub fn has_clients(&self) -> bool {
+        self.takes(OperationKind::PutAndGet)
+    }
+
+    /// Returns the kinds of the messages that its clients and its protocol list.
+    pub fn own_message_kinds(&self) -> impl Iterator<Item = &'static MessageKind> + use<> {
+        self.values.vocabulary().messages.iter().chain(self.protocol.vocabulary().messages)
+    }
+
+    /// Returns the names of the timers that its clients and its protocol list.
+    pub fn own_timer_names(&self) -> impl Iterator<Item = &'static str> + use<> {
+        self.values.vocabulary().timers.iter().chain(self.protocol.vocabulary().timers).copied()
+    }
+
+    /// Whether replicas merge values of a user's type, which decides for itself what a put means.
+    pub fn has_custom_crdt(&self) -> bool {
+        self.custom.has_own_storage && self.values.merging().is_some()
     }
 
     /// Returns how many nodes each shard has, if the keys are divided into shards.
     pub fn shard_size(&self) -> Option<u32> {
-        Some(self.sharding.as_ref()?.replicas + self.properties().nodes_without_copies)
+        Some(self.sharding.as_ref()?.replicas + self.membership().nodes_without_copies)
     }
 
     /// Returns the index of a server's home shard among all shards, spare ones included.
@@ -146,7 +185,7 @@ impl ClusterConfig {
     /// Returns how many servers there are according to the options, if the keys are divided into shards.
     pub(super) fn servers_of_shards(&self) -> Option<u32> {
         let shards = self.sharding.as_ref()?;
-        let others = shards.shards.saturating_add(shards.spares).saturating_mul(self.properties().nodes_without_copies);
+        let others = shards.shards.saturating_add(shards.spares).saturating_mul(self.membership().nodes_without_copies);
         let shared = u32::from(self.timestamp_server().is_some()) + u32::from(self.proxy().is_some());
         Some(shards.servers().saturating_add(others + shared))
     }
@@ -178,21 +217,35 @@ impl ClusterConfig {
 
     /// Returns the kind of data that requests are about, which follows from the values.
     pub fn workload(&self) -> Workload {
-        match self.storage {
-            StorageOptions::Lattice(Values::Set) => Workload::Set,
-            StorageOptions::Lattice(Values::Counter) => Workload::Counter,
-            _ => Workload::Map,
-        }
+        self.values.workload()
+    }
+
+    /// Whether each key has one plain value, which any put replaces.
+    pub fn has_plain_values(&self) -> bool {
+        self.values.merging().is_none()
+            && !self.takes(OperationKind::Command)
+            && !self.takes(OperationKind::ConditionalPut)
+            && !self.clients_run_transactions()
+    }
+
+    /// Returns which of two concurrent writes survives, if replicas merge values and their type says so.
+    pub fn conflict_resolution(&self) -> Option<ConflictResolution> {
+        self.values.merging()?.resolution
+    }
+
+    /// Returns how values record which writes they have seen, if replicas merge them and their type says so.
+    pub fn causality_tracking(&self) -> Option<CausalityTracking> {
+        self.values.merging()?.causality
     }
 
     /// Whether several servers keep copies that may lag behind, in states that can be compared.
     pub fn has_comparable_replicas(&self) -> bool {
-        self.servers > 1 && matches!(self.storage, StorageOptions::Lattice(_))
+        self.servers > 1 && self.values.merging().is_some()
     }
 
     /// Whether servers agree on an order of requests before they execute them.
     pub fn is_ordered(&self) -> bool {
-        self.properties().is_ordered
+        matches!(self.replication(), Replication::Log { .. })
     }
 
     /// Whether the servers of each shard agree on an order of their own.
@@ -202,7 +255,7 @@ impl ClusterConfig {
 
     /// Whether the keys are divided into shards that never change, because the protocol can't hand them over.
     pub fn has_fixed_shards(&self) -> bool {
-        self.sharding.is_some() && !self.properties().moves_keys
+        self.sharding.is_some() && self.membership().resharding == Resharding::Unsupported
     }
 
     /// Returns how many nodes run one instance of the protocol.
@@ -219,23 +272,29 @@ impl ClusterConfig {
 
     /// Whether several servers act as a single copy, because only several of them together confirm a request.
     pub fn is_one_copy(&self) -> bool {
-        self.properties().is_one_copy
+        matches!(self.replication(), Replication::Quorums { .. } | Replication::Log { .. })
     }
 
     /// Returns the longest time until servers react to the failure of one of them. None if they don't have to.
     pub fn reacts_within(&self) -> Option<Span> {
-        self.properties().reacts_within
+        match self.replication() {
+            Replication::Quorums { reacts_within } | Replication::Log { reacts_within, .. } => Some(reacts_within),
+            Replication::Unknown | Replication::None | Replication::Gossip { .. } => None,
+        }
     }
 
     /// Returns the read mode, in stores that have this option.
     pub fn reads(&self) -> Option<ReadMode> {
-        self.properties().reads
+        match self.replication() {
+            Replication::Log { reads, .. } => reads,
+            _ => None,
+        }
     }
 
     /// Returns the servers that clients contact by default, in the order of nodes: the proxies, if there are any.
     pub fn asked_ids(&self) -> impl Iterator<Item = NodeId> + '_ {
         let has_proxies =
-            self.proxy().is_some() || (self.properties().nodes_without_copies > 0 && self.has_role(Role::Proxy));
+            self.proxy().is_some() || (self.membership().nodes_without_copies > 0 && self.has_role(Role::Proxy));
         self.server_ids().filter(move |server| match self.role(*server) {
             Role::Proxy => true,
             Role::Server | Role::Replica => !has_proxies,
@@ -248,50 +307,24 @@ impl ClusterConfig {
         matches!(self.role(server), Role::Server | Role::Replica | Role::Proxy)
     }
 
-    /// The options of the versioned store, if it is one.
-    pub fn versioned(&self) -> Option<&VersionedOptions> {
-        match &self.storage {
-            StorageOptions::Versioned(options) => Some(options),
-            _ => None,
-        }
-    }
-
-    /// Returns the rates at which clients drop requests and the server drops replies on purpose, if the store has these
-    /// options.
-    pub fn packet_loss(&self) -> Option<PacketLoss> {
-        let requests = self.client.clerk.as_ref()?.request_loss;
-        Some(PacketLoss { requests, replies: self.versioned()?.reply_loss })
-    }
-
-    /// The options of the replicated state machine, if there is one.
-    pub fn smr(&self) -> Option<&KVStoreConfig> {
-        match &self.storage {
-            StorageOptions::Smr(config) => Some(config),
-            _ => None,
-        }
-    }
-
-    /// Whether clients can send compare-and-set.
-    pub fn has_cas(&self) -> bool {
-        self.properties().takes_cas
-    }
-
     /// Whether users can begin, commit and abort transactions, which either their clients or the servers run.
     pub fn has_transactions(&self) -> bool {
-        self.transactions().is_some() || self.properties().takes_transactions
+        self.takes(OperationKind::Transaction)
     }
 
-    /// The options of transactions, if clients run them.
-    pub fn transactions(&self) -> Option<&TransactionOptions> {
-        match &self.storage {
-            StorageOptions::Transactions(options) => Some(options),
-            _ => None,
-        }
+    /// Whether clients run transactions, with timestamps from the [timestamp server](Self::timestamp_server).
+    pub fn clients_run_transactions(&self) -> bool {
+        self.values.timestamp_server().is_some()
+    }
+
+    /// Whether clients send begin, commit and abort to the servers, which run the transactions.
+    pub fn servers_run_transactions(&self) -> bool {
+        self.protocol.operations().contains(OperationKind::Transaction)
     }
 
     /// Returns the timestamp server, if there is one: the last node that is not a client.
     pub fn timestamp_server(&self) -> Option<NodeId> {
-        self.transactions().map(|_| NodeId(self.servers.saturating_sub(1)))
+        self.clients_run_transactions().then(|| NodeId(self.servers.saturating_sub(1)))
     }
 
     /// Whether a view service names the primary. If there are shards, each has one.
@@ -307,7 +340,7 @@ impl ClusterConfig {
 
     /// Whether shard maps, primaries or members are announced from outside.
     pub fn has_views(&self) -> bool {
-        if self.sharding.is_some() { self.properties().moves_keys } else { self.properties().takes_views }
+        if self.sharding.is_some() { !self.has_fixed_shards() } else { self.membership().takes_views }
     }
 
     /// Whether one of the servers has this role.

@@ -7,23 +7,20 @@ use core::any::Any;
 
 use super::Guarantee;
 use crate::data::Part;
-use crate::model::{KVSOperation, MachineState, Stored};
+use crate::model::KVSOperation;
 use crate::process::{Event, NodeId};
 use crate::random::Random;
 use crate::routing::CustomRouter;
 
-/// The parts of a store that a user has written. Each replaces the built-in part that the store's options name.
+/// What a user's Rust adds to a store, besides its protocol and its values.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CustomParts {
-    /// The initial value of the keys of replicas that gossip.
-    pub values: Option<Stored>,
-    /// The initial state of the machine of servers that agree on an order.
-    pub machine: Option<MachineState>,
-    /// The engine of a server of versioned values. Only that server knows its type.
-    pub engine: Option<Part<dyn Any + Send + Sync>>,
+    /// Whether a user has written the values, the state machine or the storage engine. The store's options then don't
+    /// say all that it does.
+    pub has_own_storage: bool,
     /// How clients choose a server.
     pub router: Option<Part<dyn CustomRouter>>,
-    /// The requests and checks of these values or of this machine.
+    /// The requests and checks of a user's values or state machine.
     pub specification: Option<Part<Specification>>,
     /// The options that the store's author has set. A search doesn't vary them.
     pub fixed_options: Vec<String>,

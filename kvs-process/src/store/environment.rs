@@ -3,7 +3,7 @@
 use alloc::string::ToString;
 
 use crate::disk::{CrashFate, Disk, Honesty};
-use crate::options::{Condition, DISKS, LINKS, LOAD, Needs, OptionSpec, Options, SAFETY, options};
+use crate::options::{Condition, DISKS, LINKS, LOAD, OptionSpec, Options, SAFETY, options};
 use crate::random::Probability;
 use crate::time::Span;
 
@@ -55,28 +55,28 @@ options! {
     pub struct DiskOptions {
         /// Reliable: a sync ends when the data is on disk. Ignored: the disk reports success at once, and a power cut
         /// can lose the data.
-        #[option(DISKS.named("disk", "Disk sync").needs(Needs::Disk).only_with(DISK_IN_USE))]
+        #[option(DISKS.named("disk", "Disk sync").only_with(DISK_IN_USE))]
         pub honesty: Honesty = Honesty::Honest,
         /// Dropped: all are lost. Kept: all survive. Torn: they survive up to a point, and the write there is
         /// incomplete. Reordered: any of them can survive.
         #[option(DISKS.named("crash-fate", "Unsynced writes after a crash")
-            .needs(Needs::Disk)
+
             .only_with(DISK_IN_USE)
             .varied(&["torn", "reordered"]))]
         pub crash_fate: CrashFate = CrashFate::Dropped,
         /// How long a sync takes.
-        #[option(DISKS.named("sync-latency", "Sync time").between(0, 10_000).needs(Needs::Disk).only_with(DISK_IN_USE))]
+        #[option(DISKS.named("sync-latency", "Sync time").between(0, 10_000).only_with(DISK_IN_USE))]
         pub sync_latency: Span = Span::from_ms(8),
         /// How long the disk takes to store writes without a sync. A write that arrives meanwhile waits for the next
         /// round.
         #[option(DISKS.named("write-back", "Write-back delay")
             .between(1, 60_000)
-            .needs(Needs::Disk)
+
             .only_with(DISK_IN_USE))]
         pub write_back: Span = Span::from_secs(2),
         /// On: a server notices records that can't be read any more. Off: it takes the first one for the end of its
         /// data, and forgets the rest.
-        #[option(SAFETY.named("find-damage", "Notice damaged disks").needs(Needs::Disk).only_with(DISK_IN_USE))]
+        #[option(SAFETY.named("find-damage", "Notice damaged disks").only_with(DISK_IN_USE))]
         pub finds_damage: bool = true,
     }
 }

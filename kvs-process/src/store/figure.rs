@@ -74,7 +74,7 @@ impl Figure {
             _ if config.has_transactions() => Self::Lanes,
             Some(figure) => figure,
             None if config.sharding.is_some() => Self::Ring,
-            None => config.properties().figure,
+            None => config.protocol.vocabulary().figure,
         }
     }
 }

@@ -6,15 +6,17 @@ use alloc::vec::Vec;
 use core::fmt;
 use core::ops::Deref;
 
-use serde::{Serialize, Serializer};
-
-use super::{ClusterConfig, DistinctOptions, Figure, OptionError, Properties, ProtocolChoice};
+use super::{ClusterConfig, DistinctOptions, Figure, OptionError, ProtocolChoice};
 use crate::status::DecodeFile;
 
 /// A store that has a name, so that links, schedules, the page and `kvs` can refer to it. Stores with equal names are
 /// equal, and copies are cheap.
 #[derive(Clone)]
-pub struct Store(Arc<(StoreInfo, ClusterConfig)>);
+pub struct Store {
+    definition: Arc<(StoreInfo, ClusterConfig)>,
+    /// The [recommended](StoreInfo::is_recommended) stores of its catalog.
+    pub(super) recommended: Arc<[Self]>,
+}
 
 /// The names and texts of a store.
 #[derive(Clone, Copy, Debug)]
@@ -31,6 +33,15 @@ pub struct StoreInfo {
     pub promise: &'static str,
     /// A first experiment for newcomers, in a few sentences.
     pub try_this: &'static str,
+    /// The schedule of its first run, which the page opens with and `kvs run` plays. Empty if it has none.
+    ///
+    /// Its first `say` tells what has happened. The page opens there, and only the page shows a second one, which can
+    /// ask the reader to click. The lines after them check what they say.
+    pub opening: &'static str,
+    /// Whether schedules and elements that name no store get this one.
+    pub is_default: bool,
+    /// Whether the explanation of an anomaly in another store tries the same run in this one, and recommends it.
+    pub is_recommended: bool,
     /// The options with which the page opens the store, where they differ from its defaults.
     pub page_options: &'static [(&'static str, &'static str)],
     /// The letter in the names of servers, such as `S1`.
@@ -55,6 +66,9 @@ impl StoreInfo {
             summary: "",
             promise: "",
             try_this: "",
+            opening: "",
+            is_default: false,
+            is_recommended: false,
             page_options: &[],
             letter: 'S',
             has_plain_names: false,
@@ -78,12 +92,12 @@ impl StoreInfo {
 impl Store {
     /// Creates a store whose default options are those of this configuration.
     pub fn new(info: StoreInfo, defaults: ClusterConfig) -> Self {
-        Self(Arc::new((info, ClusterConfig { store: None, ..defaults })))
+        Self { definition: Arc::new((info, ClusterConfig { store: None, ..defaults })), recommended: Arc::default() }
     }
 
     /// Returns the store's components with the default options.
     pub fn config(&self) -> ClusterConfig {
-        ClusterConfig { store: Some(self.clone()), ..self.0.1.clone() }
+        ClusterConfig { store: Some(self.clone()), ..self.definition.1.clone() }
     }
 
     /// Returns the store's components with the [options](StoreInfo::page_options) with which the page opens it.
@@ -119,12 +133,14 @@ impl Store {
     /// Returns the store as the page lists it: with Alice and Berlin in place of `C1` and `S1`.
     #[must_use]
     pub fn with_plain_names(&self) -> Self {
-        Self::new(StoreInfo { has_plain_names: true, ..self.0.0 }, self.0.1.clone())
+        let plain = Self::new(StoreInfo { has_plain_names: true, ..self.definition.0 }, self.definition.1.clone());
+        Self { recommended: self.recommended.iter().map(Self::with_plain_names).collect(), ..plain }
     }
 
-    /// Returns the properties of the store's protocol with the default options.
-    pub fn properties(&self) -> Properties {
-        self.0.1.properties()
+    /// Returns the stores that an explanation may recommend in place of this one. A [`Catalog`](super::Catalog) has to
+    /// know both.
+    pub fn recommended(&self) -> &[Self] {
+        &self.recommended
     }
 }
 
@@ -132,7 +148,7 @@ impl Deref for Store {
     type Target = StoreInfo;
 
     fn deref(&self) -> &StoreInfo {
-        &self.0.0
+        &self.definition.0
     }
 }
 
@@ -147,13 +163,6 @@ impl Eq for Store {}
 impl fmt::Debug for Store {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name)
-    }
-}
-
-/// Writes the name. To be read back, the store must be in the [catalog](crate::store::catalog).
-impl Serialize for Store {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(self.name)
     }
 }
 

@@ -237,6 +237,28 @@ impl Names {
     }
 }
 
+impl ClusterConfig {
+    /// Names the replicas of shards after their sites and shards, such as `TokyoB`, unless they have a given name.
+    pub fn name_by_site(&mut self) {
+        let Some(shards) =
+            self.sharding.as_ref().filter(|shards| (2..=CITIES.len()).contains(&(shards.replicas as usize)))
+        else {
+            return;
+        };
+        let all_shards = shards.shards + shards.spares;
+        let names = Names::new(self);
+        for shard in 0..all_shards {
+            let is_replica = |server: &NodeId| {
+                self.shard_index(*server) == Some(shard) && matches!(self.role(*server), Role::Server | Role::Replica)
+            };
+            let replicas: Vec<NodeId> = self.server_ids().filter(is_replica).collect();
+            for (replica, site) in replicas.into_iter().zip(CITIES) {
+                let _has_a_name = self.names.give(names.standard(replica), &format!("{site}{}", shard_letter(shard)));
+            }
+        }
+    }
+}
+
 fn position(names: &[String], name: &str) -> Option<usize> {
     names.iter().position(|known| !known.is_empty() && known.eq_ignore_ascii_case(name))
 }

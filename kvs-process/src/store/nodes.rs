@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use super::ClusterConfig;
-use crate::client::{Client, TimestampServer};
+use crate::client::{Client, ServerTransactions};
 use crate::process::{NodeId, Server};
 use crate::routing::hash::HashOf;
 use crate::routing::map::{Placement, ShardMap};
@@ -17,8 +17,8 @@ impl ClusterConfig {
     pub fn build(&self) -> Vec<Node> {
         let mut servers: Vec<Server> =
             self.groups().flat_map(|group| self.protocol.build(self, &group.map(NodeId).collect())).collect();
-        if let Some(me) = self.timestamp_server() {
-            servers.push(Server::new::<TimestampServer, _>(Arc::default(), [me].into()).without_values());
+        if let Some((me, create)) = self.timestamp_server().zip(self.values.timestamp_server()) {
+            servers.push(create(me));
         }
         let map = Arc::new(self.first_map());
         if self.has_fixed_shards() {
@@ -38,27 +38,23 @@ impl ClusterConfig {
     fn client(&self, index: u32, map: &Arc<ShardMap>) -> Client {
         let options = self.own_clients.get(index as usize).unwrap_or(&self.client);
         let hashed = self.sharding.as_ref().map_or(HashOf::Bytes, |shards| shards.hashed);
-        let properties = self.properties();
         // A spare may become a member later, so clients know all servers.
-        let knows_all = properties.spares.is_some() && !self.has_groups();
+        let knows_all = self.membership().spares.is_some() && !self.has_groups();
         let known = if knows_all { Arc::new(whole(self.asked_ids())) } else { map.clone() };
-        let router = Router::new(self.routing, hashed, known, index, properties.retries);
+        let router = Router::new(self.routing, hashed, known, index, self.protocol.retries());
         let router = router.with_custom(self.custom.router.clone()).with_proxy(self.proxy());
-        let stays = properties.gossips() && self.sharding.is_some() && self.routing == RoutingOptions::Sticky;
+        let stays = self.replication().gossips() && self.sharding.is_some() && self.routing == RoutingOptions::Sticky;
         let router = if stays { router.at_one_of(self.sites()) } else { router };
-        let router = if properties.has_replies_from_others { router.answered_by_others() } else { router };
-        let client = Client::new(Arc::new(options.clone()), router).asking_for(self.workload());
-        match (self.transactions(), self.timestamp_server()) {
-            (Some(options), Some(server)) => client.with_transactions(*options, server),
-            _ if properties.takes_transactions => client.sending_transactions(),
-            _ => client,
-        }
+        let plain = Client::new(options.clone(), router, self.workload());
+        let client =
+            if self.servers_run_transactions() { plain.with_library(ServerTransactions::default()) } else { plain };
+        self.values.client(self, self.protocol.client(self, index, client))
     }
 
     /// Returns the first shard map. Without shards, all servers but the spares form a single shard.
     pub fn first_map(&self) -> ShardMap {
         let Some(shards) = &self.sharding else {
-            let others = self.properties().spares.unwrap_or(0) + u32::from(self.timestamp_server().is_some());
+            let others = self.membership().spares.unwrap_or(0) + u32::from(self.timestamp_server().is_some());
             let members = self.servers.saturating_sub(others);
             return whole(self.asked_ids().filter(|server| server.0 < members));
         };

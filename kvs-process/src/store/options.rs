@@ -6,17 +6,14 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use super::{ClusterConfig, OptionError, Shards, StorageOptions};
-use crate::client::ClientOptions;
+use super::{ClusterConfig, OptionError, Shards};
 use crate::data::SortedMap;
 use crate::options::{CLUSTER, Needs, OptionSpec, OptionValue, Options, Setting, switched_off};
 use crate::process::Mark;
 use crate::routing::RoutingOptions;
 use crate::routing::map::Placement;
-use crate::store::component::engine::EngineOptions;
 use crate::store::component::sharding::ShardingOptions;
-use crate::store::component::values::Values;
-use crate::store::component::versioned::VersionedOptions;
+use crate::store::{CausalityTracking, ConflictResolution, Replication};
 
 /// The place of a component's options in a configuration. None: the store does not have the component.
 pub(super) struct Component {
@@ -28,11 +25,11 @@ pub(super) struct Component {
 macro_rules! component {
     ($field:ident: $pattern:pat => $found:expr) => {
         Component {
-            get: |store| match &store.$field {
+            get: |config| match &config.$field {
                 $pattern => Some($found),
                 _ => None,
             },
-            get_mut: |store| match &mut store.$field {
+            get_mut: |config| match &mut config.$field {
                 $pattern => Some($found),
                 _ => None,
             },
@@ -43,23 +40,18 @@ macro_rules! component {
 /// All components, in the order of the form.
 #[expect(unreachable_patterns, reason = "each store has servers, clients, links, disks and processors")]
 const COMPONENTS: &[Component] = &[
-    Component { get: |store| Some(store), get_mut: |store| Some(store) },
-    component!(sharding: Some(it) => it),
+    Component { get: |config| Some(config), get_mut: |config| Some(config) },
+    component!(sharding: Some(options) => options),
     component!(sharding: Some(Shards { options, .. }) => options),
     component!(sharding: Some(Shards { moves, .. }) => moves),
-    component!(sharding: Some(Shards { options: ShardingOptions { placement: Placement::Ring(it), .. }, .. }) => it),
-    Component { get: |store| Some(&*store.protocol), get_mut: |store| Some(&mut *store.protocol) },
-    component!(storage: StorageOptions::Smr(it) => it),
-    component!(storage: StorageOptions::Transactions(it) => it),
-    component!(storage: StorageOptions::Versioned(it) => it),
-    component!(storage: StorageOptions::Versioned(VersionedOptions { engine: EngineOptions::FlatFile(it), .. }) => it),
-    component!(storage: StorageOptions::Versioned(VersionedOptions { engine: EngineOptions::Embedded(it), .. }) => it),
-    component!(server: it => it),
-    component!(client: ClientOptions { clerk: Some(it), .. } => it),
-    component!(client: it => it),
-    component!(links: it => it),
-    component!(disks: it => it),
-    component!(load: it => it),
+    component!(sharding: Some(Shards { options: ShardingOptions { placement: Placement::Ring(options), .. }, .. }) => options),
+    Component { get: |config| Some(&*config.protocol), get_mut: |config| Some(&mut *config.protocol) },
+    Component { get: |config| Some(&*config.values), get_mut: |config| Some(&mut *config.values) },
+    component!(server: options => options),
+    component!(client: options => options),
+    component!(links: options => options),
+    component!(disks: options => options),
+    component!(load: options => options),
 ];
 
 impl ClusterConfig {
@@ -71,9 +63,6 @@ impl ClusterConfig {
             .needs(Needs::SeveralCopies)
             .of_field::<u32>("How many servers store a copy."),
         CLUSTER.named("clients", "Clients").between(1, 8).of_field::<u32>("How many clients send requests."),
-        CLUSTER
-            .named("values", "Values")
-            .of_field::<Values>("What a replica stores for each key, and how it merges two values."),
         CLUSTER.named("routing", "Routing").of_field::<RoutingOptions>("Which server a client contacts by default."),
     ];
 
@@ -145,7 +134,7 @@ impl ClusterConfig {
                 self.protocol.set_replicas(shards.replicas);
             }
             let replicas_and_others = (self.servers + self.servers_without_copies()).saturating_sub(others);
-            self.servers = self.servers_of_shards().or(self.properties().nodes).unwrap_or(replicas_and_others);
+            self.servers = self.servers_of_shards().or(self.membership().nodes).unwrap_or(replicas_and_others);
             self.reset_hidden_options(&shown);
             self.reset_without_effect(&effective);
         }
@@ -182,32 +171,26 @@ impl ClusterConfig {
 
     /// Whether the store has what an option needs.
     fn has(&self, needs: Needs) -> bool {
-        if !self.properties().has_server_options {
-            return matches!(needs, Needs::Component | Needs::SeveralCopies | Needs::Disk);
-        }
-        let is_single = self.storage == StorageOptions::Core && !self.is_one_copy();
-        let is_versioned = self.versioned().is_some();
-        let has_journal = !self.is_one_copy() && !is_versioned;
+        let is_shared = self.protocol.has_server_options();
         match needs {
             Needs::Component => true,
             Needs::Groups => self.has_groups(),
             Needs::NoGroups => !self.has_groups() && !self.has_fixed_shards(),
             Needs::MovingKeys => !self.has_fixed_shards(),
-            Needs::SingleCopy => is_single,
-            Needs::SeveralCopies => !is_single && !is_versioned,
-            Needs::Journal => has_journal,
-            Needs::Disk => has_journal || self.is_one_copy() || is_versioned,
-            Needs::Unversioned => !is_versioned,
-            Needs::MergedValues => matches!(self.storage, StorageOptions::Lattice(_)),
-            Needs::LastWriteWins => self.storage == StorageOptions::Lattice(Values::Lww),
-            Needs::Siblings => self.storage == StorageOptions::Lattice(Values::MvRegister),
-            Needs::Dependencies => self.storage == StorageOptions::Lattice(Values::CausalWrapper),
+            Needs::SingleCopy => is_shared && self.replication() == Replication::None,
+            Needs::SeveralCopies => self.replication() != Replication::None,
+            Needs::Journal => is_shared && !self.is_one_copy(),
+            Needs::SharedServer => is_shared,
+            Needs::MergedValues => self.values.merging().is_some(),
+            Needs::Timestamps => self.conflict_resolution() == Some(ConflictResolution::Timestamp),
+            Needs::Dots => self.causality_tracking() == Some(CausalityTracking::Dots),
+            Needs::Dependencies => self.causality_tracking() == Some(CausalityTracking::Dependencies),
         }
     }
 
     /// Returns how many servers store no copy at first: the view service, the timestamp server and the spares.
     fn servers_without_copies(&self) -> u32 {
-        u32::from(self.has_view_service() || self.timestamp_server().is_some()) + self.properties().spares.unwrap_or(0)
+        u32::from(self.has_view_service() || self.timestamp_server().is_some()) + self.membership().spares.unwrap_or(0)
     }
 
     /// Returns the options that differ from the store's defaults, with their values.
@@ -232,14 +215,10 @@ impl Options for ClusterConfig {
 
     fn get(&self, option: &str) -> Option<OptionValue> {
         match option {
-            "replicas" if self.sharding.is_none() && self.properties().nodes.is_none() => {
+            "replicas" if self.sharding.is_none() && self.membership().nodes.is_none() => {
                 Some(self.servers.saturating_sub(self.servers_without_copies()).to_value())
             }
             "clients" => Some(self.clients.to_value()),
-            "values" => match self.storage {
-                StorageOptions::Lattice(values) => Some(values.to_value()),
-                _ => None,
-            },
             "routing" if self.has(Needs::SeveralCopies) || self.has_views() => Some(self.routing.to_value()),
             _ => {
                 let choice = self.info().protocols.filter(|choice| choice.option.name == option);
@@ -252,7 +231,6 @@ impl Options for ClusterConfig {
         match (option, value) {
             ("replicas", OptionValue::Count(replicas)) => self.servers = replicas + self.servers_without_copies(),
             ("clients", OptionValue::Count(clients)) => self.clients = clients,
-            ("values", value) => self.storage = Values::from_value(value).map_or(self.storage, StorageOptions::Lattice),
             ("routing", value) => self.routing = RoutingOptions::from_value(value).unwrap_or(self.routing),
             (_, OptionValue::Choice(name)) => {
                 let choice = self.info().protocols.filter(|choice| choice.option.name == option);

@@ -18,3 +18,12 @@ impl Part {
     /// The protocol whose servers all run one [`Process`](crate::process::Process).
     pub const PROCESS: Self = Self { name: "process", label: "Its own protocol" };
 }
+
+/// How the zoo's menu shows a part of a store.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct MenuEntry {
+    /// The name of its type in Rust.
+    pub type_name: &'static str,
+    /// A sentence about it.
+    pub about: &'static str,
+}

@@ -6,14 +6,15 @@ use core::marker::PhantomData;
 use core::ops::Range;
 
 use super::error::check;
-use super::{Claim, ClusterConfig, OptionError, Part, Properties, StoreProtocol, Survives};
+use super::{Claim, ClusterConfig, OptionError, Part, StoreProtocol, Survives};
 use crate::client::ClientOptions;
 use crate::data::Data;
 use crate::message::Codec;
-use crate::model::{KeyValue, StateMachine};
+use crate::model::{KeyValue, OperationKind, OperationKinds, StateMachine};
 use crate::options::{OptionSpec, OptionValue, Options};
 use crate::process::{Capabilities, NodeId, Process, Server};
 use crate::store::invariant::{Checked, ClusterView, ConsensusInvariants, Facts, Invariant, InvariantList, violated};
+use crate::store::{AnyProtocol, Testability};
 use crate::time::Span;
 
 /// The options that a [`Process`] needs to be a store by itself: `()`, or a struct of [`options!`](crate::options!).
@@ -32,7 +33,8 @@ pub struct Servers<P: Process<M>, M: StateMachine = KeyValue> {
     invariant: Option<CheckServers<P>>,
     eventually: Vec<CheckServers<P>>,
     can: Capabilities<P>,
-    stated: Properties,
+    operations: OperationKinds,
+    testability: Testability,
     types: PhantomData<fn() -> (P, M)>,
 }
 
@@ -59,7 +61,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
             invariant: None,
             can,
             eventually: Vec::new(),
-            stated: Properties::of_process(),
+            operations: OperationKinds::PUT_AND_GET,
+            testability: Testability::UNSTATED,
             types: PhantomData,
         }
     }
@@ -87,14 +90,14 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     /// Lets clients send [compare-and-set](crate::model::OperationOf::Cas), in schedules, on the page and in searches.
     #[must_use]
     pub fn with_compare_and_set(mut self) -> Self {
-        self.stated.takes_cas = true;
+        self.operations = self.operations.with(OperationKind::CompareAndSet);
         self
     }
 
     /// Lets clients send deletes, on the page and in searches.
     #[must_use]
     pub fn with_deletes(mut self) -> Self {
-        self.stated.takes_deletes = true;
+        self.operations = self.operations.with(OperationKind::Delete);
         self
     }
 
@@ -106,7 +109,7 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     /// transaction: it may be the rest of one that a timeout or a crash has ended.
     #[must_use]
     pub fn with_transactions(mut self) -> Self {
-        self.stated.takes_transactions = true;
+        self.operations = self.operations.with(OperationKind::Transaction);
         self
     }
 
@@ -114,14 +117,14 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     /// has another [`sender`](crate::model::ClientId::sender).
     #[must_use]
     pub fn with_concurrent_requests(mut self) -> Self {
-        self.stated.takes_concurrent_requests = true;
+        self.testability.takes_concurrent_requests = true;
         self
     }
 
     /// Lets searches fire timers before they are due. Use it unless safety depends on a timer, as with a lease.
     #[must_use]
     pub fn with_early_timers(mut self) -> Self {
-        self.stated.tolerates_early_timers = true;
+        self.testability.tolerates_early_timers = true;
         self
     }
 
@@ -129,7 +132,7 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     /// and long runs are shorter.
     #[must_use]
     pub fn with_slowdown(mut self, factor: u32) -> Self {
-        self.stated.slowdown = Some(factor);
+        self.testability.step_cost = factor.max(1).into();
         self
     }
 
@@ -137,7 +140,7 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     /// [invariant](Self::with_invariant) and what must [eventually](Self::eventually) hold.
     #[must_use]
     pub fn without_clients(mut self) -> Self {
-        self.stated.lacks_clients = true;
+        self.operations = self.operations.without(OperationKind::PutAndGet);
         self
     }
 
@@ -220,12 +223,16 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> StoreProtocol for 
         }
     }
 
-    fn properties(&self) -> Properties {
-        Properties {
-            lacks_clone: self.can.clone.is_none(),
-            lacks_serde: self.can.codec.is_none(),
-            lacks_invariants: self.invariant.is_none() && self.eventually.is_empty(),
-            ..self.stated
+    fn operations(&self) -> OperationKinds {
+        self.operations
+    }
+
+    fn testability(&self) -> Testability {
+        Testability {
+            can_clone: self.can.clone.is_some(),
+            can_encode: self.can.codec.is_some(),
+            has_invariants: self.invariant.is_some() || !self.eventually.is_empty(),
+            ..self.testability
         }
     }
 
@@ -269,7 +276,11 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Clone for Servers<
 impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> PartialEq for Servers<P, M> {
     fn eq(&self, other: &Self) -> bool {
         let survives_same = (self.survives)(&self.options) == (other.survives)(&other.options);
-        self.options == other.options && self.claims == other.claims && survives_same && self.stated == other.stated
+        self.options == other.options
+            && self.claims == other.claims
+            && survives_same
+            && self.operations == other.operations
+            && self.testability == other.testability
     }
 }
 
@@ -304,9 +315,9 @@ impl<P: 'static> Invariant for ProcessInvariant<P> {
 impl ClusterConfig {
     /// Creates a store of three servers, whose clients wait for a second and don't retry. Its protocol then needs no
     /// client table.
-    pub fn without_retries(protocol: impl StoreProtocol) -> Self {
+    pub fn without_retries(protocol: AnyProtocol) -> Self {
         let client = ClientOptions { retries: 0, retry_after: Span::from_secs(1), ..ClientOptions::default() };
-        Self { servers: 3, client, ..Self::new(protocol) }
+        Self { servers: 3, client, ..Self::with_protocol(protocol) }
     }
 
     /// Checks the number of servers of a store whose protocol is one [`Process`].

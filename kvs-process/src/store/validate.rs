@@ -7,15 +7,13 @@ impl ClusterConfig {
     pub fn validate(&self) -> Result<(), OptionError> {
         let (min, max) = (self.links.latency_min, self.links.latency_max);
         check(min <= max, || format!("latency-min ({min}) must not be longer than latency-max ({max})"))?;
-        check(self.routing != RoutingOptions::Leader || self.properties().may_have_leader, || {
+        check(self.routing != RoutingOptions::Leader || self.replication().may_have_leader(), || {
             "routing=leader needs a store with a leader".into()
         })?;
         self.validate_proxy()?;
+        self.values.validate(self)?;
         self.validate_shards()?;
         self.validate_effects()?;
-        check(self.sharding.is_none() || self.workload().has_keys(), || {
-            "values=set and values=counter need all data on every server: these requests name no keys".into()
-        })?;
         self.protocol.validate(self)
     }
 
@@ -32,9 +30,6 @@ impl ClusterConfig {
     fn validate_shards(&self) -> Result<(), OptionError> {
         const SERVERS_MAX: u32 = 48;
         let (Some(shards), Some(servers)) = (&self.sharding, self.servers_of_shards()) else { return Ok(()) };
-        check(self.smr().is_none(), || {
-            "KVStoreSMR can't be sharded: a batch, a clear or a count is atomic on all keys; use KeyValue".into()
-        })?;
         check((1..=12).contains(&shards.shards), || format!("a store has 1 to 12 shards, not {}", shards.shards))?;
         check(self.proxy().is_none() || shards.replicas == 1 || shards.shards + shards.spares < 16, || {
             "routing=proxy allows 15 shards, spares included: the servers of shard P would have its name".into()

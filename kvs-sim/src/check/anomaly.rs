@@ -6,7 +6,6 @@
 use alloc::vec::Vec;
 
 use kvs_check::{Budget, Verdict};
-use kvs_process::store::component::smr::Eviction;
 use kvs_process::store::{Guarantee, Names};
 use kvs_process::time::Time;
 use serde::{Deserialize, Serialize};
@@ -91,7 +90,7 @@ fn when_lost(recording: &Recording, mut replay: Replay, history: &History, event
 
 /// Finds an acknowledged write that is gone. Returns None for stores that may evict values.
 fn lost_write(run: &Run<'_>) -> Option<Vec<usize>> {
-    let may_evict = run.config.smr().is_some_and(|smr| smr.eviction != Eviction::None);
+    let may_evict = run.config.values.evicts();
     match replicas::durability(run, Time::ZERO) {
         Verdict::Broken(lost) if !may_evict => Some(lost.operations),
         _ => None,
@@ -114,7 +113,7 @@ impl Judge {
         };
         let lost = || found(AnomalyKind::LostWrite, Guarantee::Durability, lost_write(run)?);
         let apart = || match replicas::convergence(run, Time::ZERO) {
-            Verdict::Broken(apart) if run.config.properties().gossips() => {
+            Verdict::Broken(apart) if run.config.replication().gossips() => {
                 found(AnomalyKind::Divergence, Guarantee::Convergence, apart.operations)
             }
             _ => None,

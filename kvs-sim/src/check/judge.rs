@@ -9,9 +9,8 @@ use kvs_check::store::Semantics;
 use kvs_check::transactions::IsolationLevel;
 use kvs_check::{Budget, Undecided, Verdict};
 use kvs_process::data::SortedSet;
-use kvs_process::model::{KVSOperation, Request};
+use kvs_process::model::{KVSOperation, OperationKind, Request};
 use kvs_process::routing::map::ShardMap;
-use kvs_process::store::component::smr::Eviction;
 use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee, Names, Role};
 use kvs_process::time::{Span, Time};
 
@@ -69,14 +68,13 @@ impl Judge {
     /// Creates a judge for a run that has not begun.
     pub fn new(config: &ClusterConfig) -> Self {
         let first = Arc::new(config.first_map());
-        let smr = config.smr();
-        let evicts = smr.is_some_and(|smr| smr.eviction != Eviction::None);
+        let is_atomic = config.takes(OperationKind::Command);
         Self {
             claims: config.claims(),
             fed: 0,
             newest: None,
-            is_atomic: smr.is_some(),
-            history: RunHistory::new(Semantics { is_atomic: smr.is_some(), evicts }),
+            is_atomic,
+            history: RunHistory::new(Semantics { is_atomic, evicts: config.values.evicts() }),
             sessions: SessionChecks::new(config, first.clone()),
             first,
             mistake: None,

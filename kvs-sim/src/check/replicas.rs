@@ -13,9 +13,7 @@ use kvs_process::process::{Clocks, Event, Host, NodeId, Server};
 use kvs_process::random::Odometer;
 use kvs_process::routing::view::Shard;
 use kvs_process::status::{MergedValues, ServerRole, ServerStatus, ShardStatus, StorageRef};
-use kvs_process::store::component::values::Values;
-use kvs_process::store::component::versioned::VersionedOptions;
-use kvs_process::store::{ClusterConfig, Names, Properties, StorageOptions};
+use kvs_process::store::{ClusterConfig, ConflictResolution, Names, Replication};
 use kvs_process::time::{Span, Time};
 
 use super::Run;
@@ -223,8 +221,11 @@ pub fn catching_up_time(config: &ClusterConfig) -> Span {
 pub fn settling_time(config: &ClusterConfig) -> Span {
     /// With random contacts, an update reaches all of 1,000 replicas in about 20 rounds.
     const ROUNDS: u64 = 30;
-    let Properties { gossip_round, reacts_within, .. } = config.properties();
-    let round = gossip_round.max(reacts_within).max(config.sharding.is_some().then_some(HANDOFF_RESEND));
+    let gossip_round = match config.replication() {
+        Replication::Gossip { round, .. } => Some(round),
+        _ => None,
+    };
+    let round = gossip_round.max(config.reacts_within()).max(config.sharding.is_some().then_some(HANDOFF_RESEND));
     let has_copies = gossip_round.is_some() || config.is_one_copy() || config.servers > 1;
     if !has_copies && config.sharding.is_none() {
         return Span::ZERO;
@@ -271,7 +272,7 @@ fn lost_put(run: &Run<'_>, excused_until: Time) -> Option<Missing> {
 /// the deletion.
 fn lost_delete(run: &Run<'_>, excused_until: Time) -> Option<Missing> {
     let operations = run.operations();
-    let lifetime = run.config.properties().tombstone_lifetime;
+    let lifetime = run.config.replication().tombstone_lifetime();
     // Without a journal, a crash erases dormant death certificates.
     let erases = |input: &Input| match input {
         Input::Crash(_) => !run.config.server.journal,
@@ -363,9 +364,9 @@ fn may_be_overwritten(run: &Run<'_>, index: usize, put: &Operation, key: &Key, e
 
 /// Whether a write may lose to one that had ended before it began. With timestamps, that requires clock skew.
 fn is_ordered_by_causes(run: &Run<'_>) -> bool {
-    match run.config.storage {
-        StorageOptions::Lattice(Values::CausalWrapper | Values::JoinedClock) => true,
-        StorageOptions::Lattice(Values::Lww) => {
+    match run.config.conflict_resolution() {
+        Some(ConflictResolution::LogicalOrder) => true,
+        Some(ConflictResolution::Timestamp) => {
             run.inputs.iter().any(|(_, input)| matches!(input, Input::Clock { offset_us, .. } if *offset_us != 0))
         }
         _ => false,
@@ -434,7 +435,7 @@ fn recovers(world: &World, node: NodeId, key: &Key, value: &Value) -> bool {
 /// the newest view or still give the key away have old values of it, in vain if the new owner has gone on without them.
 fn may_be_served(run: &Run<'_>, key: &Key, value: &Value) -> bool {
     let Run { world, config, .. } = run;
-    if config.sharding.is_none() || config.storage != StorageOptions::Core {
+    if config.sharding.is_none() || !config.has_plain_values() {
         return is_kept(run, key, value);
     }
     let servers = || config.server_ids().filter_map(|node| server(world, node));
@@ -449,9 +450,7 @@ pub(super) fn is_kept(run: &Run<'_>, key: &Key, value: &Value) -> bool {
     let keeps = |node: NodeId| match server(world, node) {
         Some(server) if world.is_up(node) => has(server, key, value),
         // The server is down: look at what it will recover from its disk.
-        Some(_) if config.versioned().is_some_and(VersionedOptions::is_to_survive) => recovers(world, node, key, value),
-        Some(_) if config.is_one_copy() => false,
-        Some(_) if config.server.journal || config.properties().has_own_journal => recovers(world, node, key, value),
+        Some(_) if config.protocol.recovers_values(config) => recovers(world, node, key, value),
         _ => false,
     };
     let is_on_its_way = || {

@@ -1,9 +1,9 @@
-//! Checks replies to requests without keys, by the rules of the workload.
+//! Checks replies to requests without keys, against the model of their object.
 
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedSet;
-use kvs_process::model::{KVSOperation, Keyless, Outcome, Value, Workload};
+use kvs_process::model::{KVSOperation, Keyless, ObjectModel, Outcome, Value, Workload};
 use kvs_process::time::Time;
 
 use super::mistake::{Mistake, MistakeKind, SPREADING, answered, spreading_began};
@@ -24,7 +24,10 @@ impl Mistake {
         let read = &operations[index];
         let KVSOperation::Keyless(Keyless::Read) = read.op() else { return None };
         let (at, response) = answered(read)?;
-        let check = if workload == Workload::Counter { wrong_sum } else { wrong_set };
+        let check = match workload.model()? {
+            ObjectModel::Set => wrong_set,
+            ObjectModel::Counter => wrong_sum,
+        };
         check(index, response.values()?, &sent(operations, read.called, at), spreading_began(read))
     }
 }
@@ -33,7 +36,7 @@ impl Mistake {
 fn sent(operations: &[Operation], called: Time, at: Time) -> Vec<Sent<'_>> {
     let known = operations.iter().enumerate().filter(|(_, operation)| operation.called <= at);
     let sent = known.filter_map(|(index, operation)| {
-        let KVSOperation::Keyless(Keyless::Add(value)) = operation.op() else { return None };
+        let (_, value) = operation.op().as_update()?;
         let (end, response) = match operation.ended.as_ref().map(|ended| (ended.at, &ended.outcome)) {
             Some((end, Outcome::Ok(response))) => (Some(end), Some(response)),
             _ => (None, None),

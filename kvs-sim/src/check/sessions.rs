@@ -9,11 +9,9 @@ use kvs_check::numbers::{Numbers, number};
 use kvs_check::sequential::SequentialConsistency;
 use kvs_check::{Budget, Verdict};
 use kvs_process::data::SortedMap;
-use kvs_process::model::{ClientId, KVSOperation, KVSResponse, Key, Outcome, Value};
+use kvs_process::model::{ClientId, KVSOperation, KVSResponse, Key, OperationKind, Outcome, Value};
 use kvs_process::routing::map::ShardMap;
-use kvs_process::store::component::smr::Eviction;
-use kvs_process::store::component::values::Values;
-use kvs_process::store::{ClusterConfig, StorageOptions};
+use kvs_process::store::{CausalityTracking, ClusterConfig};
 
 use super::proof::Proof;
 use super::translation::{answered, called};
@@ -49,12 +47,12 @@ pub(super) struct SessionChecks {
 impl SessionChecks {
     /// `first` is the shard map at the start.
     pub(super) fn new(config: &ClusterConfig, first: Arc<ShardMap>) -> Self {
-        let may_evict = config.smr().is_some_and(|smr| smr.eviction != Eviction::None);
+        let may_evict = config.values.evicts();
         Self {
-            is_plain: !may_evict && config.versioned().is_none(),
-            is_atomic: config.smr().is_some(),
-            deletes_what_it_knew: config.storage == StorageOptions::Lattice(Values::MvRegister),
-            reads_are_closed: config.storage == StorageOptions::Lattice(Values::CausalWrapper),
+            is_plain: !may_evict && !config.takes(OperationKind::ConditionalPut),
+            is_atomic: config.takes(OperationKind::Command),
+            deletes_what_it_knew: config.causality_tracking() == Some(CausalityTracking::Dots),
+            reads_are_closed: config.causality_tracking() == Some(CausalityTracking::Dependencies),
             keys: Numbers::new(),
             values: Numbers::new(),
             sessions: Numbers::new(),

@@ -108,9 +108,11 @@ mod tests {
 
     #[test]
     fn random_transfers_are_replaced_by_the_same_transactions() {
-        kvs_core::catalog::default_to_built_in();
-        let schedule =
-            Schedule::parse("zoo transactions\ntraffic every 100ms keys 4 reads 30%\nrun 4s").expect("it parses");
+        let schedule = Schedule::parse(
+            "zoo transactions\ntraffic every 100ms keys 4 reads 30%\nrun 4s",
+            &kvs_core::catalog::built_in(),
+        )
+        .expect("it parses");
         let (recording, until) = (schedule.run(&mut ()).recording, Time::from_us(3_000_000));
         let operations = |recording: &Recording| {
             let mut history = History::default();

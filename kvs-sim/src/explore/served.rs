@@ -68,7 +68,7 @@ fn is_repair(input: &Input, config: &ClusterConfig) -> bool {
         Input::ClockSpeed { percent, .. } => *percent == 100,
         Input::Slow { by, .. } => *by == Span::ZERO,
         Input::LinksEverywhere(options) | Input::LinksBetween(_, options) => *options == config.links,
-        Input::PacketLoss(loss) => config.packet_loss() == Some(*loss),
+        Input::PacketLoss(loss) => config.protocol.packet_loss() == Some(*loss),
         _ => false,
     }
 }

@@ -56,7 +56,7 @@ fn shrink_with(
     if counterexample.violation.property == Property::Progress {
         return stall::shrink(counterexample, may_go_on);
     }
-    let step_cost = counterexample.recording.config.properties().step_cost();
+    let step_cost = counterexample.recording.config.testability().step_cost;
     let start = |recording, at| match goal {
         Goal::Shortest => Shrinker::new(recording, at),
         Goal::FewInputs => Shrinker::new(recording, at).without_tightening(),

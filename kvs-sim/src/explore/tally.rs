@@ -156,7 +156,7 @@ impl Tally {
     /// Whether an invariant about the servers' states has applied.
     pub(crate) fn has_invariants(&self, hunt: &Hunt) -> bool {
         let has_status = self.has_leader.is_some() || self.has_commit.is_some();
-        hunt.watches_inside && (has_status || !hunt.config.properties().lacks_invariants)
+        hunt.watches_inside && (has_status || hunt.config.testability().has_invariants)
     }
 
     /// Servers that never elect or commit violate no invariant.

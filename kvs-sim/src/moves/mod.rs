@@ -1,6 +1,6 @@
 //! A run as a few moves, while time stands still: deliver a message, fire a timer, reboot a server, send a request.
 //!
-//! A reader makes them in a [puzzle](crate::puzzle), and [`reduce`] finds them for a run that fails. A move names its
+//! A reader makes them in a puzzle, and [`reduce`] finds them for a run that fails. A move names its
 //! message by link, content and origin, so it keeps its meaning when other moves are left out or a rule is switched on.
 
 mod convert;

@@ -50,7 +50,7 @@ pub fn reduce(counterexample: &Counterexample) -> Option<(Play, Counterexample)>
     // Requests, replies and a server's messages to itself are moves only if the failure needs them to be late.
     let moves: Vec<Move> = exact.moves().cloned().collect();
     let mut direct = vec![with_direct_requests(&moves, &config, false), with_direct_requests(&moves, &config, true)];
-    if config.transactions().is_some() {
+    if config.clients_run_transactions() {
         direct.push(with_timers_first(&moves));
     }
     let of_clients = config.client_ids().flat_map(|client| [(Some(client), None), (None, Some(client))]);

@@ -26,9 +26,6 @@ pub enum ParseProblem {
         /// What was found.
         found: String,
     },
-    /// The program has not installed a list of stores.
-    #[error("the program knows no store: call `catalog::install` or `catalog::default_to_built_in` first")]
-    NoStores,
     /// A key or value is too long.
     #[error(transparent)]
     TooLong(#[from] TooLong),

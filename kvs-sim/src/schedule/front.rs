@@ -217,7 +217,7 @@ pub struct Task {
     pub goals: Vec<Statement>,
     /// The text that is shown when they do.
     pub done: Option<String>,
-    /// Whether it is a [puzzle](crate::puzzle): time stands still in the whole schedule, and each statement is a move.
+    /// Whether it is a puzzle: time stands still in the whole schedule, and each statement is a move.
     pub is_puzzle: bool,
 }
 

@@ -3,17 +3,16 @@
 //! ```
 //! use kvs_sim::schedule::Schedule;
 //!
-//! kvs_core::catalog::default_to_built_in();
 //! let schedule = Schedule::parse("
 //!     zoo replicated replicas=3
 //!     put k=x -> R1
 //!     settle
 //!     expect R3 k = x
-//! ").expect("it makes sense");
+//! ", &kvs_core::catalog::built_in()).expect("it makes sense");
 //! assert_eq!(schedule.run(&mut ()).failure, None);
 //! ```
 //!
-//! [`options`](kvs_process::store::catalog::options()) lists the options of all stores, and
+//! [`Catalog::options`] lists the options of all stores, and
 //! [`check::play`](crate::check::play) computes the verdicts.
 #![doc = include_str!("language.md")]
 
@@ -41,7 +40,7 @@ use kvs_process::model::{Key, Value, Version, Versioned};
 use kvs_process::process::NodeId;
 use kvs_process::random::Probability;
 use kvs_process::routing::view::Shard;
-use kvs_process::store::{ClusterConfig, Figure, Guarantee, Names};
+use kvs_process::store::{Catalog, ClusterConfig, Figure, Guarantee, Names};
 use kvs_process::time::{Span, Time};
 pub use run::{
     ExpectedVerdict, Interpreter, LineError, Observations, Present, Problem, RunLimits, ScheduleOutcome, Shown, Words,
@@ -151,15 +150,15 @@ impl Expected {
 }
 
 impl Schedule {
-    /// Parses a schedule. Resolves all names, so that errors are found before the run.
-    pub fn parse(text: &str) -> Result<Self, ParseError> {
-        parse::parse(text, None)
+    /// Parses a schedule of one of these stores. Resolves all names, so that errors are found before the run.
+    pub fn parse(text: &str, catalog: &Catalog) -> Result<Self, ParseError> {
+        parse::parse(text, &parse::StoreSource::Catalog(catalog))
     }
 
     /// Parses a schedule, but for this store instead of the one in its `zoo` line. Returns an error if it uses a node
     /// that this store lacks.
-    pub fn parse_for(text: &str, store: ClusterConfig) -> Result<Self, ParseError> {
-        parse::parse(text, Some(store))
+    pub fn parse_for(text: &str, config: &ClusterConfig) -> Result<Self, ParseError> {
+        parse::parse(text, &parse::StoreSource::Given(config))
     }
 
     /// A schedule without statements.

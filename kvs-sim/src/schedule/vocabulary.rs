@@ -14,15 +14,14 @@ pub(super) const PATTERN_WORDS: [&str; 4] = ["all", "from", "next", "to"];
 pub fn message_kinds(config: &ClusterConfig) -> Vec<MessageKind> {
     let is_used = |kind: &&MessageKind| match kind.name {
         "Request" | "Response" | "Redirect" => true,
-        "Subscribe" | "Unsubscribe" | "Notify" => config.smr().is_some_and(|smr| smr.enable_notifications),
         _ => config.sharding.is_some(),
     };
-    Message::common_kinds().iter().filter(is_used).chain(config.properties().messages).copied().collect()
+    Message::common_kinds().iter().filter(is_used).chain(config.own_message_kinds()).copied().collect()
 }
 
 /// Returns the timers that a store's protocol lists, and the one with which a client retries.
 pub fn timer_names(config: &ClusterConfig) -> Vec<&'static str> {
-    let mut names = config.properties().timers.to_vec();
+    let mut names = config.protocol.vocabulary().timers.to_vec();
     if !names.contains(&"Retry") {
         names.push("Retry");
     }

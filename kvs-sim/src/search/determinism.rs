@@ -22,7 +22,7 @@ const STEPS_MAX: u64 = 30_000;
 /// If two replays differ, says where they part, and names the usual causes.
 pub fn check_determinism(recording: &Recording, until: Time) -> Result<(), String> {
     let (first, steps) = replay(recording, until);
-    let cost = steps.max(1) * recording.config.properties().step_cost();
+    let cost = steps.max(1) * recording.config.testability().step_cost;
     for _ in 0..(STEPS_MAX / cost).clamp(1, REPLAYS) {
         let (other, _) = replay(recording, until);
         if let Some(difference) = first_difference(first.entries(), other.entries()) {

@@ -129,9 +129,8 @@ impl Search {
     pub fn start(&self) -> Result<Driver, String> {
         let config = &self.hunt.config;
         let choices = || Hunt::goals(config).map(Guarantee::name).collect::<Vec<_>>().join(", ");
-        let properties = config.properties();
         match self.hunt.target {
-            Target::Goal(goal) if properties.lacks_clients => {
+            Target::Goal(goal) if !config.has_clients() => {
                 return Err(format!(
                     "a protocol without clients can't break the guarantee {}: use `check_all()`",
                     goal.name()
@@ -146,8 +145,8 @@ impl Search {
             }
             Target::Claims
                 if config.claims().is_empty()
-                    && !properties.lacks_clients
-                    && (properties.lacks_invariants || !self.hunt.watches_inside) =>
+                    && config.has_clients()
+                    && (!config.testability().has_invariants || !self.hunt.watches_inside) =>
             {
                 return Err(format!(
                     "with these options, the store gives no guarantee to test; name one of {}",
@@ -233,7 +232,7 @@ impl Search {
             ((Story::new(&small).steps.len(), seed, small), has_time && steps < STEPS_MAX)
         };
         let property = first.violation.property;
-        let more_runs = MORE_RUNS / self.hunt.config.properties().step_cost();
+        let more_runs = MORE_RUNS / self.hunt.config.testability().step_cost;
         let seeds = (index + 1..self.runs).zip(0..more_runs).map(|(index, _)| self.seed(index));
         let mut others = seeds
             .filter_map(|seed| Some((seed, self.hunt.run_for_safety(seed)?)))

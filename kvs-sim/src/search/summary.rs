@@ -4,6 +4,7 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::fmt;
 
+use kvs_process::model::OperationKind;
 use kvs_process::process::Server;
 use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee};
 
@@ -141,35 +142,35 @@ fn count(number: impl fmt::Display, noun: &str) -> String {
 }
 
 fn untested(hunt: &Hunt, tally: &Tally) -> Vec<Untested> {
-    let (store, properties) = (&hunt.config, hunt.config.properties());
+    let config = &hunt.config;
     let mut untested = Vec::new();
     let mut add = |what, hint| untested.push(Untested { what, hint });
     if tally.served_without.is_none() {
         let hint = match hunt.demanded_progress() {
-            _ if properties.lacks_clients && hunt.checks_progress => "see `Servers::eventually`",
-            _ if store.protocol.survives(store).is_none() => "the store promises none; see `Servers::surviving`",
+            _ if !config.has_clients() && hunt.checks_progress => "see `Servers::eventually`",
+            _ if config.protocol.survives(config).is_none() => "the store promises none; see `Servers::surviving`",
             Err(why) => why,
             Ok(_) => "each run has lost more than the store must survive",
         };
         add("progress", hint);
     }
-    if properties.lacks_clients {
+    if !config.has_clients() {
         return untested;
     }
     if hunt.guarantees().is_empty() {
         add("replies", "no guarantee was checked");
     }
-    if !tally.has_deletes && store.custom.specification.is_none() && store.workload().has_keys() {
+    if !tally.has_deletes && config.custom.specification.is_none() && config.workload().has_keys() {
         add(
             "deletes",
-            if properties.takes_deletes {
+            if config.takes(OperationKind::Delete) {
                 "none was sent"
             } else {
                 "the store takes none; see `Servers::with_deletes()`"
             },
         );
     }
-    if store.client.retries == 0 {
+    if config.client.retries == 0 {
         add("retries", "see the option `retries`");
     }
     untested

@@ -325,7 +325,7 @@ fn changed(recording: &Recording, change: Change) -> Option<Recording> {
         }
         Change::WithoutNode(gone) => {
             // Fewer servers would change the quorums or the roles of other protocols.
-            let gossips = config.properties().gossips();
+            let gossips = config.replication().gossips();
             match config.is_server(gone) {
                 true if config.servers > 1 && gossips => config.servers -= 1,
                 false if config.clients > 1 => config.clients -= 1,

@@ -73,7 +73,7 @@ impl Tightening {
         };
         self.failures_in_a_row += 1;
         // The script is played, and then the run is checked. Starting a run takes as long as some events.
-        self.events_spent += 2 * (size.events + 50) * best.config.properties().step_cost();
+        self.events_spent += 2 * (size.events + 50) * best.config.testability().step_cost;
         let mut steps = self.script.clone();
         self.change(&mut steps, best.config.links);
         let seed = if self.below(4) == 0 { best.seed } else { self.random.choose(1_000_000).into() };

@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::message::{Call, Fill, Message, OpenTraffic, Traffic, open_traffic, sharding};
-use kvs_process::model::{KVSOperation, Request};
+use kvs_process::model::{KVSOperation, Keyless, OperationKind, Request};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::view::{View, ViewError};
 use kvs_process::store::LinkOptions;
@@ -19,7 +19,7 @@ impl Sim {
     /// send other requests in a run with a change. Inputs keep them the same.
     pub fn call_of(&self, request: &Request) -> Option<Input> {
         let client = request.id.client.node;
-        let call = if self.has_transactions {
+        let call = if self.clients_run_transactions {
             // Some of these operations have already ended, because they need no message.
             Call { op: request.op.clone(), to: None }
         } else {
@@ -33,13 +33,8 @@ impl Sim {
     pub(crate) fn calls_of_traffic(&self, begun: &[Arc<Request>]) -> Vec<Input> {
         let Some(first) = begun.first() else { return Vec::new() };
         let client = first.id.client.node;
-        match self.world.node(client).as_client().filter(|_| self.has_transactions) {
-            Some(state) => {
-                let input = |op| Input::Call { client, call: Call { op, to: None }.into() };
-                state.orders_of_traffic(begun).into_iter().map(input).collect()
-            }
-            None => self.call_of(first).into_iter().collect(),
-        }
+        let Some(state) = self.world.node(client).as_client() else { return Vec::new() };
+        state.calls_of_traffic(begun).into_iter().map(|call| Input::Call { client, call: call.into() }).collect()
     }
 
     /// Checks an input and applies it.
@@ -131,6 +126,44 @@ impl Sim {
         });
     }
 
+    /// Checks that the store takes an operation from a user, and that its arguments are within their limits.
+    fn check_operation(&self, op: &KVSOperation) -> Result<(), Refusal> {
+        if let KVSOperation::MGet(keys) = op {
+            let is_set = keys.windows(2).all(|pair| pair[0] < pair[1]);
+            if !is_set || keys.is_empty() || keys.len() > KVSOperation::KEYS_MAX {
+                return Err(Refusal::Keys);
+            }
+        }
+        let takes = |kind| self.operations.contains(kind);
+        let require = |holds: bool, refusal| if holds { Ok(()) } else { Err(refusal) };
+        match op {
+            KVSOperation::Put(..) | KVSOperation::Get(_) => require(self.workload.has_keys(), Refusal::NoKeys),
+            _ if takes(OperationKind::ConditionalPut) => {
+                require(matches!(op, KVSOperation::PutIf(..)), Refusal::OfVersions)
+            }
+            KVSOperation::Transaction(op) => {
+                require(takes(OperationKind::Transaction), Refusal::NoTransactions)?;
+                let is_known = if self.clients_run_transactions { op.is_of_users() } else { op.is_boundary() };
+                require(is_known, Refusal::NoCommand)
+            }
+            _ if self.clients_run_transactions => require(matches!(op, KVSOperation::Delete(_)), Refusal::NoCommand),
+            KVSOperation::Keyless(_) if self.workload.has_keys() => Err(Refusal::NeedsKeyless),
+            KVSOperation::Keyless(Keyless::Read) => Ok(()),
+            KVSOperation::Keyless(Keyless::Update { verb, .. }) => {
+                require(self.workload.update(verb.as_str()).is_some(), Refusal::NoKeys)
+            }
+            _ if !self.workload.has_keys() => Err(Refusal::NoKeys),
+            KVSOperation::Cas(..) => require(takes(OperationKind::CompareAndSet), Refusal::NoCas),
+            KVSOperation::Custom(_) => require(self.has_custom_types, Refusal::NoCommand),
+            KVSOperation::Move(_) => Err(Refusal::NoCommand),
+            KVSOperation::PutIf(..) => Err(Refusal::NoVersions),
+            KVSOperation::Batch(commands) if takes(OperationKind::Command) => {
+                require((1..=KVSOperation::BATCH_MAX).contains(&commands.len()), Refusal::Batch)
+            }
+            _ => require(!op.is_command() || takes(OperationKind::Command), Refusal::NoCommand),
+        }
+    }
+
     /// Checks whether an input is valid here. It can come from an untrusted source, such as a link.
     pub fn check(&self, input: &Input) -> Result<(), Refusal> {
         let nodes = self.world.node_ids().len();
@@ -152,52 +185,16 @@ impl Sim {
         match input {
             Input::Call { client, call } => {
                 call.to.as_ref().map_or(Ok(()), server)?;
-                if let KVSOperation::MGet(keys) = &call.op {
-                    let is_set = keys.windows(2).all(|pair| pair[0] < pair[1]);
-                    if !is_set || keys.is_empty() || keys.len() > KVSOperation::KEYS_MAX {
-                        return Err(Refusal::Keys);
-                    }
-                }
-                let (op, has_versions) = (&call.op, self.has_versions);
-                if has_versions && !matches!(op, KVSOperation::Put(..) | KVSOperation::PutIf(..) | KVSOperation::Get(_))
-                {
-                    return Err(Refusal::OfVersions);
-                }
-                match (op, self.has_transactions) {
-                    (KVSOperation::Transaction(op), false) if self.takes_transactions && op.is_boundary() => {}
-                    (KVSOperation::Transaction(_), false) if self.takes_transactions => return Err(Refusal::NoCommand),
-                    (KVSOperation::Transaction(_), false) => return Err(Refusal::NoTransactions),
-                    (KVSOperation::Transaction(op), true) if op.is_of_users() => {}
-                    (KVSOperation::Put(..) | KVSOperation::Get(_) | KVSOperation::Delete(_), _) | (_, false) => {}
-                    (_, true) => return Err(Refusal::NoCommand),
-                }
-                match op {
-                    KVSOperation::Keyless(_) if self.has_keys => return Err(Refusal::NeedsKeyless),
-                    KVSOperation::Keyless(_) => {}
-                    _ if !self.has_keys => return Err(Refusal::NoKeys),
-                    KVSOperation::Cas(..) if !self.has_cas => return Err(Refusal::NoCas),
-                    KVSOperation::Custom(_) if !self.has_custom_types => return Err(Refusal::NoCommand),
-                    KVSOperation::Move(_) => return Err(Refusal::NoCommand),
-                    _ => {}
-                }
-                if !has_versions && matches!(op, KVSOperation::PutIf(..)) {
-                    return Err(Refusal::NoVersions);
-                }
-                if call.op.is_command() && !self.takes_commands && !matches!(op, KVSOperation::Cas(..)) {
-                    return Err(Refusal::NoCommand);
-                }
-                if let KVSOperation::Batch(commands) = &call.op
-                    && (commands.is_empty() || commands.len() > KVSOperation::BATCH_MAX)
-                {
-                    return Err(Refusal::Batch);
-                }
+                self.check_operation(&call.op)?;
                 match client {
                     client if !is_known(client) => Err(Refusal::NoSuchNode),
                     client if self.is_server(*client) => Err(Refusal::NotAClient),
                     _ => Ok(()),
                 }
             }
-            Input::Watch { watch, .. } if !self.notifies => server(&watch.server).and(Err(Refusal::NoNotifications)),
+            Input::Watch { watch, .. } if !self.operations.contains(OperationKind::Subscribe) => {
+                server(&watch.server).and(Err(Refusal::NoNotifications))
+            }
             Input::Watch { client, watch } => match client {
                 client if !is_known(client) => Err(Refusal::NoSuchNode),
                 client if self.is_server(*client) => Err(Refusal::NotAClient),
@@ -209,7 +206,9 @@ impl Sim {
                     && traffic.reads_percent <= 100;
                 is_sensible.then_some(()).ok_or(Refusal::Contradiction)
             }
-            Input::OpenTraffic(Some(_)) if self.has_transactions || self.takes_transactions => Err(Refusal::OneAtATime),
+            Input::OpenTraffic(Some(_)) if self.operations.contains(OperationKind::Transaction) => {
+                Err(Refusal::OneAtATime)
+            }
             Input::OpenTraffic(Some(traffic)) => {
                 let is_sensible = (1..=OpenTraffic::RATE_MAX).contains(&traffic.rate)
                     && (1..=Traffic::KEYS_MAX).contains(&traffic.keys)
@@ -220,7 +219,7 @@ impl Sim {
             Input::LinksBetween(some, options) => links(some).and_then(|()| sensible(options)),
             Input::LinksEverywhere(options) => sensible(options),
             // Transactions can take their timestamps from the clocks of clients.
-            Input::Clock { node, .. } if self.has_transactions => {
+            Input::Clock { node, .. } if self.clients_run_transactions => {
                 is_known(node).then_some(()).ok_or(Refusal::NoSuchNode)
             }
             Input::Crash(node)

@@ -6,10 +6,11 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::message::{PacketLoss, sharding};
+use kvs_process::model::{OperationKinds, Workload};
 use kvs_process::process::{NodeId, SourceLine};
 use kvs_process::routing::view::{ShardName, View, ViewError};
 use kvs_process::store::invariant::{Sequence, WorldEvent};
-use kvs_process::store::{ClusterConfig, StorageOptions};
+use kvs_process::store::{ClusterConfig, Resharding};
 use kvs_process::time::Time;
 
 use crate::world::{Moment, Observer, World};
@@ -39,18 +40,9 @@ pub struct Sim {
     /// Whether a shard joins and leaves only with all its servers, because they agree on an order.
     has_groups: bool,
     is_replicated: bool,
-    /// Whether the store is a replicated state machine, which supports more commands than put, get and delete.
-    takes_commands: bool,
-    /// Whether clients run transactions, and whether servers do.
-    has_transactions: bool,
-    takes_transactions: bool,
-    has_cas: bool,
-    /// Whether clients can subscribe to changes.
-    notifies: bool,
-    /// Whether values have versions. Then puts are conditional, and there are no deletions.
-    has_versions: bool,
-    /// Whether the store maps keys to values. Otherwise it keeps a set or a counter.
-    has_keys: bool,
+    operations: OperationKinds,
+    workload: Workload,
+    clients_run_transactions: bool,
     /// The packet loss at clients and servers: from the options, if the store has it, and from the last
     /// [`Input::PacketLoss`].
     first_loss: Option<PacketLoss>,
@@ -72,7 +64,7 @@ impl Sim {
             world: world.with_load(config.load),
             servers: config.servers,
             views: config.has_views().then(|| config.first_map().view().clone()).into_iter().collect(),
-            view_refusal: match (config.properties().spares, config.has_view_service()) {
+            view_refusal: match (config.membership().spares, config.has_view_service()) {
                 (Some(_), _) => Refusal::NoSpares,
                 (None, true) => Refusal::ViewService,
                 (None, false) => Refusal::NotSharded,
@@ -82,21 +74,17 @@ impl Sim {
                 let home = |server| Some((config.home(server)?, config.asked_ids().any(|it| it == server)));
                 config.server_ids().filter_map(home).collect()
             },
-            may_reshard: !config.properties().forbids_resharding,
+            may_reshard: config.membership().resharding != Resharding::Forbidden,
             has_groups: config.has_groups(),
-            is_replicated: config.properties().gossips() || config.is_ordered(),
-            takes_commands: matches!(config.storage, StorageOptions::Smr(_)),
-            has_transactions: config.transactions().is_some(),
-            takes_transactions: config.properties().takes_transactions,
-            has_cas: config.has_cas(),
-            notifies: config.smr().is_some_and(|smr| smr.enable_notifications),
-            has_versions: config.versioned().is_some(),
-            has_keys: config.workload().has_keys(),
-            first_loss: config.packet_loss(),
+            is_replicated: config.replication().gossips() || config.is_ordered(),
+            operations: config.operations(),
+            workload: config.workload(),
+            clients_run_transactions: config.clients_run_transactions(),
+            first_loss: config.protocol.packet_loss(),
             told_loss: None,
             orders: Vec::new(),
             lost: Vec::new(),
-            has_custom_types: custom.values.is_some() || custom.machine.is_some() || custom.specification.is_some(),
+            has_custom_types: custom.specification.is_some(),
         }
     }
 

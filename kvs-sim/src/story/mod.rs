@@ -133,7 +133,7 @@ impl Story {
     }
 
     /// Tells moves, of which the one at `failing` breaks something.
-    pub(crate) fn of_play(play: &Play, set_up: usize, failing: Option<Time>) -> Self {
+    pub fn of_play(play: &Play, set_up: usize, failing: Option<Time>) -> Self {
         let (store, world) = (play.runner().config(), play.runner().world());
         let (naming, names) = (Naming::of(play.runner().recording()), Names::new(store));
         let Told { mut steps, outlines, culprit, mut messages } = moves::tell(play, set_up, failing, &names);

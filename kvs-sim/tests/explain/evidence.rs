@@ -1,6 +1,6 @@
 //! Checks an explanation against its run, and replays its remedy as any recording is replayed.
 
-use kvs_process::model::Outcome;
+use kvs_process::model::{OperationKind, Outcome};
 use kvs_sim::check::AnomalyKind;
 use kvs_sim::check::explain::{Change, Contradiction, Ending, Experiment, Explanation, HopRole, Remedy, is_small};
 use kvs_sim::{Operation, Runner, Trace, TraceEvent};
@@ -57,7 +57,7 @@ fn ends_as_told(found: &Found, run: &Runner, experiment: &Experiment) -> bool {
     let anomaly = || first_anomaly(&experiment.recording, experiment.at);
     match &experiment.ending {
         // A clerk adds the versions that it knows.
-        Ending::Replies(_) if run.config().versioned().is_some() => true,
+        Ending::Replies(_) if run.config().takes(OperationKind::ConditionalPut) => true,
         Ending::Replies(replies) => replies.iter().all(|(index, told)| outcome(same(*index)) == *told),
         Ending::Unsent(index) => same(*index).is_none(),
         Ending::Recurs => false,

@@ -9,9 +9,7 @@ mod runs;
 use std::fmt::Write;
 use std::sync::Arc;
 
-use kvs_core::catalog;
-use kvs_core::catalog::options;
-use kvs_process::model::{KVSOperation, Value};
+use kvs_process::model::{KVSOperation, OperationKind, Value};
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 use kvs_sim::check::explain::{Explanation, Remedy, is_small};
@@ -23,7 +21,7 @@ use kvs_sim::{Input, Recording, Runner, Trace, TraceEvent};
 use runs::Found;
 
 use crate::effort::effort;
-use crate::support::parse_schedule;
+use crate::support::{catalog, parse_schedule};
 
 /// Returns the names and schedules in a file.
 fn named(file: &str) -> impl Iterator<Item = (&str, &str)> {
@@ -68,7 +66,7 @@ fn random_runs(count: usize) -> impl Iterator<Item = (u64, Found)> {
     let first: u64 = std::env::var("KVS_SEED").map_or(1, |seed| seed.parse().expect("a number"));
     let mut seeds = first..;
     let next_of = move |store| seeds.find_map(|seed| Some((seed, runs::run(store, seed)?))).expect("seeds don't end");
-    Vec::from_iter(catalog::stores().iter()).into_iter().cycle().take(count).map(next_of)
+    Vec::from_iter(catalog().stores().iter()).into_iter().cycle().take(count).map(next_of)
 }
 
 /// Returns the arrows and the remedy.
@@ -109,7 +107,7 @@ fn sentences_of_the_cases() {
 #[test]
 fn sentences_of_what_each_store_tells_readers_to_try() {
     let mut text = String::new();
-    for store in catalog::stores() {
+    for store in catalog().stores() {
         writeln!(text, "# {}: {}\n", store.name, store.try_this).unwrap();
         let is_own = |(name, _): &(&str, &str)| name.split(' ').next() == Some(store.name);
         let own = Vec::from_iter(named(include_str!("try_it.txt")).filter(is_own));
@@ -186,7 +184,7 @@ fn renamed_values_and_a_harmless_fault_change_no_fact() {
         let with_fault = gist_after(&found, |inputs| _ = inputs.splice(..0, blink));
         assert_eq!(with_fault, facts, "seed {seed}: a pause that takes no time");
         // These operations write or compare values, too.
-        if found.recording.config.smr().is_none() {
+        if !found.recording.config.takes(OperationKind::Command) {
             assert_eq!(gist_after(&found, |inputs| inputs.iter_mut().for_each(rename)), facts, "seed {seed}");
         }
     }
@@ -299,7 +297,7 @@ fn a_rule_leaves_its_mark_only_if_it_is_off() {
         let config = parse_schedule(&format!("zoo {store}")).expect("a store").config;
         let option = store
             .split([' ', '='])
-            .find(|word| options().any(|it| it.name == *word && it.mark.is_some()))
+            .find(|word| catalog().options().into_iter().any(|it| it.name == *word && it.mark.is_some()))
             .expect("an option");
         let has_mark = |seed| {
             let (recording, until) = runs::run_of(config.clone(), seed);

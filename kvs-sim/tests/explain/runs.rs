@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use kvs_process::message::{Call, OpenTraffic, Traffic};
 use kvs_process::model::transaction::TransactionOp;
-use kvs_process::model::{BatchOperation, KVSOperation, Key, Value};
+use kvs_process::model::{BatchOperation, KVSOperation, Key, OperationKind, Value};
 use kvs_process::options::Kind;
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Probability, Purpose, Stream};
@@ -199,7 +199,7 @@ fn request(run: &Run, luck: &mut Luck, keys: u32, number: u32, distinct: u32) ->
     let client = luck.pick(&config.client_ids().collect::<Vec<_>>());
     let name = |number: usize| Key::new(["x", "y", "z", "u", "v"][number]).expect("short");
     let key = name(luck.below(keys as usize));
-    let has_transactions = config.transactions().is_some();
+    let has_transactions = config.clients_run_transactions();
     let value = Value::new(&(number % distinct).to_string()).expect("short");
     let of_workload = config.workload().request(luck.one_in(2), number);
     let op = match luck.below(20) {
@@ -216,7 +216,7 @@ fn request(run: &Run, luck: &mut Luck, keys: u32, number: u32, distinct: u32) ->
             all.sort();
             KVSOperation::MGet(all.into())
         }
-        11 if config.smr().is_some() => command(luck, key, value),
+        11 if config.takes(OperationKind::Command) => command(luck, key, value),
         _ => KVSOperation::Put(key, value),
     };
     let servers: Vec<NodeId> = config.server_ids().filter(|server| config.takes_requests(*server)).collect();
@@ -259,7 +259,7 @@ fn fault(run: &Run, luck: &mut Luck) -> Option<Input> {
         17..19 => Input::Resume(servers.into_iter().find(|server| run.replay.sim().world().is_paused(*server))?),
         19 => {
             // Only the clocks of clients matter for transactions.
-            let node = if config.transactions().is_some() { other } else { server };
+            let node = if config.clients_run_transactions() { other } else { server };
             Input::Clock { node, offset_us: luck.pick(&[-5_000_000, -300_000, 300_000, 5_000_000]) }
         }
         20 => {

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kvs_check::{Budget, Verdict, foreign};
-use kvs_core::catalog;
 use kvs_process::message::{Message, Return};
 use kvs_process::model::{
     BatchData, BatchOperation, BatchResult, ClientId, Generation, KVSOperation, KVSResponse, KVStoreError, Key,
@@ -19,7 +18,7 @@ use kvs_sim::world::{Moment, Observer, World};
 use kvs_sim::{History, Input, Operation, Replay, check, export};
 
 use super::{lines, runs, written};
-use crate::support::parse_schedule;
+use crate::support::{catalog, parse_schedule};
 
 /// The subset of EDN that histories need.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -325,7 +324,7 @@ fn check_jepsen(name: &str, config: &ClusterConfig, history: &History) {
 
 /// A transaction is exported as one operation. The tests of isolation cover that.
 fn runs_of_gets_and_puts() -> Vec<super::Run> {
-    let is_plain = |config: &ClusterConfig| config.transactions().is_none() && config.workload().has_keys();
+    let is_plain = |config: &ClusterConfig| !config.clients_run_transactions() && config.workload().has_keys();
     runs().into_iter().filter(|run| is_plain(&run.recording.config)).collect()
 }
 
@@ -398,7 +397,7 @@ fn exported_random_runs_get_the_same_verdict() {
         ("smr", &[("dedupe", "off")]),
         ("smr", &[("eviction", "lru"), ("max-entries", "1")]),
     ] {
-        let mut config = catalog::find(name).expect("it is there").config();
+        let mut config = catalog().find(name).expect("it is there").config();
         for (option, value) in options {
             config.set(option, value).unwrap_or_else(|error| panic!("{name}: {error}"));
         }
@@ -448,7 +447,7 @@ fn the_export_of_every_store_is_read_back() {
     let kinds = ["mv-register", "lww", "lww-wrapper", "dom-pair", "causal", "joined-clock", "set", "counter"];
     let kinds = kinds.map(|kind| format!("values={kind}"));
     let mut seen = BTreeSet::new();
-    for store in catalog::stores() {
+    for store in catalog().stores() {
         for values in kinds.iter().map(String::as_str).chain(["", "eviction=lru max-entries=1"]) {
             let zoo = format!("zoo {} {values}\nrun 1s\n", store.name);
             if parse_schedule(&zoo).is_err() {
@@ -517,7 +516,7 @@ fn simultaneous_events_keep_their_order() {
     tell(7, call(client(5, 1), 1));
     tell(7, call(client(4, 0), 1));
     tell(u64::MAX, back(client(4, 0), 1, read()));
-    let config = catalog::find("local").expect("it is there").config();
+    let config = catalog().find("local").expect("it is there").config();
     check_jepsen("one instant", &config, &history);
     let told = read_jepsen(&written(|out| export::jepsen(out, &config, &history)));
     let order: Vec<_> = told.iter().map(|line| (line.time, line.process, line.kind.as_str())).collect();

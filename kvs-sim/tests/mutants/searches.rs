@@ -5,11 +5,9 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::fs;
 
-use kvs_core::catalog;
-use kvs_core::catalog::options;
 use kvs_sim::explore::Hunt;
 
-use crate::support::parse_schedule;
+use crate::support::{catalog, parse_schedule};
 
 const LIST: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/mutants/searches.txt");
 
@@ -97,12 +95,12 @@ fn every_safety_option_is_in_the_list() {
         .flat_map(|search| search.store.split(' ').skip(1))
         .filter_map(|option| option.split('=').next())
         .collect();
-    let safety = options().filter(|option| option.group == "Safety").map(|option| option.name);
+    let safety = catalog().options().into_iter().filter(|option| option.group == "Safety").map(|option| option.name);
     // Without a journal, a store claims less, so the search has nothing to find.
     let safety = safety.filter(|name| *name != "journal");
     let missing: BTreeSet<&str> = safety.filter(|name| !listed.contains(name) && !HARMLESS.contains(name)).collect();
     assert!(missing.is_empty(), "add a line to searches.txt for each of {missing:?}");
-    assert!(searches.iter().all(|search| catalog::stores().iter().any(|store| search.store.starts_with(store.name))));
+    assert!(searches.iter().all(|search| catalog().stores().iter().any(|store| search.store.starts_with(store.name))));
 }
 
 /// The list also has options that the search never finds. Another test must catch these.
@@ -120,7 +118,7 @@ fn every_safety_option_is_caught_by_a_test() {
     for text in crate::known::schedules().values() {
         caught.extend(text.lines().filter_map(|line| line.strip_prefix("fix ")).map(name));
     }
-    let safety = options().filter(|option| option.group == "Safety").map(|option| option.name);
+    let safety = catalog().options().into_iter().filter(|option| option.group == "Safety").map(|option| option.name);
     let missing: BTreeSet<&str> = safety.filter(|name| !caught.contains(*name)).collect();
     assert_eq!(missing, HARMLESS.into(), "add a mutant or a schedule for each option that changes a guarantee");
 }

@@ -5,14 +5,13 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use kvs_core::catalog;
-use kvs_core::catalog::options;
 use kvs_process::options::Kind;
-use kvs_process::store::{Fault, Role};
+use kvs_process::store::{Fault, Replication, Role};
 
 use super::{RUNS, run};
 use crate::rig::Coverage;
 use crate::rig::declared::is_safe;
+use crate::support::catalog;
 
 /// The marks that occur only if a safety option is off.
 const UNSAFE_MARKS: [&str; 6] = [
@@ -35,7 +34,7 @@ fn coverage(kind: Option<&'static str>) -> Vec<&'static Coverage> {
 fn each_fault_hits_each_role_of_each_store() {
     use Fault::{Crash, CutLink, DamagedFile, Delay, Drift, EarlyTimer, FlippedBit, Overload, Pause, Skew, Wipe};
     let mut missing = Vec::new();
-    for store in catalog::stores() {
+    for store in catalog().stores() {
         let all = coverage(Some(store.name));
         let roles: BTreeSet<Role> = all.iter().flat_map(|coverage| &coverage.roles).copied().collect();
         assert!(!roles.is_empty(), "{} has no random runs", store.name);
@@ -43,14 +42,14 @@ fn each_fault_hits_each_role_of_each_store() {
             let has_disk = all.iter().any(|coverage| coverage.with_disk.contains(&role));
             let applies = |fault: &Fault| match fault {
                 FlippedBit | DamagedFile => has_disk,
-                Wipe => store.properties().gossip_round.is_some(),
+                Wipe => store.config().replication().gossips(),
                 // The clocks of clients are set instead.
                 Skew | Drift => store.name != "transactions",
                 // These have no timers.
                 EarlyTimer => {
                     !matches!(store.name, "local" | "versioned")
                         && !matches!(role, Role::Acceptor | Role::TimestampServer)
-                        && (role != Role::Proxy || store.properties().is_ordered)
+                        && (role != Role::Proxy || matches!(store.config().replication(), Replication::Log { .. }))
                 }
                 _ => true,
             };
@@ -74,7 +73,7 @@ fn each_fault_hits_each_role_of_each_store() {
 fn each_option_and_each_choice_is_used() {
     let used: BTreeSet<&(&str, String)> = coverage(None).into_iter().flat_map(|coverage| &coverage.settings).collect();
     let mut missing = BTreeSet::new();
-    for option in options() {
+    for option in catalog().options() {
         match option.kind {
             Kind::Choice(names) => {
                 let safe = names.iter().map(|(name, _)| *name).filter(|name| is_safe(option, name));
@@ -117,7 +116,7 @@ fn each_mark_is_reached() {
     // All servers of a simulation run one type of machine. The tests in `commands.rs` reach this mark.
     assert!(missing.remove(kvs_core::consensus::FOREIGN_SNAPSHOT.0));
     // The tests of explanations reach the marks of rules that are switched off.
-    missing.retain(|mark| options().all(|option| option.mark.is_none_or(|rule| rule.0 != mark)));
+    missing.retain(|mark| catalog().options().into_iter().all(|option| option.mark.is_none_or(|rule| rule.0 != mark)));
     let all = coverage(None);
     missing.retain(|mark| all.iter().all(|coverage| !coverage.marks.contains(mark.as_str())));
     assert!(missing.is_empty(), "no run had: {missing:#?}");

@@ -420,7 +420,7 @@ fn transactions_over_primaries_keep_their_invariants() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn transactions_keep_their_invariants() {
-    assert_seen(run("Transactions"), &[kvs_process::client::RESERVED]);
+    assert_seen(run("Transactions"), &[kvs_core::stores::transactions::RESERVED]);
     run("Transactions, serializable");
 }
 
@@ -532,11 +532,11 @@ fn linearizable_keeps_its_invariants() {
 #[ignore = "slow: the second tier runs it"]
 fn versioned_keeps_its_invariants() {
     use kvs_core::server::RECOVERED;
-    use kvs_core::stores::versioned::{ANSWER_DROPPED, COPY_DROPPED};
-    use kvs_process::client::{
-        COPIES_POSSIBLE, FIRST_COPY, GAVE_UP, IN_ANOTHER_LIFE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_LEFT,
-        NEVER_THERE, RETRIED,
+    use kvs_core::stores::versioned::clerk::{
+        COPIES_POSSIBLE, FIRST_COPY, IN_ANOTHER_LIFE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_LEFT, NEVER_THERE,
     };
+    use kvs_core::stores::versioned::{ANSWER_DROPPED, COPY_DROPPED};
+    use kvs_process::client::{GAVE_UP, RETRIED};
     let sent = [NEVER_LEFT, ANSWER_DROPPED, COPY_DROPPED, RETRIED, GAVE_UP, RECOVERED];
     let concluded = [COPIES_POSSIBLE, FIRST_COPY, IN_ANOTHER_LIFE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_THERE];
     assert_seen(run("Versioned"), &[&sent[..], &concluded[..]].concat());

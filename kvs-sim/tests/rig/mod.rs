@@ -7,15 +7,13 @@ mod mixes;
 use std::collections::BTreeSet;
 
 use kvs_check::Budget;
-use kvs_core::catalog;
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Outcome, Value};
 use kvs_process::options::Kind;
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Purpose, Stream};
-use kvs_process::store::component::values::Values;
 use kvs_process::store::invariant::WorldEvent;
-use kvs_process::store::{ClusterConfig, Fault, Role, StorageOptions};
+use kvs_process::store::{ClusterConfig, ConflictResolution, Fault, Role};
 use kvs_process::time::Time;
 use kvs_sim::check::{Judge, Run, Violation, is_stuck, settling_time};
 use kvs_sim::explore::{Counterexample, Hunt, RandomRun, RequestMix, has_long_timeouts};
@@ -23,6 +21,8 @@ use kvs_sim::schedule::Schedule;
 use kvs_sim::world::Observer;
 use kvs_sim::{Input, Links, Runner};
 pub(crate) use mixes::Mix;
+
+use crate::support::catalog;
 
 /// For the few runs that the checks during the run can't decide. It can take half a minute.
 const FINAL_BUDGET: Budget = Budget { steps: 20_000_000, configurations: 2_000_000 };
@@ -116,7 +116,7 @@ fn config<'a>(
     luck: &mut Luck,
     fixed: &[(&'a str, &str)],
 ) -> (ClusterConfig, Vec<&'a str>) {
-    let (mut config, mut chosen) = (catalog::get(kind).config(), Vec::new());
+    let (mut config, mut chosen) = (catalog().get(kind).config(), Vec::new());
     let mut set = |name: &'a str, value: &str| {
         chosen.push(name);
         config.set(name, value).unwrap_or_else(|error| panic!("{error}"));
@@ -300,8 +300,9 @@ fn config<'a>(
     for (name, value) in fixed {
         set(name, value);
     }
-    if config.storage == StorageOptions::Lattice(Values::Lww) && !fixed.iter().any(|(name, _)| *name == "certificates")
-    {
+    let has_timestamps =
+        config.values.merging().is_some_and(|merging| merging.resolution == Some(ConflictResolution::Timestamp));
+    if has_timestamps && !fixed.iter().any(|(name, _)| *name == "certificates") {
         config.set("certificates", luck.pick(&["kept", "limited"])).expect("there are timestamps");
     } else if kind == "replicated" && fixed.is_empty() {
         config.set("delivery", luck.pick(&["eventual", "causal"])).expect("a valid combination");

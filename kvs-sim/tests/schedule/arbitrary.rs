@@ -2,8 +2,6 @@
 
 use std::sync::{Arc, LazyLock};
 
-use kvs_core::catalog;
-use kvs_core::catalog::options;
 use kvs_process::disk::FileDamage;
 use kvs_process::message::{Call, OpenTraffic, Traffic, Watch};
 use kvs_process::model::{BatchOperation, Generation, KVSOperation, Key, Value, Version, Versioned};
@@ -12,12 +10,13 @@ use kvs_process::process::NodeId;
 use kvs_process::random::Probability;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::{Span, Time};
-use kvs_sim::schedule::{Expected, Front, Line, QuizAnswer, Schedule, Statement};
+use kvs_sim::schedule::{Expected, Front, Line, QuizAnswer, Schedule, Statement, message_kinds, timer_names};
 use kvs_sim::{Input, Links, Pattern, SLOWEST, SPEEDS};
 use proptest::prelude::*;
 use proptest::sample::Index;
 
 use super::FATES;
+use crate::support::catalog;
 
 /// Any text of a key or value, mostly words and characters that have a meaning in schedules.
 fn text() -> impl Strategy<Value = String> {
@@ -100,9 +99,9 @@ fn links(nodes: u32) -> impl Strategy<Value = Links> {
     ]
 }
 
-fn pattern(nodes: u32) -> impl Strategy<Value = Pattern> {
+fn pattern(nodes: u32, kinds: Vec<&'static str>) -> impl Strategy<Value = Pattern> {
     let end = proptest::option::of((0..nodes).prop_map(NodeId)).boxed();
-    let kind = proptest::option::of(proptest::sample::select(catalog::message_kinds()).prop_map(Into::into));
+    let kind = proptest::option::of(proptest::sample::select(kinds).prop_map(Into::into));
     (kind, end.clone(), end).prop_map(|(kind, from, to)| Pattern { kind, from, to })
 }
 
@@ -136,7 +135,9 @@ fn command() -> impl Strategy<Value = BatchOperation> {
 }
 
 /// Any statement about a cluster of this size.
-fn statement(servers: u32, clients: u32) -> impl Strategy<Value = Statement> {
+fn statement(config: &ClusterConfig) -> impl Strategy<Value = Statement> + use<> {
+    let ClusterConfig { servers, clients, .. } = *config;
+    let kinds: Vec<_> = message_kinds(config).iter().map(|kind| kind.name).collect();
     let nodes = servers + clients;
     let server = (0..servers).prop_map(NodeId).boxed();
     let client = (servers..nodes).prop_map(NodeId).boxed();
@@ -159,9 +160,9 @@ fn statement(servers: u32, clients: u32) -> impl Strategy<Value = Statement> {
         links(nodes).prop_map(Input::Heal).prop_map(Statement::Act),
         Just(Statement::Act(Input::HealAll)),
         (proptest::option::of(links(nodes)), changes).prop_map(|(links, changes)| Statement::Links { links, changes }),
-        (proptest::sample::select(&FATES[..]), pattern(nodes), proptest::option::of(1..u32::MAX))
+        (proptest::sample::select(&FATES[..]), pattern(nodes, kinds.clone()), proptest::option::of(1..u32::MAX))
             .prop_map(|(fate, pattern, index)| Statement::Message { fate, pattern, index }),
-        pattern(nodes).prop_map(Input::DropNext).prop_map(Statement::Act),
+        pattern(nodes, kinds.clone()).prop_map(Input::DropNext).prop_map(Statement::Act),
         (0..=1_000_000_u32, proptest::option::of(0..=1_000_000_u32), any::<bool>()).prop_map(
             |(one, other, is_first)| {
                 let (one, other) = (Some(Probability::from_ppm(one)), other.map(Probability::from_ppm));
@@ -183,7 +184,7 @@ fn statement(servers: u32, clients: u32) -> impl Strategy<Value = Statement> {
         (server.clone(), SPEEDS).prop_map(|(node, percent)| Statement::Act(Input::ClockSpeed { node, percent })),
         (server.clone(), 0..=SLOWEST.as_us())
             .prop_map(|(node, us)| Statement::Act(Input::Slow { node, by: Span::from_us(us) })),
-        (proptest::sample::select(catalog::timer_names()).prop_map(Into::into), node.clone())
+        (proptest::sample::select(timer_names(config)).prop_map(Into::into), node.clone())
             .prop_map(|(timer, node)| Statement::Act(Input::Fire { timer, node })),
         (client.clone(), server.clone(), key(), any::<bool>()).prop_map(|(client, server, prefix, is_on)| {
             Statement::Act(Input::Watch { client, watch: Arc::new(Watch { server, prefix, is_on }) })
@@ -241,10 +242,10 @@ fn lines(first: usize, statements: Vec<Statement>) -> (Vec<Line>, usize) {
 
 /// Any schedule: a store with some changed options, statements about it, and maybe a second half with a fix.
 pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
-    static OPTIONS: LazyLock<Vec<&OptionSpec>> = LazyLock::new(|| options().collect());
+    static OPTIONS: LazyLock<Vec<&OptionSpec>> = LazyLock::new(|| catalog().options());
     let turns = proptest::collection::vec((any::<Index>(), any::<Index>()), 0..6);
-    let world = (0..catalog::stores().len(), turns).prop_map(|(kind, turns)| {
-        let mut config = catalog::stores()[kind].config();
+    let world = (0..catalog().stores().len(), turns).prop_map(|(kind, turns)| {
+        let mut config = catalog().stores()[kind].config();
         for (option, choice) in turns {
             let option = *option.get(&OPTIONS);
             let value = match option.kind {
@@ -262,7 +263,7 @@ pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
         config
     });
     (world, any::<u64>()).prop_flat_map(|(config, seed)| {
-        let statements = || proptest::collection::vec(statement(config.servers, config.clients), 0..20);
+        let statements = || proptest::collection::vec(statement(&config), 0..20);
         let fix = proptest::option::of((statements(), any::<Index>()));
         (statements(), fix, front()).prop_map(move |(statements, fix, front)| {
             let first = 3 + [&front.title, &front.rule].into_iter().flatten().count();
@@ -296,5 +297,5 @@ fn changeable_switches(config: &ClusterConfig) -> Vec<(String, String)> {
             is_other.then(|| (name.to_owned(), value.to_owned()))
         })
     };
-    options().filter_map(|option| other(option.name)).collect()
+    catalog().options().into_iter().filter_map(|option| other(option.name)).collect()
 }

@@ -6,6 +6,7 @@
 
 use kvs_draw::player::Player;
 use kvs_draw::stage::Spotlight;
+use kvs_lesson::share;
 use kvs_process::time::Time;
 use kvs_sim::check::explain::{Explanation, HopRole};
 use kvs_sim::check::{Anomaly, AnomalyKind};
@@ -13,8 +14,6 @@ use kvs_sim::explore::{Counterexample, shrink_anomaly};
 use kvs_sim::story::Story;
 use kvs_sim::{HistoryEvent, Input, Runner};
 use serde::{Deserialize, Serialize};
-
-use crate::model::share;
 
 /// The most events and inputs of a run that the main thread replays at all. A replay takes some milliseconds.
 const SHORT_MAX: u64 = 10_000;

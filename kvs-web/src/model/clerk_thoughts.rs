@@ -1,11 +1,13 @@
 //! Explains a clerk's reasoning (clerk: the client library of MIT 6.5840): why it retries, and why it does or doesn't
 //! know the outcome.
 
-use kvs_draw::player::Player;
-use kvs_process::client::{
+use kvs_core::stores::versioned::ConditionalPuts;
+use kvs_core::stores::versioned::clerk::{
     COPIES_POSSIBLE, FIRST_COPY, IN_ANOTHER_LIFE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_LEFT, NEVER_THERE,
-    OVERWRITES, PUT_ON_TOP, RETRIED, TAKEN_FOR_SUCCESS,
+    OVERWRITES, PUT_ON_TOP, TAKEN_FOR_SUCCESS,
 };
+use kvs_draw::player::Player;
+use kvs_process::client::RETRIED;
 use kvs_process::message::Message;
 use kvs_process::model::{KVSOperation, KVSResponse, Outcome, Version};
 use kvs_process::process::Mark;
@@ -14,7 +16,7 @@ use kvs_sim::{Operation, TraceEntry, TraceEvent};
 /// Explains the client's reasoning about an operation at the present. None if there is nothing to explain, or if the
 /// store's clients have no clerk.
 pub fn thoughts(player: &Player, operation: &Operation) -> Option<String> {
-    player.config().client.clerk.as_ref()?;
+    player.config().protocol.downcast_ref::<ConditionalPuts>()?;
     let outcome = operation.ended.as_ref().filter(|ended| ended.at <= player.now()).map(|ended| &ended.outcome);
     reasoning(operation.op(), &marks_of(player.trace(), operation), outcome)
 }

@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use kvs_draw::figure::is_plain;
 use kvs_draw::player::{Player, is_periodic};
+use kvs_lesson::reading::Scene;
 use kvs_process::options::OptionValue;
 use kvs_process::process::{NodeId, SourceLine};
 use kvs_process::store::invariant::Sequence;
@@ -11,7 +12,6 @@ use kvs_process::time::Time;
 use kvs_sim::{Replay, Trace, TraceEntry, TraceEvent, describe};
 
 use super::guide::GuidedPlayer;
-use super::scene::Scene;
 
 /// The most trace entries that are searched for a step that matters.
 const ENTRIES_MAX: usize = 6_000;
@@ -36,11 +36,6 @@ impl Ran {
         let words = entry.line.is_known().then(|| describe(entry, player.names()))??;
         Some(Self { line: entry.line, time: entry.time, words, is_ahead: false })
     }
-}
-
-/// Returns a line as `FILE:LINE`, if it is known.
-pub fn place_of(line: SourceLine) -> Option<String> {
-    line.place().map(|(file, line)| format!("{file}:{line}"))
 }
 
 /// Returns the line that has sent a message. None unless the message is in flight, or was sent at the present instant.

@@ -2,17 +2,16 @@
 
 use std::rc::Rc;
 
-use kvs_core::catalog;
 use kvs_draw::command::Speed;
+use kvs_lesson::author::{self, Mistake, Read};
+use kvs_lesson::library::Library;
+use kvs_lesson::scene::Script;
+use kvs_lesson::share::{self, Presentation, ShareError};
 use kvs_process::options::parse_span;
-use kvs_process::store::{ClusterConfig, DistinctOptions, Figure, OptionError};
+use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, Figure, OptionError, Store};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::schedule::{ParseError, Schedule};
-
-use crate::model::author::{self, Mistake, Read};
-use crate::model::scene::Script;
-use crate::model::share::{self, Presentation, ShareError};
 
 /// The known attributes.
 pub const ATTRIBUTES: [&str; 10] =
@@ -52,9 +51,9 @@ pub enum EmbedError {
     /// The attribute is unknown.
     #[error("there is no attribute `{0}`; there are {known}", known = ATTRIBUTES.join(", "))]
     Unknown(String),
-    /// The store is unknown.
-    #[error("there is no store `{0}`; there are {known}", known = store_names())]
-    Store(String),
+    /// The store is unknown: its name, and those of all stores.
+    #[error("there is no store `{0}`; there are {1}")]
+    Store(String, String),
     /// The figure is unknown.
     #[error("there is no figure `{0}`; there are network, {known}", known = Figure::ALL.map(Figure::name).join(", "))]
     Figure(String),
@@ -87,10 +86,6 @@ pub enum EmbedError {
     Unsuitable(String, String),
 }
 
-fn store_names() -> String {
-    catalog::stores().iter().map(|store| store.name).collect::<Vec<_>>().join(", ")
-}
-
 /// The error without the sentence about the new run: an embedded element shows none.
 fn link_words(error: &ShareError) -> String {
     let words = error.to_string();
@@ -121,21 +116,22 @@ impl<'a> AttributeValues<'a> {
     }
 }
 
-/// A new run of the default store.
-impl Default for Start {
-    fn default() -> Self {
-        Self::new(Recording::new(catalog::default_store().config(), 1), Time::ZERO)
-    }
-}
-
 impl Start {
+    /// Returns a new run of the default store.
+    pub fn of_default_store(catalog: &Catalog) -> Self {
+        Self::new(Recording::new(catalog.default_store().config(), 1), Time::ZERO)
+    }
+
     /// Parses pairs of attribute name and value.
-    pub fn parse<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> Result<Self, EmbedError> {
-        Self::with_files(&Vec::from_iter(pairs), &author::no_files)
+    pub fn parse<'a>(
+        pairs: impl IntoIterator<Item = (&'a str, &'a str)>,
+        library: &Library,
+    ) -> Result<Self, EmbedError> {
+        Self::with_files(&Vec::from_iter(pairs), &author::no_files, library)
     }
 
     /// Like [`parse`](Self::parse), on an author's page: the store and the schedule can name files.
-    pub fn with_files(pairs: &[(&str, &str)], read: Read<'_>) -> Result<Self, EmbedError> {
+    pub fn with_files(pairs: &[(&str, &str)], read: Read<'_>, library: &Library) -> Result<Self, EmbedError> {
         let (mut written, mut given) = (AttributeValues::default(), DistinctOptions::default());
         for &(name, value) in pairs {
             let index = ATTRIBUTES.iter().position(|known| *known == name);
@@ -150,13 +146,14 @@ impl Start {
             // A run has a store, options and a seed of its own.
             (Some(link), _) => match link.strip_prefix(share::SCHEDULE) {
                 Some(code) => Self::played(
-                    &author::link(&share::decode_schedule(code)?, &author::no_files)?,
+                    &author::link(&share::decode_schedule(code)?, &author::no_files, library)?,
                     &AttributeValues::default(),
+                    library,
                 )?,
-                None => Self::link(link)?,
+                None => Self::link(link, library.catalog())?,
             },
-            (_, Some(text)) => Self::from_schedule(&author::link(text, read)?, &written)?,
-            _ => Self::without_inputs(&written, read)?,
+            (_, Some(text)) => Self::from_schedule(&author::link(text, read, library)?, &written, library)?,
+            _ => Self::without_inputs(&written, read, library)?,
         };
         if let Some(text) = written.get("at") {
             let at = if text == "end" { Some(start.at) } else { parse_span(text).map(|span| Time::ZERO + span) };
@@ -185,12 +182,12 @@ impl Start {
     }
 
     /// Parses a link made by *Share*. One that ends in `&replay` plays the run from its beginning.
-    pub(crate) fn link(link: &str) -> Result<Self, ShareError> {
+    pub(crate) fn link(link: &str, catalog: &Catalog) -> Result<Self, ShareError> {
         if let Some(link) = link.strip_suffix(REPLAY) {
-            let start = Self { steps_back: 0, at: Time::ZERO, ..Self::link(link)? };
+            let start = Self { steps_back: 0, at: Time::ZERO, ..Self::link(link, catalog)? };
             return Ok(Self { speed: Speed::REAL, autoplay: true, ..start });
         }
-        let (recording, at) = share::decode(link)?;
+        let (recording, at) = share::decode(link, catalog)?;
         let Presentation { steps_back, figure, hidden } = Presentation::decode(link)?;
         Ok(Self { steps_back, figure, hidden, ..Self::new(recording, at) })
     }
@@ -211,11 +208,13 @@ impl Start {
     }
 
     /// Starts a run without inputs.
-    fn without_inputs(written: &AttributeValues<'_>, read: Read<'_>) -> Result<Self, EmbedError> {
+    fn without_inputs(written: &AttributeValues<'_>, read: Read<'_>, library: &Library) -> Result<Self, EmbedError> {
         let store = match written.get("store") {
-            Some(path) if author::is_rust(path) => author::load_store(path, &read(path).map_err(EmbedError::File)?)?,
-            Some(name) => named_store(name)?,
-            None => catalog::default_store(),
+            Some(path) if author::is_rust(path) => {
+                author::load_store(path, &read(path).map_err(EmbedError::File)?, library)?
+            }
+            Some(name) => named_store(name, library.catalog())?,
+            None => library.catalog().default_store(),
         };
         let config = written.apply_to(store.page_config())?;
         let recording = Recording::new(config, seed(written)?.unwrap_or(1));
@@ -223,8 +222,8 @@ impl Start {
     }
 
     /// Runs a schedule. If it fails, finds out whether that is due to `options` or `seed`.
-    fn from_schedule(text: &str, written: &AttributeValues<'_>) -> Result<Self, EmbedError> {
-        Self::played(text, written).map_err(|error| {
+    fn from_schedule(text: &str, written: &AttributeValues<'_>, library: &Library) -> Result<Self, EmbedError> {
+        Self::played(text, written, library).map_err(|error| {
             let problem = match &error {
                 EmbedError::Parse(problem) => problem.to_string(),
                 EmbedError::Failed(problem) => problem.clone(),
@@ -232,28 +231,27 @@ impl Start {
             };
             let given = ["options", "seed"].into_iter().filter(|name| written.get(name).is_some());
             let given: Vec<_> = given.map(|name| format!("`{name}`")).collect();
-            let is_due_to_them = !given.is_empty() && Self::played(text, &AttributeValues::default()).is_ok();
+            let is_due_to_them = !given.is_empty() && Self::played(text, &AttributeValues::default(), library).is_ok();
             if is_due_to_them { EmbedError::Unsuitable(given.join(" or "), problem) } else { error }
         })
     }
 
     /// Runs a schedule, and makes it a scene.
-    fn played(text: &str, written: &AttributeValues<'_>) -> Result<Self, EmbedError> {
-        catalog::default_to_built_in();
-        let config = Schedule::parse(&head(text))?.config;
-        let own = author::written_name(&config);
+    fn played(text: &str, written: &AttributeValues<'_>, library: &Library) -> Result<Self, EmbedError> {
+        let config = Schedule::parse(&head(text), library.catalog())?.config;
+        let own = library.written_name(&config);
         if let Some(name) = written.get("store")
             && name != own
-            && (author::is_rust(name) || named_store(name)?.name != own)
+            && (author::is_rust(name) || named_store(name, library.catalog())?.name != own)
         {
             return Err(EmbedError::OtherStore(own, short(name)));
         }
-        let mut schedule = Schedule::parse_for(text, written.apply_to(config)?)?;
+        let mut schedule = Schedule::parse_for(text, &written.apply_to(config)?)?;
         if let Some(seed) = seed(written)? {
             schedule.seed = seed;
             schedule.fixed.iter_mut().for_each(|fixed| fixed.seed = seed);
         }
-        let script = Script::new(&schedule).map_err(|failure| EmbedError::Failed(failure.to_string()))?;
+        let script = Script::new(&schedule, library).map_err(|failure| EmbedError::Failed(failure.to_string()))?;
         author::check_opening(&schedule, &script, text)?;
         Ok(Self::of_scene(script.into()))
     }
@@ -273,8 +271,11 @@ fn head(text: &str) -> String {
     lines[..end].join("\n")
 }
 
-fn named_store(name: &str) -> Result<&'static kvs_process::store::Store, EmbedError> {
-    catalog::find(name).ok_or_else(|| EmbedError::Store(short(name)))
+fn named_store(name: &str, catalog: &Catalog) -> Result<Store, EmbedError> {
+    catalog.find(name).ok_or_else(|| {
+        let known: Vec<_> = catalog.stores().iter().map(|store| store.name).collect();
+        EmbedError::Store(short(name), known.join(", "))
+    })
 }
 
 fn seed(written: &AttributeValues<'_>) -> Result<Option<u64>, EmbedError> {
@@ -307,9 +308,10 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::model::test_library;
 
     fn parse(pairs: &[(&'static str, &'static str)]) -> Result<Start, EmbedError> {
-        Start::parse(pairs.iter().copied())
+        Start::parse(pairs.iter().copied(), test_library())
     }
 
     #[test]
@@ -340,7 +342,8 @@ C2: get x -> R3 expect none";
         let start = parse(&[("schedule", "zoo replicated\nput x=1 -> R1\nrun 1s")]).expect("it is valid");
         let link = share::encode(&start.recording, start.at);
         for run in [link.clone(), format!("#{link}"), format!("https://example.org/kvs/#{link}")] {
-            let again = Start::parse([("store", "raft"), ("seed", "7"), ("run", run.as_str())]).expect("its own link");
+            let again = Start::parse([("store", "raft"), ("seed", "7"), ("run", run.as_str())], test_library())
+                .expect("its own link");
             assert_eq!((&again.recording, again.at), (&start.recording, Time::from_us(1_000_000)));
         }
     }
@@ -359,7 +362,8 @@ C2: get x -> R3 expect none";
     #[test]
     fn a_schedule_that_fails_only_with_a_seed_says_so() {
         let race = "zoo local\nput x=1\nC2: put x=2\nrun 1s\nget x expect 1";
-        let with_seed = |text: &str, seed: u32| Start::parse([("schedule", text), ("seed", &seed.to_string())]);
+        let with_seed =
+            |text: &str, seed: u32| Start::parse([("schedule", text), ("seed", &seed.to_string())], test_library());
         let race = if with_seed(race, 1).is_ok() { race.into() } else { race.replace("expect 1", "expect 2") };
         let sentence = (2..50).find_map(|seed| with_seed(&race, seed).err()).expect("the other one wins").to_string();
         assert!(sentence.contains("fails with the given `seed`: remove"), "{sentence}");
@@ -388,11 +392,11 @@ C2: get x -> R3 expect none";
             (&[("schedule", "get x -> R1 expect 1")], "line 1: expected 1, found none"),
         ];
         for (pairs, words) in cases {
-            let sentence = Start::parse(pairs.iter().copied()).expect_err(words).to_string();
+            let sentence = Start::parse(pairs.iter().copied(), test_library()).expect_err(words).to_string();
             assert!(sentence.contains(words) && !sentence.contains("Here is"), "{sentence}");
         }
         for (name, value) in [("at", "soon"), ("at", "9999999999s"), ("speed", "3"), ("autoplay", "maybe")] {
-            let sentence = Start::parse([(name, value)]).expect_err(name).to_string();
+            let sentence = Start::parse([(name, value)], test_library()).expect_err(name).to_string();
             assert!(sentence.contains(name) && sentence.contains(value), "{sentence}");
         }
     }
@@ -400,7 +404,7 @@ C2: get x -> R3 expect none";
     proptest! {
         #[test]
         fn arbitrary_attribute_values_do_not_panic(index in 0..ATTRIBUTES.len(), value in "\\PC{0,60}") {
-            let _parsed = Start::parse([(ATTRIBUTES[index], value.as_str())]);
+            let _parsed = Start::parse([(ATTRIBUTES[index], value.as_str())], test_library());
         }
     }
 }

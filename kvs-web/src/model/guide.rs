@@ -3,10 +3,14 @@
 
 use std::rc::Rc;
 
+use kvs_core::catalog::parts::Composition;
 use kvs_draw::command::Command;
 use kvs_draw::player::{Changes, CommandError, Player, Standard};
 use kvs_draw::stage::Direction;
-use kvs_process::store::{ClusterConfig, Figure};
+use kvs_lesson::reading::{Scene, SceneStep};
+use kvs_lesson::share::{self, Presentation};
+use kvs_lesson::work::{FoundRun, Report};
+use kvs_process::store::{Catalog, ClusterConfig, Figure};
 use kvs_process::time::{Span, Time};
 use kvs_sim::Recording;
 use kvs_sim::schedule::{Line, Schedule, Statement};
@@ -14,14 +18,11 @@ use kvs_sim::world::Moment;
 
 use super::anomaly::Explained;
 use super::embed::Start;
-use super::scene::{Scene, SceneStep};
-use super::share::{self, Presentation};
-use super::work::{FoundRun, Report};
 use super::zoo::guarantees::Example;
 use super::zoo::numbers::Before;
 use super::zoo::opening::Opening;
-use super::zoo::parts::StoreType;
-use super::zoo::retell::{name_by_site, retold};
+use super::zoo::retell::retold;
+use crate::model::work::WorkerReport;
 
 /// How long a new run goes on before its first write, and after it. That suffices for an election, and for gossip.
 const WARM_UP: Span = Span::from_secs(3);
@@ -35,7 +36,7 @@ pub enum GuideStep {
     /// Sets whether runs stop when a guarantee breaks.
     Stop(bool),
     /// The worker has explained the anomaly, or refuses to.
-    Explained(Report),
+    Explained(WorkerReport),
     /// Goes back to the latest anomaly, and explains it.
     Why,
     /// Plays a run that a search has found, in place of the reader's.
@@ -44,6 +45,8 @@ pub enum GuideStep {
 
 /// A player with its scene, if it has one. Commands to the player go through here, because a scene reacts to them.
 pub struct GuidedPlayer {
+    /// The stores that the reader can change to.
+    catalog: Catalog,
     /// The player.
     pub player: Player,
     /// The scene that guides the user through the run.
@@ -74,8 +77,9 @@ pub struct GuidedPlayer {
 
 impl GuidedPlayer {
     /// Wraps a player, without a scene.
-    pub fn new(player: Player) -> Self {
+    pub fn new(player: Player, catalog: &Catalog) -> Self {
         Self {
+            catalog: catalog.clone(),
             player,
             scene: None,
             opening: None,
@@ -93,8 +97,8 @@ impl GuidedPlayer {
     }
 
     /// Returns the run of a start at its instant. Its scene begins with [`arrive`](Self::arrive).
-    pub fn of(start: &Start) -> Self {
-        let mut run = Self::new(Player::at(start.recording.clone(), start.at));
+    pub fn of(start: &Start, catalog: &Catalog) -> Self {
+        let mut run = Self::new(Player::at(start.recording.clone(), start.at), catalog);
         run.direct(start);
         run
     }
@@ -102,7 +106,7 @@ impl GuidedPlayer {
     /// Takes the scene and the direction of the pictures from a start.
     pub fn direct(&mut self, start: &Start) {
         self.scene = start.scene.clone().map(Scene::new);
-        self.opening = if self.scene.is_none() { Opening::told_by(&start.recording) } else { None };
+        self.opening = if self.scene.is_none() { Opening::told_by(&start.recording, &self.catalog) } else { None };
         self.hidden.clone_from(&start.hidden);
         (self.figure, self.shows_code) = (start.figure, start.shows_code);
     }
@@ -210,7 +214,7 @@ impl GuidedPlayer {
             changes = self.player.apply(Command::Seek(Time::ZERO + WARM_UP))?;
             self.player.finish_seek();
             // The first button writes, unless it takes all buttons of a person to make a transaction.
-            let presses = if self.player.config().properties().takes_transactions { usize::MAX } else { 1 };
+            let presses = if self.player.config().servers_run_transactions() { usize::MAX } else { 1 };
             for button in buttons.iter().filter(|button| button.client == first.client).take(presses) {
                 let _after_the_press = self.player.apply(Command::Input(button.input(&self.player)))?;
             }
@@ -251,12 +255,12 @@ impl GuidedPlayer {
             return self.player.apply(Command::Compose(Box::new(config)));
         }
         config.validate()?;
-        name_by_site(&mut config);
+        config.name_by_site();
         if old.name() != config.name() || old.workload() != config.workload() {
             self.figure = self.figure.map(|_| Figure::of(&config));
         }
         let run = retold(self.player.recording(), &config);
-        self.opening = Opening::told_by(&run).or(self.opening.take());
+        self.opening = Opening::told_by(&run, &self.catalog).or(self.opening.take());
         self.player.apply(Command::Open(Box::new(run), self.player.now()))
     }
 
@@ -265,13 +269,14 @@ impl GuidedPlayer {
         let new = self.player.config();
         // The story needs all its clients, and other names make no other store.
         let old = ClusterConfig { clients: new.clients, names: new.names.clone(), ..old.clone() };
-        let is_related = old.name() == new.name() || StoreType::of(&old).and(StoreType::of(new)).is_some();
+        let is_related = old.name() == new.name() || Composition::of(&old).and(Composition::of(new)).is_some();
         self.before = (is_related && old != *new).then(|| Before::new(self.player.recording(), &old));
     }
 
     /// Plays an example from its first input on. [`Command::RestoreReplaced`] returns to the reader's run.
     fn show(&mut self, found: FoundRun) -> Result<Changes, CommandError> {
-        let example = Example::new(found).map_err(|error| CommandError::Statements(error.to_string()))?;
+        let example =
+            Example::new(found, &self.catalog).map_err(|error| CommandError::Statements(error.to_string()))?;
         let (at, playback) =
             if self.is_still { (example.end, Command::Pause) } else { (example.start(), Command::Play) };
         let leave = self.example().map(|_| Command::RestoreReplaced);
@@ -362,12 +367,12 @@ impl GuidedPlayer {
     }
 
     /// Takes what the worker has found out. If no worker can run here, such as in a file, the first explanation stays.
-    fn complete_explanation(&mut self, report: Report) {
+    fn complete_explanation(&mut self, report: WorkerReport) {
         // Since the worker answered, the run may have gone on.
         let Some(partial) = self.explained.as_deref().filter(|explained| explained.is_partial) else { return };
         self.explained = match report {
-            Report::Explained(explained) if explained.anomaly != partial.anomaly => return,
-            Report::Explained(explained) => Some(Rc::new(*explained)),
+            WorkerReport::Explained(explained) if explained.anomaly != partial.anomaly => return,
+            WorkerReport::Explained(explained) => Some(Rc::new(*explained)),
             _ => Some(Rc::new(Explained { is_partial: false, ..partial.clone() })),
         };
     }

@@ -175,7 +175,6 @@ fn spaced(name: &str) -> String {
 mod tests {
     use std::sync::Arc;
 
-    use kvs_core::catalog;
     use kvs_draw::command::Command;
     use kvs_draw::player::Player;
     use kvs_process::data::SortedMap;
@@ -189,7 +188,7 @@ mod tests {
 
     #[test]
     fn a_server_shows_its_values_and_what_the_last_step_changed() {
-        let mut player = Player::new(Recording::new(catalog::get("replicated").config(), 1));
+        let mut player = Player::new(Recording::new(kvs_core::catalog::built_in().get("replicated").config(), 1));
         let op = KVSOperation::Put(Key::new("k").expect("short"), Value::new("x").expect("short"));
         let call = Input::Call { client: NodeId(3), call: Arc::new(Call { op, to: None }) };
         let names = player.names().clone();
@@ -214,7 +213,7 @@ mod tests {
             Parts(u8, bool),
             Named { first_name: &'static str },
         }
-        let names = Names::new(&catalog::get("local").config());
+        let names = Names::new(&kvs_core::catalog::built_in().get("local").config());
         let words = |kind: Kind| {
             let tree = tree("kind", &kind, &names);
             let parts = tree.children.iter().map(|part| format!(" {}={}", part.label, part.value));

@@ -15,13 +15,14 @@
 
 use std::rc::Rc;
 
-use kvs_core::catalog;
+use kvs_lesson::library::Library;
+use kvs_lesson::share;
+use kvs_lesson::share::ShareError;
 
 use crate::model::compare::{ComparisonError, ComparisonLink};
 use crate::model::embed::Start;
-use crate::model::share::ShareError;
+use crate::model::front;
 use crate::model::zoo::opening::Opening;
-use crate::model::{front, share};
 
 /// A page of the playground.
 #[derive(Clone, Debug, PartialEq)]
@@ -52,43 +53,48 @@ pub enum RouteError {
 
 impl Route {
     /// Parses an address fragment, without `#`. The input is untrusted.
-    pub fn parse(fragment: &str) -> Result<Self, RouteError> {
+    pub fn parse(fragment: &str, library: &Library) -> Result<Self, RouteError> {
         // Programs that turn addresses in a text into links often add the end of the sentence.
         let fragment = fragment.trim_end_matches(['.', ',', ';', ')', '>']);
         if fragment.is_empty() {
-            return Ok(if front::has_dare() { Self::Front } else { Self::Run(Rc::default()) });
+            return Ok(if front::has_dare(library.catalog()) { Self::Front } else { Self::default_run(library) });
         }
         if let ("workshop", file) = fragment.split_once('/').unwrap_or((fragment, "")) {
             return Ok(Self::Workshop(file.into()));
         }
         if ComparisonLink::is_one(fragment) {
-            return Ok(Self::Comparison(Rc::new(ComparisonLink::decode(fragment)?)));
+            return Ok(Self::Comparison(Rc::new(ComparisonLink::decode(fragment, library.catalog())?)));
         }
-        let fragment = if fragment == "zoo" { catalog::default_store().name } else { fragment };
-        Ok(Self::Run(Rc::new(Self::start(fragment)?)))
+        let fragment = if fragment == "zoo" { library.catalog().default_store().name } else { fragment };
+        Ok(Self::Run(Rc::new(Self::start(fragment, library)?)))
     }
 
-    fn start(fragment: &str) -> Result<Start, RouteError> {
-        let scene =
-            |text: &str| Start::parse([("schedule", text)]).map_err(|error| RouteError::Scene(error.to_string()));
+    fn start(fragment: &str, library: &Library) -> Result<Start, RouteError> {
+        let scene = |text: &str| {
+            Start::parse([("schedule", text)], library).map_err(|error| RouteError::Scene(error.to_string()))
+        };
         match fragment.split_once('/') {
             Some(("schedule", code)) => scene(&share::decode_schedule(code)?),
-            Some(("search", link)) => Ok(Start { searches: true, ..Start::link(link)? }),
-            None if let Some(store) = catalog::find(fragment)
-                && let Some(opening) = Opening::of(store.name) =>
+            Some(("search", link)) => Ok(Start { searches: true, ..Start::link(link, library.catalog())? }),
+            None if let Some(store) = library.catalog().find(fragment)
+                && let Some(opening) = Opening::of(&store, library.catalog()) =>
             {
                 Ok(opening.into_start())
             }
-            _ => Ok(Start::link(fragment)?),
+            _ => Ok(Start::link(fragment, library.catalog())?),
         }
     }
 
     /// The page shown instead of an invalid address.
-    pub fn fallback(error: &RouteError) -> Self {
+    pub fn fallback(error: &RouteError, library: &Library) -> Self {
         match error {
-            RouteError::Comparison(_) => Self::Comparison(Rc::default()),
-            RouteError::Run(_) | RouteError::Scene(_) => Self::Run(Rc::default()),
+            RouteError::Comparison(_) => Self::Comparison(Rc::new(ComparisonLink::usual(library.catalog()))),
+            RouteError::Run(_) | RouteError::Scene(_) => Self::default_run(library),
         }
+    }
+
+    fn default_run(library: &Library) -> Self {
+        Self::Run(Rc::new(Start::of_default_store(library.catalog())))
     }
 }
 
@@ -98,9 +104,10 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::model::test_library;
 
     fn run(fragment: &str) -> Start {
-        match Route::parse(fragment) {
+        match Route::parse(fragment, test_library()) {
             Ok(Route::Run(start)) => (*start).clone(),
             other => panic!("{fragment} leads to {other:?}"),
         }
@@ -108,7 +115,7 @@ mod tests {
 
     #[test]
     fn an_empty_fragment_opens_the_front_page() {
-        assert_eq!(Route::parse(""), Ok(Route::Front));
+        assert_eq!(Route::parse("", test_library()), Ok(Route::Front));
     }
 
     #[test]
@@ -137,7 +144,8 @@ mod tests {
         let text = "title \"Mine\"\nzoo local\nsay \"C1 writes.\"\nput x=1 expect ok";
         let scene = run(&share::encode_schedule(text)).scene.expect("a scene");
         assert_eq!(scene.front.title.as_deref(), Some("Mine"));
-        let error = Route::parse(&share::encode_schedule("zoo elephant")).expect_err("there is no such store");
+        let error =
+            Route::parse(&share::encode_schedule("zoo elephant"), test_library()).expect_err("there is no such store");
         assert!(error.to_string().contains("elephant"), "{error}");
     }
 
@@ -149,11 +157,11 @@ mod tests {
 
     #[test]
     fn an_invalid_comparison_falls_back_to_the_default_one() {
-        let expected = Route::Comparison(Rc::new(ComparisonLink::default()));
-        assert_eq!(Route::parse("compare").as_ref(), Ok(&expected));
-        let error = Route::parse("compare?scenario=hail").expect_err("there is no such scenario");
+        let expected = Route::Comparison(Rc::new(ComparisonLink::usual(test_library().catalog())));
+        assert_eq!(Route::parse("compare", test_library()).as_ref(), Ok(&expected));
+        let error = Route::parse("compare?scenario=hail", test_library()).expect_err("there is no such scenario");
         assert!(error.to_string().contains("(hail)"), "{error}");
-        assert_eq!(Route::fallback(&error), expected);
+        assert_eq!(Route::fallback(&error, test_library()), expected);
     }
 
     #[test]
@@ -164,7 +172,7 @@ mod tests {
             ("schedule/", "This link is damaged"),
             ("?", "names an unknown store"),
         ] {
-            let sentence = Route::parse(fragment).expect_err(fragment).to_string();
+            let sentence = Route::parse(fragment, test_library()).expect_err(fragment).to_string();
             assert!(sentence.contains(words) && sentence.contains("new run"), "{sentence}");
         }
     }
@@ -172,8 +180,8 @@ mod tests {
     proptest! {
         #[test]
         fn arbitrary_fragments_do_not_panic(text in "\\PC{0,80}") {
-            let _parsed = Route::parse(&text);
-            let _parsed = Route::parse(&format!("schedule/{text}"));
+            let _parsed = Route::parse(&text, test_library());
+            let _parsed = Route::parse(&format!("schedule/{text}"), test_library());
         }
     }
 }

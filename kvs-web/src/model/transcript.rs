@@ -1,10 +1,9 @@
 //! Selects the entries of the trace for the log panel, for text export, and for screen readers.
 
 use kvs_draw::player::Player;
+use kvs_lesson::words::sentence;
 use kvs_process::time::Time;
 use kvs_sim::{TraceEntry, TraceEvent, describe};
-
-use crate::model::sentence;
 
 /// Selects the entries shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -151,12 +150,12 @@ mod tests {
     use kvs_sim::schedule::Schedule;
 
     use super::*;
+    use crate::model::test_library;
 
     fn player() -> Player {
         let text = "zoo replicated\ncut R1 | R2 R3\nC1: put x=1 -> R1\nrun 500ms\ncrash R2\nrun 500ms\nC2: get x -> \
                     R3\nrun 1s";
-        kvs_core::catalog::default_to_built_in();
-        let outcome = Schedule::parse(text).expect("a schedule").run(&mut ());
+        let outcome = Schedule::parse(text, test_library().catalog()).expect("a schedule").run(&mut ());
         Player::new(Recording::clone(&outcome.recording))
     }
 

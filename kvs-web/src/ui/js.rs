@@ -9,15 +9,15 @@ use std::cell::{Cell, RefCell};
 use std::rc::{Rc, Weak};
 
 use js_sys::{Function, Object, Reflect};
-use kvs_core::catalog;
-use kvs_draw::board::Board;
 use kvs_draw::command::{Command, Speed};
 use kvs_draw::figure::{View, to_svg};
 use kvs_draw::player::{Changes, CommandError, Player, script};
-use kvs_draw::scene::{Moments, Still};
 use kvs_draw::stage;
+use kvs_lesson::author;
+use kvs_lesson::puzzle::Attempt;
+use kvs_lesson::scene::{Moments, Still};
+use kvs_lesson::words::sentence;
 use kvs_process::time::{Span, Time};
-use kvs_sim::puzzle::Attempt;
 use serde::Serialize;
 use wasm_bindgen::prelude::*;
 use web_sys::Element;
@@ -25,9 +25,9 @@ use yew::Callback;
 
 use crate::model::embed::{ATTRIBUTES, Start, with_options};
 use crate::model::guide::GuidedPlayer;
-use crate::model::{author, sentence};
 use crate::ui::app::{Embedded, Msg};
 use crate::ui::element::Mounted;
+use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
 
 #[wasm_bindgen(typescript_custom_section)]
@@ -66,7 +66,10 @@ impl Run {
     ) -> Result<Self, JsError> {
         let start = parse(start.as_ref())?;
         let inner = Inner {
-            store: RefCell::new(SharedPlayer::new(GuidedPlayer::new(Player::new(start.recording.clone())))),
+            store: RefCell::new(SharedPlayer::new(GuidedPlayer::new(
+                Player::new(start.recording.clone()),
+                library().catalog(),
+            ))),
             app: RefCell::new(None),
             listeners: RefCell::default(),
             next_listener: Cell::new(1),
@@ -227,7 +230,7 @@ impl Run {
         Ok(self.inner.store.borrow().guided(|run| match run.figure.filter(|_| run.scene.is_none()) {
             Some(figure) => to_svg(figure, &run.player, &View { hidden: run.hidden(), ..View::new(width, height) }),
             None if let Some(puzzle) = run.scene.as_ref().and_then(|scene| scene.script().puzzle.clone()) => {
-                Board::of_attempt(&Attempt::solved(puzzle)).draw_still(width, height).into_svg()
+                Attempt::solved(puzzle).board().draw_still(width, height).into_svg()
             }
             None => stage::to_svg(&run.player, &run.direction(), width, height),
         }))
@@ -407,14 +410,14 @@ fn parse(start: Option<&Object>) -> Result<Start, JsError> {
         let text = Reflect::get(&files, &path.into()).ok().and_then(|text| text.as_string());
         text.ok_or_else(|| format!("`files` lacks the text of {path}"))
     };
-    Start::with_files(&pairs, &read).map_err(|error| wrong(&error.to_string()))
+    Start::with_files(&pairs, &read, library()).map_err(|error| wrong(&error.to_string()))
 }
 
 /// The paths of the files that a schedule names, or else a store. A `Start` needs their texts in `files`.
 #[wasm_bindgen(js_name = namedFiles)]
 pub fn named_files(schedule: Option<String>, store: Option<String>) -> Vec<String> {
     match schedule {
-        Some(schedule) => author::named_files(&schedule),
+        Some(schedule) => author::named_files(&schedule, library()),
         None => Vec::from_iter(store.filter(|name| author::is_rust(name))),
     }
 }
@@ -428,7 +431,7 @@ pub fn attributes() -> Vec<String> {
 /// The names of the stores that the page was started with.
 #[wasm_bindgen]
 pub fn stores() -> Vec<String> {
-    catalog::stores().iter().map(|store| store.name.into()).collect()
+    library().catalog().stores().iter().map(|store| store.name.into()).collect()
 }
 
 fn check_size(width: f64, height: f64) -> Result<(), JsError> {

@@ -25,16 +25,23 @@ pub mod saved;
 pub mod shared_player;
 pub mod worker;
 
-use kvs_process::store::Store;
+use std::sync::OnceLock;
 
-/// Starts the program with this list of stores, and shows the playground if this is its own page. In a chapter, in a
-/// worker and in Node.js, nothing more happens until JavaScript calls in.
-#[expect(clippy::panic, reason = "the author of the page has to mend the list, and a panic shows its message there")]
-pub fn start(stores: Vec<Store>) {
+use kvs_lesson::library::Library;
+
+/// JavaScript calls into the program after `main` has returned, and can't bring the library along.
+static LIBRARY: OnceLock<Library> = OnceLock::new();
+
+/// Returns the library that the program was [started](start) with, or else the built-in stores.
+pub(crate) fn library() -> &'static Library {
+    LIBRARY.get_or_init(|| Library::from(kvs_core::catalog::built_in()).with_plain_names())
+}
+
+/// Starts the program with these stores, and shows the playground if this is its own page. In a chapter, in a worker and
+/// in Node.js, nothing more happens until JavaScript calls in.
+pub fn start(library: impl Into<Library>) {
     panic::report_panics();
-    if let Err(why) = crate::model::install(stores) {
-        panic!("{why}");
-    }
+    LIBRARY.get_or_init(|| library.into().with_plain_names());
     let page = web_sys::window().and_then(|window| window.document());
     if let Some(root) = page.and_then(|page| page.get_element_by_id("kvs-zoo-page")) {
         yew::Renderer::<root::Root>::with_root(root).render();

@@ -12,6 +12,7 @@ use crate::ui::app::{App, Arrival, Place, name_page};
 use crate::ui::compare::page::ComparisonPage;
 use crate::ui::focus::FocusKeeper;
 use crate::ui::front::Front;
+use crate::ui::library;
 use crate::ui::panels::workshop::Workshop;
 
 /// Delay between a change on the page and the update of the address.
@@ -91,9 +92,9 @@ pub fn Root() -> Html {
 
 #[component]
 fn Page(address: &Address) -> Html {
-    let here = use_memo(address.clone(), |address| match Route::parse(&address.fragment) {
+    let here = use_memo(address.clone(), |address| match Route::parse(&address.fragment, library()) {
         Ok(route) => (Rc::new(route), None),
-        Err(error) => (Rc::new(Route::fallback(&error)), Some(AttrValue::from(error.to_string()))),
+        Err(error) => (Rc::new(Route::fallback(&error, library())), Some(AttrValue::from(error.to_string()))),
     });
     let (route, trouble) = &*here;
     use_effect_with(route.clone(), |route| match &**route {

@@ -2,14 +2,13 @@
 
 use kvs_check::Budget;
 use kvs_check::foreign::{CheckOptions, Reader};
-use kvs_core::catalog;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
+use kvs_lesson::share;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
 use kvs_sim::schedule::{Line, Schedule, Statement};
 use kvs_sim::{Input, Sim};
-use kvs_web::model::share;
 
 /// How much time may pass in a run that is tried.
 const TRIED: Span = Span::from_secs(20);
@@ -20,11 +19,11 @@ const PERIOD_MIN: Span = Span::from_ms(10);
 
 /// A schedule is understood the same after it was printed, and runs.
 pub(super) fn schedule(data: &[u8]) {
-    catalog::default_to_built_in();
     let Ok(text) = std::str::from_utf8(data) else { return };
-    let Ok(schedule) = Schedule::parse(text) else { return };
+    let Ok(schedule) = Schedule::parse(text, crate::library().catalog()) else { return };
     let printed = schedule.to_string();
-    let again = Schedule::parse(&printed).unwrap_or_else(|error| panic!("{error}\n{printed}"));
+    let again =
+        Schedule::parse(&printed, crate::library().catalog()).unwrap_or_else(|error| panic!("{error}\n{printed}"));
     let statements = |schedule: &Schedule| schedule.lines.iter().map(|line| line.statement.clone()).collect::<Vec<_>>();
     assert_eq!(statements(&again), statements(&schedule), "{printed}");
     assert_eq!((&again.config, again.seed), (&schedule.config, schedule.seed), "{printed}");
@@ -76,11 +75,11 @@ pub(super) fn foreign(data: &[u8]) {
 
 /// A link that is understood leads to the same run when it is made again, and the run can be looked at.
 pub(super) fn link(data: &[u8]) {
-    catalog::default_to_built_in();
     let Ok(text) = std::str::from_utf8(data) else { return };
-    let Ok((recording, at)) = share::decode(text) else { return };
+    let Ok((recording, at)) = share::decode(text, crate::library().catalog()) else { return };
     let made = share::encode(&recording, at);
-    let (again, at_again) = share::decode(&made).unwrap_or_else(|error| panic!("{error}\n{made}"));
+    let (again, at_again) =
+        share::decode(&made, crate::library().catalog()).unwrap_or_else(|error| panic!("{error}\n{made}"));
     assert_eq!((&again, at_again), (&recording, at), "{made}");
     if is_small(&recording.config)
         && recording.inputs().len() < 200
@@ -95,7 +94,7 @@ pub(super) fn link(data: &[u8]) {
 pub(super) fn options(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else { return };
     let mut lines = text.lines();
-    let Some(store) = lines.next().and_then(catalog::find) else { return };
+    let Some(store) = lines.next().and_then(|name| crate::library().catalog().find(name)) else { return };
     let mut config = store.config();
     for (name, value) in lines.filter_map(|line| line.split_once('=')) {
         if let Err(error) = config.set(name, value) {

@@ -4,7 +4,7 @@ mod backup;
 
 use kvs_interpreter::load;
 use kvs_process::message::{Label, Message};
-use kvs_process::store::ClusterConfig;
+use kvs_process::store::{ClusterConfig, Testability};
 use kvs_sim::Runner;
 use kvs_sim::explore::{Hunt, RandomRun, Target};
 use kvs_sim::search::{Search, Verdict};
@@ -50,7 +50,10 @@ fn each_program_of_a_chapter_runs_as_it_does_compiled_and_passes() {
 fn a_file_has_the_options_and_claims_of_its_compiled_store() {
     for boasts in ["on", "off"] {
         let [interpreted, compiled] = backup_with("boasts", boasts).map(|store| {
-            let properties = kvs_process::store::Properties { slowdown: None, lacks_serde: true, ..store.properties() };
+            // A file is slower, and its types can't be encoded.
+            let testability = Testability { step_cost: 1, can_encode: false, ..store.protocol.testability() };
+            let properties =
+                (store.replication(), store.protocol.vocabulary(), store.protocol.operations(), testability);
             let (options, survives) = (store.options().collect::<Vec<_>>(), store.protocol.survives(&store));
             format!("{:#?}", (options, survives, store.own_claims(), properties, &store.custom.fixed_options))
         });

@@ -7,8 +7,9 @@ use std::fmt::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kvs_draw::scene::{Moments, Picture, Script, Still, Text};
-use kvs_web::model::author::{Mistake, check_opening, is_rust, load_store, named_files};
+use kvs_lesson::author::{Mistake, check_opening, is_rust, load_store, named_files};
+use kvs_lesson::library::Library;
+use kvs_lesson::scene::{Moments, Picture, Script, Still, Text};
 use serde_json::{Map, Value};
 
 use self::markdown::{Block, attribute, continuation, find_blocks, find_tags};
@@ -42,7 +43,7 @@ enum Question {
 }
 
 impl Arguments {
-    pub(super) fn execute(self) -> Result<Status> {
+    pub(super) fn execute(self, library: &Library) -> Result<Status> {
         if let Some(Question::Supports { renderer }) = self.question {
             return Ok(Status::success_if(renderer == "html"));
         }
@@ -51,9 +52,9 @@ impl Arguments {
         let script = context["config"]["preprocessor"]["kvs"]["script"].as_str().unwrap_or(SCRIPT);
         let root = Path::new(context["root"].as_str().unwrap_or_default());
         let folder = root.join(context["config"]["book"]["src"].as_str().unwrap_or("src"));
-        let mut pass = Pass { folder, script, scenes: Vec::new(), mistakes: Vec::new() };
+        let mut pass = Pass { library, folder, script, scenes: Vec::new(), mistakes: Vec::new() };
         pass.visit(&mut book["items"]);
-        pass.mistakes.extend(self.checks.mistakes(&pass.scenes));
+        pass.mistakes.extend(self.checks.mistakes(&pass.scenes, library));
         pass.mistakes.dedup();
         if let Some(status) = pass.mistakes.iter().map(report).max() {
             return Ok(status);
@@ -65,6 +66,7 @@ impl Arguments {
 
 /// A walk through the chapters of a book.
 struct Pass<'a> {
+    library: &'a Library,
     /// The folder that has the chapters.
     folder: PathBuf,
     /// The address of the element's script. Empty if the book loads it by itself.
@@ -108,7 +110,7 @@ impl Pass<'_> {
                 self.scenes.push(scene);
             }
         } else if let Some(path) = local("store").filter(|name| is_rust(name)) {
-            load_store(path, &chapter.read_named(path).map_err(|why| Mistake::new(1, why))?)?;
+            load_store(path, &chapter.read_named(path).map_err(|why| Mistake::new(1, why))?, self.library)?;
         }
         Ok(())
     }
@@ -130,7 +132,7 @@ impl Pass<'_> {
             };
             replaced.push_str(&markdown[copied..place.start]);
             copied = place.end;
-            match to_html(&source, &words.iter().map(String::as_str).collect::<Vec<_>>()) {
+            match to_html(&source, &words.iter().map(String::as_str).collect::<Vec<_>>(), self.library) {
                 Ok(html) => {
                     let new_line = format!("\n{}", continuation(&markdown[..place.start]));
                     // An empty line ends a block of HTML.
@@ -166,15 +168,15 @@ fn line_breaks(text: &str) -> u32 {
 }
 
 /// Returns the HTML for a block with these words after `kvs`.
-fn to_html(source: &Source, words: &[&str]) -> std::result::Result<String, Mistake> {
+fn to_html(source: &Source, words: &[&str], library: &Library) -> std::result::Result<String, Mistake> {
     if source.text.contains("{{#include") {
         return Err(Mistake::new(
             1,
             format!("this file is not included; check the path, and that book.toml has: {SETUP}"),
         ));
     }
-    let schedule = parse(&source.link()?)?;
-    let script = Script::new(&schedule)?;
+    let schedule = parse(&source.link(library)?, library)?;
+    let script = Script::new(&schedule, library)?;
     check_opening(&schedule, &script, &source.text)?;
     let image = |pictures: &[Picture], moments| {
         image_attributes(&Still::new(pictures).of_script(&script, &script.parts[0], moments))
@@ -195,13 +197,17 @@ fn to_html(source: &Source, words: &[&str]) -> std::result::Result<String, Mista
     // The picture shows how the run ends, so it must not appear while the scene is loading.
     let content =
         if asks { format!("<noscript><img {image}></noscript><img hidden {image}>") } else { format!("<img {image}>") };
-    Ok(format!("<kvs-zoo schedule=\"{}\"{}>\n{content}\n</kvs-zoo>", escape(&source.text), files_attribute(source)?))
+    Ok(format!(
+        "<kvs-zoo schedule=\"{}\"{}>\n{content}\n</kvs-zoo>",
+        escape(&source.text),
+        files_attribute(source, library)?
+    ))
 }
 
 /// Returns the attribute with the files of a scene. No path would lead to them from each page that shows the chapter.
-fn files_attribute(source: &Source) -> std::result::Result<String, Mistake> {
+fn files_attribute(source: &Source, library: &Library) -> std::result::Result<String, Mistake> {
     let mut files = Map::new();
-    for path in named_files(&source.text) {
+    for path in named_files(&source.text, library) {
         let text = source.read_named(&path).map_err(|why| Mistake::new(1, why))?;
         files.insert(path, text.into());
     }

@@ -4,7 +4,7 @@ use crate::catalog;
 #[test]
 fn promise_of_a_store_with_leases_is_about_clocks() {
     let mut with_leases = 0;
-    for info in catalog::stores() {
+    for info in catalog::built_in().stores() {
         for option in ["reads", "primary-reads"] {
             let mut config = info.config();
             if config.set(option, "lease").is_err() || config.validate().is_err() {
@@ -21,7 +21,7 @@ fn promise_of_a_store_with_leases_is_about_clocks() {
 
 #[test]
 fn shards_with_another_protocol_are_not_described_as_raft() {
-    let mut config = catalog::find("sharded-raft").expect("a store").config();
+    let mut config = catalog::built_in().find("sharded-raft").expect("a store").config();
     config.set("ordering", "multi-paxos").expect("an option");
     let (summary, experiment) = config.introduction();
     assert!(summary.ends_with("the shards use “Multi-Paxos” instead of Raft.") && experiment.is_none(), "{summary}");
@@ -30,17 +30,17 @@ fn shards_with_another_protocol_are_not_described_as_raft() {
 
 #[test]
 fn promise_is_the_catalogs_only_if_options_change_no_guarantee() {
-    for info in catalog::stores() {
+    for info in catalog::built_in().stores() {
         assert_eq!(info.config().promise(), info.promise);
     }
     let of = |name, option, value| {
-        let mut config = catalog::find(name).expect("a store").config();
+        let mut config = catalog::built_in().find(name).expect("a store").config();
         config.set(option, value).expect("an option");
         config.promise()
     };
     let with_journal = "With these options: Linearizable, as long as no disk is lost. Durable, as long as no disk \
         is lost and no disk is damaged.";
     assert_eq!(of("local", "journal", "on"), with_journal);
-    assert_eq!(of("raft", "heartbeat", "50ms"), catalog::find("raft").expect("a store").promise);
+    assert_eq!(of("raft", "heartbeat", "50ms"), catalog::built_in().find("raft").expect("a store").promise);
     assert_eq!(of("raft", "reads", "local"), "With these options: Durable, as long as no disk is lost.");
 }

@@ -3,12 +3,12 @@ use kvs_process::store::{ClaimChange, ClusterConfig, Fault, Guarantee};
 use crate::catalog;
 
 fn of(name: &str) -> ClusterConfig {
-    catalog::find(name).expect("it is in the catalog").config()
+    catalog::built_in().find(name).expect("it is in the catalog").config()
 }
 
 #[test]
 fn equal_configs_have_no_differences() {
-    for store in catalog::stores() {
+    for store in catalog::built_in().stores() {
         assert_eq!(store.config().changes_of_claims(&store.config()), []);
     }
 }

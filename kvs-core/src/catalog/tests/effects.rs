@@ -3,12 +3,12 @@ use alloc::string::{String, ToString};
 use kvs_process::options::Condition;
 use kvs_process::store::{ClusterConfig, DistinctOptions};
 
-use crate::catalog::{self, options};
+use crate::catalog;
 
 /// Builds a store from a text such as `raft reads=lease`.
 fn store(text: &str) -> Result<ClusterConfig, String> {
     let mut words = text.split(' ');
-    let mut config = words.next().and_then(catalog::find).expect("a store").config();
+    let mut config = catalog::built_in().get(words.next().expect("a store")).config();
     let mut given = DistinctOptions::default();
     let result = words
         .filter_map(|word| word.split_once('='))
@@ -62,14 +62,15 @@ fn option_that_loses_its_effect_returns_to_its_default() {
 fn conditions_name_options_and_their_values() {
     fn is_known(condition: &Condition) -> bool {
         match *condition {
-            Condition::Is(name, text) | Condition::IsNot(name, text) => {
-                options().any(|option| option.name == name && option.kind.parse(text).is_some())
-            }
-            Condition::Has(name) => options().any(|option| option.name == name),
+            Condition::Is(name, text) | Condition::IsNot(name, text) => catalog::built_in()
+                .options()
+                .into_iter()
+                .any(|option| option.name == name && option.kind.parse(text).is_some()),
+            Condition::Has(name) => catalog::built_in().options().into_iter().any(|option| option.name == name),
             Condition::Any(conditions) => conditions.iter().all(is_known),
         }
     }
-    for option in options() {
+    for option in catalog::built_in().options() {
         assert!(option.only_with.iter().all(is_known), "{}", option.name);
     }
 }

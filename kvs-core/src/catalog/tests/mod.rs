@@ -6,30 +6,34 @@ mod effects;
 mod names;
 mod options;
 
+use kvs_process::store::{CatalogError, EncodedConfig, Store, StoreInfo};
+
 use super::*;
 
 #[test]
 fn every_store_is_found_by_its_names() {
-    for known in stores() {
-        assert_eq!(find(known.name), Some(known));
+    let catalog = built_in();
+    for known in catalog.stores() {
+        assert_eq!(catalog.find(known.name).as_ref(), Some(known));
         assert_eq!(known.config().name(), known.name);
         assert_eq!(known.config().validate(), Ok(()));
     }
-    assert_eq!(find("Paxos").map(|found| found.name), Some("linearizable"));
-    assert_eq!(find("rabia").map(|found| found.name), Some("smr"));
+    assert_eq!(catalog.get("Paxos").name, "linearizable");
+    assert_eq!(catalog.get("rabia").name, "smr");
 }
 
 #[test]
-fn a_list_needs_a_store_and_distinct_names() {
-    assert_eq!(install(Vec::new()), Err(InstallError::Empty));
-    let other = Store::new(kvs_process::store::StoreInfo::named("Gossip"), stores::local::store().config());
-    assert_eq!(install([built_in(), vec![other]].concat()), Err(InstallError::SameName("Gossip")));
+fn a_catalog_needs_a_store_and_distinct_names() {
+    assert_eq!(Catalog::new([]).err(), Some(CatalogError::Empty));
+    let other = Store::new(StoreInfo::named("Gossip"), stores::local::store().config());
+    assert_eq!(built_in().with([other]).err(), Some(CatalogError::SameName("Gossip")));
 }
 
 #[test]
 fn every_variant_of_a_store_survives_encoding() {
-    for store in stores().iter().flat_map(catalog::variants) {
-        let bytes = postcard::to_allocvec(&store).expect("plain data");
-        assert_eq!(postcard::from_bytes(&bytes), Ok(store));
+    let catalog = built_in();
+    for config in catalog.stores().iter().flat_map(Store::variants) {
+        let bytes = postcard::to_allocvec(&EncodedConfig::from(&config)).expect("plain data");
+        assert_eq!(catalog.decode(&postcard::from_bytes(&bytes).expect("our own bytes")), Some(config));
     }
 }

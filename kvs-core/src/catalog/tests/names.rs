@@ -5,7 +5,7 @@ use kvs_process::store::{GivenNames, Names};
 
 #[test]
 fn ids_are_replaced_only_where_they_name_a_node() {
-    let config = crate::catalog::get("replicated").config();
+    let config = crate::catalog::built_in().get("replicated").config();
     let names = Names::new(&config);
     let text = "n0 has request 1 of n3, session 2, but n2 lacks it: n9, in3, n, no “n1”";
     assert_eq!(names.replace_ids(text), "R1 has request 1 of C1, session 2, but R3 lacks it: n9, in3, n, no “R2”");
@@ -14,7 +14,7 @@ fn ids_are_replaced_only_where_they_name_a_node() {
 /// Returns the names on the page for a text such as `raft replicas=5`.
 fn on_page(text: &str) -> Names {
     let mut words = text.split(' ');
-    let mut config = crate::catalog::get(words.next().expect("a store")).with_plain_names().config();
+    let mut config = crate::catalog::built_in().get(words.next().expect("a store")).with_plain_names().config();
     for (option, value) in words.filter_map(|word| word.split_once('=')) {
         assert_eq!(config.set(option, value), Ok(()));
     }
@@ -49,7 +49,7 @@ fn looks_standard(word: &str) -> bool {
 
 #[test]
 fn every_store_has_plain_names_on_the_page() {
-    for store in crate::catalog::stores() {
+    for store in crate::catalog::built_in().stores() {
         let names = Names::new(&store.with_plain_names().page_config());
         let try_this = names.replace_standard(store.try_this);
         let mut words = names.iter().chain(try_this.split(|character: char| !character.is_alphanumeric()));
@@ -59,7 +59,7 @@ fn every_store_has_plain_names_on_the_page() {
 
 #[test]
 fn each_name_of_a_node_finds_it_whichever_is_shown() {
-    for names in [on_page("raft"), Names::new(&crate::catalog::get("raft").config())] {
+    for names in [on_page("raft"), Names::new(&crate::catalog::built_in().get("raft").config())] {
         assert_eq!(
             ["s2", "Tokyo", "Oslo", ""].map(|name| names.node(name)),
             [Some(NodeId(1)), Some(NodeId(1)), None, None]

@@ -8,7 +8,7 @@ use crate::catalog;
 
 #[test]
 fn option_values_round_trip() {
-    for store in catalog::stores() {
+    for store in catalog::built_in().stores() {
         let mut config = store.config();
         // Other stores can have another option with the same name.
         for (option, _) in store.config().options() {
@@ -42,7 +42,7 @@ fn some_values(option: &OptionSpec) -> Vec<String> {
 
 #[test]
 fn any_two_changes_round_trip_as_text() {
-    for store in catalog::stores() {
+    for store in catalog::built_in().stores() {
         let first = store.config();
         for (option, value) in
             first.options().flat_map(|(option, _)| some_values(option).into_iter().map(move |value| (option, value)))
@@ -70,7 +70,7 @@ fn order_of_settings_never_changes_the_store() {
         let of = |option| some_values(option).into_iter().map(move |value| (option, value));
         config.options().flat_map(|(option, _)| of(option)).collect()
     };
-    for info in catalog::stores() {
+    for info in catalog::built_in().stores() {
         let build = |settings: [(&str, &str); 2]| {
             let (mut config, mut given) = (info.config(), DistinctOptions::default());
             for (name, value) in settings {
@@ -94,7 +94,7 @@ fn order_of_settings_never_changes_the_store() {
 
 #[test]
 fn invalid_values_get_clear_errors() {
-    let mut config = catalog::get("replicated").config();
+    let mut config = catalog::built_in().get("replicated").config();
     let before = config.clone();
     let refusals = [
         ("replicas", "0", "`replicas` must be a number from 1 to 1000, not `0`"),

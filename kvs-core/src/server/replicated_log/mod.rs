@@ -16,10 +16,10 @@ use kvs_process::status::{ServerStatus, ServerValues, ShardStatus};
 use serde::Serialize;
 
 use self::mover::Mover;
-use super::notifier::Notifier;
 use super::{OUTDATED, REPEATED};
 use crate::consensus::{Agreement, Progress, ReplicaContext, Reply, Unasked};
 use crate::sharding::WRONG_SHARD;
+use crate::storage::smr::subscriptions::Notifier;
 use crate::storage::{Known, Machine};
 
 /// A server that executes requests in an agreed order. A crash loses everything but what the protocol keeps on disk.
@@ -82,8 +82,10 @@ impl<A: Agreement> Process for ReplicatedLog<A> {
 
     fn on_common_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
         match message {
-            Message::Subscription(message) => {
-                if let Some(store) = self.machine.state.get_mut() {
+            Message::Library(_) => {
+                if let Some(message) = message.to_library()
+                    && let Some(store) = self.machine.state.get_mut()
+                {
                     self.subscribers.on_message(from, message, store, cx);
                 }
             }

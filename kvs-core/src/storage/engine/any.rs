@@ -3,13 +3,13 @@ use alloc::vec::Vec;
 
 use kvs_process::data::Part;
 use kvs_process::model::Key;
-use kvs_process::store::component::engine::EngineOptions;
 use serde::Serialize;
 
 use super::{
     Batch, EmbeddedDbStorage, Files, FlatFileStorage, InMemoryStorage, Incarnation, KeyRange, Storage, StorageError,
     StorageFault, Version, Versioned,
 };
+use crate::storage::engine::EngineOptions;
 
 /// A user's type of storage engines.
 pub trait CustomEngine: Send + Sync {

@@ -18,12 +18,12 @@ use alloc::vec::Vec;
 use kvs_process::data::SortedMap;
 use kvs_process::disk::frame::{HEAD, LogEnd, UNREADABLE, frame, read_log, sealed, take_frame};
 use kvs_process::model::Key;
-use kvs_process::store::component::engine::EmbeddedDbOptions;
 use serde::{Deserialize, Serialize};
 
 use super::plan::{BatchEffect, Plan};
 use super::table::{MergedCursors, Table, TableWriter, damaged};
 use super::{Batch, Files, Generation, Incarnation, KeyRange, Storage, StorageError, StorageFault, Version, Versioned};
+use crate::storage::engine::EmbeddedDbOptions;
 
 /// The file that names the current log and tables.
 const MANIFEST: &str = "manifest";

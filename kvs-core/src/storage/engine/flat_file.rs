@@ -12,7 +12,6 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_process::model::Key;
-use kvs_process::store::component::engine::{FlatFileMode, FlatFileOptions, LineFormat};
 use serde::{Deserialize, Serialize};
 
 use super::plan::{BatchEffect, Plan};
@@ -20,6 +19,7 @@ use super::{
     Batch, Files, InMemoryStorage, Incarnation, KeyRange, Storage, StorageError, StorageFault, Version, Versioned,
     lines,
 };
+use crate::storage::engine::{FlatFileMode, FlatFileOptions, LineFormat};
 
 /// The file of a flat file store.
 pub const STORE: &str = "store.jsonl";

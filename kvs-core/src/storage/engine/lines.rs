@@ -15,12 +15,12 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_process::model::{Key, Value};
-use kvs_process::store::component::engine::LineFormat;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh64::xxh64;
 
 use super::plan::BatchEffect;
 use super::{Generation, Version, Versioned};
+use crate::storage::engine::LineFormat;
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]

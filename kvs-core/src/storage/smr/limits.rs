@@ -3,10 +3,10 @@
 
 use kvs_process::data::SortedSet;
 use kvs_process::model::{KVStoreError, Key, Value};
-use kvs_process::store::component::smr::{Eviction, KVStoreConfig};
 use kvs_process::time::Time;
 
 use super::state::{KVStoreState, ValueEntry};
+use crate::storage::smr::{Eviction, KVStoreConfig};
 
 /// The memory that an entry uses in addition to its key and value, in bytes.
 pub const ENTRY_OVERHEAD: u64 = 48;

@@ -6,8 +6,8 @@
 //! use is computed by a formula.
 //!
 //! ```
-//! use kvs_process::model::{Key, Value};
-//! use kvs_core::storage::smr::{Queued, BatchData, BatchOperation, BatchResult, KVStoreConfig, KVStoreSMR};
+//! use kvs_core::storage::smr::{KVStoreConfig, KVStoreSMR};
+//! use kvs_process::model::{BatchOperation, BatchResult, Key, Queued, Value};
 //! use kvs_process::time::{Span, Time};
 //!
 //! let mut store = KVStoreSMR::new_with_notifications(KVStoreConfig::default());
@@ -28,14 +28,17 @@
 
 mod limits;
 mod notifications;
+mod options;
 mod smr_impl;
 mod snapshot;
 mod state;
 mod store;
+pub mod subscriptions;
+mod value_type;
 
 pub use self::limits::{ENTRY_OVERHEAD, room};
 pub use self::notifications::NotificationBus;
-pub(super) use self::snapshot::Snapshot;
+pub use self::options::{Batches, Dates, Eviction, Expiry, KVStoreConfig, Touch};
 pub use self::snapshot::SnapshotError;
 pub use self::state::{KVStoreState, ValueEntry};
 pub use self::store::{KVStoreSMR, Metrics};

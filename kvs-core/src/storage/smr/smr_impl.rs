@@ -8,11 +8,11 @@ use kvs_process::model::{
     StateMachine, Value, VectorClock,
 };
 use kvs_process::random::Random;
-use kvs_process::store::component::smr::{Batches, Dates, Expiry, Touch};
 use kvs_process::time::Time;
 
 use super::snapshot::{self, Snapshot, SnapshotError};
 use super::store::KVStoreSMR;
+use crate::storage::smr::{Batches, Dates, Expiry, Touch};
 
 impl StateMachine for KVStoreSMR {
     type Command = KVSOperation;

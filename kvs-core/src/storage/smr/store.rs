@@ -7,13 +7,13 @@ use kvs_process::model::{
     BatchData, BatchOperation, BatchResult, Cause, ChangeNotification, ChangePosition, Commands, KVStoreError, Key,
     OperationOf, PublishedChange, Queued, SubscriptionId, Value,
 };
-use kvs_process::store::component::smr::{Dates, Eviction, Expiry, KVStoreConfig, Touch};
 use kvs_process::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 
 use super::limits::{self, Index, room};
 use super::notifications::NotificationBus;
 use super::state::{KVStoreState, ValueEntry};
+use crate::storage::smr::{Dates, Eviction, Expiry, KVStoreConfig, Touch};
 
 /// Counters of one replica. They are not part of the replicated state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

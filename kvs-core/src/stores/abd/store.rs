@@ -6,8 +6,8 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::Retries;
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Claim, ClusterConfig, Fault, Figure, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo,
-    StoreProtocol, Survives, check,
+    Claim, ClusterConfig, Fault, Figure, Guarantee, OptionError, Part, Replication, Role, Store, StoreInfo,
+    StoreProtocol, Survives, Vocabulary, check,
 };
 use strum::VariantNames;
 
@@ -24,6 +24,7 @@ const INFO: StoreInfo = StoreInfo {
     try_this: "Cut R1 off from R2 and R3. Put a value at R2, then read it at R3: it is there. A read at R1 gets no \
                reply. Heal the links: R1 asks the others again.",
     letter: 'R',
+    opening: include_str!("opening.kvs"),
     ..StoreInfo::named("abd")
 };
 
@@ -63,17 +64,25 @@ impl StoreProtocol for Options {
         Some(Survives::AllBut(read.max(write)))
     }
 
-    fn properties(&self) -> Properties {
-        Properties {
-            is_ordered: false,
-            may_have_leader: false,
-            moves_keys: false,
-            retries: if self.one_coordinator { Retries::ReadsAnywhere } else { Retries::Anywhere },
-            figure: Figure::Votes,
+    fn replication(&self) -> Replication {
+        Replication::Quorums { reacts_within: self.resend_after }
+    }
+
+    fn vocabulary(&self) -> Vocabulary {
+        Vocabulary {
             messages: super::message::KINDS,
             timers: Timer::VARIANTS,
-            ..Properties::of_log(self.resend_after)
+            figure: Figure::Votes,
+            ..Vocabulary::default()
         }
+    }
+
+    fn retries(&self) -> Retries {
+        if self.one_coordinator { Retries::ReadsAnywhere } else { Retries::Anywhere }
+    }
+
+    fn has_server_options(&self) -> bool {
+        true
     }
 
     fn quorums(&self, voters: u32) -> (u32, u32) {

@@ -9,7 +9,8 @@ use kvs_process::options::Options;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Claim, ClusterConfig, Fault, Figure, Guarantee, Part, Properties, Store, StoreInfo, StoreProtocol, Survives,
+    Claim, ClusterConfig, Fault, Figure, Guarantee, Membership, Part, Replication, Resharding, Store, StoreInfo,
+    StoreProtocol, Survives, Vocabulary,
 };
 
 use self::invariants::LocalInvariants;
@@ -24,6 +25,7 @@ const INFO: StoreInfo = StoreInfo {
     promise: "Linearizable: the store behaves like a single copy. A crash loses everything unless the journal is on.",
     try_this: "Put a value, crash the server, restart it and read. Then switch the journal on and do it again.",
     figure: Some(Figure::Disk),
+    opening: include_str!("opening.kvs"),
     ..StoreInfo::named("local")
 };
 
@@ -65,7 +67,19 @@ impl StoreProtocol for Unreplicated {
         Some(Survives::TransientFaults)
     }
 
-    fn properties(&self) -> Properties {
-        Properties { moves_keys: true, timers: &[DirectServer::SNAPSHOT_TIMER], ..Properties::of_shared_server() }
+    fn replication(&self) -> Replication {
+        Replication::None
+    }
+
+    fn membership(&self) -> Membership {
+        Membership { resharding: Resharding::Handoff, ..Membership::default() }
+    }
+
+    fn vocabulary(&self) -> Vocabulary {
+        Vocabulary { timers: &[DirectServer::SNAPSHOT_TIMER], ..Vocabulary::default() }
+    }
+
+    fn has_server_options(&self) -> bool {
+        true
     }
 }

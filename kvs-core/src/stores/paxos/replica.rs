@@ -219,7 +219,7 @@ impl Replica {
         if cx.rule(Rule::TableInSnapshot, true) {
             snapshot
         } else {
-            MachineSnapshot { state: snapshot.state, ..MachineSnapshot::default() }
+            MachineSnapshot { state: snapshot.state, origin: snapshot.origin, ..MachineSnapshot::default() }
         }
     }
 

@@ -5,7 +5,8 @@ use kvs_process::client::ClientOptions;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Claim, ClusterConfig, Figure, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol, Survives, check,
+    Claim, ClusterConfig, Commit, Figure, Membership, OptionError, Part, Replication, Resharding, Role, Store,
+    StoreInfo, StoreProtocol, Survives, Vocabulary, check,
 };
 use kvs_process::time::Span;
 use strum::VariantNames;
@@ -25,6 +26,7 @@ const INFO: StoreInfo = StoreInfo {
                request is lost or executed twice.",
     letter: 'R',
     page_options: &[("roles", "together")],
+    opening: include_str!("opening.kvs"),
     ..StoreInfo::named("linearizable")
 };
 
@@ -67,17 +69,31 @@ impl StoreProtocol for PaxosConfig {
         (self.backoff && keeps_a_snapshot).then_some(Survives::AnyMinority)
     }
 
-    fn properties(&self) -> Properties {
-        Properties {
-            reads: Some(self.reads),
+    fn replication(&self) -> Replication {
+        Replication::Log { reacts_within: self.longest_silence(), commit: Commit::Majority, reads: Some(self.reads) }
+    }
+
+    fn membership(&self) -> Membership {
+        Membership {
             nodes: Some(self.nodes()),
             nodes_without_copies: if self.roles == Roles::Together { 0 } else { self.nodes() - self.replicas },
-            damage_marks: &[super::LOST_VOTES, super::LOST_SNAPSHOT],
-            figure: Figure::Votes,
+            resharding: Resharding::Handoff,
+            ..Membership::default()
+        }
+    }
+
+    fn vocabulary(&self) -> Vocabulary {
+        Vocabulary {
             messages: super::message::KINDS,
             timers: Timer::VARIANTS,
-            ..Properties::of_log(self.longest_silence())
+            damage_marks: &[super::LOST_VOTES, super::LOST_SNAPSHOT],
+            figure: Figure::Votes,
+            ..Vocabulary::default()
         }
+    }
+
+    fn has_server_options(&self) -> bool {
+        true
     }
 
     fn role(&self, index: u32, _servers: u32) -> Role {

@@ -2,12 +2,14 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
 
+use kvs_process::client::Client;
+use kvs_process::model::OperationKind;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::invariant::{ClusterView, InvariantList};
 use kvs_process::store::{
-    Claim, ClusterConfig, Fault, Guarantee, OptionError, Part, Properties, Role, Store, StoreInfo, StoreProtocol,
-    Survives, check,
+    Claim, ClusterConfig, Commit, Fault, Figure, Guarantee, Membership, OptionError, Part, Replication, Resharding,
+    Role, Store, StoreInfo, StoreProtocol, Survives, Vocabulary, check,
 };
 use strum::VariantNames;
 
@@ -24,6 +26,7 @@ const INFO: StoreInfo = StoreInfo {
               over. If every server with the latest data has crashed, the data is lost and the store stops.",
     try_this: "Crash S1: S2 takes over, S3 becomes its backup, and waiting clients get their replies. Then crash S2 \
                and S3 at once: the store stops.",
+    opening: include_str!("opening.kvs"),
     ..StoreInfo::named("primary-backup")
 };
 
@@ -47,7 +50,7 @@ impl StoreProtocol for Options {
         let replicas: Arc<[NodeId]> = servers.iter().copied().filter(|server| Some(*server) != service).collect();
         let replica = |me: &NodeId| {
             let mut replica = PrimaryBackup::new(options.clone(), replicas.clone(), service, *me);
-            replica.has_subscriptions = config.smr().is_some_and(|smr| smr.enable_notifications);
+            replica.has_subscriptions = config.takes(OperationKind::Subscribe);
             replicated_log(config, *me, servers, replica)
         };
         let service = service.map(|_| Server::new::<ViewService, _>(options.clone(), servers.clone()).without_values());
@@ -76,17 +79,35 @@ impl StoreProtocol for Options {
         Some(if self.views == Views::Service { Survives::AllBut(2) } else { Survives::TransientFaults })
     }
 
-    fn properties(&self) -> Properties {
-        Properties {
-            has_replies_from_others: self.passes_reads_on(),
+    fn replication(&self) -> Replication {
+        Replication::Log { reacts_within: self.patience(), commit: Commit::All, reads: None }
+    }
+
+    fn membership(&self) -> Membership {
+        Membership {
             nodes_without_copies: u32::from(self.views == Views::Service),
             takes_views: self.views == Views::External,
-            waits_for_all: true,
-            damage_marks: &[super::LOST_STATE],
+            resharding: Resharding::Handoff,
+            ..Membership::default()
+        }
+    }
+
+    fn vocabulary(&self) -> Vocabulary {
+        Vocabulary {
             messages: super::message::KINDS,
             timers: Timer::VARIANTS,
-            ..Properties::of_log(self.patience())
+            damage_marks: &[super::LOST_STATE],
+            figure: Figure::Logs,
+            ..Vocabulary::default()
         }
+    }
+
+    fn client(&self, _config: &ClusterConfig, _index: u32, plain: Client) -> Client {
+        if self.passes_reads_on() { plain.answered_by_others() } else { plain }
+    }
+
+    fn has_server_options(&self) -> bool {
+        true
     }
 
     fn role(&self, index: u32, servers: u32) -> Role {

@@ -3,17 +3,17 @@ use alloc::vec::Vec;
 
 use kvs_process::process::{NodeId, Server};
 use kvs_process::replication::ReadMode;
-use kvs_process::store::component::smr::KVStoreConfig;
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Claim, ClusterConfig, OptionError, Part, Properties, Role, StorageOptions, Store, StoreInfo, StoreProtocol,
-    Survives, check,
+    Claim, ClusterConfig, Commit, Figure, Membership, OptionError, Part, Replication, Resharding, Role, Store,
+    StoreInfo, StoreProtocol, Survives, Vocabulary, check,
 };
 use strum::VariantNames;
 
 use super::invariants::RabiaInvariants;
 use super::{Rabia, RabiaOptions, Timer};
 use crate::server::replicated_log;
+use crate::storage::smr::KVStoreConfig;
 use crate::stores::shared_invariants::add_log_invariants;
 
 const INFO: StoreInfo = StoreInfo {
@@ -26,13 +26,14 @@ const INFO: StoreInfo = StoreInfo {
     try_this: "Let three clients put at once: the proposals differ, the slot stays empty, and the replicas agree in \
                the next one. Then subscribe to changes, and put a value that expires.",
     letter: 'N',
+    opening: include_str!("opening.kvs"),
     ..StoreInfo::named("smr")
 };
 
 /// Returns the store with its default options.
 pub fn store() -> Store {
-    let storage = StorageOptions::Smr(KVStoreConfig::default());
-    Store::new(INFO, ClusterConfig { servers: 3, clients: 3, storage, ..ClusterConfig::new(RabiaOptions::default()) })
+    let rabia = ClusterConfig::new(RabiaOptions::default()).with_values(KVStoreConfig::default());
+    Store::new(INFO, ClusterConfig { servers: 3, clients: 3, ..rabia })
 }
 
 impl StoreProtocol for RabiaOptions {
@@ -59,14 +60,26 @@ impl StoreProtocol for RabiaOptions {
         Some(Survives::AnyMinority)
     }
 
-    fn properties(&self) -> Properties {
-        Properties {
-            reads: Some(self.reads),
-            damage_marks: &[super::SILENT],
+    fn replication(&self) -> Replication {
+        Replication::Log { reacts_within: self.resend_after, commit: Commit::Majority, reads: Some(self.reads) }
+    }
+
+    fn membership(&self) -> Membership {
+        Membership { resharding: Resharding::Handoff, ..Membership::default() }
+    }
+
+    fn vocabulary(&self) -> Vocabulary {
+        Vocabulary {
             messages: super::message::KINDS,
             timers: Timer::VARIANTS,
-            ..Properties::of_log(self.resend_after)
+            damage_marks: &[super::SILENT],
+            figure: Figure::Logs,
+            ..Vocabulary::default()
         }
+    }
+
+    fn has_server_options(&self) -> bool {
+        true
     }
 
     fn role(&self, _index: u32, _servers: u32) -> Role {

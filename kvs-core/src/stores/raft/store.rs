@@ -5,7 +5,8 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::invariant::{ConsensusInvariants, InvariantList};
 use kvs_process::store::{
-    Claim, ClusterConfig, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, Survives, check,
+    Claim, ClusterConfig, Commit, Figure, Membership, OptionError, Part, Replication, Resharding, Store, StoreInfo,
+    StoreProtocol, Survives, Vocabulary, check,
 };
 use strum::VariantNames;
 
@@ -22,6 +23,8 @@ const INFO: StoreInfo = StoreInfo {
               replies as long as a majority of servers is up and connected.",
     try_this: "Crash the leader and put a value: another server takes over. Then crash two of the three servers: \
                requests get no reply.",
+    is_recommended: true,
+    opening: include_str!("opening.kvs"),
     ..StoreInfo::named("raft")
 };
 
@@ -58,16 +61,35 @@ impl StoreProtocol for RaftOptions {
         Some(Survives::AnyMinority)
     }
 
-    fn properties(&self) -> Properties {
-        Properties {
+    fn replication(&self) -> Replication {
+        Replication::Log {
+            reacts_within: self.longest_election_timeout(),
+            commit: Commit::Majority,
             reads: Some(self.reads),
+        }
+    }
+
+    fn membership(&self) -> Membership {
+        Membership {
             spares: Some(self.spares),
             takes_views: self.spares > 0,
-            damage_marks: &[super::LOST_ENTRIES],
+            resharding: Resharding::Handoff,
+            ..Membership::default()
+        }
+    }
+
+    fn vocabulary(&self) -> Vocabulary {
+        Vocabulary {
             messages: super::message::KINDS,
             timers: Timer::VARIANTS,
-            ..Properties::of_log(self.longest_election_timeout())
+            damage_marks: &[super::LOST_ENTRIES],
+            figure: Figure::Logs,
+            ..Vocabulary::default()
         }
+    }
+
+    fn has_server_options(&self) -> bool {
+        true
     }
 
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {

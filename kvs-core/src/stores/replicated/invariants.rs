@@ -31,8 +31,8 @@ use kvs_process::disk::WriteNumber;
 use kvs_process::message::Message;
 use kvs_process::message::sharding::Message as ShardingMessage;
 use kvs_process::model::{
-    CausalVersion, Dependencies, Dot, HybridTimestamp, KVSOperation, KVSResponse, Key, Keyless, ReplicaId, Request,
-    RequestId, Response, Stored, Value, VectorClock, check_laws, is_at_most,
+    CausalVersion, Dependencies, Dot, HybridTimestamp, KVSOperation, KVSResponse, Key, ReplicaId, Request, RequestId,
+    Response, Stored, Value, VectorClock, check_laws, is_at_most,
 };
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::view::Shard;
@@ -45,7 +45,7 @@ use kvs_process::time::Time;
 
 use crate::crdt::{Causal, DeathCertificate, LastWriteWins, Siblings, certificate_of};
 use crate::gossip::{Certificates, Delivery, Dormant, EpidemicGossip, GossipConfig, Rumors};
-use crate::lattice::UpDownCounter;
+use crate::lattice::{SetUnion, UpDownCounter};
 use crate::server::DirectServer;
 use crate::sharding::Ownership;
 use crate::storage::LatticeKVSCore;
@@ -308,10 +308,10 @@ impl GossipInvariants {
     /// Whether a server has the result of a write, or a value that replaced it causally.
     fn has_seen(&self, request: &Request, server: &Server) -> bool {
         let Some(store) = lattice_of(server) else { return false };
-        if let KVSOperation::Keyless(Keyless::Add(value)) = &request.op {
+        if let Some((_, argument)) = request.op.as_update() {
             let stored = store.only_key().and_then(|key| store.get(&key));
-            // A counter shows only the sum.
-            return stored.is_some_and(|all| all.get::<UpDownCounter>().is_some() || all.values().contains(value));
+            // Only a set that grows shows each update.
+            return stored.is_some_and(|all| all.get::<SetUnion<Value>>().is_none_or(|set| set.0.contains(argument)));
         }
         let Some(stored) = request.op.written().and_then(|key| store.get(key)) else { return false };
         let has_replaced = match stored.get::<Siblings>() {

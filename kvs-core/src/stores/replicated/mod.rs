@@ -8,11 +8,11 @@ use alloc::vec::Vec;
 
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::RoutingOptions;
-use kvs_process::store::component::values::{Timestamps, Values};
+use kvs_process::store::component::server::Timestamps;
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Claim, ClusterConfig, Fault, Guarantee, Names, OptionError, Part, Properties, Role, StorageOptions, Store,
-    StoreInfo, StoreProtocol, Survives, check,
+    CausalityTracking, Claim, ClusterConfig, ConflictResolution, Fault, Guarantee, Membership, Names, OptionError,
+    Part, Replication, Resharding, Role, Store, StoreInfo, StoreProtocol, Survives, Vocabulary, check,
 };
 use kvs_process::time::Span;
 use strum::VariantNames;
@@ -21,6 +21,7 @@ use self::invariants::GossipInvariants;
 use self::site_invariants::SiteInvariants;
 use super::sharded::invariants::ShardingInvariants;
 use super::shared_invariants::ClientTableInvariants;
+use crate::crdt::CrdtType;
 use crate::gossip::{Delivery, GossipConfig, Timer};
 use crate::server::{checks_dependencies, direct_servers};
 
@@ -33,13 +34,15 @@ const INFO: StoreInfo = StoreInfo {
     try_this: "Cut the links of one replica, put a value on one side and read it on the other. Then heal the links and \
                watch.",
     letter: 'R',
+    is_default: true,
+    opening: include_str!("opening.kvs"),
     ..StoreInfo::named("replicated")
 };
 
 /// Returns the store with its default options.
 pub fn store() -> Store {
-    let storage = StorageOptions::Lattice(Values::MvRegister);
-    Store::new(INFO, ClusterConfig { servers: 3, storage, ..ClusterConfig::new(GossipConfig::default()) })
+    let gossip = ClusterConfig::new(GossipConfig::default()).with_values(CrdtType::named("mv-register"));
+    Store::new(INFO, ClusterConfig { servers: 3, ..gossip })
 }
 
 impl StoreProtocol for GossipConfig {
@@ -95,18 +98,30 @@ impl StoreProtocol for GossipConfig {
         })
     }
 
-    fn properties(&self) -> Properties {
-        Properties {
-            moves_keys: true,
-            forbids_resharding: self.delivery != Delivery::Eventual,
-            gossip_round: Some(self.slowest_round()),
-            tombstone_lifetime: self.certificates.is_limited().then(|| self.certificates.lifetime()),
+    fn replication(&self) -> Replication {
+        Replication::Gossip {
+            round: self.slowest_round(),
             delivers_causally: self.delivery == Delivery::Causal,
-            plain_marks: &[crate::gossip::COOLED, crate::gossip::DIFFERENCE_FOUND],
+            tombstone_lifetime: self.certificates.is_limited().then(|| self.certificates.lifetime()),
+        }
+    }
+
+    fn membership(&self) -> Membership {
+        let resharding = if self.delivery == Delivery::Eventual { Resharding::Handoff } else { Resharding::Forbidden };
+        Membership { resharding, ..Membership::default() }
+    }
+
+    fn vocabulary(&self) -> Vocabulary {
+        Vocabulary {
             messages: crate::gossip::KINDS,
             timers: Timer::VARIANTS,
-            ..Properties::of_shared_server()
+            plain_marks: &[crate::gossip::COOLED, crate::gossip::DIFFERENCE_FOUND],
+            ..Vocabulary::default()
         }
+    }
+
+    fn has_server_options(&self) -> bool {
+        true
     }
 
     fn role(&self, _index: u32, _servers: u32) -> Role {
@@ -131,7 +146,7 @@ impl StoreProtocol for GossipConfig {
         check(!is_causal, || {
             "certificates=limited needs delivery=eventual: causal delivery keeps every update".into()
         })?;
-        check(config.storage == StorageOptions::Lattice(Values::Lww), || {
+        check(has_timestamps(config), || {
             "certificates=limited needs values=lww: tombstones are compared by timestamp".into()
         })?;
         let (age, round) = (self.certificates.age, self.slowest_round());
@@ -149,24 +164,28 @@ impl GossipConfig {
     }
 }
 
+/// Whether the value with the later timestamp wins.
+fn has_timestamps(config: &ClusterConfig) -> bool {
+    config.conflict_resolution() == Some(ConflictResolution::Timestamp)
+}
+
 /// Whether wall clocks alone decide which of two values is newer.
 fn trusts_clocks(config: &ClusterConfig) -> bool {
-    let has_wall_clock_stamps =
-        config.storage == StorageOptions::Lattice(Values::Lww) && config.server.timestamps == Timestamps::WallClock;
+    let has_wall_clock_stamps = has_timestamps(config) && config.server.timestamps == Timestamps::WallClock;
     // With causal delivery, a replica has seen everything that its client has seen, and assigns a later timestamp.
-    has_wall_clock_stamps && !config.properties().delivers_causally
+    has_wall_clock_stamps && !config.replication().delivers_causally()
 }
 
 /// Returns the kind of causal consistency that the store has, if any.
 fn causal_guarantee(config: &ClusterConfig) -> Option<Guarantee> {
     // Updates of other shards are not delivered, so causal delivery works only without shards.
-    let delivers_all = config.properties().delivers_causally && config.sharding.is_none();
-    match config.storage {
-        StorageOptions::Lattice(Values::CausalWrapper) => Some(Guarantee::CausalConvergence),
-        StorageOptions::Lattice(Values::Lww) if delivers_all => Some(Guarantee::CausalConvergence),
+    let delivers_all = config.replication().delivers_causally() && config.sharding.is_none();
+    match config.causality_tracking() {
+        Some(CausalityTracking::Dependencies) => Some(Guarantee::CausalConvergence),
+        None if delivers_all && has_timestamps(config) => Some(Guarantee::CausalConvergence),
         // Siblings converge without an order of concurrent writes. A put survives each concurrent delete, and if two
         // clients each put one key and then delete the other's, no order explains that.
-        StorageOptions::Lattice(Values::MvRegister) if delivers_all => Some(Guarantee::CausalConsistency),
+        Some(CausalityTracking::Dots) if delivers_all => Some(Guarantee::CausalConsistency),
         _ => None,
     }
 }

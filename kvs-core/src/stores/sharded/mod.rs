@@ -12,6 +12,7 @@ const INFO: StoreInfo = StoreInfo {
               and new values. A crash loses the keys of that server.",
     try_this: "Put many keys and let a spare server join: about a quarter of the keys move. Then do the same with \
                “Hash modulo shards”: about three quarters move.",
+    opening: include_str!("opening.kvs"),
     ..StoreInfo::named("sharded")
 };
 

@@ -19,9 +19,9 @@ use kvs_process::store::invariant::{
 };
 
 use crate::server::ReplicatedLog;
-use crate::storage::transactions::Records;
 use crate::storage::{Group, Sessions};
 use crate::stores::shared_invariants::{Decided, LogProtocol};
+use crate::stores::transactions::records::Records;
 
 #[derive(Clone)]
 pub(in crate::stores) struct GroupInvariants {

@@ -20,6 +20,8 @@ const INFO: StoreInfo = StoreInfo {
               can mix old and new values.",
     try_this: "Put many keys and let shard D join: some keys of each shard move to it. Then crash two of the three \
                servers of one shard: only its keys are unavailable.",
+    is_recommended: true,
+    opening: include_str!("opening.kvs"),
     ..StoreInfo::named("sharded-raft")
 };
 

@@ -14,7 +14,7 @@ use core::ops::Range;
 pub(super) use client_table::ClientTableInvariants;
 use kvs_process::data::SortedMap;
 use kvs_process::disk::{CrashFate, Disk};
-use kvs_process::model::Key;
+use kvs_process::model::{Key, OperationKind};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::random::Odometer;
 use kvs_process::store::ClusterConfig;
@@ -29,6 +29,7 @@ use super::transactions::invariants::TransactionInvariants;
 use crate::server::{DirectServer, ReplicatedLog};
 use crate::sharding::Sharding;
 use crate::storage::Sessions;
+use crate::stores::transactions::TransactionOptions;
 
 /// The facts about a protocol that the invariants of all replicated logs need. Its options implement this trait.
 pub(super) trait LogProtocol: Send + Sync + 'static {
@@ -99,10 +100,10 @@ pub(super) fn add_log_invariants<P: LogProtocol + Clone, I: Invariant + 'static>
         list.add(ShardingInvariants::new(config, shards));
         list.add(GroupInvariants::new(shared(), config));
     }
-    if config.smr().is_some_and(|smr| smr.enable_notifications) {
+    if config.takes(OperationKind::Subscribe) {
         list.add(NoticeInvariants::default());
     }
-    if let Some(options) = config.transactions() {
+    if let Some(options) = config.values.downcast_ref::<TransactionOptions>() {
         list.add(TransactionInvariants::new(shared(), options.isolation));
     }
     for servers in config.groups() {

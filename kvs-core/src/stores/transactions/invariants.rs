@@ -20,13 +20,13 @@ use kvs_process::message::Message;
 use kvs_process::model::transaction::{Action, Answer, Mutation, ShardCommand, Timestamp, TransactionOp};
 use kvs_process::model::{KVSOperation, KVSResponse, Key, Request, RequestId, Response};
 use kvs_process::process::NodeId;
-use kvs_process::store::component::transactions::Isolation;
 use kvs_process::store::invariant::{
     Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
 };
 
-use crate::storage::transactions::Records;
 use crate::stores::shared_invariants::LogProtocol;
+use crate::stores::transactions::Isolation;
+use crate::stores::transactions::records::Records;
 
 #[derive(Clone, Default)]
 struct TransactionState {

@@ -21,11 +21,11 @@ use kvs_process::model::{
 };
 use kvs_process::process::{NodeId, Server};
 use kvs_process::status::StorageRef;
-use kvs_process::store::component::versioned::VersionedOptions;
 use kvs_process::store::invariant::{Checked, ClusterView, Facts, Invariant, WorldEvent, check, violated, violated_at};
 
-use crate::storage::versioned::KeyValueServer;
 use crate::stores::shared_invariants::{after_power_loss, shown};
+use crate::stores::versioned::VersionedOptions;
+use crate::stores::versioned::storage::KeyValueServer;
 
 type VersionMap = SortedMap<Key, Versioned>;
 

@@ -1,22 +1,36 @@
-//! A single server of versioned values, with conditional puts.
+//! A single server of versioned values, with conditional puts. Its clients have a library of their own, the [`clerk`].
 
+pub mod clerk;
 mod invariants;
+mod message;
+mod options;
+mod packet_loss;
 mod server;
+mod storage;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::client::{ClerkOptions, ClientOptions};
-use kvs_process::options::Options;
+use kvs_process::client::Client;
+use kvs_process::data;
+use kvs_process::message::PacketLoss;
+use kvs_process::model::{OperationKind, OperationKinds};
+use kvs_process::options::{OptionSpec, OptionValue, Options};
 use kvs_process::process::{NodeId, Server};
-use kvs_process::store::component::versioned::VersionedOptions;
+use kvs_process::random::Probability;
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Claim, ClusterConfig, Fault, Guarantee, Part, Properties, StorageOptions, Store, StoreInfo, StoreProtocol, Survives,
+    Claim, ClusterConfig, Fault, Guarantee, Part, Replication, Store, StoreInfo, StoreProtocol, Survives, Vocabulary,
 };
 
+use self::clerk::{Clerk, ClerkOptions};
 use self::invariants::VersionedInvariants;
+pub use self::message::ClerkMessage;
+pub use self::options::{Insert, Rule, VersionedOptions};
+pub use self::packet_loss::PacketLossWrapper;
 pub use self::server::{ANSWER_DROPPED, CHECKED, COPY_DROPPED, VersionedServer};
+pub use self::storage::KeyValueServer;
+use crate::storage::engine::CustomEngine;
 
 const INFO: StoreInfo = StoreInfo {
     title: "Versioned",
@@ -26,45 +40,69 @@ const INFO: StoreInfo = StoreInfo {
               unknown but final. A crash loses everything that isn't on disk.",
     try_this: "Put x as C1 and drop the reply. C1 retries and is told that the key exists. Did C1 create it, or \
                another client?",
+    opening: include_str!("opening.kvs"),
     ..StoreInfo::named("versioned")
 };
 
 /// Returns the store with its default options.
 pub fn store() -> Store {
-    let storage = StorageOptions::Versioned(VersionedOptions::default());
-    let client = ClientOptions { clerk: Some(ClerkOptions::default()), ..ClientOptions::default() };
-    Store::new(INFO, ClusterConfig { storage, client, ..ClusterConfig::new(ConditionalPuts) })
+    Store::new(INFO, ClusterConfig::new(ConditionalPuts::default()))
 }
 
-/// The protocol of a server of versioned values. Its options are those of its storage.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ConditionalPuts;
+/// The protocol of a server of versioned values and its clerks.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ConditionalPuts {
+    /// The options of the server.
+    pub server: VersionedOptions,
+    /// The options of the clerks.
+    pub clerk: ClerkOptions,
+    /// How likely individual clerks drop a request, from the first one on. The others follow `clerk`.
+    pub own_request_loss: Vec<Probability>,
+    /// A user's engine, in place of the one that the options name.
+    pub engine: Option<data::Part<dyn CustomEngine>>,
+}
 
-impl Options for ConditionalPuts {}
+impl Options for ConditionalPuts {
+    fn specs(&self) -> Vec<&'static OptionSpec> {
+        [self.server.specs(), self.server.engine.specs(), self.clerk.specs()].concat()
+    }
+
+    fn get(&self, option: &str) -> Option<OptionValue> {
+        self.server.get(option).or_else(|| self.server.engine.get(option)).or_else(|| self.clerk.get(option))
+    }
+
+    fn set(&mut self, option: &str, value: OptionValue) {
+        self.server.set(option, value);
+        self.server.engine.set(option, value);
+        self.clerk.set(option, value);
+    }
+}
 
 impl StoreProtocol for ConditionalPuts {
     fn part(&self) -> Part {
         Part::new("versions", "None")
     }
 
-    fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
-        let engine = config.custom.engine.as_deref().and_then(|engine| engine.downcast_ref()).cloned();
-        debug_assert_eq!(engine.is_some(), config.custom.engine.is_some(), "it must be a `Part<dyn CustomEngine>`");
-        let options = (config.versioned().copied().unwrap_or_default(), engine);
-        vec![Server::new::<VersionedServer, _>(Arc::new(options), servers.clone()); servers.len()]
+    fn build(&self, _config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
+        let options = Arc::new((self.server, self.engine.clone()));
+        vec![Server::new::<VersionedServer, _>(options, servers.clone()); servers.len()]
     }
 
-    fn claims(&self, config: &ClusterConfig) -> Vec<Claim> {
-        let is_durable = config.versioned().is_some_and(VersionedOptions::is_to_survive);
-        let ended_by: &[Fault] = if is_durable { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
+    fn client(&self, _config: &ClusterConfig, index: u32, plain: Client) -> Client {
+        let request_loss = self.own_request_loss.get(index as usize).copied().unwrap_or(self.clerk.request_loss);
+        plain.with_library(Clerk::new(ClerkOptions { request_loss, ..self.clerk.clone() }))
+    }
+
+    fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
+        let ended_by: &[Fault] =
+            if self.server.is_to_survive() { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
         let lost_by = [ended_by, &[Fault::DamagedDisk]].concat();
         vec![Claim::new(Guarantee::Linearizability, ended_by), Claim::new(Guarantee::Durability, &lost_by)]
     }
 
     fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
-        let Some(options) = config.versioned() else { return };
         for server in config.server_ids() {
-            list.add_for(server.0..server.0 + 1, VersionedInvariants::new(server, *options));
+            list.add_for(server.0..server.0 + 1, VersionedInvariants::new(server, self.server));
         }
     }
 
@@ -72,7 +110,23 @@ impl StoreProtocol for ConditionalPuts {
         Some(Survives::TransientFaults)
     }
 
-    fn properties(&self) -> Properties {
-        Properties { takes_deletes: false, timers: &["Insert"], ..Properties::of_shared_server() }
+    fn replication(&self) -> Replication {
+        Replication::None
+    }
+
+    fn operations(&self) -> OperationKinds {
+        OperationKinds::PUT_AND_GET.with(OperationKind::ConditionalPut)
+    }
+
+    fn vocabulary(&self) -> Vocabulary {
+        Vocabulary { timers: &["Insert"], ..Vocabulary::default() }
+    }
+
+    fn recovers_values(&self, _config: &ClusterConfig) -> bool {
+        self.server.is_to_survive()
+    }
+
+    fn packet_loss(&self) -> Option<PacketLoss> {
+        Some(PacketLoss { requests: self.clerk.request_loss, replies: self.server.reply_loss })
     }
 }

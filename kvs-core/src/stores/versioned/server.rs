@@ -3,19 +3,18 @@
 use alloc::collections::VecDeque;
 use alloc::sync::Arc;
 
-use kvs_process::client::PacketLossWrapper;
 use kvs_process::data::{Part, SortedMap};
-use kvs_process::message::{ClerkMessage, Label, Message};
+use kvs_process::message::{Label, Message};
 use kvs_process::model::{KVSOperation, KVSResponse, KVStoreError, Request, Response, Seen, Sender};
 use kvs_process::process::{Context, Inspect, Mark, NodeId, Process};
 use kvs_process::status::{ServerValues, StorageRef};
-use kvs_process::store::component::versioned::{Insert, Rule, VersionedOptions};
 use kvs_process::time::Span;
 use serde::Serialize;
 
 use crate::server::RECOVERED;
 use crate::storage::engine::CustomEngine;
-use crate::storage::versioned::KeyValueServer;
+use crate::stores::versioned::storage::KeyValueServer;
+use crate::stores::versioned::{ClerkMessage, Insert, PacketLossWrapper, Rule, VersionedOptions};
 
 /// The server has executed a request and dropped its own response.
 pub const ANSWER_DROPPED: Mark = Mark("executed, but the reply is dropped");
@@ -70,10 +69,10 @@ impl Process for VersionedServer {
     }
 
     fn on_common_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
-        match message {
-            Message::Clerk(ClerkMessage::Ask { request, attempt }) => self.serve(from, &request, attempt, cx),
-            Message::PacketLoss(loss) => self.options.reply_loss = loss.replies,
-            _ => {}
+        if let Message::PacketLoss(loss) = message {
+            self.options.reply_loss = loss.replies;
+        } else if let Some(ClerkMessage::Ask { request, attempt }) = message.to_library() {
+            self.serve(from, &request, attempt, cx);
         }
     }
 

@@ -23,7 +23,7 @@ const IN_FLIGHT_MAX: usize = 300;
 
 /// Whether a mark says nothing that the figure doesn't show.
 pub fn is_plain(config: &ClusterConfig, mark: Mark) -> bool {
-    [RETRIED, REDIRECTED].contains(&mark) || config.properties().plain_marks.contains(&mark)
+    [RETRIED, REDIRECTED].contains(&mark) || config.protocol.vocabulary().plain_marks.contains(&mark)
 }
 
 /// A client's operation.
@@ -166,7 +166,7 @@ impl<'a> Events<'a> {
         events.bars.retain(|bar| !run.hides(bar.operation.client()));
         let has_bar = |id| events.bars.iter().any(|bar| bar.operation.id == id);
         // The requests of a transaction have IDs of their own.
-        let is_orphan = |reply: &Arc<Response>| !has_bar(reply.id) && run.config.transactions().is_none();
+        let is_orphan = |reply: &Arc<Response>| !has_bar(reply.id) && !run.config.clients_run_transactions();
         events.flights.retain(|flight| !flight.message.as_response().is_some_and(is_orphan));
         if is_of_moves {
             events.flights.retain(|flight| flight.loss.is_none() && !flight.is_hidden(run));

@@ -3,13 +3,12 @@
 use kvs_process::process::NodeId;
 use kvs_process::status::Term;
 use kvs_sim::moves::Action;
-use kvs_sim::puzzle::{Offer, WaitingMessage};
 
 use super::events::Events;
 use super::{BAR, Diagram};
 use crate::colors::hue_of_term;
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, breadth, fitted};
-use crate::figure::count;
+use crate::figure::{Offer, WaitingMessage, count};
 use crate::geometry::{Area, Point, point};
 use crate::text::wrapped;
 

@@ -181,7 +181,7 @@ impl Diagram<'_> {
         changes: &[&ServerState],
     ) {
         let Events { flights, bars, marks, .. } = events;
-        if self.run.config.properties().waits_for_all && !self.run.view.is_file {
+        if self.run.config.replication().waits_for_all() && !self.run.view.is_file {
             for (index, arrow) in arrows.iter().rev() {
                 if let Some(words) = self.copies(&flights[*index], bars, changes) {
                     canvas.label("good strong", &words, &self.spots_beside(arrow));

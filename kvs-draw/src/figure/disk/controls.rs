@@ -2,10 +2,9 @@
 
 use kvs_process::process::NodeId;
 use kvs_sim::moves::Action;
-use kvs_sim::puzzle::Offer;
 
 use crate::figure::canvas::{Canvas, START, breadth};
-use crate::figure::{Axis, Controls, Moves, Run};
+use crate::figure::{Axis, Controls, Moves, Offer, Run};
 use crate::geometry::{Area, point};
 
 /// The heights of the buttons and of the slider, and the room around them.

@@ -5,6 +5,7 @@ mod cell;
 mod contents;
 mod controls;
 
+use kvs_process::model::OperationKind;
 use kvs_process::process::NodeId;
 use kvs_process::status::Lookup;
 use kvs_sim::TraceEvent;
@@ -73,7 +74,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> (f64, Option<Axis>) {
     let upper = figure.panel(canvas, HEAD, &memory);
     canvas.rounded("outline muted", upper, PADDING);
     // The values of an engine need not all be in its memory.
-    let place = if run.config.versioned().is_some() { "engine" } else { "memory" };
+    let place = if run.config.takes(OperationKind::ConditionalPut) { "engine" } else { "memory" };
     figure.rows(canvas, upper, &format!("{}'s {place}", run.name(node)), &memory);
     if crashed.is_some() {
         crash(canvas, upper, if run.world.is_up(node) { "restarted after a crash" } else { "no power" });

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use core::fmt;
 use core::ops::Range;
 
-use kvs_process::model::KeyValue;
+use kvs_process::model::{KeyValue, OperationKind, OperationKinds};
 use kvs_process::options::{OptionSpec, OptionValue, Options};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::RoutingOptions;
@@ -14,7 +14,8 @@ use kvs_process::store::invariant::{
     Checked, ClusterView, ConsensusInvariants, Facts, Invariant, InvariantList, violated,
 };
 use kvs_process::store::{
-    Claim, ClusterConfig, Fault, Guarantee, OptionError, Part, Properties, Store, StoreInfo, StoreProtocol, Survives,
+    AnyProtocol, Claim, ClusterConfig, Fault, Guarantee, OptionError, Part, Store, StoreInfo, StoreProtocol, Survives,
+    Testability,
 };
 use serde::Deserialize;
 
@@ -65,7 +66,7 @@ pub(in crate::store) fn compose(
         "round-robin" => RoutingOptions::RoundRobin,
         _ => RoutingOptions::Sticky,
     };
-    let store = Store::new(info, ClusterConfig::without_retries(protocol).routed(routing));
+    let store = Store::new(info, ClusterConfig::without_retries(AnyProtocol::new(protocol)).routed(routing));
     let mut store = store.with_options(&options).map_err(|why| at.error(why))?;
     store.custom.fixed_options = options.into_iter().map(|(name, _)| name).collect();
     Ok(store)
@@ -118,15 +119,24 @@ impl StoreProtocol for Protocol {
         }
     }
 
-    fn properties(&self) -> Properties {
-        Properties {
-            takes_cas: self.stated.takes_cas,
-            takes_deletes: self.stated.takes_deletes,
-            takes_concurrent_requests: self.stated.takes_concurrent_requests,
+    fn operations(&self) -> OperationKinds {
+        let stated = [
+            (OperationKind::PutAndGet, !self.stated.lacks_clients),
+            (OperationKind::Delete, self.stated.takes_deletes),
+            (OperationKind::CompareAndSet, self.stated.takes_cas),
+        ];
+        stated
+            .into_iter()
+            .filter(|(_, is_taken)| *is_taken)
+            .fold(OperationKinds::NONE, |kinds, (kind, _)| kinds.with(kind))
+    }
+
+    fn testability(&self) -> Testability {
+        Testability {
+            has_invariants: self.stated.has_invariant || self.stated.has_conditions,
             tolerates_early_timers: self.stated.tolerates_early_timers,
-            lacks_clients: self.stated.lacks_clients,
-            lacks_invariants: !self.stated.has_invariant && !self.stated.has_conditions,
-            ..Properties::of_process()
+            takes_concurrent_requests: self.stated.takes_concurrent_requests,
+            ..Testability::UNSTATED
         }
     }
 

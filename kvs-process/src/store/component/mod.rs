@@ -1,14 +1,8 @@
-//! The options of the components that several stores share.
+//! The options of the components that several stores share: the built-in servers, and shards.
 //!
-//! A [`ClusterConfig`](crate::store::ClusterConfig) holds them as plain data, so that recordings can encode them and
-//! checks can read them. The components themselves are in `kvs-core`. The options of a protocol are not here: they
-//! implement [`StoreProtocol`](crate::store::StoreProtocol).
+//! The components themselves are in `kvs-core`. The options of a protocol or of a type of values are not here: they
+//! implement [`StoreProtocol`](super::StoreProtocol) or [`ValueType`](super::ValueType).
 
-pub mod engine;
 pub mod group;
 pub mod server;
 pub mod sharding;
-pub mod smr;
-pub mod transactions;
-pub mod values;
-pub mod versioned;

@@ -1,6 +1,5 @@
 //! The options of the built-in servers.
 
-use super::values::Timestamps;
 use crate::mark::Mark;
 use crate::options::{CLUSTER, Condition, LIMITS, Limits, Needs, RuleSet, SAFETY, choices, options, rules};
 
@@ -17,7 +16,7 @@ options! {
     /// How a server handles retries, crashes and replicated values.
     pub struct ServerOptions {
         /// On: a server answers a repeated request from memory. Off: it executes the request again.
-        #[option(SAFETY.named("dedupe", "Deduplicate requests").needs(Needs::Unversioned))]
+        #[option(SAFETY.named("dedupe", "Deduplicate requests").needs(Needs::SharedServer))]
         pub dedupe: bool = true,
         /// On: a server writes each operation to disk. Off: a server that crashes loses all its data.
         #[option(SAFETY.named("journal", "Journal").needs(Needs::Journal))]
@@ -36,7 +35,7 @@ options! {
         pub pipeline: Pipeline = Pipeline::Sequential,
         /// Hybrid logical clock: a write is always later than what its client has seen. Wall clock: a replica with a
         /// slow clock can lose acknowledged writes.
-        #[option(CLUSTER.named("timestamps", "Timestamps").needs(Needs::LastWriteWins))]
+        #[option(CLUSTER.named("timestamps", "Timestamps").needs(Needs::Timestamps))]
         pub timestamps: Timestamps = Timestamps::Hybrid,
         /// The safety rules.
         #[options(RuleSet<ServerRule>)]
@@ -57,7 +56,7 @@ rules! {
         /// On: a write replaces the client's earlier write. Off: it replaces only what the client has read, so its
         /// own earlier writes can stay, even after a deletion.
         OwnWrites = ("own-writes", "Replace own writes", "let a write replace only what its client had read")
-            .needs(Needs::Siblings),
+            .needs(Needs::Dots),
         /// On: a read waits until the replica has everything that the client has seen. Off: a client that changes
         /// sites can read older data than before.
         WaitForCauses =
@@ -100,5 +99,15 @@ choices! {
         Store = ("store", "The store"),
         /// A second store that is never read. Not safe: reads don't see replicated values.
         SecondStore = ("second-store", "A second store"),
+    }
+}
+
+choices! {
+    /// The source of the timestamps of values of which the last write wins.
+    pub enum Timestamps {
+        /// A hybrid logical clock: a write gets a later timestamp than all that its client or its replica has seen.
+        Hybrid = ("hybrid", "Hybrid logical clock"),
+        /// The replica's wall clock. If that clock is slow, a write loses to the older value that it should replace.
+        WallClock = ("wall-clock", "Wall clock"),
     }
 }

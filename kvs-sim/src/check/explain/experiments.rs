@@ -207,7 +207,7 @@ impl<'a> Lab<'a> {
 
     /// Whether an operation has another outcome in a replay.
     fn differs(&self, run: &Rerun, index: usize) -> bool {
-        let has_timestamps = self.config().transactions().is_some();
+        let has_timestamps = self.config().clients_run_transactions();
         !is_same_outcome(self.outcome_in(&self.record.run, index), self.outcome_in(run, index), has_timestamps)
     }
 

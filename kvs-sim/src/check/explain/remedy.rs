@@ -8,7 +8,7 @@ use alloc::string::ToString;
 use alloc::vec::Vec;
 
 use kvs_process::options::{Kind, OptionSpec, OptionValue};
-use kvs_process::store::{ClaimChange, ClusterConfig, CustomParts, Guarantee, catalog};
+use kvs_process::store::{ClaimChange, ClusterConfig, CustomParts, Guarantee, Store};
 
 use super::experiments::{Lab, SEEDS};
 use super::{Change, Ending, Experiment, Remedy, claim};
@@ -141,12 +141,13 @@ fn attempt(lab: &mut Lab<'_>, changed: &ClusterConfig, skipped: &[usize]) -> Opt
     first
 }
 
-/// Returns a store with Raft that has the same nodes, links, disks and load, so that each fault hits the same node.
+/// Returns a recommended store that has the same nodes, links, disks and load, so that each fault hits the same node.
 fn counterpart(config: &ClusterConfig) -> Option<ClusterConfig> {
-    let name = if config.sharding.is_some() { "sharded-raft" } else { "raft" };
+    let mut recommended = config.store.as_ref()?.recommended().iter().map(Store::config);
+    let defaults = recommended.find(|other| other.sharding.is_some() == config.sharding.is_some())?;
     let ClusterConfig { clients, links, disks, load, .. } = *config;
     let names = config.names.clone();
-    let mut other = ClusterConfig { clients, links, disks, load, names, ..catalog::find(name)?.config() };
+    let mut other = ClusterConfig { clients, links, disks, load, names, ..defaults };
     for size in ["shards", "spares", "replicas"] {
         if let Some(value) = config.option(size).filter(|_| other.option(size).is_some()) {
             other.set(size, &value.to_string()).ok()?;
@@ -177,8 +178,8 @@ fn with_option(config: &ClusterConfig, option: &OptionSpec, value: OptionValue) 
 
 /// Whether all parts of a store are those of the catalog, so that its options say what it does.
 fn is_built_in(config: &ClusterConfig) -> bool {
-    let CustomParts { values, machine, engine, router, specification, .. } = &config.custom;
-    specification.is_none() && values.is_none() && machine.is_none() && engine.is_none() && router.is_none()
+    let CustomParts { has_own_storage, router, specification, .. } = &config.custom;
+    !has_own_storage && specification.is_none() && router.is_none()
 }
 
 /// Returns the values of an option that are worth a try: all of them, but of a number only the smallest ones.

@@ -6,7 +6,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
-use kvs_process::message::{ClerkMessage, Message};
+use kvs_process::message::Message;
 use kvs_process::model::{KVSOperation, Outcome, RequestId, Response};
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::{
@@ -173,16 +173,11 @@ impl Observer for Invariants {
                 }
             }
             // A lost answer was still given.
-            WorldEvent::Sent {
-                from,
-                message: Message::Response(response) | Message::Clerk(ClerkMessage::Answer { response, .. }),
-                ..
+            WorldEvent::Sent { from, message, .. } | WorldEvent::Lost { from, message, .. } => {
+                if let Some(response) = message.as_response() {
+                    self.on_response(from, response);
+                }
             }
-            | WorldEvent::Lost {
-                from,
-                message: Message::Response(response) | Message::Clerk(ClerkMessage::Answer { response, .. }),
-                ..
-            } => self.on_response(from, response),
             _ => {}
         }
     }

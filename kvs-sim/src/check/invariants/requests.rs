@@ -16,7 +16,7 @@ use kvs_process::model::{
 };
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::{Checked, Facts, Invariant, WorldEvent, check, violated};
-use kvs_process::store::{ClusterConfig, Guarantee, StorageOptions};
+use kvs_process::store::{ClusterConfig, Guarantee};
 
 #[derive(Clone, Default)]
 pub(super) struct RequestInvariants {
@@ -57,10 +57,10 @@ impl Invariant for RequestInvariants {
 
 impl RequestInvariants {
     pub(super) fn new(config: &ClusterConfig) -> Self {
-        let has_registers = config.storage != StorageOptions::Core
-            || config.claims().iter().any(|claim| claim.guarantee != Guarantee::Convergence);
+        let has_registers =
+            !config.has_plain_values() || config.claims().iter().any(|claim| claim.guarantee != Guarantee::Convergence);
         // A value of a user decides for itself what a put means, and what a read returns.
-        let has_registers = has_registers && config.custom.values.is_none();
+        let has_registers = has_registers && !config.has_custom_crdt();
         Self { has_transactions: config.has_transactions(), has_registers, ..Self::default() }
     }
 
@@ -87,7 +87,7 @@ fn is_answer(op: &KVSOperation, result: &KVSResponse) -> bool {
     match op {
         // Servers that run transactions give these answers.
         Op::Transaction(op) if op.is_boundary() => result.is_confirmation() || result.refusal().is_some(),
-        Op::Put(..) | Op::PutFor(..) | Op::Cas(..) | Op::Keyless(Keyless::Add(_)) => {
+        Op::Put(..) | Op::PutFor(..) | Op::Cas(..) | Op::Keyless(Keyless::Update { .. }) => {
             matches!(result, Answer::PutOk | Answer::Refused(_))
         }
         Op::PutIf(..) => matches!(result, Answer::PutAt(_) | Answer::Refused(_)),

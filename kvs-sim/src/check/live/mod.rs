@@ -16,10 +16,8 @@ use kvs_check::model::{Access, Modification, Observed, StoreOp};
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::message::Message;
 use kvs_process::model::{BatchOperation, ClientId, KVSOperation, Key, Outcome, Request, RequestId, Value, Workload};
-use kvs_process::store::component::smr::Eviction;
-use kvs_process::store::component::values::Values;
 use kvs_process::store::invariant::WorldEvent;
-use kvs_process::store::{ClusterConfig, Guarantee, Names, StorageOptions};
+use kvs_process::store::{ClusterConfig, ConflictResolution, Guarantee, Names};
 use kvs_process::time::Time;
 
 use super::anomaly::{Anomaly, AnomalyKind};
@@ -63,12 +61,11 @@ pub struct LiveCheck {
 impl LiveCheck {
     /// Starts watching a run of this store from its beginning.
     pub fn new(config: &ClusterConfig) -> Self {
-        let values = [Values::CausalWrapper, Values::JoinedClock].map(StorageOptions::Lattice);
         Self {
             claims: config.claims().iter().map(|claim| claim.guarantee).collect(),
-            evicts: config.smr().is_some_and(|smr| smr.eviction != Eviction::None),
-            has_custom_values: config.custom.values.is_some(),
-            is_ordered_by_causes: values.contains(&config.storage),
+            evicts: config.values.evicts(),
+            has_custom_values: config.has_custom_crdt(),
+            is_ordered_by_causes: config.conflict_resolution() == Some(ConflictResolution::LogicalOrder),
             calls: 0,
             open_operations: SortedMap::new(),
             keys: SortedMap::new(),
@@ -367,8 +364,7 @@ mod tests {
         for text in
             ["zoo local\ntraffic every 20ms keys 3\nrun 100s", "zoo replicated\ntraffic every 20ms keys 3\nrun 60s"]
         {
-            kvs_core::catalog::default_to_built_in();
-            let schedule = Schedule::parse(text).expect("a schedule");
+            let schedule = Schedule::parse(text, &kvs_core::catalog::built_in()).expect("a schedule");
             let mut live = LiveCheck::new(&schedule.config);
             let outcome = schedule.run(&mut live);
             assert!(outcome.history.operations().len() > 1_000, "{text}");

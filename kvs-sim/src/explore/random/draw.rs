@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use kvs_process::client::Client;
 use kvs_process::message::{Call, OpenTraffic, PacketLoss, Watch as Subscription};
 use kvs_process::model::transaction::TransactionOp;
-use kvs_process::model::{BatchOperation, KVSOperation, Key, Value, Version, numbered_key};
+use kvs_process::model::{BatchOperation, KVSOperation, Key, OperationKind, Value, Version, numbered_key};
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Probability, Purpose, Stream};
 use kvs_process::store::{Claim, Fault, Guarantee, LinkOptions};
@@ -90,7 +90,7 @@ impl RandomRun<'_> {
     /// Draws the operation of a client.
     pub fn draw_operation(&mut self) -> Option<KVSOperation> {
         let RequestMix { keys, reads_percent, deletes_percent, .. } = self.workload;
-        if self.hunt.config.properties().lacks_clients {
+        if !self.hunt.config.has_clients() {
             return None;
         }
         if let Some(request) = self.custom_request() {
@@ -111,12 +111,12 @@ impl RandomRun<'_> {
         let key = numbered_key(self.random.below(keys.max(1)) + 1);
         let is_sharded = self.hunt.config.sharding.is_some()
             && !self.hunt.config.has_fixed_shards()
-            && self.hunt.config.transactions().is_none();
+            && !self.hunt.config.clients_run_transactions();
         if is_sharded && self.random.one_in(8) {
             let all = (1..=keys.clamp(1, 8)).filter_map(|number| Key::new(&format!("k{number}")).ok());
             return Some(if self.random.one_in(2) { KVSOperation::MGet(all.collect()) } else { KVSOperation::GetAll });
         }
-        if self.hunt.config.smr().is_some() && self.random.one_in(3) {
+        if self.hunt.config.takes(OperationKind::Command) && self.random.one_in(3) {
             return self.draw_command(key);
         }
         if self.random.percent(reads_percent) {
@@ -126,12 +126,12 @@ impl RandomRun<'_> {
             return Some(KVSOperation::Delete(key));
         }
         let value = self.new_value()?;
-        if self.hunt.config.has_cas() && self.random.one_in(2) {
+        if self.hunt.config.takes(OperationKind::CompareAndSet) && self.random.one_in(2) {
             // Mostly the value that the key has.
             let last = written_value(self.values.saturating_sub(1))?;
             return Some(KVSOperation::Cas(key, last, value));
         }
-        if self.hunt.config.versioned().is_some() && self.random.one_in(3) {
+        if self.hunt.config.takes(OperationKind::ConditionalPut) && self.random.one_in(3) {
             // A conditional put with a guessed version, without a read before it.
             return Some(KVSOperation::PutIf(key, value, Version::new(u64::from(self.random.below(4)))));
         }
@@ -207,12 +207,12 @@ impl RandomRun<'_> {
             let joins = self.random.one_in(2);
             return self.draw_view(server, joins);
         }
-        if self.hunt.config.smr().is_some_and(|smr| smr.enable_notifications) && self.random.one_in(16) {
+        if self.hunt.config.takes(OperationKind::Subscribe) && self.random.one_in(16) {
             let prefix = Key::new(self.random.pick(&["", "k", "k1"], "")).ok()?;
             let watch = Subscription { server, prefix, is_on: !self.random.one_in(4) };
             return Some(Input::Watch { client, watch: watch.into() });
         }
-        let loses_packets = self.allowed.contains(Fault::Loss) && self.hunt.config.packet_loss().is_some();
+        let loses_packets = self.allowed.contains(Fault::Loss) && self.hunt.config.protocol.packet_loss().is_some();
         if has.contains(Fault::BadLinks) && loses_packets && self.random.one_in(16) {
             let [requests, replies] = [(); 2].map(|()| Probability::from_percent(self.random.pick(&[0, 10, 50], 0)));
             return Some(Input::PacketLoss(PacketLoss { requests, replies }));
@@ -258,7 +258,7 @@ impl RandomRun<'_> {
             }
             13 if has.contains(Fault::Skew) || has.contains(Fault::Drift) => {
                 // Transactions can take their timestamps from the clocks of clients.
-                let has_transactions = self.hunt.config.transactions().is_some();
+                let has_transactions = self.hunt.config.clients_run_transactions();
                 let server = if has_transactions { client } else { server };
                 let drawn = self.random.below(400_000);
                 if has.contains(Fault::Drift) && (drawn % 2 == 1 || !has.contains(Fault::Skew)) {
@@ -284,7 +284,7 @@ impl RandomRun<'_> {
     pub(super) fn draw_early_timer(&mut self, server: NodeId) -> Option<Input> {
         let timers = self.runner.world().timers(server);
         let mut names: Vec<_> = timers.iter().map(|(timer, _)| timer.name()).collect();
-        let declared = self.hunt.config.properties().timers;
+        let declared = self.hunt.config.protocol.vocabulary().timers;
         names.sort_by_key(|name| declared.iter().position(|known| known == name));
         let count = u32::try_from(names.len()).unwrap_or(u32::MAX);
         let timer = names.get(self.random.below(count) as usize)?.as_ref().into();
@@ -304,7 +304,7 @@ impl RandomRun<'_> {
 
     /// Makes a server slower or faster, or changes how many requests arrive.
     fn draw_load(&mut self, server: NodeId) -> Input {
-        let may_flood = self.hunt.may_have_traffic() && self.hunt.config.properties().takes_concurrent_requests;
+        let may_flood = self.hunt.may_have_traffic() && self.hunt.config.testability().takes_concurrent_requests;
         if self.random.one_in(2) || !may_flood {
             return Input::Slow {
                 node: server,

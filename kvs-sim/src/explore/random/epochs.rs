@@ -112,7 +112,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
         const UNANSWERED_COMMANDS_MAX: usize = 3;
         let is_command = |operation: &&Operation| matches!(operation.op(), KVSOperation::Custom(_));
         let is_hard = !self.shows_terms
-            && self.run.hunt.config.custom.values.is_none()
+            && !self.run.hunt.config.has_custom_crdt()
             && self.run.unanswered().filter(is_command).count() >= UNANSWERED_COMMANDS_MAX;
         is_hard || self.run.runner().history().operations().len() >= self.run.workload.moves as usize
     }

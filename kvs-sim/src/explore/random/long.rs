@@ -19,7 +19,7 @@ const KEYS: u32 = 8;
 /// Runs the fault phase. Servers restart only near its end: a restart could empty what the run is meant to fill.
 pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     let usual = run.workload.moves.saturating_mul(REQUESTS_PER_MOVE).min(REQUESTS_MAX);
-    let requests = u64::from(usual) / run.hunt.config.properties().step_cost();
+    let requests = u64::from(usual) / run.hunt.config.testability().step_cost;
     send(run, requests / 10, KEYS)?;
     send(run, requests - requests / 10, KEYS / 2)?;
     read_all_keys(run)?;

@@ -20,7 +20,7 @@ mod varied;
 use alloc::vec::Vec;
 
 use kvs_process::message::Traffic;
-use kvs_process::model::numbered_key;
+use kvs_process::model::{OperationKind, numbered_key};
 use kvs_process::options::OptionSpec;
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Fault, Faults, Guarantee};
@@ -95,7 +95,7 @@ impl Hunt {
     pub fn new(config: ClusterConfig) -> Self {
         let mut faults = Faults::INJECTABLE;
         // Without gossip, no guarantee survives a lost disk.
-        if !config.properties().gossips() {
+        if !config.replication().gossips() {
             faults = faults.without(&[Fault::Wipe]);
         }
         if !config.has_views() {
@@ -106,15 +106,14 @@ impl Hunt {
         if config.disks.finds_damage {
             faults = faults.without(&[Fault::FlippedBit, Fault::DamagedFile]);
         }
-        let properties = config.properties();
-        if !properties.tolerates_early_timers {
+        if !config.testability().tolerates_early_timers {
             faults = faults.without(&[Fault::EarlyTimer]);
         }
         // Only a user's router knows which servers a request may go to.
-        if config.custom.router.is_some() || properties.lacks_clients {
+        if config.custom.router.is_some() || !config.has_clients() {
             faults = faults.without(&[Fault::Roaming]);
         }
-        let deletes_percent = if properties.takes_deletes { 25 } else { 0 };
+        let deletes_percent = if config.takes(OperationKind::Delete) { 25 } else { 0 };
         let workload = RequestMix { keys: keys_for(&config), deletes_percent, ..RequestMix::default() };
         Self {
             config,
@@ -153,12 +152,15 @@ impl Hunt {
     /// Returns the guarantees of a store that a search can be told to break.
     pub fn goals(config: &ClusterConfig) -> impl Iterator<Item = Guarantee> + '_ {
         let can_be_found = move |guarantee: Guarantee| match guarantee {
-            _ if config.properties().lacks_clients => false,
+            _ if !config.has_clients() => false,
             _ if let Some(specification) = &config.custom.specification => guarantee == specification.guarantee,
             // It needs reads of several keys, which only sharded stores get.
             Guarantee::SnapshotReads => config.sharding.is_some(),
             // Versions are only checked for linearizability. If it is broken, what it implies is undecided.
-            _ => config.versioned().is_none() || !Guarantee::Linearizability.implied().contains(&guarantee),
+            _ => {
+                !config.takes(OperationKind::ConditionalPut)
+                    || !Guarantee::Linearizability.implied().contains(&guarantee)
+            }
         };
         Guarantee::ALL.into_iter().filter(move |guarantee| can_judge(*guarantee, config) && can_be_found(*guarantee))
     }
@@ -199,7 +201,7 @@ impl Hunt {
 
     /// Whether clients can send random puts and gets by themselves.
     fn may_have_traffic(&self) -> bool {
-        self.config.custom.specification.is_none() && !self.config.properties().lacks_clients
+        self.config.custom.specification.is_none() && self.config.has_clients()
     }
 
     fn simulate(
@@ -232,7 +234,7 @@ fn draw_faults(hunt: &Hunt, allowed: Faults, random: &mut Random, own: &mut Rand
     keep_one_in(4, &[Fault::Wipe], random);
     keep_one_in(4, &[Fault::FlippedBit], own);
     // With gossip, such a run takes three times as long, and no server has a timeout to miss.
-    keep_one_in(if hunt.config.properties().gossips() { 16 } else { 4 }, &[Fault::Overload], own);
+    keep_one_in(if hunt.config.replication().gossips() { 16 } else { 4 }, &[Fault::Overload], own);
     keep_one_in(2, &[Fault::CutLink], random);
     keep_one_in(3, &[Fault::Pause], random);
     keep_one_in(3, &[Fault::Skew, Fault::Drift], random);

@@ -81,7 +81,7 @@ impl RandomRun<'_> {
         }
         let links = reliable_links(&self.hunt.config);
         self.act(Input::LinksEverywhere(links))?;
-        if let Some(usual) = self.hunt.config.packet_loss().filter(|_| self.has.contains(Fault::BadLinks)) {
+        if let Some(usual) = self.hunt.config.protocol.packet_loss().filter(|_| self.has.contains(Fault::BadLinks)) {
             self.act(Input::PacketLoss(usual))?;
         }
         for release in releases(self.runner.world()) {
@@ -133,7 +133,7 @@ impl RandomRun<'_> {
         self.let_pass(RECOVERY - quiet.min(RECOVERY))?;
         let may_roam = must_converge || (self.hunt.faults.contains(Fault::Roaming) && config.sharding.is_none());
         let routes: Vec<(NodeId, Option<NodeId>)> = match self.clients.first() {
-            _ if config.properties().lacks_clients => Vec::new(),
+            _ if !config.has_clients() => Vec::new(),
             Some(client) if may_roam => config.asked_ids().map(|server| (*client, Some(server))).collect(),
             _ => self.clients.iter().map(|client| (*client, None)).collect(),
         };
@@ -155,7 +155,7 @@ impl RandomRun<'_> {
     /// Sends a request, in a transaction if the servers need one, and waits for its end.
     pub(super) fn call(&mut self, client: NodeId, op: KVSOperation, to: Option<NodeId>) -> Result<(), Violation> {
         let mut ops = vec![op];
-        if self.hunt.config.properties().takes_transactions {
+        if self.hunt.config.servers_run_transactions() {
             ops.insert(0, KVSOperation::Transaction(TransactionOp::Begin));
             ops.push(KVSOperation::Transaction(TransactionOp::Commit));
         }
@@ -208,7 +208,7 @@ impl RandomRun<'_> {
         let (config, servers) = (&self.hunt.config, &self.servers);
         // The store must work with the current members, too: servers that were removed must not disrupt them. So half
         // of the runs keep the view.
-        let has_members = config.properties().spares.is_some() && !config.has_groups();
+        let has_members = config.membership().spares.is_some() && !config.has_groups();
         if !config.has_views() || (has_members && self.random.one_in(2)) {
             return Ok(());
         }

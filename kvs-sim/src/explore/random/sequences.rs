@@ -25,11 +25,11 @@ impl RandomRun<'_> {
                 return Some([Input::Crash(node), damage, Input::Restart(node)].into());
             }
         }
-        if self.hunt.config.transactions().is_some() && self.random.one_in(12) {
+        if self.hunt.config.clients_run_transactions() && self.random.one_in(12) {
             return self.draw_transaction([false, true]);
         }
         // Such servers refuse the requests outside of transactions, so fewer single ones are of use.
-        if self.hunt.config.properties().takes_transactions && self.random.one_in(3) {
+        if self.hunt.config.servers_run_transactions() && self.random.one_in(3) {
             let writes = self.random.pick(&[[false, true], [false, false], [true, true]], [false, true]);
             return self.draw_transaction(writes);
         }

@@ -9,6 +9,7 @@ mod site;
 mod trial;
 mod victims;
 
+use kvs_process::model::OperationKind;
 use kvs_process::store::{ClusterConfig, Survives};
 
 use self::trial::{End, Trial};
@@ -42,7 +43,7 @@ pub fn has_long_timeouts(config: &ClusterConfig) -> bool {
     const AGREEMENT: u64 = 4;
     // Rabia agrees on one request after the other. If that takes longer than clients wait, it only ever executes
     // requests that have timed out.
-    let requests = if config.smr().is_some() { u64::from(config.clients) } else { 1 };
+    let requests = if config.takes(OperationKind::Command) { u64::from(config.clients) } else { 1 };
     let client = &config.client;
     let timeout = client.retry_after.saturating_mul(u64::from(client.retries) + 1);
     timeout >= config.links.latency_max.saturating_mul(ELECTION + AGREEMENT * requests)
@@ -60,7 +61,7 @@ pub(super) fn shrink(counterexample: &Counterexample, may_go_on: &mut dyn FnMut(
     /// The most events of all attempts. They take a few seconds.
     const BUDGET: u64 = 1_000_000;
     let mut shrinker = Shrinker::new(counterexample.recording.clone(), counterexample.at);
-    let (mut events, step_cost) = (0, counterexample.recording.config.properties().step_cost());
+    let (mut events, step_cost) = (0, counterexample.recording.config.testability().step_cost);
     while !shrinker.is_done() && events * step_cost < BUDGET {
         shrinker.attempt(&mut |recording, _| {
             let Some((runner, victims)) = replay_inputs(recording) else {
@@ -87,7 +88,7 @@ pub(super) fn shrink(counterexample: &Counterexample, may_go_on: &mut dyn FnMut(
 /// Returns what a store survives, if a trial can hold it to that.
 fn promise(config: &ClusterConfig) -> Result<Survives, &'static str> {
     let survives = config.protocol.survives(config).ok_or("the store doesn't say what it survives")?;
-    if config.properties().lacks_clients || has_long_timeouts(config) {
+    if !config.has_clients() || has_long_timeouts(config) {
         Ok(survives)
     } else {
         Err("clients give up too soon for this latency")

@@ -119,7 +119,7 @@ impl Trial {
             return Err(End::Undecided);
         }
         let has_conditions = self.await_conditions()?;
-        if !self.runner.config().properties().lacks_clients {
+        if self.runner.config().has_clients() {
             return self.demand_service();
         }
         if has_conditions { Ok(()) } else { Err(End::Undecided) }
@@ -241,7 +241,8 @@ impl Trial {
         let config = self.runner.config();
         // A client that has seen a write waits for it, even if a crash has erased it everywhere.
         let is_causal = config.claims().iter().any(|claim| claim.guarantee == Guarantee::CausalConsistency);
-        let waits_for_causes = config.properties().delivers_causally || (config.properties().gossips() && is_causal);
+        let waits_for_causes =
+            config.replication().delivers_causally() || (config.replication().gossips() && is_causal);
         let may_lack_cause = waits_for_causes && !config.server.journal && self.runner.world().crashes() > 0;
         (may_lack_cause && self.victims.site.is_none())
             || faults.any(|fault| matches!(fault, Fault::Wipe | Fault::FlippedBit | Fault::DamagedFile))

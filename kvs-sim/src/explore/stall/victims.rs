@@ -131,10 +131,11 @@ fn losses(survives: Survives, peers: &[NodeId], runner: &Runner) -> usize {
 
 /// Returns the view that an administrator has to announce, if the store waits for one.
 fn missing_view(runner: &Runner) -> Option<Input> {
-    let (store, properties) = (runner.config(), runner.config().properties());
-    if properties.takes_views && properties.spares.is_none() {
+    let config = runner.config();
+    let membership = config.membership();
+    if membership.takes_views && membership.spares.is_none() {
         // Only a new view lets a server back in that has crashed.
-        return runner.sim().change_of_members(&store.server_ids().collect::<Vec<_>>(), true).ok();
+        return runner.sim().change_of_members(&config.server_ids().collect::<Vec<_>>(), true).ok();
     }
     // A server that no other one contacts would never learn of a view that it wasn't told.
     let last = runner.inputs().iter().rfind(|(_, input)| matches!(input, Input::View { .. }));

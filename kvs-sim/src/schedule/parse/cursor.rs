@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 use kvs_process::model::{Key, Value};
 use kvs_process::options::parse_span;
 use kvs_process::process::NodeId;
-use kvs_process::store::{ClusterConfig, DistinctOptions, Names, catalog};
+use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, Names};
 use kvs_process::time::Span;
 
 use super::super::Schedule;
@@ -92,13 +92,13 @@ impl Cursor<'_> {
 
     // ---- Header
 
-    pub(super) fn zoo(&mut self) -> Parsed<ClusterConfig> {
+    pub(super) fn zoo(&mut self, catalog: &Catalog) -> Parsed<ClusterConfig> {
         let store = match self.peek() {
-            Some(Token::Word(name) | Token::Quoted(name)) => catalog::find(name),
+            Some(Token::Word(name) | Token::Quoted(name)) => catalog.find(name),
             _ => None,
         };
         let Some(store) = store else {
-            let known = catalog::stores().iter().map(|store| store.name).collect::<Vec<_>>().join(", ");
+            let known = catalog.stores().iter().map(|store| store.name).collect::<Vec<_>>().join(", ");
             return self.expected(format!("a store ({known})"));
         };
         self.index += 1;

@@ -10,19 +10,27 @@ mod statements;
 
 use alloc::string::String;
 
-use kvs_process::store::{ClusterConfig, Names, OptionError, Store, catalog};
+use kvs_process::store::{Catalog, ClusterConfig, Names, OptionError};
 
 use self::cursor::Cursor;
 use super::tokens::{Token, tokens};
 use super::{Control, Front, Line, ParseError, ParseProblem, Schedule, Statement};
 use crate::{Fate, Input, ManualNetwork};
 
-/// Parses a schedule. With `store`, names belong to that one, and the `zoo` line changes nothing.
-pub(super) fn parse(text: &str, store: Option<ClusterConfig>) -> Result<Schedule, ParseError> {
-    let has_store = store.is_some();
-    let store = store.or_else(|| catalog::default_store().map(Store::config));
-    let store = store.ok_or(ParseError { line: 1, column: 1, problem: ParseProblem::NoStores })?;
-    let mut schedule = Schedule::new(store, 1);
+/// Where a schedule gets its store from.
+pub(super) enum StoreSource<'a> {
+    /// Its `zoo` line names one of these stores. Without that line, it is the default one.
+    Catalog(&'a Catalog),
+    /// It is this one, and the `zoo` line is skipped.
+    Given(&'a ClusterConfig),
+}
+
+pub(super) fn parse(text: &str, source: &StoreSource<'_>) -> Result<Schedule, ParseError> {
+    let config = match source {
+        StoreSource::Catalog(catalog) => catalog.default_store().config(),
+        StoreSource::Given(config) => (*config).clone(),
+    };
+    let mut schedule = Schedule::new(config, 1);
     let mut front = Front::default();
     // The first part if there was a `fix` or an `instead`.
     let mut first = None::<Schedule>;
@@ -62,10 +70,10 @@ pub(super) fn parse(text: &str, store: Option<ClusterConfig>) -> Result<Schedule
                 if core::mem::replace(&mut has_zoo, true) {
                     return cursor.fail(ParseProblem::Twice(word.clone()));
                 }
-                cursor.index += 1;
-                let config = cursor.zoo()?;
-                cursor.end_of_line()?;
-                if !has_store {
+                if let StoreSource::Catalog(catalog) = source {
+                    cursor.index += 1;
+                    let config = cursor.zoo(catalog)?;
+                    cursor.end_of_line()?;
                     schedule.config = ClusterConfig { names: schedule.config.names, ..config };
                     names = Names::new(&schedule.config);
                 }
@@ -75,7 +83,7 @@ pub(super) fn parse(text: &str, store: Option<ClusterConfig>) -> Result<Schedule
                     return cursor.fail(ParseProblem::Twice(word.clone()));
                 }
                 cursor.index += 1;
-                schedule.config.names = cursor.given_names(has_store)?;
+                schedule.config.names = cursor.given_names(matches!(source, StoreSource::Given(_)))?;
                 names = Names::new(&schedule.config);
             }
             Some(Token::Word(word)) if is_head && word == "seed" => {

@@ -14,7 +14,7 @@ use super::super::Statement;
 use super::super::tokens::Token;
 use super::cursor::{Cursor, Parsed};
 
-/// The first words of all operations.
+/// The first words of the operations that all schedules know. An object can have more.
 pub(super) const OPERATIONS: [&str; 18] = [
     "put", "get", "delete", "exists", "mget", "getall", "keys", "size", "clear", "batch", "cas", "add", "read",
     "begin", "commit", "abort", "transfer", "txn",
@@ -45,12 +45,12 @@ impl Cursor<'_> {
             "clear" => KVSOperation::Clear,
             "batch" => self.batch()?,
             "cas" => self.cas()?,
-            "add" => KVSOperation::Keyless(Keyless::Add(self.value()?)),
             "read" => KVSOperation::Keyless(Keyless::Read),
             "begin" => KVSOperation::Transaction(TransactionOp::Begin),
             "commit" => KVSOperation::Transaction(TransactionOp::Commit),
             "abort" => KVSOperation::Transaction(TransactionOp::Abort),
-            _ => KVSOperation::Delete(self.key()?),
+            "delete" => KVSOperation::Delete(self.key()?),
+            _ => KVSOperation::Keyless(Keyless::update(verb, self.value()?)),
         };
         let to = if self.take_sign("->") { Some(self.server()?) } else { None };
         let expect = if self.take_word("expect") { Some(self.expected_outcome()?) } else { None };

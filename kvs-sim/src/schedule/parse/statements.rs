@@ -5,13 +5,14 @@ use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use kvs_process::client::ClientTimer;
 use kvs_process::disk::FileDamage;
-use kvs_process::message::{OpenTraffic, Traffic, Watch};
+use kvs_process::message::{Message, OpenTraffic, Traffic, Watch, sharding};
 use kvs_process::model::Key;
 use kvs_process::options::{Kind, OptionValue, Options, parse_span};
 use kvs_process::process::NodeId;
 use kvs_process::routing::view::{Shard, ShardName};
-use kvs_process::store::{DistinctOptions, LinkOptions, catalog};
+use kvs_process::store::{DistinctOptions, LinkOptions, Replication};
 use kvs_process::time::{Span, Time};
 
 use super::super::tokens::{Token, fate};
@@ -44,7 +45,8 @@ impl Cursor<'_> {
         let first_client = NodeId(self.schedule.config.servers);
         let client = if is_prefixed { self.client_prefix()? } else { first_client };
         let Some(word) = self.word().map(str::to_owned) else { return self.expected_statement() };
-        let is_operation = OPERATIONS.contains(&word.as_str());
+        let is_operation =
+            OPERATIONS.contains(&word.as_str()) || self.schedule.config.workload().update(&word).is_some();
         let is_watch = matches!(word.as_str(), "subscribe" | "unsubscribe");
         if is_prefixed && !is_operation && !is_watch {
             return self.expected(format!("an operation: {}", OPERATIONS.join(", ")));
@@ -258,7 +260,7 @@ impl Cursor<'_> {
     /// Parses `R1 -500ms` or `R1 110%`.
     pub(super) fn clock(&mut self) -> Parsed<Statement> {
         // Transactions can take their timestamps from the clocks of clients.
-        let has_transactions = self.schedule.config.transactions().is_some();
+        let has_transactions = self.schedule.config.clients_run_transactions();
         let node = if has_transactions { self.node()? } else { self.server()? };
         self.meaning("an offset, such as +500ms or -2s, or a speed from 1% to 10000%", |word| {
             if let Some(percent) = word.strip_suffix('%') {
@@ -319,7 +321,8 @@ impl Cursor<'_> {
     }
 
     pub(super) fn timer(&mut self) -> Parsed<Arc<str>> {
-        let known = catalog::timer_names();
+        let mut known = [ClientTimer::NAMES, sharding::Timer::NAMES].concat();
+        known.extend(self.schedule.config.own_timer_names());
         let expected = format!("a timer ({})", timer_names(&self.schedule.config).join(", "));
         let has_others = self.has_unlisted_kinds();
         self.meaning(&expected, |word| {
@@ -330,15 +333,16 @@ impl Cursor<'_> {
 
     /// Whether the protocol doesn't list its messages and timers, so that any word but a node can name one.
     fn has_unlisted_kinds(&self) -> bool {
-        let properties = self.schedule.config.properties();
-        properties.messages.is_empty() && !properties.has_server_options
+        let config = &self.schedule.config;
+        config.replication() == Replication::Unknown && config.protocol.vocabulary().messages.is_empty()
     }
 
     /// Returns the kind of message that a word names.
     pub(super) fn kind_of(&self, word: &str) -> Option<Arc<str>> {
         let is_unlisted =
             self.has_unlisted_kinds() && self.names.node(word).is_none() && !PATTERN_WORDS.contains(&word);
-        let known = catalog::message_kinds().into_iter().find(|kind| kind.eq_ignore_ascii_case(word));
+        let kinds = Message::common_kinds().iter().chain(self.schedule.config.own_message_kinds());
+        let known = kinds.map(|kind| kind.name).find(|kind| kind.eq_ignore_ascii_case(word));
         known.or(is_unlisted.then_some(word)).map(Arc::from)
     }
 

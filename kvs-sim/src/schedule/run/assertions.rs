@@ -213,7 +213,7 @@ pub(super) fn agrees(world: &World, config: &ClusterConfig) -> bool {
     let servers = up.filter_map(|node| Some((node, world.node(node).as_server()?)));
     let mut first_of: SortedMap<Option<&ShardName>, StorageRef<'_>> = SortedMap::new();
     let (mut epochs, mut terms) = (SortedSet::new(), SortedMap::new());
-    let waits_for_all = config.properties().waits_for_all;
+    let waits_for_all = config.replication().waits_for_all();
     for (node, server) in servers {
         let status = server.status();
         if status.role == Some(ServerRole::Idle) {

@@ -418,7 +418,7 @@ impl<'a> Interpreter<'a> {
         }
         let config = self.runner.config();
         if let Some(kind) = pattern.kind.as_deref()
-            && !config.properties().messages.is_empty()
+            && !config.protocol.vocabulary().messages.is_empty()
             && !message_kinds(config).iter().any(|known| known.name == kind)
         {
             return Err(Problem::NoSuchKind { kind: kind.into(), known: kind_names(config) });

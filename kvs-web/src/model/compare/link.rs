@@ -6,15 +6,14 @@
 
 use std::fmt::Write;
 
-use kvs_core::catalog;
+use kvs_lesson::share;
 use kvs_process::options::{Kind, OptionSpec, OptionValue, parse_span};
-use kvs_process::store::{ClusterConfig, DistinctOptions, OptionError, Store};
+use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, OptionError, Store};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::explore::{FaultScenario, ScenarioRun};
 
 use super::lanes::ASIDE;
-use crate::model::share;
 
 /// The beginning of these links.
 const NAME: &str = "compare";
@@ -63,27 +62,26 @@ pub struct ComparisonLink {
     pub at: Time,
 }
 
-impl Default for ComparisonLink {
-    fn default() -> Self {
-        let usual = ["replicated", "primary-backup", "raft"].into_iter().filter_map(catalog::find);
-        let mut stores: Vec<_> = usual.map(Store::page_config).collect();
-        if stores.len() < Self::STORES_MIN {
-            stores = catalog::stores().iter().cycle().take(Self::STORES_MIN).map(Store::page_config).collect();
-        }
-        Self { scenario: FaultScenario::default(), seed: 1, stores, at: Time::ZERO }
-    }
-}
-
 impl ComparisonLink {
     /// Minimum number of stores.
     pub const STORES_MIN: usize = 2;
     /// Maximum number of stores.
     pub const STORES_MAX: usize = 6;
 
+    /// Returns a comparison of three well-known stores under the default scenario.
+    pub fn usual(catalog: &Catalog) -> Self {
+        let usual = ["replicated", "primary-backup", "raft"].into_iter().filter_map(|name| catalog.find(name));
+        let mut stores: Vec<_> = usual.map(|store| store.page_config()).collect();
+        if stores.len() < Self::STORES_MIN {
+            stores = catalog.stores().iter().cycle().take(Self::STORES_MIN).map(Store::page_config).collect();
+        }
+        Self { scenario: FaultScenario::default(), seed: 1, stores, at: Time::ZERO }
+    }
+
     /// Returns a comparison of a store with two others under the default scenario. If the store has too many servers,
     /// returns the default comparison without it.
-    pub fn with(config: &ClusterConfig) -> Self {
-        let mut link = Self::default();
+    pub fn with(config: &ClusterConfig, catalog: &Catalog) -> Self {
+        let mut link = Self::usual(catalog);
         if config.servers <= SERVERS_MAX {
             link.stores.retain(|other| other.name() != config.name());
             link.stores.insert(0, config.clone());
@@ -116,13 +114,13 @@ impl ComparisonLink {
         text
     }
 
-    /// Parses an address fragment, which may come from anywhere. Missing parts are as in [`ComparisonLink::default`].
-    pub fn decode(fragment: &str) -> Result<Self, ComparisonError> {
+    /// Parses an address fragment, which may come from anywhere. Missing parts are as in [`ComparisonLink::usual`].
+    pub fn decode(fragment: &str, catalog: &Catalog) -> Result<Self, ComparisonError> {
         if fragment.len() > share::LENGTH_MAX {
             return Err(ComparisonError::TooLong);
         }
         let short = |text: &str| text.chars().take(30).collect::<String>();
-        let mut link = Self { stores: Vec::new(), ..Self::default() };
+        let mut link = Self { stores: Vec::new(), ..Self::usual(catalog) };
         // Each store has options of its own.
         let (mut of_link, mut of_stores) = (DistinctOptions::default(), Vec::new());
         let rest = fragment.split_once('?').map_or("", |(_, rest)| rest);
@@ -143,7 +141,7 @@ impl ComparisonLink {
                 "seed" => link.seed = value.parse().map_err(|_| bad())?,
                 "at" => link.at = parse_span(&value).map(|span| Time::ZERO + span).ok_or_else(bad)?,
                 "store" => {
-                    let info = catalog::find(&value).ok_or_else(|| ComparisonError::UnknownStore(short(&value)))?;
+                    let info = catalog.find(&value).ok_or_else(|| ComparisonError::UnknownStore(short(&value)))?;
                     link.stores.push(info.page_config());
                 }
                 option => link.stores.last_mut().ok_or_else(bad)?.set(option, &value)?,
@@ -151,7 +149,7 @@ impl ComparisonLink {
         }
         of_stores.iter().zip(&link.stores).try_for_each(|(given, store)| given.check_effects(store))?;
         if link.stores.is_empty() {
-            link.stores = Self::default().stores;
+            link.stores = Self::usual(catalog).stores;
         }
         if !(Self::STORES_MIN..=Self::STORES_MAX).contains(&link.stores.len()) {
             return Err(ComparisonError::Stores(link.stores.len()));

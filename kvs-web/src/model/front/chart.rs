@@ -22,7 +22,6 @@ pub fn cell_of(store: &Store) -> Option<(&'static str, bool)> {
 
 #[cfg(test)]
 mod tests {
-    use kvs_core::catalog;
     use kvs_sim::explore::FaultScenario;
     use kvs_sim::explore::survey::trial;
 
@@ -30,7 +29,7 @@ mod tests {
 
     #[test]
     fn every_store_is_in_the_column_that_a_run_with_a_partition_shows() {
-        for store in catalog::stores() {
+        for store in kvs_core::catalog::built_in().stores() {
             let (row, serves_both_sides) = cell_of(store).unwrap_or_else(|| panic!("{} has no cell", store.name));
             let sides = trial(&store.page_config(), FaultScenario::Cut, 1).served;
             let was_served = sides.iter().all(|side| side.per_mille() >= Some(900));

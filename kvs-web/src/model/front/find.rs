@@ -1,7 +1,6 @@
 //! Finds stores and guarantees. The book has a search of its own.
 
-use kvs_core::catalog::stores;
-use kvs_process::store::Guarantee;
+use kvs_process::store::{Catalog, Guarantee};
 
 const FOUND_MAX: usize = 9;
 
@@ -18,8 +17,8 @@ pub struct Findable {
 }
 
 /// Returns everything that can be found.
-pub fn entries() -> Vec<Findable> {
-    let stores = stores().iter().map(|store| Findable {
+pub fn entries(catalog: &Catalog) -> Vec<Findable> {
+    let stores = catalog.stores().iter().map(|store| Findable {
         kind: "Store",
         title: store.title.into(),
         about: store.summary.into(),
@@ -56,10 +55,11 @@ pub fn find<'a>(entries: &'a [Findable], query: &str) -> Vec<&'a Findable> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::model::test_library;
 
     #[test]
     fn finds_stores_and_guarantees() {
-        let entries = entries();
+        let entries = entries(test_library().catalog());
         let first = |query: &str| find(&entries, query).first().map(|entry| (entry.kind, entry.title.as_str()));
         assert_eq!(first("raft"), Some(("Store", "Raft")));
         assert_eq!(first("LINEARIZABLE"), Some(("Guarantee", "Linearizable")));

@@ -10,9 +10,10 @@ use kvs_draw::stage::to_bare_svg;
 
 use super::{CHAPTERS, HEADLINE, LINKS, dare};
 use crate::model::guide::GuidedPlayer;
+use crate::model::test_library;
 
 fn first_page() -> String {
-    let mut run = GuidedPlayer::of(&dare());
+    let mut run = GuidedPlayer::of(&dare(test_library()), test_library().catalog());
     let _changes = run.arrive([]).expect("it begins");
     let caption = run.scene.as_ref().and_then(|scene| scene.head().caption).expect("a caption");
     let picture = to_bare_svg(&run.player, &run.direction(), 780.0, 348.0).replace("><", ">\n<");

@@ -5,7 +5,8 @@ pub mod find;
 #[cfg(test)]
 mod first_page;
 
-use kvs_core::catalog;
+use kvs_lesson::library::Library;
+use kvs_process::store::Catalog;
 
 use crate::model::embed::Start;
 
@@ -28,15 +29,15 @@ pub const DARE: &str = include_str!("../../../../book/src/scenes/dare.kvs");
 pub const FIRST_CHAPTER: &str = "book/one-server.html";
 
 /// Whether the catalog has the store of the dare.
-pub fn has_dare() -> bool {
-    catalog::find("replicated").is_some()
+pub fn has_dare(catalog: &Catalog) -> bool {
+    catalog.find("replicated").is_some()
 }
 
 /// Returns the start of the dare.
-pub fn dare() -> Start {
-    let start = Start::parse([("schedule", DARE)]);
+pub fn dare(library: &Library) -> Start {
+    let start = Start::parse([("schedule", DARE)], library);
     debug_assert!(start.is_ok(), "{start:?}");
-    start.unwrap_or_default()
+    start.unwrap_or_else(|_| Start::of_default_store(library.catalog()))
 }
 
 #[cfg(test)]

@@ -2,17 +2,17 @@
 
 use kvs_check::{Budget, Undecided, Verdict};
 use kvs_draw::player::Player;
+use kvs_lesson::share;
+use kvs_lesson::share::ShareError;
 use kvs_process::data::SortedSet;
-use kvs_process::store::{Claim, Fault, Guarantee};
+use kvs_process::store::{Catalog, Claim, Fault, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::check::{Judge, Run};
 use kvs_sim::world::Moment;
 use kvs_sim::{History, Recording, Runner, check};
 use serde::{Deserialize, Serialize};
 
-use super::Report;
-use crate::model::share;
-use crate::model::share::ShareError;
+use super::WorkerReport;
 
 /// The most operations judged; later ones are ignored. With more, judging takes seconds.
 pub const OPERATIONS_MAX: usize = 2_000;
@@ -172,15 +172,15 @@ impl Checker {
     }
 
     /// Executes a job. `last` is the checker of the previous job; it is reused if the run continues.
-    pub fn check(last: &mut Option<Self>, order: &Check) -> Report {
-        match Self::checked(last, order) {
-            Ok(checked) => Report::Checked(checked),
-            Err(error) => Report::Refused(error.to_string()),
+    pub fn check(last: &mut Option<Self>, order: &Check, catalog: &Catalog) -> WorkerReport {
+        match Self::checked(last, order, catalog) {
+            Ok(checked) => WorkerReport::Checked(checked),
+            Err(error) => WorkerReport::Refused(error.to_string()),
         }
     }
 
-    fn checked(last: &mut Option<Self>, order: &Check) -> Result<Checked, ShareError> {
-        let (recording, time) = share::decode(&order.run)?;
+    fn checked(last: &mut Option<Self>, order: &Check, catalog: &Catalog) -> Result<Checked, ShareError> {
+        let (recording, time) = share::decode(&order.run, catalog)?;
         let until = Moment { time, events: order.events };
         let goes_on =
             |checker: &mut Self| checker.runner.world().moment() <= until && checker.runner.follow(&recording);

@@ -1,12 +1,13 @@
 //! Explains an anomaly: finds its causes, and what prevents it.
 
 use kvs_draw::player::Player;
+use kvs_lesson::share;
+use kvs_process::store::Catalog;
 use kvs_sim::check::Anomaly;
 use serde::{Deserialize, Serialize};
 
-use super::Report;
+use super::WorkerReport;
 use crate::model::anomaly::Explained;
-use crate::model::share;
 
 /// A job: explain an anomaly of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,14 +25,14 @@ impl Explain {
     }
 
     /// Executes the job.
-    pub fn execute(&self) -> Report {
-        match share::decode(&self.run) {
+    pub fn execute(&self, catalog: &Catalog) -> WorkerReport {
+        match share::decode(&self.run, catalog) {
             Ok((recording, at)) => {
                 let mut player = Player::at(recording, at);
                 player.finish_seek();
-                Report::Explained(Box::new(Explained::new(&player, &self.anomaly)))
+                WorkerReport::Explained(Box::new(Explained::new(&player, &self.anomaly)))
             }
-            Err(error) => Report::Refused(error.to_string()),
+            Err(error) => WorkerReport::Refused(error.to_string()),
         }
     }
 }

@@ -1,11 +1,12 @@
 //! The job that measures load curves: how long replies of a store take at rising rates of requests.
 
+use kvs_lesson::share;
+use kvs_process::store::Catalog;
 use kvs_process::time::Span;
 use kvs_sim::explore::load_curve::{Capacity, LoadPoint, PERCENT, capacity, measure, with_service_times};
 use serde::{Deserialize, Serialize};
 
-use super::Report;
-use crate::model::share;
+use super::WorkerReport;
 
 /// Says how the limits are measured.
 pub const MEANING: &str = "The highest rate of requests that the servers can handle, and the server that is busy all \
@@ -57,18 +58,18 @@ impl CurvePoint {
 }
 
 /// Executes a job: measures the store of each link. Reports each curve as soon as it is known.
-pub fn load_curves(stores: &[String], report: &mut impl FnMut(Report)) {
+pub fn load_curves(stores: &[String], catalog: &Catalog, report: &mut impl FnMut(WorkerReport)) {
     for (index, link) in (0..).zip(stores) {
-        let config = match share::decode(link) {
+        let config = match share::decode(link, catalog) {
             Ok((recording, _)) => with_service_times(&recording.config),
-            Err(error) => return report(Report::Refused(error.to_string())),
+            Err(error) => return report(WorkerReport::Refused(error.to_string())),
         };
         let Some(Capacity { rate, limit }) = capacity(&config) else {
-            return report(Report::Refused(
+            return report(WorkerReport::Refused(
                 "clients of this store send one request at a time, so they can't overload it".into(),
             ));
         };
         let points = PERCENT.map(|percent| measure(&config, (rate * percent / 100).max(1)).into());
-        report(Report::Load(LoadCurve { store: index, limit: rate, limited_by: limit, points: points.into() }));
+        report(WorkerReport::Load(LoadCurve { store: index, limit: rate, limited_by: limit, points: points.into() }));
     }
 }

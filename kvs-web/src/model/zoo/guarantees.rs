@@ -1,15 +1,13 @@
 //! The guarantees that a store gives, those that it lacks, and the run that shows a lack.
 
+use kvs_lesson::share::{self, ShareError};
+use kvs_lesson::words::sentence;
+use kvs_lesson::work::{FoundRun, Search};
 use kvs_process::routing::RoutingOptions;
-use kvs_process::store::component::values::Values;
-use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee, StorageOptions, Survives};
+use kvs_process::store::{Catalog, CausalityTracking, Claim, ClusterConfig, Fault, Guarantee, Survives};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::explore::Hunt;
-
-use crate::model::sentence;
-use crate::model::share::{self, ShareError};
-use crate::model::work::{FoundRun, Search};
 
 /// How many random runs "Show me" tries.
 const RUNS: u32 = 2_000;
@@ -102,8 +100,8 @@ pub struct Example {
 
 impl Example {
     /// Decodes the result of a search.
-    pub fn new(found: FoundRun) -> Result<Self, ShareError> {
-        let (recording, end) = share::decode(&found.run)?;
+    pub fn new(found: FoundRun, catalog: &Catalog) -> Result<Self, ShareError> {
+        let (recording, end) = share::decode(&found.run, catalog)?;
         Ok(Self { found, recording, end })
     }
 
@@ -130,7 +128,7 @@ impl Example {
     fn reason(&self) -> &'static str {
         let config = &self.recording.config;
         let stays_with_siblings =
-            config.storage == StorageOptions::Lattice(Values::MvRegister) && config.routing == RoutingOptions::Sticky;
+            config.causality_tracking() == Some(CausalityTracking::Dots) && config.routing == RoutingOptions::Sticky;
         if stays_with_siblings && self.found.name == Guarantee::CausalConsistency.title() {
             " The clock of one key knows nothing of causes that lead through another."
         } else {

@@ -1,6 +1,6 @@
 //! The zoo's page, on which the type `KVSServer<V, Storage, Router>` is the control above a running cluster.
 //!
-//! - `parts` reads the type of a store and offers other parts, and `program` writes it as Rust.
+//! - `parts` offers other parts for the type of a store, and `program` writes it as Rust.
 //! - `opening` has the run with which a store opens, and `retell` repeats a run in another store.
 //! - `guarantees` lists what a store gives and lacks, and `numbers` compares a run with that of the store before.
 
@@ -13,8 +13,7 @@ pub mod retell;
 
 use kvs_draw::keyspace::holders;
 use kvs_draw::player::Player;
-use kvs_process::model::Value;
-use kvs_process::store::StorageOptions;
+use kvs_process::model::{ObjectType, Value};
 
 /// The five stores of the KVS Zoo that this project is named after: their names here, and their titles there.
 pub const PRESETS: [(&str, &str); 5] = [
@@ -28,9 +27,10 @@ pub const PRESETS: [(&str, &str); 5] = [
 /// Says whether the running replicas agree on the key of the latest request. None unless they merge values, and one
 /// of them has a value.
 pub fn agreement(player: &Player) -> Option<String> {
-    let StorageOptions::Lattice(values) = player.config().storage else { return None };
+    player.config().values.merging()?;
+    let object = player.config().workload().object();
     let latest = player.history().latest(player.now()).next()?;
-    let key = latest.op().key().cloned().or_else(|| values.only_key())?;
+    let key = latest.op().key().cloned().or_else(|| object.map(ObjectType::key))?;
     let world = player.world();
     let running = holders(player, &key).into_iter().filter(|server| world.is_up(*server));
     let reads: Vec<_> = running.filter_map(|server| Some(world.node(server).as_server()?.read(&key))).collect();
@@ -42,7 +42,7 @@ pub fn agreement(player: &Player) -> Option<String> {
     let agreed = format!("The replicas agree that `{key}` is {}.", held.join(" and "));
     match held.len() {
         0 => None,
-        2.. if values.only_key().is_none() => Some(agreed + " They keep concurrent writes as **siblings**."),
+        2.. if object.is_none() => Some(agreed + " They keep concurrent writes as **siblings**."),
         _ => Some(agreed),
     }
 }

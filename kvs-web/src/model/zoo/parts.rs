@@ -1,92 +1,13 @@
-//! The type of a store, the other choices for each of its parts, and why a choice doesn't fit.
+//! The menus for the type of a store: the other choices for each of its parts, and why a choice doesn't fit.
 //!
-//! A link has to name the store, so each type is a store of the catalog with some options.
+//! The parts are those that `KVSServer` has. A link has to name the store, so each choice leads to a store of the
+//! catalog with some options.
 
-use kvs_core::catalog;
+use kvs_core::catalog::parts::{Backend, Composition, Values};
+use kvs_lesson::words::sentence;
 use kvs_process::options::{Kind, OptionValue, Setting as _};
 use kvs_process::routing::RoutingOptions;
-use kvs_process::store::component::values::Values;
-use kvs_process::store::{ClusterConfig, StorageOptions};
-
-use crate::model::sentence;
-
-/// A `V` of the type.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) struct ValueType {
-    pub(super) name: &'static str,
-    about: &'static str,
-    /// Its value of the option `values`, if it merges.
-    pub(super) lattice: Option<Values>,
-}
-
-const fn merging(name: &'static str, lattice: Values, about: &'static str) -> ValueType {
-    ValueType { name, about, lattice: Some(lattice) }
-}
-
-const KEY_VALUE: ValueType = ValueType { name: "KeyValue", about: "A write replaces the value.", lattice: None };
-const MACHINE: ValueType = ValueType { name: "KVStoreSMR", about: "Also batches and subscriptions.", lattice: None };
-const VERSIONED: ValueType =
-    ValueType { name: "Versioned", about: "A write names the version that it replaces.", lattice: None };
-pub(super) const SIBLINGS: ValueType = merging("Siblings", Values::MvRegister, "Keeps all concurrent writes.");
-const CAUSAL: ValueType = merging("Causal", Values::CausalWrapper, "A value names the writes that it depends on.");
-
-const VALUES: &[ValueType] = &[
-    KEY_VALUE,
-    SIBLINGS,
-    merging("LastWriteWins", Values::Lww, "Keeps the write with the latest timestamp."),
-    CAUSAL,
-    merging("SetUnion<Value>", Values::Set, "A set that only grows."),
-    merging("UpDownCounter", Values::Counter, "A sum of what each replica has added."),
-    MACHINE,
-    VERSIONED,
-];
-
-/// The merges that break a law of lattices. Only an option selects them, on the page as in Rust.
-pub(super) const BROKEN_MERGES: &[ValueType] = &[
-    merging("LwwWrapper", Values::LwwWrapper, ""),
-    merging("DomPair", Values::DomPair, ""),
-    merging("JoinedClock", Values::JoinedClock, ""),
-];
-
-/// A `Storage` of the type, without `Sharded`.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) struct Backend {
-    pub(super) name: &'static str,
-    about: &'static str,
-    /// The name of its protocol, or of its engine.
-    part: &'static str,
-    /// The store of the catalog that has it without shards.
-    pub(super) whole: &'static str,
-    /// The one that has it in shards.
-    sharded: Option<&'static str>,
-}
-
-const fn backend([name, part, whole, about]: [&'static str; 4], sharded: Option<&'static str>) -> Backend {
-    Backend { name, about, part, whole, sharded }
-}
-
-const GROUPS: Option<&str> = Some("sharded-raft");
-const BACKENDS: &[Backend] = &[
-    backend(["Local", "none", "local", "One server, no copies."], Some("sharded")),
-    backend(["Gossip", "gossip", "replicated", "Replicas reply at once, and merge later."], Some("sharded-replicated")),
-    backend(["MultiPaxos", "multi-paxos", "linearizable", "A majority votes on each request."], GROUPS),
-    backend(["Raft", "raft", "raft", "An elected leader copies its log."], GROUPS),
-    backend(["Rabia", "rabia", "smr", "Consensus without a leader."], GROUPS),
-    backend(["PrimaryBackup", "primary-backup", "primary-backup", "A primary waits for its backups."], GROUPS),
-    backend(["Chain", "chain", "primary-backup", "Writes pass from head to tail."], GROUPS),
-    backend(["Abd", "majorities", "abd", "Majorities, without a log."], None),
-    backend(["InMemory", "memory", "versioned", "One server with versions in memory."], None),
-    backend(["FlatFile", "flat-file", "versioned", "One server with versions in a text file."], None),
-    backend(["EmbeddedDb", "embedded", "versioned", "One server with versions in an LSM tree."], None),
-];
-
-impl Backend {
-    /// Selects this backend in a store that offers several.
-    pub(super) fn select(&self, config: &mut ClusterConfig) -> Result<(), String> {
-        let option = ["ordering", "form", "engine"].into_iter().find(|option| config.option(option).is_some());
-        option.map_or(Ok(()), |option| set(config, option, self.part))
-    }
-}
+use kvs_process::store::{Catalog, ClusterConfig, MenuEntry};
 
 /// A place in the type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -119,29 +40,15 @@ pub struct Choice {
 #[derive(Clone, Copy, Debug)]
 pub struct StoreType<'a> {
     pub(super) config: &'a ClusterConfig,
-    pub(super) values: &'static ValueType,
-    pub(super) backend: &'static Backend,
-    /// The number of shards, if the backend is `Sharded`.
-    pub shards: Option<u32>,
+    catalog: &'a Catalog,
+    /// Its values, backend and shards.
+    pub parts: Composition,
 }
 
 impl<'a> StoreType<'a> {
     /// Returns the type of a store. None if it is not composed of the built-in parts.
-    pub fn of(config: &'a ClusterConfig) -> Option<Self> {
-        let values = match config.storage {
-            StorageOptions::Core => &KEY_VALUE,
-            StorageOptions::Smr(_) => &MACHINE,
-            StorageOptions::Versioned(_) => &VERSIONED,
-            StorageOptions::Lattice(own) => VALUES.iter().chain(BROKEN_MERGES).find(|it| it.lattice == Some(own))?,
-            StorageOptions::Transactions(_) => return None,
-        };
-        let part = match config.option("engine") {
-            Some(OptionValue::Choice(engine)) => engine,
-            _ => config.protocol.part().name,
-        };
-        let backend = BACKENDS.iter().find(|backend| backend.part == part)?;
-        let is_built_in = [Some(backend.whole), backend.sharded, Some("sharded-causal")].contains(&Some(config.name()));
-        is_built_in.then_some(Self { config, values, backend, shards: count(config, "shards") })
+    pub fn of(config: &'a ClusterConfig, catalog: &'a Catalog) -> Option<Self> {
+        Some(Self { config, catalog, parts: Composition::of(config)? })
     }
 
     /// Returns how many servers have a copy of each key.
@@ -152,9 +59,9 @@ impl<'a> StoreType<'a> {
     /// Returns the name of the part in a slot.
     pub fn name(&self, slot: Slot) -> String {
         match slot {
-            Slot::Values => self.values.name.into(),
-            Slot::Shards => shards_name(self.shards),
-            Slot::Storage => self.backend.name.into(),
+            Slot::Values => self.parts.values.menu().type_name.into(),
+            Slot::Shards => shards_name(self.parts.shards),
+            Slot::Storage => self.parts.backend.menu.type_name.into(),
             Slot::Replicas => self.replicas().to_string(),
             Slot::Router => format!("{:?}", self.config.routing),
         }
@@ -170,18 +77,19 @@ impl<'a> StoreType<'a> {
         };
         match slot {
             Slot::Values => {
-                for values in VALUES {
-                    offer(values.name, values.about, self.with_values(values));
+                for values in Values::in_menu() {
+                    let MenuEntry { type_name, about } = values.menu();
+                    offer(type_name, about, self.with_values(values));
                 }
             }
             Slot::Shards => {
                 for shards in [None, Some(2), Some(3), Some(4)] {
-                    offer(&shards_name(shards), "", Self { shards, ..*self }.build());
+                    offer(&shards_name(shards), "", self.build(Composition { shards, ..self.parts }));
                 }
             }
             Slot::Storage => {
-                for backend in BACKENDS {
-                    offer(backend.name, backend.about, Self { backend, ..*self }.build());
+                for &backend in Backend::ALL {
+                    offer(backend.menu.type_name, backend.menu.about, self.with_backend(backend));
                 }
             }
             Slot::Replicas if self.config.option("replicas").is_none() => {}
@@ -207,22 +115,32 @@ impl<'a> StoreType<'a> {
         let slots = [Slot::Storage, Slot::Shards, Slot::Values, Slot::Router, Slot::Replicas];
         match slots.into_iter().find(|slot| self.name(*slot) != other.name(*slot))? {
             Slot::Replicas => Some(format!("{} replicas", self.replicas())),
-            Slot::Storage if self.shards.is_some() => Some(format!("Sharded<{}>", self.backend.name)),
+            Slot::Storage if self.parts.shards.is_some() => {
+                Some(format!("Sharded<{}>", self.parts.backend.menu.type_name))
+            }
             slot => Some(self.name(slot)),
         }
     }
 
-    fn with_values(&self, values: &'static ValueType) -> Result<ClusterConfig, String> {
-        let reason = match (values.lattice, self.values.lattice) {
-            (Some(_), Some(_)) => return Self { values, ..*self }.build(),
-            (Some(_), None) => "Needs Gossip: only its replicas merge values.",
-            (None, Some(_)) => "Gossip needs values that merge.",
-            _ if *values == VERSIONED => "Needs InMemory, FlatFile or EmbeddedDb.",
-            _ if *self.values == VERSIONED => "This engine stores versions.",
-            _ if *values == MACHINE => "On this page, it needs Rabia without shards.",
-            _ => "On this page, Rabia runs it only in shards.",
+    fn with_values(&self, values: Values) -> Result<ClusterConfig, String> {
+        if self.parts.backend.takes(values) {
+            return self.build(Composition { values, ..self.parts });
+        }
+        let reason = match (values, self.parts.values) {
+            (Values::Crdt(_), _) => "Needs Gossip: only its replicas merge values.",
+            (_, Values::Crdt(_)) => "Gossip needs values that merge.",
+            (Values::Versioned, _) => "Needs InMemory, FlatFile or EmbeddedDb.",
+            (_, Values::Versioned) => "This engine stores versions.",
+            _ => "Needs servers that agree on an order.",
         };
         Err(reason.into())
+    }
+
+    /// A backend that can't keep the values brings the first ones that it takes.
+    fn with_backend(&self, backend: Backend) -> Result<ClusterConfig, String> {
+        let mut candidates = [self.parts.values].into_iter().chain(Values::in_menu());
+        let values = candidates.find(|values| backend.takes(*values)).unwrap_or(self.parts.values);
+        self.build(Composition { values, backend, ..self.parts })
     }
 
     fn with_router(&self, router: RoutingOptions) -> Result<ClusterConfig, String> {
@@ -230,10 +148,10 @@ impl<'a> StoreType<'a> {
             RoutingOptions::RoundRobin | RoutingOptions::Leader if self.replicas() == 1 => {
                 Err("Needs replicas: only one server has each key.".into())
             }
-            RoutingOptions::Leader if !self.config.properties().may_have_leader => {
-                Err(format!("{} has no leader.", self.backend.name))
+            RoutingOptions::Leader if !self.config.replication().may_have_leader() => {
+                Err(format!("{} has no leader.", self.parts.backend.menu.type_name))
             }
-            RoutingOptions::Proxy if self.shards.is_none() => {
+            RoutingOptions::Proxy if self.parts.shards.is_none() => {
                 Err("Needs shards: it finds the shard of each key.".into())
             }
             RoutingOptions::Proxy if self.config.is_ordered() => Err("Needs shards of Local or Gossip.".into()),
@@ -247,34 +165,19 @@ impl<'a> StoreType<'a> {
         validated(store)
     }
 
-    /// Builds the store that has these parts. A backend that can't keep the values brings its own.
-    fn build(&self) -> Result<ClusterConfig, String> {
-        let name = self.name_in_catalog()?;
-        let listed = catalog::find(name).ok_or("This page lacks that store.")?;
-        let mut store = if name == self.config.name() { self.config.clone() } else { listed.page_config() };
-        self.backend.select(&mut store)?;
-        if let Some((lattice, _)) = self.values.lattice.zip(store.option("values")) {
-            set(&mut store, "values", &lattice.to_string())?;
+    /// Builds the store that has these parts.
+    fn build(&self, parts: Composition) -> Result<ClusterConfig, String> {
+        validated(parts.config())?;
+        let mut config = parts.find_in(self.catalog).ok_or("This page lacks that store.")?;
+        let is_same_store = config.name() == self.config.name();
+        // The same store keeps the reader's options.
+        if is_same_store && let Some(changed) = parts.select_in(self.config.clone()) {
+            config = changed;
         }
-        if let Some(shards) = self.shards {
-            set(&mut store, "shards", &shards.to_string())?;
+        if !is_same_store || config.protocol.part() != self.config.protocol.part() {
+            self.carry_over(&mut config);
         }
-        if name != self.config.name() || store.protocol.part() != self.config.protocol.part() {
-            self.carry_over(&mut store);
-        }
-        validated(store)
-    }
-
-    fn name_in_catalog(&self) -> Result<&'static str, &'static str> {
-        match self.backend.sharded {
-            _ if self.shards.is_none() => Ok(self.backend.whole),
-            None => Err("In Rust, this storage can have shards. On this page, it can't."),
-            Some("sharded-replicated") if *self.values == CAUSAL => Ok("sharded-causal"),
-            Some("sharded-replicated") if self.values.lattice.and_then(Values::only_key).is_some() => {
-                Err("Shards can't divide the one set or counter of this page.")
-            }
-            Some(name) => Ok(name),
-        }
+        validated(config)
     }
 
     /// Gives another store the clients, the network, the size and the router of this one, as far as they fit.

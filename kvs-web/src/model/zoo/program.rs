@@ -1,22 +1,29 @@
 //! Writes a store as a Rust program. `book/code/tests/zoo.rs` compiles these, and compares them with the page.
 
-use kvs_core::catalog;
-use kvs_process::store::{ClusterConfig, Shards, StorageOptions};
+use kvs_core::catalog::parts::{Composition, Values};
+use kvs_core::crdt::CRDTS;
+use kvs_process::store::ClusterConfig;
 
-use super::parts::{BROKEN_MERGES, SIBLINGS, Slot, StoreType, ValueType};
+use super::parts::{Slot, StoreType};
 
 impl StoreType<'_> {
     /// Returns a program that builds the store, and searches it for a run that breaks one of its guarantees.
     pub fn program(&self) -> String {
-        let values = if BROKEN_MERGES.contains(self.values) { &SIBLINGS } else { self.values };
+        let values = match self.parts.values {
+            // Only an option selects a broken merge, in Rust as on the page.
+            Values::Crdt(crdt) if !crdt.is_lattice => Values::Crdt(CRDTS[0]),
+            values => values,
+        };
         let mut storage = self.name(Slot::Storage);
-        let mut backend = if values.lattice.is_some() { format!("{storage}::default()") } else { storage.clone() };
-        if let Some(shards) = self.shards {
+        let mut backend =
+            if matches!(values, Values::Crdt(_)) { format!("{storage}::default()") } else { storage.clone() };
+        if let Some(shards) = self.parts.shards {
             storage = format!("Sharded<{storage}>");
             backend = format!("Sharded::new({shards}, {backend})");
         }
-        let options = self.without_options(values).map(|plain| option_calls(plain, self.config)).unwrap_or_default();
-        let (values, router) = (values.name, self.name(Slot::Router));
+        let options = option_calls(self.without_options(values), self.config);
+        let values = values.menu().type_name;
+        let router = self.name(Slot::Router);
         format!(
             r#"use kvs_zoo::prelude::*;
 
@@ -32,18 +39,11 @@ fn main() -> Result<(), Error> {{
         )
     }
 
-    /// Returns the store that `KVSServer::new` builds from these parts. None if the catalog lacks the backend.
-    fn without_options(&self, values: &ValueType) -> Option<ClusterConfig> {
-        let mut config = catalog::find(self.backend.whole)?.config();
-        self.backend.select(&mut config).ok()?;
-        if let Some(shards) = self.shards {
-            let replicas = config.servers - config.properties().nodes_without_copies;
-            config = config.sharded(Shards { shards, replicas, ..Shards::default() });
-        }
-        config.storage = values.lattice.map_or(config.storage, StorageOptions::Lattice);
+    /// Returns the store that `KVSServer::new` builds from these parts.
+    fn without_options(&self, values: Values) -> ClusterConfig {
+        let config = Composition { values, ..self.parts }.config().routed(self.config.routing);
         // A search or a cluster brings its own clients.
-        config.clients = self.config.clients;
-        Some(config.routed(self.config.routing))
+        ClusterConfig { clients: self.config.clients, ..config }
     }
 }
 

@@ -3,11 +3,10 @@
 //! Nodes correspond by their *site*. The first client and the first replica of each shard are in Berlin, the second
 //! ones in Tokyo, and so on. So a wall around Tokyo stays there, however many servers Tokyo has.
 
-use kvs_core::catalog;
 use kvs_process::message::Call;
-use kvs_process::model::{KVSOperation, Key, Keyless, Value, Workload};
+use kvs_process::model::{KVSOperation, Key, Keyless, ObjectModel, UpdateType, Value};
 use kvs_process::process::NodeId;
-use kvs_process::store::{ClusterConfig, Names, Role};
+use kvs_process::store::{ClusterConfig, Role};
 use kvs_sim::edit::renumbered;
 use kvs_sim::{Input, Links, Recording, Sim};
 
@@ -56,21 +55,6 @@ impl Place {
     }
 }
 
-/// Names the replicas of shards after their sites and shards, such as `TokyoB`, unless they have a given name.
-pub fn name_by_site(config: &mut ClusterConfig) {
-    let Some(replicas) = config.sharding.as_ref().map(|shards| shards.replicas).filter(|count| *count > 1) else {
-        return;
-    };
-    let Some(whole) = catalog::find("replicated") else { return };
-    let sites = Names::new(&ClusterConfig { servers: replicas, ..whole.with_plain_names().config() });
-    let names = Names::new(config);
-    for place in places(config).into_iter().filter(|place| place.role == Role::Replica) {
-        if let Some((site, shard)) = sites.iter().nth(place.site).zip(config.home(place.node)) {
-            let _has_a_name = config.names.give(names.standard(place.node), &format!("{site}{shard}"));
-        }
-    }
-}
-
 /// Returns the run in another store. Leaves out the inputs that are impossible there.
 pub fn retold(run: &Recording, config: &ClusterConfig) -> Recording {
     let old = &run.config;
@@ -115,15 +99,26 @@ pub(super) fn request(op: &KVSOperation, client: NodeId, from: &ClusterConfig, t
     let written = match op {
         _ if from.workload() == to.workload() => return op.clone(),
         KVSOperation::Get(_) | KVSOperation::Keyless(Keyless::Read) => None,
-        _ if from.workload() == Workload::Counter => Some(Value::abridged(ITEMS[person % ITEMS.len()])),
-        KVSOperation::Put(_, value) | KVSOperation::Keyless(Keyless::Add(value)) => Some(value.clone()),
+        _ if from.workload().model() == Some(ObjectModel::Counter) => {
+            Some(Value::abridged(ITEMS[person % ITEMS.len()]))
+        }
+        KVSOperation::Put(_, value) | KVSOperation::Keyless(Keyless::Update { argument: value, .. }) => {
+            Some(value.clone())
+        }
         _ => return op.clone(),
     };
-    match (to.workload(), written) {
-        (Workload::Map, None) => KVSOperation::Get(Key::abridged(KEY)),
-        (Workload::Map, Some(value)) => KVSOperation::Put(Key::abridged(KEY), value),
-        (Workload::Set | Workload::Counter, None) => KVSOperation::Keyless(Keyless::Read),
-        (Workload::Set, Some(value)) => KVSOperation::Keyless(Keyless::Add(value)),
-        (Workload::Counter, Some(_)) => KVSOperation::Keyless(Keyless::Add(Value::abridged(&(person + 1).to_string()))),
+    match (to.workload().object(), written) {
+        (None, None) => KVSOperation::Get(Key::abridged(KEY)),
+        (None, Some(value)) => KVSOperation::Put(Key::abridged(KEY), value),
+        (Some(_), None) => KVSOperation::Keyless(Keyless::Read),
+        (Some(object), Some(value)) => {
+            let update = &object.updates[0];
+            let number = client.0 - from.servers + 1;
+            update.request(match object.model {
+                Some(ObjectModel::Set) => value,
+                Some(ObjectModel::Counter) => UpdateType::unique_argument(number),
+                None => (update.argument)(number),
+            })
+        }
     }
 }

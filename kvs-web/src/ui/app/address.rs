@@ -7,6 +7,7 @@ use yew::prelude::*;
 use super::{App, Drawer, Place};
 use crate::model::embed::Start;
 use crate::model::guide::GuidedPlayer;
+use crate::ui::library;
 use crate::ui::root::update_address;
 
 /// A visit through an address that names a run.
@@ -29,7 +30,7 @@ impl PartialEq for Arrival {
 /// A visit through an empty address.
 impl Default for Arrival {
     fn default() -> Self {
-        Self { number: 0, start: Rc::new(Start::default()), trouble: None }
+        Self { number: 0, start: Rc::new(Start::of_default_store(library().catalog())), trouble: None }
     }
 }
 

@@ -1,20 +1,21 @@
 //! The code beside the picture: the function that has sent the selected message, or that has just run.
 
 use kvs_draw::Selection;
+use kvs_lesson::library::File;
 use yew::prelude::*;
 
 use super::turns::PanelGroup;
 use super::{App, Drawer, Msg};
-use crate::model::author::{File, file_named};
 use crate::model::code;
 use crate::ui::fetch::CODE;
+use crate::ui::library;
 use crate::ui::panels::transport::clock;
 use crate::ui::panels::with_element::WithElement;
 
 impl App {
     /// Returns the file of the store, if an author's page has brought it. No link to the playground can have it.
     pub(super) fn authors_file(&self) -> Option<&'static File> {
-        file_named(self.store.read(|player| player.config().name()))
+        library().file(self.store.read(|player| player.config().name()))
     }
 
     /// Returns the code if the user or the author of a chapter has asked for it. On a page, a selected message shows
@@ -35,7 +36,7 @@ impl App {
             return None;
         }
         let ran = selected.or_else(|| self.store.guided(code::latest));
-        let place = ran.as_ref().and_then(|ran| code::place_of(ran.line));
+        let place = ran.as_ref().and_then(|ran| kvs_lesson::words::place_of(ran.line));
         let says = ran.map(|ran| match ran.is_ahead {
             true => format!("This code runs next: {}", ran.words),
             false => format!("This code ran at {}: {}", clock(ran.time), ran.words),

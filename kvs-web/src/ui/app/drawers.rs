@@ -5,6 +5,7 @@ use yew::prelude::*;
 use super::turns::PanelGroup;
 use super::{App, Msg};
 use crate::model::compare::ComparisonLink;
+use crate::ui::library;
 use crate::ui::panels::menu::menu;
 use crate::ui::panels::{guarantees, help, inspector, load, log, operations, options, schedule, search, share};
 
@@ -88,7 +89,7 @@ impl App {
     pub(super) fn openers(&self, ctx: &Context<Self>) -> Html {
         use Drawer::{Code, Events, Guarantees, Help, Load, Requests, Schedule, Search, Servers, Share};
         let comparison = self.turns.show(PanelGroup::Comparison, || {
-            let link = self.store.read(|player| ComparisonLink::with(player.config()).encode());
+            let link = self.store.read(|player| ComparisonLink::with(player.config(), library().catalog()).encode());
             html! {
                 <a class="button" href={format!("#{link}")} data-testid="open-comparison">{ "Compare with others" }</a>
             }

@@ -6,6 +6,7 @@ use kvs_draw::Selection;
 use kvs_draw::command::Command;
 use kvs_draw::player::Changes;
 use kvs_draw::player::script::Lit;
+use kvs_lesson::reading::{Pane, Success};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use yew::AttrValue;
@@ -14,7 +15,6 @@ use super::{Drawer, Gesture};
 use crate::model::anomaly::Evidence;
 use crate::model::guide::GuideStep;
 use crate::model::keymap::KeyAction;
-use crate::model::scene::{Pane, Success};
 use crate::model::work::Verdicts;
 
 /// A message to [`App`](super::App).

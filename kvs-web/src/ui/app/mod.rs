@@ -32,6 +32,9 @@ use kvs_draw::Selection;
 use kvs_draw::command::Command;
 use kvs_draw::keyspace::standing_by;
 use kvs_draw::player::{Changes, CommandError, Player};
+use kvs_lesson::reading::{Pane, Success};
+use kvs_lesson::words::sentence;
+use kvs_lesson::work::Report;
 use kvs_process::store::Figure;
 use listeners::listeners;
 use memory::MemoryMonitor;
@@ -44,15 +47,14 @@ use web_sys::{Element, ScrollLogicalPosition};
 use yew::prelude::*;
 
 use crate::model::anomaly::Evidence;
+use crate::model::front;
 use crate::model::guide::{GuideStep, GuidedPlayer};
-use crate::model::scene::{Pane, Success};
-use crate::model::work::{Report, Verdicts};
-use crate::model::{front, sentence};
+use crate::model::work::Verdicts;
 use crate::ui::frame::{FrameLoop, prefers_reduced_motion};
 use crate::ui::nav::nav;
 use crate::ui::panels::anomaly::recall_stops;
 use crate::ui::shared_player::SharedPlayer;
-use crate::ui::{focus, frame};
+use crate::ui::{focus, frame, library};
 
 /// Minimum time between two updates of a panel while the run plays. The picture is redrawn in every frame.
 const PANELS_EVERY_MS: f64 = 120.0;
@@ -149,8 +151,10 @@ impl Component for App {
         let place = &ctx.props().place;
         let store = match place {
             Place::Chapter(embedded) => embedded.store.clone(),
-            Place::Page(arrival) => SharedPlayer::new(GuidedPlayer::new(Player::new(arrival.start.recording.clone()))),
-            Place::Front => SharedPlayer::new(GuidedPlayer::of(&front::dare())),
+            Place::Page(arrival) => {
+                SharedPlayer::new(GuidedPlayer::new(Player::new(arrival.start.recording.clone()), library().catalog()))
+            }
+            Place::Front => SharedPlayer::new(GuidedPlayer::of(&front::dare(library()), library().catalog())),
         };
         store.guided_mut(|run| {
             run.is_still = prefers_reduced_motion();

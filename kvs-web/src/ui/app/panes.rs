@@ -1,9 +1,9 @@
 //! The tabs of a scene's frame. `styles/panes.css` hides those of panes that have room beside each other.
 
+use kvs_lesson::reading::{Pane, Scene};
 use yew::prelude::*;
 
 use super::{App, Msg};
-use crate::model::scene::{Pane, Scene};
 
 /// Returns the name of a pane in `data-front`.
 pub(super) fn name(pane: Pane) -> &'static str {

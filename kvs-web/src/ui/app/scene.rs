@@ -2,17 +2,18 @@
 
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
+use kvs_lesson::puzzle::Turn;
+use kvs_lesson::reading::{Pane, Phase, Scene, SceneStep, Success, Trial, clock_reading};
+use kvs_lesson::words::place_of;
 use kvs_process::options::Kind;
-use kvs_sim::puzzle::Turn;
 use kvs_sim::schedule::{Button, Control, Setting, Statement};
 use yew::prelude::*;
 
 use super::turns::PanelGroup;
 use super::{App, Msg, Place, panes};
-use crate::model::code::{latest, place_of};
+use crate::model::code::latest;
 use crate::model::front::FIRST_CHAPTER;
 use crate::model::guide::{GuideStep, GuidedPlayer};
-use crate::model::scene::{Pane, Phase, Scene, SceneStep, Success, Trial, clock_reading};
 use crate::ui::panels::emphasis::with_people;
 use crate::ui::panels::scene_texts::{Reserved, foot, head};
 use crate::ui::panels::workbench::WorkbenchView;

@@ -1,11 +1,11 @@
 //! Tells the page around a scene who has solved it. `embed/kvs-zoo.js` passes the event on.
 
+use kvs_lesson::reading::Success;
 use wasm_bindgen::JsValue;
 use web_sys::{CustomEvent, Element};
 use yew::Context;
 
 use super::App;
-use crate::model::scene::Success;
 
 const EVENT: &str = "kvs-zoo:solved";
 

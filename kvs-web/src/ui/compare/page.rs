@@ -3,7 +3,6 @@
 use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
-use kvs_core::catalog;
 use kvs_draw::command::Speed;
 use kvs_process::time::Time;
 use kvs_sim::explore::{FaultScenario, survey};
@@ -13,6 +12,7 @@ use yew::prelude::*;
 use super::view::{Compare, SharedComparison};
 use crate::model::compare::{Comparison, ComparisonLink};
 use crate::ui::frame::prefers_reduced_motion;
+use crate::ui::library;
 use crate::ui::nav::nav;
 use crate::ui::panels::load::LoadCurves;
 use crate::ui::panels::{notice, open_list, value_of};
@@ -89,7 +89,7 @@ impl Component for ComparisonPage {
             Msg::FaultScenario(scenario) => link.scenario = scenario,
             Msg::Reseed => link.seed = link.seed.wrapping_add(1),
             Msg::Add(name) => {
-                let Some(store) = catalog::find(&name) else { return false };
+                let Some(store) = library().catalog().find(&name) else { return false };
                 link.stores.push(store.page_config());
             }
             Msg::Remove(index) if index < link.stores.len() => {
@@ -149,7 +149,7 @@ impl Component for ComparisonPage {
                         <select data-testid="add-store" aria-label="Add a store"
                             disabled={stores >= ComparisonLink::STORES_MAX} onkeydown={open_list} onchange={add}>
                             <option value="" selected=true>{ "Add a store…" }</option>
-                            { for catalog::stores().iter().map(|store| html! {
+                            { for library().catalog().stores().iter().map(|store| html! {
                                 <option value={store.name}>{ store.title }</option>
                             }) }
                         </select>

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use kvs_lesson::share;
 use kvs_process::time::Span;
 use web_sys::{HtmlDialogElement, HtmlElement};
 use yew::prelude::*;
@@ -9,7 +10,7 @@ use yew::prelude::*;
 use super::view::{Compare, SharedComparison, moment};
 use crate::model::anomaly::{Explained, Twin};
 use crate::model::compare::Comparison;
-use crate::model::share;
+use crate::ui::library;
 
 const TITLE: &str = "The same requests, with one change";
 
@@ -38,8 +39,8 @@ pub struct TwinProps {
 pub fn TwinDialog(props: &TwinProps) -> Html {
     let explained = props.explained.clone();
     let comparison = use_memo((props.actual.clone(), props.twin.clone()), |(actual, twin)| {
-        let (actual, at) = share::decode(actual).ok()?;
-        let (other, _) = share::decode(&twin.run).ok()?;
+        let (actual, at) = share::decode(actual, library().catalog()).ok()?;
+        let (other, _) = share::decode(&twin.run, library().catalog()).ok()?;
         let runs = [("This run".into(), actual), (twin.title.clone(), other)];
         Some(SharedComparison::new(Comparison::new(runs, at, at.max(twin.at) + AHEAD)))
     });

@@ -1,21 +1,22 @@
 //! The chart of the stores: what each guarantees, and which clients it serves during a partition.
 
-use kvs_core::catalog;
 use yew::prelude::*;
 
 use crate::model::front::chart::{ROWS, cell_of};
+use crate::ui::library;
 
 #[component]
 pub fn Chart() -> Html {
     // The catalog of a page also has the stores of its book, and may lack some of the built-in ones.
-    let listed = catalog::built_in().into_iter().filter_map(|store| catalog::find(store.name));
-    let cells: Vec<_> = listed.map(|store| (store, cell_of(store))).collect();
+    let built_in = kvs_core::catalog::built_in();
+    let listed = built_in.stores().iter().filter_map(|store| library().catalog().find(store.name));
+    let cells: Vec<_> = listed.map(|store| (cell_of(&store), store)).collect();
     let cell = |row: &'static str, serves_all: bool| {
-        let stores = cells.iter().filter(|(_, cell)| *cell == Some((row, serves_all)));
+        let stores = cells.iter().filter(|(cell, _)| *cell == Some((row, serves_all)));
         html! {
             <td>
                 if (row, serves_all) == ("Linearizable", true) { <i>{ "No store can be here: the CAP theorem." }</i> }
-                { for stores.map(|(store, _)| html! {
+                { for stores.map(|(_, store)| html! {
                     <a class="chip" href={format!("#{}", store.name)} title={store.summary} data-store={store.name}>
                         { store.title }
                     </a>

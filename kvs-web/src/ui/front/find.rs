@@ -3,6 +3,7 @@
 use yew::prelude::*;
 
 use crate::model::front::find::{entries, find};
+use crate::ui::library;
 use crate::ui::panels::value_of;
 
 /// A field, and below it what was found.
@@ -30,7 +31,7 @@ struct FoundProps {
 
 #[component]
 fn Found(props: &FoundProps) -> Html {
-    let all = use_memo((), |()| entries());
+    let all = use_memo((), |()| entries(library().catalog()));
     let found = find(&all, &props.query);
     let in_book = format!("book/index.html?search={}", js_sys::encode_uri_component(&props.query));
     html! { <>

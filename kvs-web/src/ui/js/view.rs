@@ -9,8 +9,8 @@ use kvs_sim::world::MessageStatus;
 use serde::Serialize;
 
 use super::ms;
-use crate::model::author::written_name;
 use crate::model::inspect::{self, Tree};
+use crate::ui::library;
 
 #[derive(Serialize)]
 pub(super) struct JsState {
@@ -87,7 +87,7 @@ pub(super) fn state(player: &Player) -> JsState {
     let pairs = world.node_ids().flat_map(|from| world.node_ids().map(move |to| (from, to)));
     let cuts = pairs.filter(|(from, to)| world.is_cut(*from, *to)).map(|(from, to)| (name(from), name(to)));
     JsState {
-        store: written_name(config),
+        store: library().written_name(config),
         seed: player.recording().seed.to_string(),
         now: ms(player.now()),
         nodes: nodes.collect(),

@@ -2,6 +2,7 @@ use std::rc::Rc;
 
 use kvs_draw::command::Command;
 use kvs_draw::stage::Spotlight;
+use kvs_lesson::share;
 use kvs_sim::check::Anomaly;
 use kvs_sim::check::explain::HopRole;
 use web_sys::{Element, ScrollLogicalPosition};
@@ -10,8 +11,7 @@ use yew::prelude::*;
 use super::emphasis::with_people;
 use crate::model::anomaly::{Evidence, Explained, ToldStep, Twin};
 use crate::model::guide::{GuideStep, GuidedPlayer};
-use crate::model::share;
-use crate::model::work::{Explain, Job, Report};
+use crate::model::work::{Explain, WorkerJob, WorkerReport};
 use crate::ui::compare::twin::TwinDialog;
 use crate::ui::focus::{focus_near, scroll_to};
 use crate::ui::saved::{recall, remember};
@@ -105,11 +105,11 @@ fn use_worker(store: &SharedPlayer, explained: Option<Rc<Explained>>, on_step: &
     use_effect_with(explained, move |explained| {
         // Dropping the worker of the last explanation ends it.
         *worker.borrow_mut() = explained.as_ref().filter(|explained| explained.is_partial).and_then(|explained| {
-            let order = Job::Explain(store.read(|player| Explain::new(player, &explained.anomaly)));
+            let order = WorkerJob::Explain(store.read(|player| Explain::new(player, &explained.anomaly)));
             let on_report = on_step.reform(GuideStep::Explained);
             let report = on_report.clone();
             let worker = Worker::start(order, move |said| report.emit(said));
-            worker.map_err(|why| on_report.emit(Report::Refused(why))).ok()
+            worker.map_err(|why| on_report.emit(WorkerReport::Refused(why))).ok()
         });
     });
 }

@@ -3,7 +3,7 @@
 use gloo_events::{EventListener, EventListenerOptions};
 use kvs_draw::board::Board;
 use kvs_draw::figure::Axis;
-use kvs_sim::puzzle::Turn;
+use kvs_lesson::puzzle::Turn;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, SvgElement};
 use yew::prelude::*;
@@ -129,7 +129,7 @@ impl Component for BoardView {
 impl BoardView {
     fn press(&mut self, target: &Element) -> Option<Turn> {
         let (attribute, index) = button_of(target)?;
-        self.board.press(attribute, index)
+        Turn::press(&mut self.board, attribute, index)
     }
 
     fn key(&mut self, target: &Element, key: &str) -> Option<Turn> {
@@ -157,7 +157,7 @@ impl BoardView {
 
 /// Returns the attribute and the index of a button in the picture.
 pub(super) fn button_of(target: &Element) -> Option<(&'static str, usize)> {
-    Board::BUTTONS.into_iter().find_map(|name| Some((name, target.get_attribute(name)?.parse().ok()?)))
+    Turn::BUTTONS.into_iter().find_map(|name| Some((name, target.get_attribute(name)?.parse().ok()?)))
 }
 
 /// Moves the focus to another control of the picture, if it has vanished with its button.

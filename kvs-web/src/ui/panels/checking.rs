@@ -4,12 +4,12 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use kvs_draw::player::Player;
+use kvs_lesson::share;
 use kvs_process::store::ClusterConfig;
 use kvs_sim::check::Judge;
 use yew::prelude::*;
 
-use crate::model::share;
-use crate::model::work::{Check, Checked, Job, Report, Verdicts};
+use crate::model::work::{Check, Checked, Verdicts, WorkerJob, WorkerReport};
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Worker;
 
@@ -82,7 +82,7 @@ fn look(player: &Player, last: &UseStateHandle<Option<Rc<Verdicts>>>, checking: 
     let asked = Verdicts::new(player, Checked::default());
     let moment = player.world().moment();
     let run = share::encode(asked.recording(), moment.time);
-    let order = Job::Check(Check { run, events: moment.events, looks: state.looks });
+    let order = WorkerJob::Check(Check { run, events: moment.events, looks: state.looks });
     // A worker that refused the last order may not have started.
     let worker = state.worker.take().filter(|_| state.refused.is_none());
     let is_sent = match worker {
@@ -99,7 +99,7 @@ fn look(player: &Player, last: &UseStateHandle<Option<Rc<Verdicts>>>, checking: 
                 let mut state = checking.borrow_mut();
                 state.answered_ms = Some(crate::ui::frame::elapsed_ms());
                 match (report, state.asked.take()) {
-                    (Report::Checked(checked), Some(asked)) => last.set(Some(Rc::new(asked.with(checked)))),
+                    (WorkerReport::Checked(checked), Some(asked)) => last.set(Some(Rc::new(asked.with(checked)))),
                     (_, asked) => state.refused = asked,
                 }
             });

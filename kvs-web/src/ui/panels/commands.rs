@@ -1,8 +1,10 @@
 use std::sync::Arc;
 
+use kvs_core::storage::smr::KVStoreConfig;
+use kvs_core::storage::smr::subscriptions::{Subscriber, Subscription};
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
-use kvs_process::client::Subscription;
+use kvs_lesson::words::sentence;
 use kvs_process::message::{Call, Watch};
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::options::parse_span;
@@ -12,7 +14,7 @@ use kvs_sim::schedule::{Schedule, Statement};
 use yew::prelude::*;
 
 use super::value_of;
-use crate::model::sentence;
+use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
@@ -54,7 +56,7 @@ pub fn Commands(props: &CommandsProps) -> Html {
     let parsed_prefix = Key::new(prefix.trim());
     props.store.read(|player| {
         let names = player.names();
-        let smr = player.config().smr();
+        let smr = player.config().values.downcast_ref::<KVStoreConfig>();
         // If the user has chosen no server, the client subscribes at the one that it contacts first.
         let servers = player.config().servers;
         let server = to.unwrap_or(NodeId(client.0.saturating_sub(servers) % servers.max(1)));
@@ -137,7 +139,8 @@ fn subscriptions(player: &Player, watch: &dyn Fn(NodeId, Key, NodeId, bool) -> C
         }
     };
     let rows: Vec<Html> = clients
-        .flat_map(|(id, client)| client.subscriptions().iter().map(move |one| (id, one)))
+        .filter_map(|(id, client)| Some((id, client.library::<Subscriber>()?)))
+        .flat_map(|(id, subscriber)| subscriber.subscriptions().iter().map(move |one| (id, one)))
         .map(|(id, one)| row(id, one))
         .collect();
     html! { if !rows.is_empty() { <ul class="subscriptions" data-testid="subscriptions">{ for rows }</ul> } }
@@ -147,7 +150,7 @@ fn subscriptions(player: &Player, watch: &dyn Fn(NodeId, Key, NodeId, bool) -> C
 fn batch_of(text: &str) -> Result<KVSOperation, String> {
     // Uses the parser for schedules, and rejects every statement that isn't a batch.
     let line = format!("zoo smr\nbatch {{ {} }}", text.replace(['\n', '\r'], " "));
-    let schedule = Schedule::parse(&line).map_err(|error| sentence(&error.problem.to_string()))?;
+    let schedule = Schedule::parse(&line, library().catalog()).map_err(|error| sentence(&error.problem.to_string()))?;
     let call = schedule.lines.into_iter().next().and_then(|line| match line.statement {
         Statement::Call { call, expect: None, .. } if call.to.is_none() => Some(call.op.clone()),
         _ => None,

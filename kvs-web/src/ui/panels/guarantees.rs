@@ -1,13 +1,13 @@
 use std::rc::Rc;
 
 use kvs_draw::player::Player;
+use kvs_lesson::words::sentence;
 use kvs_process::data::SortedSet;
 use kvs_process::store::Fault;
 use yew::prelude::*;
 
 use super::term::term;
 use super::transport::clock;
-use crate::model::sentence;
 use crate::model::work::{Beginning, Checked, GuaranteeResult, Verdicts};
 use crate::ui::shared_player::SharedPlayer;
 

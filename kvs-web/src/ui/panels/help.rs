@@ -39,7 +39,7 @@ pub fn help(config: &ClusterConfig, on_close: Callback<()>) -> Html {
             </dl>
             <h3>{ "Messages" }</h3>
             <ul class="legend">
-                { for config.properties().messages.iter().chain(Message::common_kinds()).map(|kind| html! {
+                { for config.own_message_kinds().chain(Message::common_kinds()).map(|kind| html! {
                     <li>
                         <b>{ kind.name }</b>{ " " }{ kind.meaning }
                     </li>

@@ -1,12 +1,13 @@
 //! The listing of a scene, with a switch on each rule.
 
+use kvs_lesson::library::File;
+use kvs_lesson::reading::{Trial, TrialStep};
+use kvs_lesson::scene::Script;
 use kvs_sim::schedule::Listing;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use super::with_element::WithElement;
-use crate::model::author::{File, file_named};
-use crate::model::scene::{Script, Trial, TrialStep};
 use crate::ui::fetch::CODE;
 
 /// Renders the listing. `place` is the line that has just run, as `FILE:LINE`.
@@ -23,7 +24,7 @@ pub fn listing(script: &Script, trial: &Trial, place: Option<&str>, on_step: &Ca
     // The compiler names a file relative to the workspace that it builds.
     let is_listed = |(path, _): &(&str, &str)| path.ends_with(file) || file.ends_with(path);
     let line = place.and_then(|place| place.rsplit_once(':')).filter(is_listed).map(|(_, line)| line.to_owned());
-    let text = file_named(script.config().name()).map(File::running_text);
+    let text = script.library.file(script.config().name()).map(File::running_text);
     html! {
         <div class="scene-listing" role="group" aria-label="Listing" tabindex="0" data-testid="listing"
             onchange={move |event| _ = onchange.emit(event)}>

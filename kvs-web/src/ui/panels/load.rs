@@ -1,6 +1,7 @@
 //! The load curve: how long replies take at rising rates.
 
 use kvs_draw::colors::hue;
+use kvs_lesson::share;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
 use kvs_sim::Recording;
@@ -9,9 +10,8 @@ use yew::prelude::*;
 use super::term::term;
 use crate::model::compare::link::title;
 use crate::model::embed::REPLAY;
-use crate::model::share;
 use crate::model::work::load::{CurvePoint, LoadCurve, MEANING};
-use crate::model::work::{Job, Report};
+use crate::model::work::{WorkerJob, WorkerReport};
 use crate::ui::worker::Worker;
 
 /// The size of a chart in SVG units.
@@ -52,14 +52,14 @@ pub fn LoadCurves(props: &LoadCurvesProps) -> Html {
         let (stores, measured, worker) = (props.stores.clone(), measured.clone(), worker.clone());
         Callback::from(move |_: MouseEvent| {
             let link = |config: &ClusterConfig| share::encode(&Recording::new(config.clone(), 1), Time::ZERO);
-            let order = Job::Load(stores.iter().map(link).collect());
+            let order = WorkerJob::Load(stores.iter().map(link).collect());
             *measured.borrow_mut() = (stores.clone(), Vec::new(), None);
             let on_report = {
                 let (measured, changed) = (measured.clone(), changed.clone());
                 move |report| {
                     match report {
-                        Report::Load(curve) => measured.borrow_mut().1.push(curve),
-                        Report::Refused(why) => measured.borrow_mut().2 = Some(why),
+                        WorkerReport::Load(curve) => measured.borrow_mut().1.push(curve),
+                        WorkerReport::Refused(why) => measured.borrow_mut().2 = Some(why),
                         _ => {}
                     }
                     changed.force_update();

@@ -3,11 +3,14 @@ use std::sync::Arc;
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
+use kvs_lesson::words::sentence;
 use kvs_process::client::Client;
 use kvs_process::data::SortedSet;
 use kvs_process::message::{Call, Traffic};
 use kvs_process::model::transaction::TransactionOp;
-use kvs_process::model::{KVSOperation, Key, Keyless, Outcome, TooLong, Value, Version, Workload};
+use kvs_process::model::{
+    KVSOperation, Key, Keyless, ObjectModel, OperationKind, Outcome, TooLong, UpdateType, Value, Version,
+};
 use kvs_process::process::NodeId;
 use kvs_process::time::Span;
 use kvs_sim::{Input, Operation};
@@ -16,7 +19,7 @@ use yew::prelude::*;
 use super::commands::Commands;
 use super::loss::loss;
 use super::value_of;
-use crate::model::{clerk_thoughts, sentence};
+use crate::model::clerk_thoughts;
 use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
@@ -78,11 +81,11 @@ pub fn Operations(props: &OperationsProps) -> Html {
             })
         };
         let put = parsed_key.as_ref().ok().zip(parsed_value.as_ref().ok());
-        let has_versions = config.versioned().is_some();
+        let has_versions = config.takes(OperationKind::ConditionalPut);
         let typed = version.trim().trim_start_matches('@');
         let named = if typed.is_empty() || !has_versions { Some(None) } else { Version::parse(typed).map(Some) };
         let workload = config.workload();
-        let can_compare = config.has_cas();
+        let can_compare = config.takes(OperationKind::CompareAndSet);
         let expected = Value::new(&only_if).ok().filter(|_| can_compare && !only_if.is_empty());
         let put = put.zip(named).map(|((key, value), version)| match (version, expected) {
             (Some(version), _) => KVSOperation::PutIf(key.clone(), value.clone(), version),
@@ -168,18 +171,18 @@ pub fn Operations(props: &OperationsProps) -> Html {
                     <button data-testid="get" disabled={get.is_none()} onclick={send(get.clone(), to)}>
                         { "Get" }
                     </button>
-                    if config.properties().takes_deletes {
+                    if config.takes(OperationKind::Delete) {
                         <button data-testid="delete" disabled={delete.is_none()} onclick={send(delete, to)}>
                             { "Delete" }
                         </button>
                     }
                 </div>
                 </> }
-                if is_long && config.smr().is_some() {
+                if is_long && config.takes(OperationKind::Command) {
                     <Commands store={props.store.clone()} send={props.send.clone()} {client} {to}
                         keyed={parsed_key.clone().ok()} value={parsed_value.clone().ok()} />
                 }
-                if is_long && config.sharding.is_some() && config.transactions().is_none() {
+                if is_long && config.sharding.is_some() && !config.clients_run_transactions() {
                     <div class="fields several">
                         <label>{ "Several keys" }
                             <input data-testid="keys" dir="auto" autocapitalize="off" autocomplete="off"
@@ -243,7 +246,7 @@ fn transaction(player: &Player, client: NodeId, send: &dyn Fn(TransactionOp) -> 
     }
 }
 
-/// Returns the buttons for a set or a counter. `value` is what the client adds.
+/// Returns the buttons for an object such as a set or a counter. `value` is the argument of its updates.
 fn keyless(
     player: &Player,
     to: Option<NodeId>,
@@ -252,9 +255,14 @@ fn keyless(
     send: &dyn Fn(KVSOperation, Option<NodeId>) -> Callback<MouseEvent>,
 ) -> Html {
     let config = player.config();
-    let counts = config.workload() == Workload::Counter;
+    let counts = config.workload().model() == Some(ObjectModel::Counter);
     let parsed = Value::new(value).ok().filter(|value| !counts || value.as_str().parse::<i64>().is_ok());
-    let add = |value| send(KVSOperation::Keyless(Keyless::Add(value)), to);
+    let updates = config.workload().object().map_or(&[][..], |object| object.updates);
+    let update_button = |update: &UpdateType| {
+        let onclick = parsed.clone().map_or_else(Callback::noop, |value| send(update.request(value), to));
+        let label = sentence(update.verb).trim_end_matches('.').to_owned();
+        html! { <button class="primary" data-testid="send-value" disabled={parsed.is_none()} {onclick}>{ label }</button> }
+    };
     let read = |from| send(KVSOperation::Keyless(Keyless::Read), from);
     let servers: Vec<NodeId> = config.asked_ids().collect();
     html! { <>
@@ -266,8 +274,7 @@ fn keyless(
             </label>
         </div>
         <div class="verbs">
-            <button class="primary" data-testid="send-value" disabled={parsed.is_none()}
-                onclick={parsed.map_or_else(Callback::noop, add)}>{ "Add" }</button>
+            { for updates.iter().map(update_button) }
             <button data-testid="read" onclick={read(to)}>{ "Read" }</button>
         </div>
         if (2..=5).contains(&servers.len()) {

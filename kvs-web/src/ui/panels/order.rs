@@ -2,12 +2,12 @@
 
 use kvs_draw::figure::order::{draw_with_sliders, fraction_at};
 use kvs_draw::order::{Game, Move, Outcome};
+use kvs_lesson::reading::SceneStep;
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
 
 use super::emphasis::with_people;
-use crate::model::scene::SceneStep;
 use crate::ui::canvas::Canvas;
 
 /// Renders the frame. After the last game of a scene comes its stage.

@@ -2,17 +2,19 @@
 
 use std::rc::Rc;
 
+use kvs_lesson::words::sentence;
+use kvs_lesson::work::Report;
 use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee};
 use yew::prelude::*;
 
 use super::emphasis::with_terms;
 use super::term::term;
 use crate::model::guide::{GuideStep, GuidedPlayer};
-use crate::model::sentence;
-use crate::model::work::{GuaranteeResult, Report, Verdicts};
+use crate::model::work::{GuaranteeResult, Verdicts};
 use crate::model::zoo::guarantees::{availability, fine_print, given, lacking, search_against};
 use crate::model::zoo::numbers::{Numbers, REQUESTS_MAX};
 use crate::model::zoo::parts::StoreType;
+use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Team;
 
@@ -59,7 +61,7 @@ pub fn Overview(props: &OverviewProps) -> Html {
                 <h2>{ "It doesn't guarantee" }</h2>
                 <ul>{ for lacking.iter().map(|guarantee| lacking_row(*guarantee, &showing)) }</ul>
             }
-            if !store.workload().has_keys() && store.properties().gossips() {
+            if !store.workload().has_keys() && store.replication().gossips() {
                 <p><small>{ "A read can miss the latest updates of other replicas." }</small></p>
             }
             { props.store.guided_mut(numbers) }
@@ -147,7 +149,7 @@ fn numbers(run: &mut GuidedPlayer) -> Option<Html> {
     let (now, store) = (Numbers::of(&run.player)?, run.player.config());
     let before = run.before.as_mut().and_then(|before| before.numbers(&run.player));
     let difference = run.before.as_ref().map(|before| {
-        let types = StoreType::of(before.config()).zip(StoreType::of(store));
+        let types = StoreType::of(before.config(), library().catalog()).zip(StoreType::of(store, library().catalog()));
         types.and_then(|(old, new)| old.difference_from(&new)).unwrap_or_else(|| "the old options".into())
     });
     let row = |title: &'static str, bar_of: fn(Numbers) -> Bar| {

@@ -2,14 +2,15 @@
 
 use gloo_timers::callback::Timeout;
 use kvs_draw::colors::hue_of_client;
+use kvs_draw::figure::Offer;
+use kvs_lesson::puzzle::{Attempt, Hint, Turn};
+use kvs_lesson::reading::{Sheet, Success};
+use kvs_lesson::words::outcome;
 use kvs_process::store::Names;
-use kvs_sim::puzzle::{Attempt, Hint, Offer, Turn};
 use yew::prelude::*;
 
 use super::board::BoardView;
 use super::emphasis::with_people;
-use crate::model::outcome;
-use crate::model::scene::{Sheet, Success};
 
 /// The time for which each move of an ending is shown.
 const ENDING_MOVE_MS: u32 = 1_100;

@@ -2,11 +2,12 @@
 
 use std::rc::Rc;
 
+use kvs_lesson::reading::{Foot, Head, Success, feet, heads};
+use kvs_lesson::scene::{Question, Script};
 use kvs_sim::schedule::QuizAnswer;
 use yew::prelude::*;
 
 use super::emphasis::with_people;
-use crate::model::scene::{Foot, Head, Question, Script, Success, feet, heads};
 use crate::ui::focus::focus_near;
 
 /// Renders the caption, and the question or the task.

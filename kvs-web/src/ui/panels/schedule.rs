@@ -1,6 +1,7 @@
 use gloo_timers::callback::Timeout;
 use kvs_draw::command::Command;
-use kvs_draw::scene::{Moments, Still};
+use kvs_lesson::scene::{Moments, Script, Still};
+use kvs_lesson::share::encode_schedule;
 use kvs_sim::check::play_within;
 use kvs_sim::schedule::{RunLimits, Schedule};
 use yew::prelude::*;
@@ -11,9 +12,8 @@ use super::file::{FileInput, read_text};
 use super::picture_files::{address_of, picture_files};
 use super::value_of;
 use crate::model::front::DARE;
-use crate::model::scene::Script;
-use crate::model::share::encode_schedule;
 use crate::model::snippet;
+use crate::ui::library;
 use crate::ui::saved::use_draft;
 
 #[derive(Properties, PartialEq)]
@@ -119,19 +119,19 @@ pub fn ScheduleDialog(props: &ScheduleDialogProps) -> Html {
 
 /// Returns the stage and the figure at the end of a schedule as SVG, or else why it fails.
 fn draw(text: &str) -> Result<String, String> {
-    let schedule = Schedule::parse(text).map_err(|error| error.to_string())?;
-    let script = Script::new(&schedule).map_err(|failure| failure.to_string())?;
+    let schedule = Schedule::parse(text, library().catalog()).map_err(|error| error.to_string())?;
+    let script = Script::new(&schedule, library()).map_err(|failure| failure.to_string())?;
     Ok(Still::new(&script.pictures()).of_script(&script, &script.parts[0], Moments::End))
 }
 
 /// Opens a schedule as a scene. If it fails, loads the run up to there, unless it exceeds a limit. Returns whether all
 /// expectations hold, and a sentence that says so.
 fn run(text: &str, send: &Callback<Command>) -> (bool, String) {
-    let schedule = match Schedule::parse(text) {
+    let schedule = match Schedule::parse(text, library().catalog()) {
         Ok(schedule) => schedule,
         Err(error) => return (false, error.to_string()),
     };
-    let failure = Script::new(&schedule).err();
+    let failure = Script::new(&schedule, library()).err();
     if let Some(refused) = failure.as_ref().filter(|failure| failure.problem.is_limit()) {
         return (false, refused.to_string());
     }

@@ -1,6 +1,10 @@
 use std::cell::RefCell;
 
 use kvs_draw::command::Command;
+use kvs_lesson::reading::Sheet;
+use kvs_lesson::share;
+use kvs_lesson::words::sentence;
+use kvs_lesson::work::{FoundRun, Report, Search};
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
@@ -10,10 +14,8 @@ use yew::prelude::*;
 
 use super::{open_list, puzzle, value_of};
 use crate::model::guide::GuideStep;
-use crate::model::scene::Sheet;
-use crate::model::work::{FoundRun, Report, Search};
 use crate::model::zoo::guarantees::given;
-use crate::model::{sentence, share};
+use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Team;
 
@@ -219,7 +221,7 @@ fn show(found: &FoundRun, props: &SearchProps) -> Html {
         Callback::from(move |_: MouseEvent| {
             if is_example {
                 on_step.emit(GuideStep::Show(found.clone()));
-            } else if let Ok((recording, before)) = found.replay() {
+            } else if let Ok((recording, before)) = found.replay(library().catalog()) {
                 send.emit(Command::Open(Box::new(recording), before));
                 send.emit(Command::Play);
             }
@@ -247,7 +249,9 @@ struct FailureProps {
 /// Shows a failure as a solved puzzle.
 #[component]
 fn Failure(FailureProps { found }: &FailureProps) -> Html {
-    let sheet = use_memo(found.clone(), |found| Sheet::of_failure(found, &Front::default()).map(RefCell::new));
+    let sheet = use_memo(found.clone(), |found| {
+        Sheet::of_failure(found, &Front::default(), library().catalog()).map(RefCell::new)
+    });
     let (changed, render) = (sheet.clone(), use_force_update());
     let on_turn = Callback::from(move |turn| {
         if let Ok(sheet) = &*changed {

@@ -1,7 +1,8 @@
 use std::borrow::Cow;
 
 use kvs_draw::player::Player;
-use kvs_draw::scene::{Picture, Still};
+use kvs_lesson::scene::{Picture, Still};
+use kvs_lesson::share;
 use kvs_sim::{History, Runner, export};
 use yew::prelude::*;
 
@@ -9,7 +10,7 @@ use super::clipboard::{download, use_copied};
 use super::picture_files::picture_files;
 use super::value_of;
 use crate::model::guide::GuidedPlayer;
-use crate::model::{share, snippet};
+use crate::model::snippet;
 use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]

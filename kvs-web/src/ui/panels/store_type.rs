@@ -1,6 +1,5 @@
 //! The choice of a store: the presets, and the type `KVSServer<V, Storage, Router>` with a menu for each part.
 
-use kvs_core::catalog;
 use kvs_draw::command::Command;
 use kvs_process::store::{ClusterConfig, Store};
 use yew::prelude::*;
@@ -8,8 +7,8 @@ use yew::prelude::*;
 use super::clipboard::use_copied;
 use super::menu::menu;
 use crate::model::zoo::PRESETS;
-use crate::model::zoo::opening::OPENINGS;
 use crate::model::zoo::parts::{Choice, Slot, StoreType};
+use crate::ui::library;
 
 #[derive(Properties)]
 pub struct TypeBarProps {
@@ -28,7 +27,7 @@ impl PartialEq for TypeBarProps {
 #[component]
 pub fn TypeBar(TypeBarProps { config, send }: &TypeBarProps) -> Html {
     let (copied, copy) = use_copied();
-    let contents = if let Some(own) = StoreType::of(config) {
+    let contents = if let Some(own) = StoreType::of(config, library().catalog()) {
         let program = own.program();
         let onclick = copy.reform(move |_: MouseEvent| (program.clone(), "Copied."));
         html! { <>
@@ -50,8 +49,9 @@ fn presets(shown: &ClusterConfig) -> Html {
         html! { <a class="button" href={format!("#{name}")} aria-current={current} data-store={name}>{ label }</a> }
     };
     let (mut built_in, mut others) = (Vec::new(), Vec::new());
-    for store in catalog::stores().iter().filter(|store| PRESETS.iter().all(|(name, _)| *name != store.name)) {
-        if OPENINGS.iter().any(|(name, _)| *name == store.name) {
+    for store in library().catalog().stores().iter().filter(|store| PRESETS.iter().all(|(name, _)| *name != store.name))
+    {
+        if !store.opening.is_empty() {
             built_in.push(link(store.name, html! { <><b>{ store.title }</b><small>{ gist(store) }</small></> }));
         } else {
             others.push(link(store.name, store.title.into()));
@@ -61,7 +61,7 @@ fn presets(shown: &ClusterConfig) -> Html {
         { for built_in }
         if !others.is_empty() { <details><summary>{ "Other stores of this site" }</summary>{ for others }</details> }
     </> };
-    let first = PRESETS.iter().filter(|(name, _)| catalog::find(name).is_some());
+    let first = PRESETS.iter().filter(|(name, _)| library().catalog().find(name).is_some());
     html! {
         <nav class="presets" aria-label="Stores" data-testid="store" data-shown={shown.name()}>
             { for first.map(|(name, title)| link(name, (*title).into())) }
@@ -85,8 +85,8 @@ fn signature(own: &StoreType<'_>, send: &Callback<Command>) -> Html {
         html! { <div>{ menu(id, class, html! { <><small>{ about }</small>{ " " }{ name }</> }, items) }{ after }</div> }
     };
     let (sharded, opens, closes, each) =
-        if own.shards.is_some() { ("Sharded", "<", ">,", " each") } else { ("+ shards", "", ",", "") };
-    let shards = own.shards.map(|_| own.name(Slot::Shards)).unwrap_or_default();
+        if own.parts.shards.is_some() { ("Sharded", "<", ">,", " each") } else { ("+ shards", "", ",", "") };
+    let shards = own.parts.shards.map(|_| own.name(Slot::Shards)).unwrap_or_default();
     let replicas = match own.replicas() {
         1 => format!("1 server{each}"),
         count => format!("{count} replicas{each}"),

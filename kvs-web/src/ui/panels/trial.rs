@@ -3,13 +3,13 @@
 use std::cmp::Ordering;
 use std::rc::Rc;
 
+use kvs_lesson::reading::{Outcome, Trial, TrialStep};
+use kvs_lesson::words::sentence;
+use kvs_lesson::work::{RUNS, Report, Search};
 use yew::prelude::*;
 
 use super::emphasis::with_people;
 use super::puzzle;
-use crate::model::scene::{Outcome, Trial, TrialStep};
-use crate::model::sentence;
-use crate::model::work::{RUNS, Report, Search};
 use crate::ui::worker::Team;
 
 /// Renders the button that begins a search, and what that has found.

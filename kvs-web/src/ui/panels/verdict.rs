@@ -4,12 +4,12 @@ use std::rc::Rc;
 
 use kvs_draw::player::Player;
 use kvs_draw::stage::has_siblings;
+use kvs_lesson::words::sentence;
 use kvs_process::store::Guarantee;
 use kvs_sim::check::AnomalyKind;
 use yew::prelude::*;
 
 use super::checking::use_judgement;
-use crate::model::sentence;
 use crate::model::work::{Checked, Verdicts};
 use crate::ui::shared_player::SharedPlayer;
 

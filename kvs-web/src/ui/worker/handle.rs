@@ -3,13 +3,14 @@ use std::rc::Rc;
 
 use gloo_events::EventListener;
 use js_sys::Array;
+use kvs_lesson::work::{Job, Report};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, BlobPropertyBag, ErrorEvent, Event, MessageEvent, Url, WorkerOptions, WorkerType};
 
 use super::{decode, encode};
-use crate::model::author;
-use crate::model::work::{Job, Report};
+use crate::model::work::{WorkerJob, WorkerReport};
 use crate::ui::fetch::address_of;
+use crate::ui::library;
 
 thread_local! {
     static SCRIPT: Result<String, JsValue> = script();
@@ -31,7 +32,7 @@ impl Drop for Worker {
 
 impl Worker {
     /// Starts a worker, sends it the order once it is ready, and passes its reports to `report`.
-    pub fn start(order: Job, report: impl Fn(Report) + 'static) -> Result<Self, String> {
+    pub fn start(order: WorkerJob, report: impl Fn(WorkerReport) + 'static) -> Result<Self, String> {
         let options = WorkerOptions::new();
         options.set_type(WorkerType::Module);
         let refused = |_| String::from("this browser can't start a background worker");
@@ -46,15 +47,15 @@ impl Worker {
             move |event: &Event| {
                 let Some(event) = event.dyn_ref::<MessageEvent>() else { return };
                 match decode(&event.data()) {
-                    Some(Report::Ready) => {
+                    Some(WorkerReport::Ready) => {
                         if let Some(order) = order.borrow_mut().take()
                             && !send(&worker, &files, &order)
                         {
-                            report(Report::Refused("the background worker doesn't accept the task".into()));
+                            report(WorkerReport::Refused("the background worker doesn't accept the task".into()));
                         }
                     }
                     Some(said) => report(said),
-                    None => report(Report::Refused("the background worker sent an unknown message".into())),
+                    None => report(WorkerReport::Refused("the background worker sent an unknown message".into())),
                 }
             }
         };
@@ -62,25 +63,34 @@ impl Worker {
         let on_error = move |event: &Event| {
             let has_crashed = event.dyn_ref::<ErrorEvent>().is_some_and(|error| !error.message().is_empty());
             let why = if has_crashed { "has crashed" } else { "didn't start" };
-            report(Report::Refused(format!("the background worker {why}")));
+            report(WorkerReport::Refused(format!("the background worker {why}")));
         };
         let listeners =
             [EventListener::new(&worker, "message", on_message), EventListener::new(&worker, "error", on_error)];
         Ok(Self { worker, files, _listeners: listeners })
     }
 
+    /// Like [`start`](Self::start), for a job of a lesson.
+    pub fn start_lesson(job: Job, report: impl Fn(Report) + 'static) -> Result<Self, String> {
+        Self::start(WorkerJob::Lesson(job), move |said| match said {
+            WorkerReport::Lesson(said) => report(said),
+            WorkerReport::Refused(why) => report(Report::Refused(why)),
+            other => debug_assert!(false, "{other:?} is no report of a lesson"),
+        })
+    }
+
     /// Sends another order, which runs after the one before. Returns false if it can't be sent.
-    pub fn send(&self, order: &Job) -> bool {
+    pub fn send(&self, order: &WorkerJob) -> bool {
         send(&self.worker, &self.files, order)
     }
 }
 
 /// Sends the authors' files that the worker lacks, and then the order.
-fn send(worker: &web_sys::Worker, known_files: &Cell<usize>, order: &Job) -> bool {
-    let post = |job: &Job| worker.post_message(&encode(job)).is_ok();
-    let files = author::files_from(known_files.get());
+fn send(worker: &web_sys::Worker, known_files: &Cell<usize>, order: &WorkerJob) -> bool {
+    let post = |job: &WorkerJob| worker.post_message(&encode(job)).is_ok();
+    let files = library().files_from(known_files.get());
     known_files.set(known_files.get() + files.len());
-    files.into_iter().all(|file| post(&Job::Learn(file.clone()))) && post(order)
+    files.into_iter().all(|file| post(&WorkerJob::Lesson(Job::Learn(file.clone())))) && post(order)
 }
 
 /// Returns the address of a worker's script. That must have the page's origin, but it can import one from a CDN.

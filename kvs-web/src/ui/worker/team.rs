@@ -1,13 +1,14 @@
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
+use kvs_lesson::work::{Dispatcher, Report, Search};
 use yew::Callback;
 
 use super::Worker;
 use super::serve::REPORT_EVERY_MS;
-use crate::model::work::team::Dispatcher;
-use crate::model::work::{Report, Search};
+use crate::model::work::WorkerJob;
 use crate::ui::frame::elapsed_ms;
+use crate::ui::library;
 
 /// The maximum number of workers. Each needs some 50 MB.
 const WORKERS_MAX: f64 = 8.0;
@@ -22,7 +23,7 @@ impl Team {
     /// Starts a worker for each processor core but one, which the page needs, and at least two. Passes their
     /// joint progress to `report`.
     pub fn search(order: &Search, report: impl Fn(Report) + 'static) -> Result<Self, String> {
-        Self::start(Dispatcher::new(order.clone())?, report.into())
+        Self::start(Dispatcher::new(order.clone(), library().catalog())?, report.into())
     }
 
     /// Does the same for a search that has begun.
@@ -37,10 +38,13 @@ impl Team {
             let Some(first) = dispatcher.borrow_mut().next_job(Vec::new()) else { break };
             let (dispatcher, team) = (dispatcher.clone(), Rc::downgrade(&workers));
             let (report, told_ms) = (report.clone(), told_ms.clone());
-            let worker = Worker::start(first, move |said| {
+            let worker = Worker::start_lesson(first, move |said| {
                 let Report::Simulated(results) = said else { return report(said) };
                 let next = dispatcher.borrow_mut().next_job(results);
-                if next.zip(team.upgrade()).is_some_and(|(job, team)| !team.borrow()[number].send(&job)) {
+                if next
+                    .zip(team.upgrade())
+                    .is_some_and(|(job, team)| !team.borrow()[number].send(&WorkerJob::Lesson(job)))
+                {
                     return report(Report::Refused("the background worker doesn't accept the task".into()));
                 }
                 let passed = dispatcher.borrow().passed();

@@ -3,9 +3,8 @@
 use std::fs;
 use std::path::Path;
 
-use kvs_core::storage::engine::{Batch, Change, Database, ExpectedVersion, KeyRange};
+use kvs_core::storage::engine::{Batch, Change, Database, EmbeddedDbOptions, EngineOptions, ExpectedVersion, KeyRange};
 use kvs_process::model::{Key, Value};
-use kvs_process::store::component::engine::{EmbeddedDbOptions, EngineOptions};
 use redb::{ReadableDatabase as _, TableDefinition};
 use tempfile::TempDir;
 

@@ -19,8 +19,10 @@ impl Explanation {
     /// Says which guarantee is broken, what it means, and whether the store claims it.
     pub fn guarantee(&self) -> String {
         let guarantee = self.anomaly.guarantee;
-        if guarantee == Guarantee::Replies {
-            return format!("The rule: {}", self.config().workload().rule());
+        if guarantee == Guarantee::Replies
+            && let Some(model) = self.config().workload().model()
+        {
+            return format!("The rule: {}", model.rule());
         }
         let usual = self.config().with_defaults().claims();
         let claim = match &self.claim {

@@ -6,8 +6,8 @@ use alloc::string::String;
 
 use kvs_check::transactions::Phenomenon;
 use kvs_process::model::KVSOperation;
-use kvs_process::store::component::values::{Timestamps, Values};
-use kvs_process::store::{Fault, Role, StorageOptions};
+use kvs_process::store::component::server::Timestamps;
+use kvs_process::store::{ConflictResolution, Fault, Role};
 
 use crate::check::explain::{Contradiction, Explanation, HopRole};
 use crate::{Input, Runner};
@@ -46,7 +46,9 @@ impl Explanation {
     }
 
     fn rule_of_transactions(&self) -> Option<&'static str> {
-        self.config().transactions()?;
+        if !self.config().clients_run_transactions() {
+            return None;
+        }
         let Contradiction::NotIsolated(phenomenon, ..) = self.contradiction else { return None };
         Some(match (phenomenon, &self.claim) {
             (Phenomenon::WriteSkew | Phenomenon::LostUpdate, None) => {
@@ -58,24 +60,26 @@ impl Explanation {
 
     /// Says how replicas choose among the writes of a key, if this write has a rival.
     fn rule_of_values(&self, write: usize) -> Option<String> {
-        let StorageOptions::Lattice(values) = self.config().storage else { return None };
+        let resolution = self.config().conflict_resolution()?;
         let op = self.operations[write].op();
         let key = self.contradiction.key().or(op.key())?;
         if self.operations.iter().filter(|each| each.op().writes(key)).count() < 2 {
             return None;
         }
-        let rule = match (values, &self.contradiction, op) {
-            (Values::MvRegister | Values::DomPair, Contradiction::Siblings(_), _) => {
+        let rule = match (resolution, &self.contradiction, op) {
+            (ConflictResolution::Siblings, Contradiction::Siblings(_), _) => {
                 "This store keeps values side by side, until a client that has read them writes."
             }
-            (Values::MvRegister | Values::DomPair, _, KVSOperation::Delete(_)) => {
+            (ConflictResolution::Siblings, _, KVSOperation::Delete(_)) => {
                 "This store deletes only values that the client has read or written."
             }
-            (Values::Lww, ..) => {
+            (ConflictResolution::Timestamp, ..) => {
                 let rule = "Of two values, a server keeps the one with the later timestamp.";
                 return Some(self.clock_at(write).map_or_else(|| rule.into(), |clock| format!("{clock} {rule}")));
             }
-            (Values::CausalWrapper, ..) => "Of two values, a server keeps the one with the higher version.",
+            (ConflictResolution::LogicalOrder, ..) if self.config().causality_tracking().is_some() => {
+                "Of two values, a server keeps the one with the higher version."
+            }
             _ => return None,
         };
         Some(rule.into())

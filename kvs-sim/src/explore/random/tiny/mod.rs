@@ -129,7 +129,7 @@ impl<'a> Batch<'a> {
         Self {
             size: if has_logs { Size::WITH_LOGS[usize::from(number % 2 == 1)] } else { Size::WITHOUT_LOGS },
             shows_terms: run.shows_terms(),
-            keeps_states: !run.hunt.config.properties().lacks_clone,
+            keeps_states: run.hunt.config.testability().can_clone,
             archive: Archive::default(),
             run,
             notes,

@@ -3,10 +3,11 @@
 use std::mem::discriminant;
 
 use gloo_timers::callback::Timeout;
+use kvs_lesson::work::{Job, Report};
+use kvs_lesson::workbench::Task;
 use yew::Callback;
 
-use crate::model::work::{Job, Report};
-use crate::model::workbench::Task;
+use crate::model::work::WorkerJob;
 use crate::ui::worker::Worker;
 
 /// A worker that is silent for this long is terminated: a text has got past all other limits.
@@ -42,11 +43,11 @@ impl Assistant {
         let Some(job) = self.waiting.pop().map(Job::Workbench) else { return };
         let on_silence = self.on_report.clone();
         self.deadline = Some(Timeout::new(SILENCE_MS, move || on_silence.emit(Report::Refused(TOO_SLOW.into()))));
-        if self.worker.as_ref().is_some_and(|worker| worker.send(&job)) {
+        if self.worker.as_ref().is_some_and(|worker| worker.send(&WorkerJob::Lesson(job.clone()))) {
             return;
         }
         let on_report = self.on_report.clone();
-        match Worker::start(job, move |report| on_report.emit(report)) {
+        match Worker::start_lesson(job, move |report| on_report.emit(report)) {
             Ok(worker) => self.worker = Some(worker),
             Err(why) => self.on_report.emit(Report::Refused(why)),
         }

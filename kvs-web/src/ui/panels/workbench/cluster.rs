@@ -1,4 +1,4 @@
-//! Shows the [cluster](crate::model::workbench::live) that a worker holds. It asks for one picture at a time, and
+//! Shows the [cluster](kvs_lesson::workbench::live) that a worker holds. It asks for one picture at a time, and
 //! clicks wait for the next request, so none is lost.
 
 use std::mem;
@@ -6,15 +6,15 @@ use std::mem;
 use gloo_events::EventListener;
 use kvs_draw::colors::hue;
 use kvs_interpreter::LineValues;
+use kvs_lesson::words::sentence;
+use kvs_lesson::work::Report;
+use kvs_lesson::workbench::live::{Click, Frame, Mode, Order, Status};
+use kvs_lesson::workbench::{Reply, Submission, Task, Verdict};
 use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
 
 use super::assistant::Assistant;
 use super::tools::{Head, button};
-use crate::model::sentence;
-use crate::model::work::Report;
-use crate::model::workbench::live::{Click, Frame, Mode, Order, Status};
-use crate::model::workbench::{Reply, Submission, Task, Verdict};
 use crate::ui::app::{Gesture, key_on_stage, part_of};
 use crate::ui::canvas::Canvas;
 use crate::ui::focus::focus_on;

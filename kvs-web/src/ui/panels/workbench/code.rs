@@ -1,11 +1,11 @@
 //! The side with the code: the instruction, the editor, the ideas, and the ways to take the code along.
 
+use kvs_lesson::workbench::{Answer, Origin, Shared};
 use yew::prelude::*;
 
 use super::editor::EditorState;
 use super::tools::{ShareButton, whose_values};
 use super::{Drawer, Frame, Msg, Tab, address};
-use crate::model::workbench::{Answer, Origin, Shared};
 use crate::ui::panels::emphasis::with_terms;
 
 /// The most characters with which a version is listed.

@@ -2,12 +2,11 @@
 
 use gloo_events::EventListener;
 use kvs_interpreter::{Completion, Error, LineValues};
+use kvs_lesson::workbench::Draft;
 use serde::{Deserialize, Serialize};
 use wasm_bindgen::prelude::*;
 use web_sys::{CustomEvent, Element};
 use yew::prelude::*;
-
-use crate::model::workbench::Draft;
 
 #[wasm_bindgen]
 extern "C" {

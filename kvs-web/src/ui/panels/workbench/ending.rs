@@ -1,5 +1,8 @@
 //! The frame that ends a chapter: the reader's program against all attacks, and on the stage.
 
+use kvs_lesson::work::RUNS;
+use kvs_lesson::workbench::Stage;
+use kvs_lesson::workbench::live::Mode;
 use kvs_sim::schedule::Carry;
 use yew::prelude::*;
 
@@ -7,9 +10,6 @@ use super::cluster::{Cluster, News};
 use super::editor::EditorEvent;
 use super::tools::{Action, Head, button};
 use super::{Activity, Frame, Msg, Tab};
-use crate::model::work::RUNS;
-use crate::model::workbench::Stage;
-use crate::model::workbench::live::Mode;
 
 impl Frame {
     pub(super) fn is_ending(&self) -> bool {

@@ -1,13 +1,13 @@
 //! The side with the run, for a value that merges: the task or the verdict, the figure, and each replica's buttons.
 
 use kvs_draw::colors::hue;
+use kvs_lesson::workbench::lattice::{Help, Judgment, Move, ReplicaView, Session};
+use kvs_lesson::workbench::{Bench, Verdict};
 use kvs_sim::schedule::{Check, LatticeScene};
 use yew::prelude::*;
 
 use super::tools::{Action, Head, Tools, button};
 use super::{Frame, Msg, Tab};
-use crate::model::workbench::lattice::{Help, Judgment, Move, ReplicaView, Session};
-use crate::model::workbench::{Bench, Verdict};
 use crate::ui::panels::emphasis::with_people;
 
 impl Frame {

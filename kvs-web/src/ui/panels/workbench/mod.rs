@@ -17,6 +17,16 @@ use std::rc::Rc;
 
 use gloo_events::EventListener;
 use gloo_timers::callback::Timeout;
+use kvs_lesson::reading::Success;
+use kvs_lesson::scene::Script;
+use kvs_lesson::words::sentence;
+use kvs_lesson::work::{Job, Report, Search};
+use kvs_lesson::workbench::lattice::Help;
+use kvs_lesson::workbench::live::Mode;
+use kvs_lesson::workbench::{
+    Answer, Chapter, Draft, Origin, Reply, Shared, Task, Verdict, Workbench, name_of, schedules_of,
+};
+use kvs_lesson::workshop::File;
 use kvs_sim::moves::Move;
 use kvs_sim::schedule::Carry;
 use yew::prelude::*;
@@ -26,18 +36,8 @@ use self::editor::EditorEvent;
 use self::rules::{RULE_EVENT, Replaced, with_kept_rules};
 use self::tools::{Action, Tools, download_crate};
 use self::versions::Versions;
-use crate::model::author::written_name;
-use crate::model::scene::{Script, Success};
-use crate::model::sentence;
-use crate::model::work::{Job, Report, Search};
-use crate::model::workbench::lattice::Help;
-use crate::model::workbench::live::Mode;
-use crate::model::workbench::{
-    Answer, Chapter, Draft, Origin, Reply, Shared, Task, Verdict, Workbench, name_of, schedules_of,
-};
-use crate::model::workshop::File;
-use crate::ui::fetch;
 use crate::ui::worker::{Team, Worker};
+use crate::ui::{fetch, library};
 
 /// A verdict that may still change is held back until the test is this old, so that the picture seldom jumps.
 const SUSPENSE_MS: u32 = 2_400;
@@ -226,14 +226,16 @@ impl Frame {
         let script = &ctx.props().script;
         let chapter = Chapter::of(script, scenes).ok_or("the rules of this chapter can't be loaded")?;
         let versions = Versions::new(script.config().name(), &chapter.rules[chapter.open].name);
-        let attacks = schedules_of(script.config().name(), scenes).filter_map(|scene| scene.front.title).collect();
+        let attacks = schedules_of(script.config().name(), scenes, library().catalog())
+            .filter_map(|scene| scene.front.title)
+            .collect();
         let bench = Workbench::in_chapter(script, with_kept_rules(chapter, script))?;
         Ok(Self { versions, attacks, is_loading: false, tab: Tab::Run, ..Self::new(bench, ctx) })
     }
 
     fn new(mut bench: Workbench, ctx: &Context<WorkbenchView>) -> Self {
         let (link, script) = (ctx.link().clone(), ctx.props().script.clone());
-        let versions = Versions::new(written_name(script.config()), &name_of(&script));
+        let versions = Versions::new(library().written_name(script.config()), &name_of(&script));
         if let Some(answer) = versions.latest_first().first() {
             bench.replace(bench.exercise().with_answer(answer), Origin::Reader);
         }
@@ -411,7 +413,7 @@ impl Frame {
             Some(_) => Task::Judge(test.code.clone()),
             None => Task::Test { code: test.code.clone(), attack: self.attack.clone(), scenes },
         };
-        match Worker::start(Job::Workbench(task), move |report| link.send_message(Msg::Tested(report))) {
+        match Worker::start_lesson(Job::Workbench(task), move |report| link.send_message(Msg::Tested(report))) {
             Ok(worker) => self.activity = Activity::Testing(worker),
             Err(why) => self.give_up(&why),
         }

@@ -2,13 +2,13 @@
 
 use std::mem;
 
+use kvs_lesson::scene::Script;
+use kvs_lesson::workbench::{Answer, Chapter, Origin, Verdict, Workbench};
 use yew::prelude::*;
 
 use super::tools::button;
 use super::versions::{Versions, kept_rule};
 use super::{Activity, Frame, Msg, Tab};
-use crate::model::scene::Script;
-use crate::model::workbench::{Answer, Chapter, Origin, Verdict, Workbench};
 
 /// The event of the window by which a frame tells the others that a rule has changed.
 pub(super) const RULE_EVENT: &str = "kvs-zoo:rule";

@@ -1,11 +1,11 @@
 //! The side with the run: the verdict, the picture, and the buttons that step through it.
 
+use kvs_lesson::work::RUNS;
+use kvs_lesson::workbench::{Replay, Stage, Step, Test, Verdict};
 use yew::prelude::*;
 
 use super::tools::{capitalized, progress};
 use super::{Activity, Frame, Msg, Tab};
-use crate::model::work::RUNS;
-use crate::model::workbench::{Replay, Stage, Step, Test, Verdict};
 use crate::ui::panels::emphasis::{with_people, with_terms};
 
 impl Frame {

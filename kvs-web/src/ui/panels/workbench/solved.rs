@@ -1,8 +1,9 @@
 //! Decides whether a hole is solved.
 
+use kvs_lesson::reading::Success;
+use kvs_lesson::workbench::{Origin, Verdict};
+
 use super::{Activity, Frame};
-use crate::model::scene::Success;
-use crate::model::workbench::{Origin, Verdict};
 
 /// A whole program, or code that differs from the book's, has passed after so many random runs. The search goes on.
 const ENOUGH_RUNS: u32 = 50;

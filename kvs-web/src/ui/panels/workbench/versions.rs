@@ -7,10 +7,10 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use js_sys::{Date, Math, Object};
+use kvs_lesson::share::{decode_data, encode_data};
+use kvs_lesson::workbench::Answer;
 use kvs_sim::moves::Move;
 
-use crate::model::share::{decode_data, encode_data};
-use crate::model::workbench::Answer;
 use crate::ui::saved::memory;
 
 thread_local! {

@@ -3,11 +3,12 @@
 use std::cell::RefCell;
 
 use js_sys::{Date, Object};
+use kvs_lesson::workshop::{File, Open, Origin, Saved, Shelf, Storage, templates};
 use wasm_bindgen::JsValue;
 use yew::prelude::*;
 
 use super::{Msg, Workshop};
-use crate::model::workshop::{File, Open, Origin, Saved, Shelf, Storage, templates};
+use crate::ui::library;
 use crate::ui::panels::clipboard::download;
 use crate::ui::panels::file::{FileInput, read_text};
 use crate::ui::panels::menu::menu;
@@ -21,7 +22,7 @@ const BYTES_MAX: f64 = 1e6;
 
 thread_local! {
     /// It outlasts the component, because it has the files that the storage has refused.
-    static SHELF: RefCell<Shelf> = RefCell::new(Shelf::new(Box::new(LocalStorage)));
+    static SHELF: RefCell<Shelf> = RefCell::new(Shelf::new(Box::new(LocalStorage), library()));
 }
 
 pub(super) fn with_shelf<T>(work: impl FnOnce(&mut Shelf) -> T) -> T {
@@ -67,7 +68,7 @@ impl Workshop {
         match change {
             Change::Rename(name) => self.save(file.named(&name)),
             Change::Judge(lab) => {
-                file.lab = kvs_labs::find(&lab).map(|lab| lab.name.into());
+                file.lab = kvs_lesson::lab::find(&lab).map(|lab| lab.name.into());
                 self.show(self.open.clone());
                 self.save(file);
                 self.side = self.first_side();
@@ -144,7 +145,7 @@ impl Workshop {
             let date = Date::new(&(edited_ms as f64).into()).to_locale_string("default", &JsValue::UNDEFINED);
             add("Your files", address_of(id), &file, &String::from(date));
         }
-        for template in templates() {
+        for template in templates(library()) {
             add(template.group, format!("#workshop/{}", template.address()), &template.file, template.title);
         }
         menu("files", "opens", self.open.file.name().into(), items.into_iter().collect())
@@ -175,7 +176,7 @@ impl Workshop {
                 <label>{ "Tests" }
                     <select onchange={judge} onkeydown={open_list}>
                         { option("", "The file's own claims") }
-                        { for kvs_labs::LABS.map(|lab| option(lab.name, &format!("The lab of {}", lab.title))) }
+                        { for kvs_lesson::lab::LABS.map(|lab| option(lab.name, &format!("The lab of {}", lab.title))) }
                     </select>
                 </label>
                 <label>{ "Open" }<input type="file" accept=".rs" {onchange} /></label>

@@ -1,6 +1,6 @@
 //! The stages of a lab, with their tests.
 
-use kvs_labs::{Lab, Stage, Test};
+use kvs_lesson::lab::{Lab, Stage, Test};
 use yew::prelude::*;
 
 use super::{Msg, Workshop};

@@ -5,6 +5,11 @@ mod lab;
 mod verdict;
 
 use kvs_interpreter::LineValues;
+use kvs_lesson::work::Report;
+use kvs_lesson::workbench::lattice::{FILE_CHECKS, FILE_SEARCHED};
+use kvs_lesson::workbench::live::Mode;
+use kvs_lesson::workbench::{Bench, Draft, Reply, Submission, cast};
+use kvs_lesson::workshop::{Exam, Open};
 use kvs_process::store::Names;
 use yew::prelude::*;
 
@@ -14,11 +19,6 @@ use super::workbench::cluster::{Cluster, News};
 use super::workbench::editor::EditorEvent;
 use super::workbench::lattice;
 use super::workbench::tools::{Action, Head, Tools, whose_values};
-use crate::model::work::Report;
-use crate::model::workbench::lattice::{FILE_CHECKS, FILE_SEARCHED};
-use crate::model::workbench::live::Mode;
-use crate::model::workbench::{Bench, Draft, Reply, Submission, cast};
-use crate::model::workshop::{Exam, Open};
 use crate::ui::nav::nav;
 
 #[derive(PartialEq, Properties)]

@@ -1,15 +1,14 @@
 //! Tests the file on workers, and shows the verdict with its run.
 
 use gloo_timers::callback::Timeout;
+use kvs_lesson::words::sentence;
+use kvs_lesson::work::{Dispatcher, Report};
+use kvs_lesson::workbench::{LabTest, Replay, Reply, Stage, Task, Verdict};
+use kvs_lesson::workshop::Exam;
 use kvs_sim::search::Driver;
 use yew::prelude::*;
 
 use super::{Msg, Side, Workshop};
-use crate::model::sentence;
-use crate::model::work::Report;
-use crate::model::work::team::Dispatcher;
-use crate::model::workbench::{LabTest, Replay, Reply, Stage, Task, Verdict};
-use crate::model::workshop::Exam;
 use crate::ui::panels::workbench::assistant::{Assistant, SILENCE_MS, TOO_SLOW};
 use crate::ui::panels::workbench::tools::{Head, button, progress};
 use crate::ui::worker::Team;

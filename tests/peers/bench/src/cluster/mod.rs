@@ -49,7 +49,14 @@ fn measure(peer: &str) -> Result<Vec<Row>> {
     // The system's temporary folder may be in memory.
     let folder = TempDir::new_in(env!("CARGO_TARGET_TMPDIR"))?;
     let (program, data) = (env::current_exe()?, folder.path().join("raft"));
-    let our_cluster = Cluster::start(&program, &RAFT.map(String::from), SERVERS, &data, Settings::default())?;
+    let our_cluster = Cluster::start(
+        &program,
+        &RAFT.map(String::from),
+        SERVERS,
+        &data,
+        Settings::default(),
+        &kvs_core::catalog::built_in(),
+    )?;
     let their_cluster = etcd::Cluster::start(folder.path())?;
     let leader = their_cluster.leader()?;
 

@@ -31,7 +31,7 @@ pub struct Cluster {
 
 impl Cluster {
     pub fn new(clients: u32) -> Self {
-        let mut config = catalog::get("raft").config();
+        let mut config = catalog::built_in().get("raft").config();
         let options = [("replicas", SERVERS.into()), ("snapshot-every", SNAPSHOT_EVERY), ("batch", clients.into())];
         for (name, value) in options {
             config.set(name, &value.to_string()).expect("Raft has this option");

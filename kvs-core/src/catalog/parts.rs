@@ -1,0 +1,256 @@
+//! The parts of which `KVSServer<V, Storage, Router>` composes a store. The zoo's menus come from the same lists.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use kvs_process::model::{KeyValue, OperationKind};
+use kvs_process::options::{Kind, OptionValue};
+use kvs_process::store::{Catalog, ClusterConfig, MenuEntry, Store, StoreInfo};
+
+use crate::crdt::{CRDTS, CrdtType};
+use crate::storage::smr::KVStoreConfig;
+use crate::stores;
+
+/// A way to store and replicate values: the `Storage` of the type, without `Sharded`.
+#[derive(Clone, Copy, Debug)]
+pub struct Backend {
+    /// Its name in Rust, and a sentence about it.
+    pub menu: MenuEntry,
+    /// The built-in store that has it.
+    store: fn() -> Store,
+    /// The option and its value that select it in that store, if the store has several backends.
+    selected_by: Option<(&'static str, &'static str)>,
+}
+
+/// Declares a constant for each backend, and the list of them all.
+macro_rules! backends {
+    ($($NAME:ident = ($type_name:literal, $about:literal, $store:ident, $selected_by:expr);)*) => {
+        impl Backend {
+            $(
+                #[doc = $about]
+                pub const $NAME: Self = Self {
+                    menu: MenuEntry { type_name: $type_name, about: $about },
+                    store: stores::$store::store,
+                    selected_by: $selected_by,
+                };
+            )*
+
+            /// All backends, in the order of the menu.
+            pub const ALL: &[Self] = &[$(Self::$NAME),*];
+        }
+    };
+}
+
+backends! {
+    LOCAL = ("Local", "One server, no copies.", local, None);
+    GOSSIP = ("Gossip", "Replicas reply at once, and merge later.", replicated, None);
+    MULTI_PAXOS = ("MultiPaxos", "A majority votes on each request.", paxos, None);
+    RAFT = ("Raft", "An elected leader copies its log.", raft, None);
+    RABIA = ("Rabia", "Consensus without a leader.", rabia, None);
+    PRIMARY_BACKUP = ("PrimaryBackup", "A primary waits for its backups.", primary_backup, None);
+    CHAIN = ("Chain", "Writes pass from head to tail.", primary_backup, Some(("form", "chain")));
+    ABD = ("Abd", "Majorities, without a log.", abd, None);
+    IN_MEMORY = ("InMemory", "One server with versions in memory.", versioned, Some(("engine", "memory")));
+    FLAT_FILE = ("FlatFile", "One server with versions in a text file.", versioned, Some(("engine", "flat-file")));
+    EMBEDDED_DB = ("EmbeddedDb", "One server with versions in an LSM tree.", versioned, Some(("engine", "embedded")));
+}
+
+impl Backend {
+    /// Returns the backend with its default values and options.
+    pub fn config(self) -> ClusterConfig {
+        let mut config = (self.store)().config();
+        if let Some((option, value)) = self.selected_by {
+            let result = config.set(option, value);
+            debug_assert_eq!(result, Ok(()));
+        }
+        config
+    }
+
+    /// Whether it can keep these values.
+    pub fn takes(self, values: Values) -> bool {
+        let config = self.config();
+        match values {
+            Values::KeyValue => config.is_ordered() || Values::of(&config) == Some(Values::KeyValue),
+            Values::Smr => config.is_ordered(),
+            Values::Versioned => config.takes(OperationKind::ConditionalPut),
+            Values::Crdt(_) => config.replication().gossips(),
+        }
+    }
+
+    /// Returns the value by which an option chooses it: that of its own option, or else the name of its protocol.
+    fn choice(self) -> &'static str {
+        self.selected_by.map_or_else(|| self.config().protocol.part().name, |(_, value)| value)
+    }
+
+    fn is_in(self, config: &ClusterConfig) -> bool {
+        config.protocol.part() == self.config().protocol.part()
+            && self.selected_by.is_none_or(|(option, value)| config.option(option) == Some(OptionValue::Choice(value)))
+    }
+}
+
+impl PartialEq for Backend {
+    fn eq(&self, other: &Self) -> bool {
+        self.menu == other.menu
+    }
+}
+
+/// A built-in type of values: the `V` of the type.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Values {
+    /// One string under each key.
+    KeyValue,
+    /// Values that merge.
+    Crdt(CrdtType),
+    /// Strings with batches, expiry and subscriptions.
+    Smr,
+    /// Strings with versions.
+    Versioned,
+}
+
+impl Values {
+    /// Returns those that the menu offers, in its order.
+    pub fn in_menu() -> Vec<Self> {
+        let crdts = CRDTS.iter().filter(|crdt| crdt.is_lattice).copied().map(Self::Crdt);
+        [Self::KeyValue].into_iter().chain(crdts).chain([Self::Smr, Self::Versioned]).collect()
+    }
+
+    /// Returns its name in Rust, and a sentence about it.
+    pub fn menu(self) -> MenuEntry {
+        match self {
+            Self::KeyValue => MenuEntry { type_name: "KeyValue", about: "A write replaces the value." },
+            Self::Crdt(crdt) => crdt.menu,
+            Self::Smr => MenuEntry { type_name: "KVStoreSMR", about: "Also batches and subscriptions." },
+            Self::Versioned => {
+                MenuEntry { type_name: "Versioned", about: "A write names the version that it replaces." }
+            }
+        }
+    }
+
+    /// Returns the values of a store. None if they are none of these.
+    pub fn of(config: &ClusterConfig) -> Option<Self> {
+        if let Some(crdt) = config.values.downcast_ref() {
+            return Some(Self::Crdt(*crdt));
+        }
+        if config.values.downcast_ref::<KVStoreConfig>().is_some() {
+            return Some(Self::Smr);
+        }
+        config.values.downcast_ref::<KeyValue>()?;
+        Some(if config.takes(OperationKind::ConditionalPut) { Self::Versioned } else { Self::KeyValue })
+    }
+
+    /// Returns a store with these values, which have their default options.
+    pub fn put_into(self, config: ClusterConfig) -> ClusterConfig {
+        match self {
+            Self::KeyValue | Self::Versioned => config.with_values(KeyValue::default()),
+            Self::Crdt(crdt) => config.with_values(crdt),
+            Self::Smr => config.with_values(KVStoreConfig::default()),
+        }
+    }
+}
+
+/// The parts of a store, without its router and its options.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Composition {
+    /// The values.
+    pub values: Values,
+    /// The backend, which must [take](Backend::takes) them.
+    pub backend: Backend,
+    /// The number of shards, if the backend is `Sharded`.
+    pub shards: Option<u32>,
+}
+
+impl Composition {
+    /// Returns the parts of a store. None if one of them isn't built in.
+    pub fn of(config: &ClusterConfig) -> Option<Self> {
+        if config.custom.has_own_storage || config.custom.router.is_some() {
+            return None;
+        }
+        let backend = *Backend::ALL.iter().find(|backend| backend.is_in(config))?;
+        let shards = config.sharding.as_ref().map(|shards| shards.shards);
+        Some(Self { values: Values::of(config)?, backend, shards })
+    }
+
+    /// Returns the store that `KVSServer::new` builds from these parts. It may not be [valid](ClusterConfig::validate).
+    pub fn config(self) -> ClusterConfig {
+        let whole = self.values.put_into(self.backend.config());
+        match self.shards {
+            Some(shards) => whole.in_shards(shards),
+            None => whole,
+        }
+    }
+
+    /// Returns a store with these parts, which its options select. None if they can't.
+    pub fn select_in(self, mut config: ClusterConfig) -> Option<ClusterConfig> {
+        if config.sharding.is_some() != self.shards.is_some() {
+            return None;
+        }
+        if !self.backend.is_in(&config) {
+            choose(&mut config, self.backend.choice());
+        }
+        if let Values::Crdt(crdt) = self.values {
+            choose(&mut config, crdt.name);
+        }
+        if let Some(shards) = self.shards {
+            config.set("shards", &format!("{shards}")).ok()?;
+        }
+        (Self::of(&config) == Some(self)).then_some(config)
+    }
+
+    /// Returns the store of a catalog that needs the fewest changes to have these parts, so that a link can name it.
+    pub fn find_in(self, catalog: &Catalog) -> Option<ClusterConfig> {
+        let stores = catalog.stores().iter().chain(catalog.unlisted());
+        let variants = stores.filter_map(|store| self.select_in(store.page_config()));
+        // The number of shards says nothing about which store is closest.
+        variants.min_by_key(|variant| {
+            variant.changes_since(&variant.with_page_options()).filter(|(option, _)| option.name != "shards").count()
+        })
+    }
+
+    /// Returns a store with these parts, whose name follows from them.
+    fn into_store(self) -> Store {
+        let base = (self.backend.store)();
+        let sharded = if self.shards.is_some() { "sharded-" } else { "" };
+        let values = match self.values {
+            _ if Values::of(&base.config()) == Some(self.values) => "",
+            Values::Smr => "-smr",
+            _ => "-key-value",
+        };
+        // Stores keep their names for as long as the program runs.
+        let name = String::leak(format!("{sharded}{}{values}", base.common_name()));
+        let config = self.config();
+        let info = StoreInfo {
+            title: base.title,
+            summary: base.summary,
+            letter: config.info().letter,
+            ..StoreInfo::named(name)
+        };
+        Store::new(info, config)
+    }
+}
+
+/// Sets the first option that has a choice with this name, if there is one.
+fn choose(config: &mut ClusterConfig, choice: &str) {
+    let offers_it = |kind| matches!(kind, Kind::Choice(choices) if choices.iter().any(|(name, _)| *name == choice));
+    let option = config.options().map(|(option, _)| option).find(|option| offers_it(option.kind));
+    if let Some(option) = option {
+        let result = config.set(option.name, choice);
+        debug_assert_eq!(result, Ok(()));
+    }
+}
+
+/// [Adds](Catalog::add) a store for each composition that no store of the catalog has, such as `sharded-abd`. Links can
+/// then name all that `KVSServer` can compose of built-in parts.
+pub fn add_missing_compositions(catalog: &Catalog) {
+    for &backend in Backend::ALL {
+        // All CRDTs are options of one store.
+        let values = [Values::KeyValue, Values::Crdt(CRDTS[0]), Values::Smr, Values::Versioned];
+        for values in values.into_iter().filter(|values| backend.takes(*values)) {
+            for shards in [None, Some(3)] {
+                let composition = Composition { values, backend, shards };
+                if composition.config().validate().is_ok() && composition.find_in(catalog).is_none() {
+                    catalog.add(composition.into_store());
+                }
+            }
+        }
+    }
+}

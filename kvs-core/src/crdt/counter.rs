@@ -1,0 +1,52 @@
+//! A counter that goes up and down.
+
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
+
+use kvs_process::model::{
+    Crdt, KVSOperation, KVStoreError, ObjectModel, ObjectType, Replica, ReplicaId, UpdateType, Value,
+};
+use kvs_process::random::Random;
+
+use crate::lattice::UpDownCounter;
+
+pub(super) const OBJECT: ObjectType = ObjectType {
+    name: "counter",
+    updates: &[UpdateType { verb: "add", argument: random_amount }],
+    model: Some(ObjectModel::Counter),
+};
+
+/// Returns 1 to 7, and subtracts that in every third request.
+fn random_amount(number: u32) -> Value {
+    let amount = i64::from(number % 7) + 1;
+    let signed = if number.is_multiple_of(3) { -amount } else { amount };
+    Value::abridged(&signed.to_string())
+}
+
+/// An update adds an amount, which may be negative. It panics if a replica's count would exceed 64 bits.
+impl Crdt for UpDownCounter {
+    type Update = i64;
+
+    fn update(&mut self, amount: &i64, replica: Replica<'_>) {
+        assert!(self.add(replica.id, *amount), "the counter can't count that far");
+    }
+
+    fn random_update(random: &mut Random<'_>) -> i64 {
+        random.pick(&[-2, -1, 1, 2, 3])
+    }
+
+    fn check_updates(&self, amounts: &[i64]) -> Result<(), String> {
+        let sum: i128 = amounts.iter().copied().map(i128::from).sum();
+        if self.sum() == sum { Ok(()) } else { Err(format!("the sum is {sum}")) }
+    }
+
+    fn update_for(&self, op: &KVSOperation, replica: ReplicaId) -> Result<i64, KVStoreError> {
+        let Some(("add", amount)) = op.as_update() else { return Err(KVStoreError::Unsupported) };
+        let amount = amount.as_str().parse().map_err(|_| KVStoreError::Unsupported)?;
+        if self.clone().add(replica, amount) { Ok(amount) } else { Err(KVStoreError::CounterFull) }
+    }
+
+    fn strings(&self) -> Option<Vec<Value>> {
+        Some(Vec::from([Value::abridged(&self.sum().to_string())]))
+    }
+}

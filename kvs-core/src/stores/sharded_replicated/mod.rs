@@ -1,0 +1,20 @@
+//! Shards, each stored by replicas that gossip.
+
+use kvs_process::store::{Shards, Store, StoreInfo};
+
+const INFO: StoreInfo = StoreInfo {
+    title: "Sharded + replicated",
+    summary: "Each key belongs to one shard, and each shard has several replicas that exchange updates by gossip.",
+    promise: "Eventually consistent within each shard: every replica replies, even when it is cut off, and they become \
+              equal later. There is no guarantee across shards.",
+    try_this: "Put a value, wait two seconds, crash two of the three replicas of its shard, and read it from the \
+               third. Then try it without waiting.",
+    opening: include_str!("opening.kvs"),
+    ..StoreInfo::named("sharded-replicated")
+};
+
+/// Returns the store with its default options.
+pub fn store() -> Store {
+    let shards = Shards { replicas: 3, spares: 0, ..Shards::default() };
+    Store::new(INFO, super::replicated::store().config().sharded(shards))
+}

@@ -1,0 +1,216 @@
+//! The keys of a shard with transactions: their versions and locks, and the commands that change them.
+//!
+//! Each command is atomic, because the shard's log orders them. Servers read no clock here, so all replicas stay equal.
+//! The client (`client/transaction.rs` in `kvs-process`) has the other half of the protocol.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use kvs_process::data::{ChunkedMap, SortedMap, SortedSet};
+use kvs_process::model::transaction::{Action, Answer, Lock, Mutation, ShardCommand, Timestamp, TransactionOp};
+use kvs_process::model::{KVSOperation, KVSResponse, Key, Snapshot, StateMachine, Value, Version, Versioned};
+use kvs_process::random::Random;
+use serde::{Deserialize, Serialize};
+
+use crate::stores::transactions::{Isolation, TransactionOptions};
+
+/// The versions of a key, and its lock.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeyRecord {
+    /// The values by the start timestamps of their transactions. None is a deletion.
+    pub values: SortedMap<Timestamp, Option<Value>>,
+    /// The committed versions: the start timestamp of each commit timestamp.
+    pub writes: SortedMap<Timestamp, Timestamp>,
+    /// The start timestamps of transactions that were rolled back.
+    pub rollbacks: SortedSet<Timestamp>,
+    /// The lock.
+    pub lock: Option<Lock>,
+}
+
+/// The keys of a shard.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Records {
+    keys: ChunkedMap<Key, KeyRecord>,
+    #[serde(skip)]
+    options: TransactionOptions,
+}
+
+impl StateMachine for Records {
+    type Command = KVSOperation;
+    type Response = KVSResponse;
+
+    fn apply_command(&mut self, command: &KVSOperation) -> KVSResponse {
+        match command {
+            KVSOperation::Transaction(TransactionOp::Command(command)) => self.execute(command),
+            _ => KVSResponse::UNSUPPORTED,
+        }
+    }
+
+    /// Returns a read. Only a client that runs the whole protocol can write.
+    fn random_command(random: &mut Random<'_>) -> KVSOperation {
+        let read = ShardCommand { key: Key::abridged("k1"), start: random.unique().into(), action: Action::Read };
+        KVSOperation::Transaction(TransactionOp::Command(read.into()))
+    }
+
+    fn stored_keys(&self) -> Vec<Key> {
+        self.iter().map(|(key, _)| key.clone()).collect()
+    }
+
+    fn stored_value(&self, key: &Key) -> Option<Value> {
+        self.newest(key).cloned()
+    }
+
+    fn describe(&self, key: &Key) -> Option<String> {
+        let record = self.get(key)?;
+        match (record.version(Timestamp::MAX), &record.lock) {
+            (Some((at, value)), Some(lock)) => Some(format!("{key} = {value} @{at} 🔒{}", lock.start)),
+            (Some((at, value)), None) => Some(format!("{key} = {value} @{at}")),
+            (None, Some(lock)) => Some(format!("{key} 🔒{}", lock.start)),
+            (None, None) => None,
+        }
+    }
+
+    fn restore(&mut self, snapshot: &Snapshot) -> Option<()> {
+        self.keys = snapshot.to::<Self>()?.keys;
+        Some(())
+    }
+
+    fn retain_keys(&mut self, keeps: &dyn Fn(&Key) -> bool) {
+        self.keys.retain(keeps);
+    }
+
+    fn take_over(&mut self, moved: &Self) {
+        for (key, record) in moved.iter() {
+            self.keys.insert(key.clone(), record.clone());
+        }
+    }
+}
+
+impl Records {
+    /// Creates a shard without keys.
+    pub fn new(options: TransactionOptions) -> Self {
+        Self { keys: ChunkedMap::default(), options }
+    }
+
+    /// Iterates over all keys, in order.
+    pub fn iter(&self) -> impl Iterator<Item = (&Key, &KeyRecord)> {
+        self.keys.iter()
+    }
+
+    /// Returns the versions and the lock of a key.
+    pub fn get(&self, key: &Key) -> Option<&KeyRecord> {
+        self.keys.get(key)
+    }
+
+    /// Returns the newest committed value of a key.
+    pub fn newest(&self, key: &Key) -> Option<&Value> {
+        self.keys.get(key)?.version(Timestamp::MAX).map(|(_, value)| value)
+    }
+
+    fn read(&self, key: &Key, at: Timestamp) -> KVSResponse {
+        let Some(record) = self.keys.get(key) else { return KVSResponse::nothing() };
+        match &record.lock {
+            Some(lock) if lock.is_write && lock.start <= at && self.options.heeds_locks => {
+                KVSResponse::Transaction(Answer::Locked(lock.clone()))
+            }
+            _ => record.version(at).map_or_else(KVSResponse::nothing, |(committed, value)| {
+                KVSResponse::GetAt(Versioned { value: value.clone(), version: Version::new(committed) })
+            }),
+        }
+    }
+
+    fn execute(&mut self, command: &ShardCommand) -> KVSResponse {
+        let options = self.options;
+        let ShardCommand { key, start, action } = command;
+        if *action == Action::Read {
+            return self.read(key, *start);
+        }
+        if self.keys.get(key).is_none() {
+            self.keys.insert(key.clone(), KeyRecord::default());
+        }
+        let record = self.keys.get_mut(key);
+        debug_assert!(record.is_some(), "the key has a record by now");
+        let Some(record) = record else { return KVSResponse::nothing() };
+        KVSResponse::Transaction(match action {
+            Action::Prewrite { primary, change } => record.prewrite(*start, primary, change, options),
+            Action::Commit { at } => record.commit(*start, *at),
+            Action::Decide { has_expired } => record.decide(*start, *has_expired, options),
+            Action::Read | Action::RollBack => record.roll_back(*start, options),
+        })
+    }
+}
+
+impl KeyRecord {
+    /// Returns the newest value that was committed at or before a timestamp, with its own timestamp. None also if that
+    /// was a deletion.
+    pub fn version(&self, at: Timestamp) -> Option<(Timestamp, &Value)> {
+        let (committed, start) = self.writes.range(..=at).next_back()?;
+        Some((*committed, self.values.get(start)?.as_ref()?))
+    }
+
+    /// Whether a transaction is committed here or has the lock.
+    pub fn has(&self, start: Timestamp) -> bool {
+        self.committed(start).is_some() || self.is_locked_by(start)
+    }
+
+    /// Returns when a transaction was committed here. That is always later than its start.
+    fn committed(&self, start: Timestamp) -> Option<Timestamp> {
+        self.writes.range(start..).find(|(_, of)| **of == start).map(|(at, _)| *at)
+    }
+
+    fn is_locked_by(&self, start: Timestamp) -> bool {
+        self.lock.as_ref().is_some_and(|lock| lock.start == start)
+    }
+
+    fn prewrite(&mut self, start: Timestamp, primary: &Key, change: &Mutation, options: TransactionOptions) -> Answer {
+        let checks = options.checks_conflicts && options.isolation != Isolation::ReadCommitted;
+        let has_newer = checks && self.writes.range(start..).next().is_some();
+        // A late copy of a command of a committed transaction must not lock the key again.
+        if has_newer || self.rollbacks.contains(&start) || self.committed(start).is_some() {
+            return Answer::Conflict;
+        }
+        if let Some(lock) = self.lock.as_ref().filter(|lock| lock.start != start) {
+            return Answer::Locked(lock.clone());
+        }
+        let value = match change {
+            Mutation::Put(value) => Some(Some(value.clone())),
+            Mutation::Delete => Some(None),
+            Mutation::None => None,
+        };
+        self.lock = Some(Lock { start, primary: primary.clone(), is_write: value.is_some() });
+        self.values.extend(value.map(|value| (start, value)));
+        Answer::Prewritten
+    }
+
+    fn commit(&mut self, start: Timestamp, at: Timestamp) -> Answer {
+        match self.lock.take_if(|lock| lock.start == start) {
+            Some(lock) => {
+                if lock.is_write {
+                    self.writes.insert(at, start);
+                }
+                Answer::Committed(at)
+            }
+            None => self.committed(start).map_or(Answer::RolledBack, Answer::Committed),
+        }
+    }
+
+    fn decide(&mut self, start: Timestamp, has_expired: bool, options: TransactionOptions) -> Answer {
+        match self.committed(start) {
+            Some(at) => Answer::Committed(at),
+            None if self.is_locked_by(start) && !has_expired => Answer::Running,
+            None => self.roll_back(start, options),
+        }
+    }
+
+    fn roll_back(&mut self, start: Timestamp, options: TransactionOptions) -> Answer {
+        if self.lock.take_if(|lock| lock.start == start).is_some() {
+            self.values.remove(&start);
+        }
+        // Also if the key isn't locked: the command that locks it may still arrive.
+        if options.notes_rollbacks {
+            self.rollbacks.insert(start);
+        }
+        Answer::RolledBack
+    }
+}

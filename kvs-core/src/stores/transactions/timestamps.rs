@@ -1,0 +1,112 @@
+//! The timestamp server of a store with transactions: gives out ever larger numbers, each once.
+
+use kvs_process::disk::journal::Journal;
+use kvs_process::model::transaction::{Answer, Timestamp, TransactionOp};
+use kvs_process::model::{KVSOperation, KVSResponse, Request};
+use kvs_process::process::{Context, Inspect, Mark, NodeId, Process};
+use kvs_process::status::{Activity, ServerRole, ServerStatus};
+use serde::Serialize;
+
+use crate::stores::transactions::Rule;
+
+/// The timestamp server has written a higher bound to disk.
+pub const RESERVED: Mark = Mark("reserves the next timestamps on disk");
+
+/// How many timestamps one write to the disk reserves.
+const AT_ONCE: Timestamp = 100;
+
+/// The timestamp server.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct TimestampServer {
+    last: Timestamp,
+    /// On disk: no timestamp so far is greater. After a crash, the server continues above it.
+    bound: Timestamp,
+    journal: Journal<Timestamp, ()>,
+}
+
+impl Process for TimestampServer {
+    type Message = ();
+    type Timer = ();
+    type Options = ();
+
+    fn boot(cx: &mut Context<'_, Self>) -> Self {
+        let mut journal = Journal::default();
+        let mut bound = 0;
+        match journal.recover(cx.disk()) {
+            Ok(Some((saved, _))) if cx.rule(Rule::KeepTimestamps, true) => bound = saved,
+            Ok(_) => {}
+            Err(damaged) => cx.refuse_to_start(damaged.fault),
+        }
+        Self { last: bound, bound, journal }
+    }
+
+    fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
+        if request.op != KVSOperation::Transaction(TransactionOp::Timestamp) {
+            return;
+        }
+        self.last += 1;
+        if self.last > self.bound {
+            self.bound = self.last + AT_ONCE - 1;
+            self.journal.checkpoint(cx.disk(), &self.bound);
+            cx.mark(RESERVED, self.bound);
+        }
+        cx.durably().reply(request.id, KVSResponse::Transaction(Answer::Timestamp(self.last)));
+    }
+
+    fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
+
+    fn status(&self) -> ServerStatus<'_> {
+        let activity = Some(Activity::new("last", self.last));
+        ServerStatus { activity, ..ServerStatus::new(ServerRole::TimestampServer) }
+    }
+
+    fn inspect(&self) -> Option<&dyn Inspect> {
+        Some(self)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use alloc::sync::Arc;
+    use alloc::vec::Vec;
+
+    use kvs_process::disk::{CrashFate, Disk, Honesty};
+    use kvs_process::message::Message;
+    use kvs_process::model::{ClientId, RequestId};
+    use kvs_process::process::{Clocks, Event, Host, Server};
+    use kvs_process::random::{Purpose, Stream};
+    use kvs_process::time::{Instant, Time};
+
+    use super::*;
+
+    /// Random runs are too short to use up what one write reserves.
+    #[test]
+    fn no_timestamp_is_given_out_twice_whenever_the_server_crashes() {
+        let mut disk = Arc::new(Disk::new(Honesty::Honest));
+        let mut random = Stream::new(1, Purpose::Workload);
+        let clocks = Clocks { now: Instant::START, wall: Time::ZERO };
+        let mut last = 0;
+        for between_crashes in 0..=2 * AT_ONCE + 1 {
+            let mut server = Server::new::<TimestampServer, _>(Arc::default(), [NodeId(0)].into());
+            let mut step = |event| {
+                let (effects, disk, choices) = (&mut Vec::new(), &mut disk, &mut random);
+                server.step(event, Host { me: NodeId(0), incarnation: 0, clocks, effects, disk, choices });
+                // The reply waits for the disk.
+                let write = disk.last_write();
+                Arc::make_mut(disk).reach_medium(write);
+                server.get::<TimestampServer>().unwrap().last
+            };
+            step(Event::Boot);
+            for _ in 0..between_crashes {
+                let id = RequestId { client: ClientId { node: NodeId(3), session: 0 }, sequence: 1 };
+                let op = KVSOperation::Transaction(TransactionOp::Timestamp);
+                let (called, context, seen) = Default::default();
+                let request = Arc::new(Request { id, op, called, context, seen, epoch: 1 });
+                let next = step(Event::Receive { from: request.id.client.node, message: Message::Request(request) });
+                assert!(next > last, "{next} after {last}, {between_crashes} timestamps after a crash");
+                last = next;
+            }
+            Arc::make_mut(&mut disk).crash(CrashFate::Dropped, &mut random);
+        }
+    }
+}

@@ -1,0 +1,324 @@
+//! The clerk: the client library for versioned values. It decides what a client can conclude from a response.
+//!
+//! After the lab "kvsrv" of MIT 6.5840. A put names the version that it replaces, so a duplicate can't be applied
+//! twice. But after a retry, a version conflict may be caused by the client's own first attempt. So:
+//!
+//! | response | condition | conclusion |
+//! |---|---|---|
+//! | ok | | the write happened |
+//! | version conflict, or the key exists | only one copy was sent, and the server has not restarted | the write did not happen |
+//! | version conflict, or the key exists | an earlier copy may have been executed | unknown, but final: no late copy can succeed |
+//! | the key's version is older than expected | another copy may still arrive | unknown: the key may reach that version first |
+//! | no such key | only one copy was sent, and the server has not restarted | the write did not happen |
+//! | no such key | another copy may still arrive | unknown: the key may be created and reach that version first |
+//! | none, after all retries | | unknown: a late copy can still succeed |
+//!
+//! A request that the client itself drops was never sent. The server executes each copy at most once: it ignores
+//! duplicates made by the network, except after a restart.
+
+use alloc::sync::Arc;
+
+use kvs_process::client::{Client, ClientLibrary, Connection};
+use kvs_process::data::SortedMap;
+use kvs_process::message::Message;
+use kvs_process::model::{
+    KVSOperation, KVSResponse, KVStoreError, Key, Outcome, Request, Response, Version, Versioned,
+};
+use kvs_process::options::{CLIENTS, SAFETY, choices, options};
+use kvs_process::process::{Context, Mark, NodeId};
+use kvs_process::random::Probability;
+use serde::Serialize;
+
+use crate::stores::versioned::{ClerkMessage, PacketLossWrapper};
+
+options! {
+    /// Options of a clerk.
+    pub struct ClerkOptions {
+        /// How likely a client drops its own request before it sends it.
+        #[option(CLIENTS.named("request-loss", "Client request loss"))]
+        pub request_loss: Probability = Probability::NEVER,
+        /// On: a client that sent one copy takes a refusal as final. Off: the network may have copied the request, so
+        /// the outcome is unknown.
+        #[option(SAFETY.named("assume-no-dup", "Clients expect no duplicates"))]
+        pub assumes_no_copies: bool = true,
+        /// A retry can be refused because an earlier attempt has succeeded. Unknown: the client reports the outcome as
+        /// unknown. Taken for success: it may mistake another client's write for its own.
+        #[option(SAFETY.named("recovery", "Refused after a retry").marked(TAKEN_FOR_SUCCESS))]
+        pub recovery: Recovery = Recovery::Unknown,
+        /// A put that creates a key must fail if the key exists. “Overwrite” asks for the version and replaces the
+        /// value.
+        #[option(SAFETY.named("create", "Create an existing key").marked(OVERWRITES))]
+        pub create: Create = Create::Fails,
+        /// The client gets an error and can read again, or it sends the same value with the new version and overwrites
+        /// what it hasn't read.
+        #[option(SAFETY.named("retry", "Version conflict").marked(PUT_ON_TOP))]
+        pub on_mismatch: OnMismatch = OnMismatch::Told,
+    }
+}
+
+choices! {
+    /// How a clerk interprets a version conflict on a retry.
+    pub enum Recovery {
+        /// As unknown: the new version may be the clerk's own write or another client's.
+        Unknown = ("unknown", "Unknown"),
+        /// As success: the clerk assumes that the new version is its own write. Not safe.
+        TakenForSuccess = ("false-recovery", "Taken for success"),
+    }
+}
+
+choices! {
+    /// How a clerk handles a put that should create a key but finds that it exists.
+    pub enum Create {
+        /// Report the error.
+        Fails = ("fails", "Fail"),
+        /// Read the key's version and overwrite the value. Not safe.
+        Overwrites = ("overwrites", "Overwrite"),
+    }
+}
+
+choices! {
+    /// How a clerk handles a version conflict.
+    pub enum OnMismatch {
+        /// Report the conflict, so that the application can read the new value and decide.
+        Told = ("told", "Return an error"),
+        /// Overwrite the new version with the same value. Not safe.
+        Blind = ("blind", "Overwrite"),
+    }
+}
+
+/// The client has dropped its own request.
+pub const NEVER_LEFT: Mark = Mark("request dropped before it was sent: no copy can arrive");
+/// Only one copy was sent, so the refusal is final.
+pub const FIRST_COPY: Mark = Mark("version conflict on the only attempt: the write did not happen");
+/// An earlier copy may have been executed.
+pub const MAY_HAVE_ARRIVED: Mark = Mark("version conflict on retry: the first attempt may have succeeded (ErrMaybe)");
+/// An earlier copy may have been executed before the server restarted.
+pub const IN_ANOTHER_LIFE: Mark =
+    Mark("version conflict after a server restart: an earlier attempt may have succeeded (ErrMaybe)");
+/// The network may have duplicated the request.
+pub const COPIES_POSSIBLE: Mark = Mark("version conflict, but the network may have duplicated the request (ErrMaybe)");
+/// Only one copy was sent, so the refusal is final.
+pub const NEVER_THERE: Mark = Mark("no such key on the only attempt: the write did not happen");
+/// Another copy may arrive after the key has reached the expected version.
+pub const MAY_STILL_ARRIVE: Mark = Mark("no such version yet: another copy of the request may still succeed");
+/// Not safe: the clerk may mistake another client's write for its own.
+pub const TAKEN_FOR_SUCCESS: Mark = Mark("took a refused retry for the success of its write");
+/// Not safe: the clerk overwrites an existing key.
+pub const OVERWRITES: Mark = Mark("found that the key exists, and went on to overwrite it");
+/// Not safe: the clerk overwrites a newer version.
+pub const PUT_ON_TOP: Mark = Mark("got a version conflict, and overwrote the new version unread");
+
+/// The client library of the versioned store.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(super) struct Clerk {
+    #[serde(skip)]
+    options: ClerkOptions,
+    /// The latest known incarnation of the server.
+    incarnation: u32,
+    /// The version of each key that the client last read or wrote.
+    seen: SortedMap<Key, Version>,
+    /// The number of attempts for the current operation, including requests that the client dropped.
+    attempt: u32,
+    /// The number of copies that were actually sent.
+    copies: u32,
+    /// The known incarnation of the server when the operation began.
+    incarnation_before: u32,
+}
+
+enum Conclusion {
+    /// The operation has ended.
+    Over(Outcome),
+    /// Another request is needed first.
+    Ask(KVSOperation),
+    /// Nothing: the clerk keeps waiting.
+    Nothing,
+}
+
+impl ClientLibrary for Clerk {
+    /// A put without a version gets the version that this client last read or wrote.
+    fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, Client>) {
+        let Some(call) = connection.waiting().pop_front() else { return };
+        self.attempt = 0;
+        self.copies = 0;
+        self.incarnation_before = self.incarnation;
+        let op = match call.op.clone() {
+            KVSOperation::Put(key, value) => {
+                let version = self.seen.get(&key).copied().unwrap_or(Version::ABSENT);
+                KVSOperation::PutIf(key, value, version)
+            }
+            other => other,
+        };
+        let request = connection.announce(op, cx);
+        connection.send(request, call.to, call, self, cx);
+    }
+
+    /// Sends a request, unless the client drops it.
+    fn transmit(&mut self, server: NodeId, request: &Arc<Request>, cx: &mut Context<'_, Client>) {
+        self.attempt += 1;
+        if PacketLossWrapper::new(self.options.request_loss).drops(cx) {
+            cx.mark(NEVER_LEFT, u64::from(request.id.sequence));
+            return;
+        }
+        self.copies += 1;
+        cx.send(server, ClerkMessage::Ask { request: request.clone(), attempt: self.attempt }.into());
+    }
+
+    fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, Client>) {
+        if let Some(pending) = connection.retry(self, cx) {
+            let may_take_effect = pending.request.op.is_write() && self.copies > 0;
+            connection.give_up(&pending, may_take_effect, cx);
+        }
+    }
+
+    fn on_message(
+        &mut self,
+        from: NodeId,
+        message: &Message,
+        connection: &mut Connection,
+        cx: &mut Context<'_, Client>,
+    ) {
+        if let Message::PacketLoss(loss) = message {
+            self.options.request_loss = loss.requests;
+        } else if let Some(ClerkMessage::Answer { response, incarnation }) = message.to_library() {
+            self.on_answer(from, &response, incarnation, connection, cx);
+        }
+    }
+}
+
+impl Clerk {
+    pub(super) fn new(options: ClerkOptions) -> Self {
+        Self { options, incarnation: 0, seen: SortedMap::new(), attempt: 0, copies: 0, incarnation_before: 0 }
+    }
+
+    /// Handles a server's response, with which it names its incarnation.
+    fn on_answer(
+        &mut self,
+        from: NodeId,
+        response: &Response,
+        incarnation: u32,
+        connection: &mut Connection,
+        cx: &mut Context<'_, Client>,
+    ) {
+        self.incarnation = self.incarnation.max(incarnation);
+        let Some(pending) = connection.pending_for(response.id) else { return };
+        let Some((asked, _)) = pending.sent() else { return };
+        let subject = u64::from(response.id.sequence);
+        match self.conclude(&pending.request.op, &asked.op, &response.result, cx, subject) {
+            Conclusion::Nothing => {}
+            Conclusion::Ask(op) => connection.follow_up(from, op, self, cx),
+            Conclusion::Over(outcome) => {
+                connection.take_pending(cx);
+                if outcome == Outcome::Maybe {
+                    connection.start_session();
+                }
+                connection.report(response.id, outcome, cx);
+            }
+        }
+    }
+
+    /// Decides what follows from a response. `asked` is the last operation sent for `op`.
+    fn conclude(
+        &mut self,
+        op: &KVSOperation,
+        asked: &KVSOperation,
+        result: &KVSResponse,
+        cx: &mut Context<'_, Client>,
+        subject: u64,
+    ) -> Conclusion {
+        let is_certain = self.incarnation == self.incarnation_before;
+        match (op, asked, result) {
+            (KVSOperation::PutIf(key, ..), KVSOperation::PutIf(..), KVSResponse::PutAt(version)) => {
+                self.seen.insert(key.clone(), *version);
+                Conclusion::Over(Outcome::Ok(result.clone()))
+            }
+            (KVSOperation::Get(key), ..) => {
+                match result {
+                    KVSResponse::GetAt(Versioned { version, .. }) => self.seen.insert(key.clone(), *version),
+                    KVSResponse::GetResult { values, .. } if values.is_empty() => self.seen.remove(key),
+                    _ => None,
+                };
+                Conclusion::Over(Outcome::Ok(result.clone()))
+            }
+            // The version was read in order to overwrite it.
+            (
+                KVSOperation::PutIf(key, value, _),
+                KVSOperation::Get(_),
+                KVSResponse::GetAt(Versioned { version, .. }),
+            ) => Conclusion::Ask(KVSOperation::PutIf(key.clone(), value.clone(), *version)),
+            (KVSOperation::PutIf(..), KVSOperation::PutIf(..), KVSResponse::Refused(KVStoreError::KeyNotFound)) => {
+                let (mark, outcome) = if !self.is_only_copy() {
+                    // The key may be created and reach that version before another copy arrives.
+                    (MAY_STILL_ARRIVE, Outcome::Maybe)
+                } else if !is_certain {
+                    (IN_ANOTHER_LIFE, Outcome::MaybeClosed)
+                } else {
+                    (NEVER_THERE, Outcome::Ok(result.clone()))
+                };
+                cx.mark(mark, subject);
+                Conclusion::Over(outcome)
+            }
+            (
+                KVSOperation::PutIf(_, _, version),
+                KVSOperation::PutIf(..),
+                KVSResponse::Refused(error @ (KVStoreError::KeyAlreadyExists | KVStoreError::VersionMismatch { .. })),
+            ) => self.on_version_conflict(op, *version, *error, is_certain, cx, subject),
+            // An earlier copy may have succeeded or may still succeed, so this error proves nothing.
+            (KVSOperation::PutIf(..), _, KVSResponse::Refused(KVStoreError::StorageError)) if self.copies > 1 => {
+                Conclusion::Nothing
+            }
+            (.., KVSResponse::Refused(_)) => Conclusion::Over(Outcome::Ok(result.clone())),
+            // A late response to an earlier request.
+            _ => Conclusion::Nothing,
+        }
+    }
+
+    /// Whether no other copy of the request can be in flight.
+    fn is_only_copy(&self) -> bool {
+        self.copies == 1 && self.options.assumes_no_copies
+    }
+
+    /// Decides what follows from a version conflict.
+    fn on_version_conflict(
+        &self,
+        op: &KVSOperation,
+        named: Version,
+        error: KVStoreError,
+        is_certain: bool,
+        cx: &mut Context<'_, Client>,
+        subject: u64,
+    ) -> Conclusion {
+        if let (KVSOperation::PutIf(key, value, _), OnMismatch::Blind, KVStoreError::VersionMismatch { actual, .. }) =
+            (op, self.options.on_mismatch, error)
+        {
+            cx.mark(PUT_ON_TOP, subject);
+            return Conclusion::Ask(KVSOperation::PutIf(key.clone(), value.clone(), actual));
+        }
+        if let (KVSOperation::PutIf(key, ..), Create::Overwrites, KVStoreError::KeyAlreadyExists) =
+            (op, self.options.create, error)
+        {
+            cx.mark(OVERWRITES, subject);
+            return Conclusion::Ask(KVSOperation::Get(key.clone()));
+        }
+        if self.options.recovery == Recovery::TakenForSuccess && self.attempt > 1 {
+            cx.mark(TAKEN_FOR_SUCCESS, subject);
+            return Conclusion::Over(Outcome::Ok(KVSResponse::PutAt(named.next())));
+        }
+        // If the client guessed a version, the key may still reach it before another copy arrives.
+        let is_yet_to_come = matches!(error, KVStoreError::VersionMismatch { actual, .. } if actual < named);
+        if is_yet_to_come && !self.is_only_copy() {
+            cx.mark(MAY_STILL_ARRIVE, subject);
+            return Conclusion::Over(Outcome::Maybe);
+        }
+        let (mark, outcome) = if !self.options.assumes_no_copies {
+            (COPIES_POSSIBLE, Outcome::MaybeClosed)
+        } else if self.copies > 1 {
+            (MAY_HAVE_ARRIVED, Outcome::MaybeClosed)
+        } else if !is_certain {
+            (IN_ANOTHER_LIFE, Outcome::MaybeClosed)
+        } else {
+            (FIRST_COPY, Outcome::Ok(KVSResponse::Refused(error)))
+        };
+        cx.mark(mark, subject);
+        Conclusion::Over(outcome)
+    }
+}

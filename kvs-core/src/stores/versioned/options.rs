@@ -1,0 +1,57 @@
+//! The options of the server of versioned values.
+
+use kvs_process::options::{CLUSTER, RuleSet, SAFETY, choices, options, rules};
+use kvs_process::random::Probability;
+
+use crate::storage::engine::EngineOptions;
+
+options! {
+    /// The options of a server of versioned values.
+    #[derive(Copy)]
+    pub struct VersionedOptions {
+        /// Memory loses everything in a crash. A flat file and an embedded database (a log and sorted tables) are on
+        /// disk.
+        #[option(CLUSTER.named("engine", "Storage engine"))]
+        pub engine: EngineOptions = EngineOptions::Memory,
+        /// How likely the server drops its reply after it has executed the request.
+        #[option(CLUSTER.named("reply-loss", "Server reply loss"))]
+        pub reply_loss: Probability = Probability::NEVER,
+        /// On: a version also says how often the store has started over. Off: versions start from 1 again, so one
+        /// version can mean two values.
+        #[option(SAFETY.named("generations", "Versions count restarts"))]
+        pub counts_generations: bool = true,
+        /// In one step: no other put can come between. Checked first, inserted later: two puts can replace the same
+        /// version.
+        #[option(SAFETY.named("insert", "Check and insert"))]
+        pub insert: Insert = Insert::AtOnce,
+        /// The safety rules.
+        #[options(RuleSet<Rule>)]
+        pub rules: RuleSet<Rule> = RuleSet::default(),
+    }
+}
+
+rules! {
+    /// The safety rules of the versioned server.
+    pub enum Rule {
+        /// On: the server ignores copies of a message that the network made. Off: it executes them. After a restart it
+        /// no longer knows old messages.
+        DropCopies = ("drop-copies", "Server drops duplicates", "executed a duplicate or outdated message"),
+    }
+}
+
+impl VersionedOptions {
+    /// Whether acknowledged writes are meant to survive a crash. Some file modes fail to achieve that.
+    pub fn is_to_survive(&self) -> bool {
+        self.engine != EngineOptions::Memory
+    }
+}
+
+choices! {
+    /// When a put is inserted, relative to its version check.
+    pub enum Insert {
+        /// In the same step as the check.
+        AtOnce = ("at-once", "In one step"),
+        /// In a later step. Not safe: another put can pass its check in between.
+        AfterCheck = ("after-check", "Checked first, inserted later"),
+    }
+}

@@ -1,0 +1,102 @@
+//! A store of versioned values: an engine, and the mapping of its errors to client responses.
+
+use kvs_process::data::SortedMap;
+use kvs_process::disk::StorageFault;
+use kvs_process::model::{KVSResponse, KVStoreError, Key, Value, Version, Versioned};
+use serde::Serialize;
+
+use crate::storage::engine::{
+    CustomEngine, Engine, ExpectedVersion, Files, Incarnation, KeyRange, Storage as _, StorageError, admit_put,
+};
+use crate::stores::versioned::VersionedOptions;
+
+/// The server of versioned values, on top of any engine.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct KeyValueServer {
+    /// None before the store is opened.
+    engine: Option<Engine>,
+    /// A copy of the values, for readers that have no access to the engine's files.
+    shown: SortedMap<Key, Versioned>,
+}
+
+impl KeyValueServer {
+    /// Opens the store in these files. `incarnation` is the number of earlier crashes. Fails if the files can't be read
+    /// or are damaged.
+    pub fn open(options: &VersionedOptions, files: &mut dyn Files, incarnation: u32) -> Result<Self, StorageFault> {
+        Self::open_with(None, options, files, incarnation)
+    }
+
+    /// Like [`open`](Self::open), with a user's engine if there is one.
+    pub fn open_with(
+        custom: Option<&dyn CustomEngine>,
+        options: &VersionedOptions,
+        files: &mut dyn Files,
+        incarnation: u32,
+    ) -> Result<Self, StorageFault> {
+        files.verify()?;
+        let incarnation =
+            if options.counts_generations { Incarnation::counted(incarnation) } else { Incarnation::UNCOUNTED };
+        let engine = match custom {
+            Some(custom) => Engine::Custom(custom.open(files, incarnation)?),
+            None => Engine::open(options.engine, files, incarnation)?,
+        };
+        let shown = engine.scan(files, &KeyRange::all())?.into_iter().collect();
+        Ok(Self { engine: Some(engine), shown })
+    }
+
+    /// Returns all keys and their values, from the in-memory copy.
+    pub fn values(&self) -> &SortedMap<Key, Versioned> {
+        &self.shown
+    }
+
+    /// Reads a key from the engine.
+    pub fn get(&self, files: &dyn Files, key: &Key) -> KVSResponse {
+        let Some(engine) = &self.engine else { return KVSResponse::Refused(KVStoreError::StorageError) };
+        match engine.get(files, key) {
+            Ok(Some(versioned)) => KVSResponse::GetAt(versioned),
+            Ok(None) => KVSResponse::nothing(),
+            // A read error does not mean that the key is absent.
+            Err(_) => KVSResponse::Refused(KVStoreError::StorageError),
+        }
+    }
+
+    /// Stores a value if the key has this version: read, check and write in one step.
+    pub fn put(&mut self, files: &mut dyn Files, key: &Key, value: &Value, version: Version) -> KVSResponse {
+        self.write(files, key, value, version.into())
+    }
+
+    /// Checks a put without executing it. Returns the refusal, or None if the put would succeed.
+    pub fn check(&self, files: &dyn Files, key: &Key, version: Version) -> Option<KVSResponse> {
+        let current = match self.get(files, key) {
+            KVSResponse::GetAt(versioned) => Some(versioned.version),
+            KVSResponse::Refused(error) => return Some(KVSResponse::Refused(error)),
+            _ => None,
+        };
+        admit_put(current, version.into(), version.generation).err().as_ref().map(refusal)
+    }
+
+    /// Stores a value without a version check.
+    pub fn insert(&mut self, files: &mut dyn Files, key: &Key, value: &Value) -> KVSResponse {
+        self.write(files, key, value, ExpectedVersion::Any)
+    }
+
+    fn write(&mut self, files: &mut dyn Files, key: &Key, value: &Value, expected: ExpectedVersion) -> KVSResponse {
+        let Some(engine) = &mut self.engine else { return KVSResponse::Refused(KVStoreError::StorageError) };
+        match engine.put(files, key, value, expected) {
+            Ok(version) => {
+                self.shown.insert(key.clone(), Versioned { value: value.clone(), version });
+                KVSResponse::PutAt(version)
+            }
+            Err(error) => refusal(&error),
+        }
+    }
+}
+
+fn refusal(error: &StorageError) -> KVSResponse {
+    KVSResponse::Refused(match *error {
+        StorageError::KeyNotFound => KVStoreError::KeyNotFound,
+        StorageError::KeyAlreadyExists => KVStoreError::KeyAlreadyExists,
+        StorageError::VersionMismatch { expected, actual } => KVStoreError::VersionMismatch { expected, actual },
+        StorageError::Fault(_) => KVStoreError::StorageError,
+    })
+}

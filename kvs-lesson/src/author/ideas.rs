@@ -1,0 +1,198 @@
+//! Tries the starting code and the ideas of a hole, with the tasks that the page gives its workers.
+
+use std::iter::zip;
+
+use kvs_interpreter::{Lattice, Program};
+use kvs_process::store::ClusterConfig;
+use kvs_sim::explore::{Hunt, RandomRun};
+use kvs_sim::{Recording, Runner};
+
+use super::listing::mistake_in_draft;
+use super::{Mistake, Review, line_of, lines_of};
+use crate::work::{Report, Search};
+use crate::workbench::lattice::{Help, View};
+use crate::workbench::{Draft, Exercise, Source, SourceKind, Task, Verdict, Workbench, name_of};
+
+/// The random runs in which the starting code is compared with the scene's store.
+const COMPARED_RUNS: u64 = 2;
+
+/// The means with which ideas are refuted.
+#[derive(Clone, Copy)]
+pub struct Effort<'a> {
+    /// The random runs that a right idea must pass. A wrong one gets as many as on the page.
+    pub runs: u32,
+    /// The texts of the book's scenes, which attack the holes of the book's stores.
+    pub scenes: &'a [String],
+}
+
+impl Review {
+    /// Checks that each right idea passes, and that each wrong one fails, as the starting code of a store must.
+    pub fn try_ideas(&self, effort: Effort<'_>) -> Vec<Mistake> {
+        let Ok(mut bench) = Workbench::new(&self.script) else { return Vec::new() };
+        let mut mistakes = Vec::from_iter(self.compare_start(bench.exercise()).err());
+        for (line, draft, is_right) in self.drafts(bench.exercise()) {
+            // A lattice may begin with right code, for the reader to play with.
+            if is_right.is_none() && bench.session().is_some() {
+                continue;
+            }
+            bench.edit(draft);
+            let problem = match (self.failure(&mut bench, is_right == Some(true), effort), is_right) {
+                (Err(why), _) => why,
+                (Ok(Some(failure)), Some(true)) => format!("this idea is `right`, but it fails: {failure}"),
+                (Ok(None), Some(false)) => {
+                    "this idea is `wrong`, but no failure is found: mend it, or add an `attack` or a check".into()
+                }
+                (Ok(None), None) => "no failure is found in the starting code, so there is nothing to mend".into(),
+                (Ok(_), _) => continue,
+            };
+            mistakes.push(Mistake::new(line, problem.replace("**", "").replace('\n', " ")));
+        }
+        mistakes
+    }
+
+    /// Returns the starting code and each idea, with its line, and for an idea whether it is right.
+    fn drafts(&self, exercise: &Exercise) -> Vec<(u32, Draft, Option<bool>)> {
+        let mut drafts = vec![(line_of("hole", &self.text), exercise.start.clone(), None)];
+        for ((line, _), idea) in zip(lines_of("idea", &self.text), &exercise.hole.ideas) {
+            drafts.push((line, exercise.with_idea(idea), Some(idea.answer.is_right)));
+        }
+        drafts
+    }
+
+    /// Checks the types of all code for the hole, and plays a lattice.
+    pub(super) fn check_hole(&self) -> Result<(), Mistake> {
+        let (Ok(mut bench), Some(source)) = (Workbench::new(&self.script), Source::of(&self.script)) else {
+            return Ok(());
+        };
+        if name_of(&self.script).is_empty() {
+            let why =
+                "a reader's code is saved under the scene's `title`, so it needs one with a Latin letter or a digit";
+            return Err(self.mistake_at("hole", why));
+        }
+        let check = |text: &str| match source.kind {
+            SourceKind::Process(listing) => listing.check(text),
+            SourceKind::Lattice(listing) => Lattice::new(listing, text, &[], Vec::new()).map(drop),
+        };
+        if let SourceKind::Lattice(listing) = source.kind {
+            Lattice::of_file(listing.text, &[]).map_err(|error| Mistake::in_file(listing.path, error))?;
+        }
+        for (line, draft, _) in self.drafts(bench.exercise()) {
+            check(&draft.text()).map_err(|error| mistake_in_draft(&error, &draft, line, &self.text))?;
+        }
+        let Some(lattice) = &self.script.front.lattice else { return Ok(()) };
+        view(&mut bench).map_err(|why| self.mistake_at("lattice", why))?;
+        if lattice.goal.is_some() {
+            win_by_hints(&mut bench).map_err(|why| self.mistake_at("break", why))?;
+        }
+        Ok(())
+    }
+
+    fn compare_start(&self, exercise: &Exercise) -> Result<(), Mistake> {
+        if self.script.front.lattice.is_some() {
+            return Ok(());
+        }
+        let why = match first_different_run(self.script.config(), exercise, &exercise.start, COMPARED_RUNS) {
+            Ok(None) => return Ok(()),
+            Ok(Some(_)) => {
+                "the starting code doesn't do what the store does with the rules that `zoo` switches off".into()
+            }
+            Err(why) => why,
+        };
+        Err(self.mistake_at("hole", why))
+    }
+
+    /// Tests the code in the editor. Returns its failure, if it has one.
+    fn failure(&self, bench: &mut Workbench, is_right: bool, effort: Effort<'_>) -> Result<Option<String>, String> {
+        let code = bench.begin_test();
+        if bench.session().is_some() {
+            execute(Task::Judge(code), bench)?;
+            return failure_of(bench);
+        }
+        let is_authors = self.script.library.file(self.script.config().name()).is_some();
+        let scenes = if is_authors { Vec::new() } else { effort.scenes.into() };
+        execute(Task::Test { code: code.clone(), attack: Vec::new(), scenes }, bench)?;
+        // Code that acts like the answer is only as good as that. The stores of the book have tests of their own.
+        if matches!(verdict(bench)?, Verdict::Differs(_)) || (is_right && is_authors && failure_of(bench)?.is_none()) {
+            let search = Search::of_scene(&self.script, &bench.exercise().config, Some(code));
+            let mut result = Ok(());
+            Search { runs: if is_right { effort.runs } else { search.runs }, ..search }.execute(
+                &self.script.library,
+                &mut |report| match report {
+                    Report::Workbench(reply) => bench.receive(reply),
+                    Report::Refused(why) => result = Err(why),
+                    _ => {}
+                },
+            );
+            result?;
+        }
+        failure_of(bench)
+    }
+}
+
+fn execute(task: Task, bench: &mut Workbench) -> Result<(), String> {
+    task.execute(&bench.library().clone(), &mut |reply| bench.receive(reply))
+}
+
+fn verdict(bench: &Workbench) -> Result<&Verdict, String> {
+    bench.test().and_then(|test| test.verdict.as_ref()).ok_or_else(|| "its test ends without a verdict".into())
+}
+
+fn failure_of(bench: &Workbench) -> Result<Option<String>, String> {
+    match verdict(bench)? {
+        Verdict::Error(error) => Err(format!("this code can't run: {}", error.message)),
+        Verdict::ActsAlike(0) => Err("no run reaches the hole".into()),
+        Verdict::Fails(replay) => Ok(Some(replay.headline.clone())),
+        Verdict::Judged(judgment) => match &judgment.counterexample {
+            None if !judgment.is_exhaustive => Err("there are too many runs: lower the number after `search`".into()),
+            found => Ok(found.as_ref().map(|found| found.headline.clone())),
+        },
+        _ => Ok(None),
+    }
+}
+
+/// Draws the replicas of a lattice.
+fn view(bench: &mut Workbench) -> Result<&View, String> {
+    bench.draw((640, 380)).into_iter().try_for_each(|task| execute(task, bench))?;
+    match bench.error() {
+        Some(error) => Err(error.message),
+        None => bench.session().and_then(|session| session.view()).ok_or_else(|| "this lattice has no figure".into()),
+    }
+}
+
+fn win_by_hints(bench: &mut Workbench) -> Result<(), String> {
+    let help = |help, bench: &mut Workbench| bench.solve(help).into_iter().try_for_each(|task| execute(task, bench));
+    help(Help::Solution, bench)?;
+    let moves = bench.session().map_or(0, |session| session.moves().len());
+    bench.show(0);
+    (0..moves).try_for_each(|_| help(Help::Hint, bench))?;
+    if view(bench)?.is_won { Ok(()) } else { Err("the search finds no run of the starting code that wins".into()) }
+}
+
+/// Returns the seed of the first of these many random runs in which a draft acts unlike a store.
+///
+/// # Errors
+///
+/// Returns a sentence if the draft can't run.
+pub fn first_different_run(
+    config: &ClusterConfig,
+    exercise: &Exercise,
+    draft: &Draft,
+    runs: u64,
+) -> Result<Option<u64>, String> {
+    let listing = kvs_interpreter::listing(config).ok_or("this store can't be edited")?;
+    let program = Program::new(listing, &draft.text(), &[]).map_err(|error| error.message)?;
+    let hunt = Hunt::new(config.clone());
+    Ok((1..=runs).find(|&seed| {
+        let mut observer = ();
+        let mut run = RandomRun::new(&hunt, seed, &mut observer);
+        let _may_break = run.faults();
+        let (mut recording, end) = (run.runner().recording().clone(), run.runner().now());
+        let play = |recording: &Recording| {
+            let runner = Runner::until(recording.clone(), end);
+            (runner.world().events(), runner.history().operations().to_vec())
+        };
+        let original = play(&recording);
+        recording.config = program.install(&exercise.config);
+        play(&recording) != original
+    }))
+}

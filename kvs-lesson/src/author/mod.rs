@@ -1,0 +1,111 @@
+//! An author's own files, and the checks of her scenes.
+//!
+//! A scene names files by their paths. [`link`] loads them, and puts a name in place of each path that stands for that
+//! text in the whole program. From there on, the store of a file is one like any other.
+//!
+//! **An author's code runs on the main thread.** So a scene that comes from a link gets [no files](no_files).
+
+mod files;
+mod ideas;
+mod listing;
+mod opening;
+mod play;
+mod reader;
+
+use std::fmt::{self, Display};
+use std::rc::Rc;
+
+use kvs_sim::schedule::{LineError, ParseError, Schedule};
+
+pub use self::files::{Read, is_rust, link, load_store, named_files, no_files};
+pub use self::ideas::{Effort, first_different_run};
+pub use self::opening::check_opening;
+pub use self::reader::{FRAME_MS, Reader};
+use crate::library::Library;
+use crate::scene::Script;
+
+/// A mistake of an author, with its place.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub struct Mistake {
+    /// The path of the file, as the scene names it. None for the scene itself.
+    pub file: Option<String>,
+    /// The line, from 1.
+    pub line: u32,
+    /// The character in that line, from 1.
+    pub column: u32,
+    /// One sentence, without a capital and a full stop.
+    pub message: String,
+}
+
+impl Mistake {
+    /// Returns a mistake in a line of the scene.
+    pub fn new(line: u32, message: impl Display) -> Self {
+        Self { file: None, line, column: 1, message: message.to_string() }
+    }
+
+    /// Returns the mistake that the interpreter has found in a file.
+    pub fn in_file(path: &str, kvs_interpreter::Error { line, column, message }: kvs_interpreter::Error) -> Self {
+        Self { file: Some(path.into()), line, column, message }
+    }
+}
+
+impl Display for Mistake {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { file, line, column, message } = self;
+        match file {
+            Some(file) => write!(f, "{file}:{line}:{column}: {message}"),
+            None => write!(f, "line {line} of the schedule: {message}"),
+        }
+    }
+}
+
+impl From<ParseError> for Mistake {
+    fn from(ParseError { line, column, problem }: ParseError) -> Self {
+        Self { column, ..Self::new(line, problem) }
+    }
+}
+
+impl From<LineError> for Mistake {
+    fn from(LineError { line, problem }: LineError) -> Self {
+        Self::new(line, problem)
+    }
+}
+
+/// A scene that a page can open. Its methods check what a reader can do in it.
+pub struct Review {
+    text: String,
+    schedule: Schedule,
+    script: Rc<Script>,
+}
+
+impl Review {
+    /// Opens a scene that is [linked](link).
+    ///
+    /// # Errors
+    ///
+    /// Returns the first line that doesn't parse or hold, or that names code which isn't there.
+    pub fn new(text: &str, library: &Library) -> Result<Self, Mistake> {
+        let schedule = Schedule::parse(text, library.catalog())?;
+        let script = Script::new(&schedule, library)?;
+        check_opening(&schedule, &script, text)?;
+        Ok(Self { text: text.into(), schedule, script: script.into() })
+    }
+
+    /// Returns a mistake at the first line that begins with this word.
+    fn mistake_at(&self, word: &str, message: impl Display) -> Mistake {
+        Mistake::new(line_of(word, &self.text), message)
+    }
+}
+
+/// Returns the number and the rest of each line of a scene that begins with this word.
+fn lines_of<'a>(word: &'a str, scene: &'a str) -> impl Iterator<Item = (u32, &'a str)> {
+    (1..).zip(scene.lines()).filter_map(move |(number, line)| {
+        let rest = line.trim_start_matches('\u{feff}').trim_start().strip_prefix(word)?;
+        (word == "|" || rest.starts_with([' ', '\t', '"'])).then_some((number, rest.trim_start()))
+    })
+}
+
+/// Returns the number of the first line that begins with this word, or else 1.
+fn line_of(word: &str, scene: &str) -> u32 {
+    lines_of(word, scene).next().map_or(1, |(number, _)| number)
+}

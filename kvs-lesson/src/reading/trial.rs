@@ -1,0 +1,158 @@
+//! A listing without a hole: the reader switches its rules, and the search tries to break the store. The smallest
+//! counterexample is shown as a solved puzzle.
+
+use std::rc::Rc;
+
+use kvs_process::options::{OptionSpec, OptionValue};
+use kvs_process::store::{ClusterConfig, OptionError};
+
+use super::Sheet;
+use crate::puzzle::Turn;
+use crate::scene::Script;
+use crate::work::{FoundRun, Report, Search};
+
+/// An action at a listing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum TrialStep {
+    /// Switches a rule on or off.
+    Switch(&'static str, bool),
+    /// Searches the store as it is.
+    Search,
+    /// Acts in the failure that is shown.
+    Turn(Turn),
+}
+
+/// The state of a search.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    /// It has tried this many runs so far.
+    Searching(u32),
+    /// The run with this number has failed, and is being shrunk.
+    Shrinking(u32),
+    /// The run with this number is the failure.
+    Found(u32),
+    /// No run has failed, out of this many. The text says what they have tested.
+    Nothing(u32, String),
+    /// It could not run, for this reason.
+    Refused(String),
+}
+
+/// The reader's work on a listing.
+pub struct Trial {
+    script: Rc<Script>,
+    /// The store with the reader's switches.
+    config: ClusterConfig,
+    job: Option<Rc<Search>>,
+    /// The state of the search; None before it has begun, and after a change.
+    outcome: Option<Outcome>,
+    failure: Option<(FoundRun, Sheet)>,
+}
+
+impl Trial {
+    /// Returns None if the scene has no listing, or one with a hole.
+    pub(super) fn new(script: &Rc<Script>) -> Option<Self> {
+        script.front.listing.as_ref()?.hole.is_none().then(|| Self {
+            config: script.config().clone(),
+            script: script.clone(),
+            job: None,
+            outcome: None,
+            failure: None,
+        })
+    }
+
+    /// The store with the reader's switches.
+    pub fn config(&self) -> &ClusterConfig {
+        &self.config
+    }
+
+    /// Returns the rules that the reader can switch, and whether each is on.
+    pub fn switches(&self) -> Vec<(&'static OptionSpec, bool)> {
+        let mut switches = Vec::new();
+        for (option, value) in self.config.options() {
+            if let OptionValue::Switch(is_on) = value
+                && option.group == "Safety"
+            {
+                switches.push((option, is_on));
+            }
+        }
+        switches
+    }
+
+    /// The state of the search; None before it has begun, and after a change.
+    pub fn outcome(&self) -> Option<&Outcome> {
+        self.outcome.as_ref()
+    }
+
+    /// The job for a worker, while the search runs.
+    pub fn job(&self) -> Option<&Rc<Search>> {
+        self.job.as_ref()
+    }
+
+    /// The failure of the last search, and its picture.
+    pub fn failure(&self) -> Option<&(FoundRun, Sheet)> {
+        self.failure.as_ref()
+    }
+
+    /// Carries out an action. If it changes the [store](Self::store), the scene has to repeat its own run.
+    pub(super) fn step(&mut self, step: TrialStep) -> Result<(), OptionError> {
+        match step {
+            TrialStep::Switch(rule, is_on) => self.switch(rule, is_on)?,
+            TrialStep::Search => {
+                self.job = Some(Search::of_scene(&self.script, &self.config, None).into());
+                (self.outcome, self.failure) = (Some(Outcome::Searching(0)), None);
+            }
+            TrialStep::Turn(turn) => {
+                if let Some((_, sheet)) = &mut self.failure {
+                    sheet.take(turn);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Switches a rule, and replays the moves of the failure with it.
+    fn switch(&mut self, rule: &str, is_on: bool) -> Result<(), OptionError> {
+        self.config = switched(&self.config, rule, is_on)?;
+        (self.job, self.outcome) = (None, None);
+        match &mut self.failure {
+            Some((_, Sheet::Moves(attempt))) => {
+                attempt.switch(&switched(attempt.play().runner().config(), rule, is_on)?);
+            }
+            _ => self.failure = None,
+        }
+        Ok(())
+    }
+
+    /// Takes a report of the worker.
+    pub(super) fn report(&mut self, report: Report) {
+        if self.job.is_none() {
+            return;
+        }
+        let outcome = match report {
+            Report::Searching(runs) => Outcome::Searching(runs),
+            Report::Shrinking { .. } if let Some(Outcome::Searching(runs)) = self.outcome => {
+                Outcome::Shrinking(runs + 1)
+            }
+            Report::Nothing(runs, tested) => Outcome::Nothing(runs, tested),
+            Report::Found(found) => {
+                match Sheet::of_failure(&found, &self.script.front, self.script.library.catalog()) {
+                    Ok(sheet) => Outcome::Found(self.failure.insert((found, sheet)).0.runs),
+                    Err(error) => Outcome::Refused(error.to_string()),
+                }
+            }
+            Report::Refused(why) => Outcome::Refused(why),
+            _ => return,
+        };
+        if !matches!(outcome, Outcome::Searching(_) | Outcome::Shrinking(_)) {
+            self.job = None;
+        }
+        self.outcome = Some(outcome);
+    }
+}
+
+fn switched(store: &ClusterConfig, rule: &str, is_on: bool) -> Result<ClusterConfig, OptionError> {
+    let mut store = store.clone();
+    store.set(rule, if is_on { "on" } else { "off" })?;
+    store.validate()?;
+    Ok(store)
+}

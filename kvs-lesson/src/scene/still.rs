@@ -1,0 +1,265 @@
+//! The still picture of a scene, as one SVG file.
+
+use std::slice;
+use std::str::FromStr;
+
+use kvs_draw::board::Board;
+use kvs_draw::figure::{self, View};
+use kvs_draw::markup::{Element, element, number};
+use kvs_draw::player::Player;
+use kvs_draw::stage::{self, Direction, Interaction, Stage};
+use kvs_process::process::NodeId;
+use kvs_process::store::Figure;
+use kvs_process::time::Time;
+
+use super::{Effect, Part, Passage, Script, Text};
+use crate::puzzle::{Attempt, Turn};
+
+/// The least width of a step, in pixels. A wider file has several columns of them.
+const STEP_WIDTH_MIN: f64 = 340.0;
+/// The distance between steps, in pixels.
+const GAP: f64 = 16.0;
+
+/// The stage or a figure.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Picture {
+    /// The people, servers and messages.
+    Stage,
+    /// One idea of the run.
+    Figure(Figure),
+}
+
+impl FromStr for Picture {
+    type Err = String;
+
+    fn from_str(name: &str) -> Result<Self, String> {
+        match Figure::named(name) {
+            Some(figure) => Ok(Self::Figure(figure)),
+            // The element's attribute `figure` calls it `network`.
+            None if name == "stage" || name == "network" => Ok(Self::Stage),
+            None => Err(format!("choose among stage, {}", Figure::ALL.map(Figure::name).join(", "))),
+        }
+    }
+}
+
+impl Picture {
+    /// Whether it shows what has happened before its moment, too.
+    fn has_past(self) -> bool {
+        !matches!(self, Self::Stage | Self::Figure(Figure::Logs | Figure::Ring | Figure::Disk))
+    }
+}
+
+/// The moments of a run that a still picture shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Moments {
+    /// The end of the author's run.
+    End,
+    /// This time.
+    At(Time),
+    /// The end of each passage, below its text. Another ending follows the first.
+    Steps,
+    /// The steps if there are several and the pictures show only the present, or else the end. A puzzle is solved.
+    Story,
+}
+
+/// The content and the size of a still picture.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Still<'a> {
+    /// The pictures of a moment, from top to bottom.
+    pub pictures: &'a [Picture],
+    /// The width of the file, in pixels.
+    pub width: f64,
+    /// The height of each picture, in pixels. A figure with many rows exceeds it.
+    pub height: f64,
+}
+
+/// Elements below each other.
+struct Column {
+    elements: Vec<Element>,
+    width: f64,
+    height: f64,
+    description: Vec<String>,
+}
+
+impl<'a> Still<'a> {
+    /// The width of a book's column, and the height of a picture in it, in pixels.
+    pub const SIZE: (u16, u16) = (720, 280);
+
+    /// Returns a still of the usual [size](Self::SIZE).
+    pub fn new(pictures: &'a [Picture]) -> Self {
+        Self { pictures, width: Self::SIZE.0.into(), height: Self::SIZE.1.into() }
+    }
+
+    /// Draws moments of a part of a script as an SVG file with its styles.
+    pub fn of_script(&self, script: &Script, part: &Part, moments: Moments) -> String {
+        if script.front.lattice.is_some() {
+            let words = Text::Say("This lattice is computed from its code, so only a page can draw it.".into());
+            return self.file(script.front.title.as_deref(), vec![Column::with_caption(&words, self.width)], 1);
+        }
+        let is_first = std::ptr::eq(part, &raw const script.parts[0]);
+        let mut passages: Vec<&Passage> = part.passages[1..].iter().collect();
+        if is_first && script.has_other_ending() {
+            passages.extend(&script.parts[1].passages[1..]);
+        }
+        let has_past = self.pictures.iter().any(|picture| picture.has_past());
+        let needs_steps = moments == Moments::Story && passages.len() > 1 && !has_past && script.puzzle.is_none();
+        let mut columns = 1;
+        let mut panels = Vec::new();
+        match if needs_steps { Moments::Steps } else { moments } {
+            Moments::End | Moments::Story => {
+                let mut panel = self.panel(script, &part.passages, part.last().to, Column::new(self.width));
+                if let Some(game) = script.solved_game(self.width)
+                    && is_first
+                {
+                    panel.add(game.root, game.height, game.description);
+                }
+                panels.push(panel);
+            }
+            Moments::At(time) => {
+                let begun = part.passages.partition_point(|passage| passage.from <= time).max(1);
+                panels.push(self.panel(script, &part.passages[..begun], time, Column::new(self.width)));
+            }
+            Moments::Steps => {
+                columns = figure::count((self.width + GAP) / (STEP_WIDTH_MIN + GAP)).clamp(1, passages.len());
+                let width = (self.width + GAP) / columns as f64 - GAP;
+                for row in passages.chunks(columns) {
+                    let captions: Vec<_> = row.iter().map(|it| Column::with_caption(&it.text, width)).collect();
+                    let height = captions.iter().map(|caption| caption.height).fold(0.0, f64::max);
+                    for (passage, caption) in row.iter().zip(captions) {
+                        let words = caption.description.clone();
+                        let column = Column { height, ..caption };
+                        let panel = self.panel(script, slice::from_ref(passage), passage.to, column);
+                        // The captions tell the story. With the details of each step, it would be too long to hear.
+                        panels.push(if words.is_empty() { panel } else { Column { description: words, ..panel } });
+                    }
+                }
+            }
+        }
+        self.file(script.front.title.as_deref(), panels, columns)
+    }
+
+    /// Draws the present of a player as an SVG file with its styles.
+    pub fn of_player(&self, player: &Player, direction: &Direction) -> String {
+        let mut column = Column::new(self.width);
+        self.add_pictures(&mut column, player, direction, &[], None);
+        self.file(None, vec![column], 1)
+    }
+
+    /// Arranges panels in rows.
+    fn file(&self, title: Option<&str>, mut panels: Vec<Column>, columns: usize) -> String {
+        let mut description: Vec<String> = title.iter().map(|title| format!("{title}.")).collect();
+        let (mut groups, mut top) = (Vec::new(), 0.0);
+        for row in panels.chunks_mut(columns) {
+            for (index, panel) in row.iter_mut().enumerate() {
+                let left = index as f64 * (self.width + GAP) / columns as f64;
+                groups.push(moved(left, top).children(panel.elements.drain(..)));
+                description.append(&mut panel.description);
+            }
+            top += row.iter().map(|panel| panel.height).fold(0.0, f64::max) + GAP;
+        }
+        let height = (top - GAP).ceil();
+        let has_stage = self.pictures.contains(&Picture::Stage);
+        let styles = if has_stage { stage::STYLES.concat() } else { figure::STYLES.into() };
+        let mut text = String::new();
+        element("svg")
+            .with("xmlns", "http://www.w3.org/2000/svg")
+            .with("viewBox", format!("0 0 {} {}", number(self.width), number(height)))
+            .at("width", self.width)
+            .at("height", height)
+            .with("role", "img")
+            .with("aria-label", description.join(" "))
+            .children(title.map(|title| element("title").text(title)))
+            .child(element("style").text(styles))
+            // The colors are made for white paper, also in a dark page.
+            .child(element("rect").at("width", self.width).at("height", height).with("fill", "#fff"))
+            .children(groups)
+            .print(&mut text);
+        text
+    }
+
+    /// Adds one moment of the last of these passages to a column.
+    fn panel(&self, script: &Script, passages: &[Passage], at: Time, mut column: Column) -> Column {
+        let passage = &passages[passages.len() - 1];
+        let mut player = Player::at(passage.recording.clone(), at);
+        player.finish_seek();
+        let direction = script.direction(&player, &mut passage.cues.iter().filter(|cue| cue.at <= at));
+        // The stage shows the notes itself.
+        let mut notes = Vec::new();
+        for cue in passages.iter().flat_map(|passage| &passage.cues).filter(|cue| cue.at <= at) {
+            if let Effect::Note(node, text) = &cue.effect
+                && !self.pictures.contains(&Picture::Stage)
+            {
+                notes.push((cue.at, *node, text.as_str()));
+            }
+        }
+        let board = script.puzzle.clone().map(|puzzle| {
+            let mut attempt = Attempt::solved(puzzle);
+            attempt.take(Turn::Show(attempt.board().steps_by(at)));
+            attempt.board()
+        });
+        self.add_pictures(&mut column, &player, &direction, &notes, board.as_ref());
+        column
+    }
+
+    fn add_pictures(
+        &self,
+        column: &mut Column,
+        player: &Player,
+        direction: &Direction,
+        notes: &[(Time, NodeId, &str)],
+        board: Option<&Board>,
+    ) {
+        let width = column.width;
+        // A file has nothing to press.
+        let direction = &Direction { buttons: Vec::new(), is_locked: true, ..direction.clone() };
+        for picture in self.pictures {
+            match picture {
+                Picture::Stage => {
+                    let stage = Stage::new(player, direction, width, self.height);
+                    let height = stage.height();
+                    column.add(stage.draw(&Interaction::default()), height, "The cluster.".into());
+                }
+                Picture::Figure(figure) => {
+                    let Direction { hidden, card, .. } = direction;
+                    let view = View { hidden, card, notes, is_file: true, ..View::new(width, self.height) };
+                    let drawing = match board.filter(|board| board.figure() == *figure) {
+                        Some(board) => board.draw_still(width, self.height),
+                        None => figure::draw(*figure, player, &view),
+                    };
+                    column.add(drawing.root, drawing.height, drawing.description);
+                }
+            }
+        }
+    }
+}
+
+impl Column {
+    fn new(width: f64) -> Self {
+        Self { elements: Vec::new(), width, height: 0.0, description: Vec::new() }
+    }
+
+    fn with_caption(text: &Text, width: f64) -> Self {
+        let mut column = Self::new(width);
+        let caption = match text {
+            Text::None => return column,
+            Text::Say(text) => text,
+            Text::Ask(question) => &question.text,
+            Text::Task(task) => &task.text,
+        };
+        let drawing = figure::draw_caption(&caption.replace("**", ""), width);
+        column.add(drawing.root, drawing.height, drawing.description);
+        column
+    }
+
+    fn add(&mut self, picture: Element, height: f64, description: String) {
+        // The styles of a picture are made for a page. In a file, librsvg would stretch it to the size of the file.
+        let frame = element("svg").at("width", self.width).at("height", height);
+        self.elements.push(moved(0.0, self.height).child(frame.child(picture)));
+        self.height += height;
+        self.description.push(description);
+    }
+}
+
+fn moved(left: f64, top: f64) -> Element {
+    element("g").with("transform", format!("translate({} {})", number(left), number(top)))
+}

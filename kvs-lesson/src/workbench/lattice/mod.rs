@@ -1,0 +1,123 @@
+//! The workbench for a value that merges.
+//!
+//! Such a value needs no network to go wrong. A run is a few updates, and merges of one replica's state into another's.
+//! So the search can try all short runs, and it judges the reader's code by the laws, not by the book's answer.
+
+mod checks;
+mod cluster;
+mod search;
+mod view;
+
+use kvs_interpreter::Error;
+use kvs_sim::schedule::Check;
+use serde::{Deserialize, Serialize};
+
+pub(super) use self::cluster::Model;
+pub use self::cluster::Move;
+pub use self::search::{Counterexample, Judgment};
+pub use self::view::{ReplicaView, View};
+
+/// The most moves of a run.
+const MOVES_MAX: usize = 40;
+
+/// The demands on a whole file.
+pub const FILE_CHECKS: [Check; 5] =
+    [Check::Commutative, Check::Idempotent, Check::Associative, Check::Inflationary, Check::Convergent];
+/// The most updates in the short runs of a whole file.
+pub const FILE_SEARCHED: u8 = 3;
+
+/// Judges a whole file by the [`FILE_CHECKS`]. Also returns the moves of its counterexample, in words.
+///
+/// # Errors
+///
+/// Returns the first mistake in the text.
+pub fn judge_file(text: &str) -> Result<(Judgment, Vec<String>), Error> {
+    let mut model = Model::of_file(text).map_err(|message| Error { line: 1, column: 1, message })??;
+    let (judgment, mut told) = (model.judge(), Vec::new());
+    if let Some(Counterexample { moves, .. }) = &judgment.counterexample {
+        for (index, next) in moves.iter().enumerate() {
+            let before = model.play(&moves[..index])?;
+            told.push(model.describe(*next, &before));
+        }
+    }
+    Ok((judgment, told))
+}
+
+/// How much of a puzzle the search solves for the reader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Help {
+    /// One more move.
+    Hint,
+    /// A shortest solution, from the start.
+    Solution,
+}
+
+/// The run in the figure. Its moves stay while the reader edits, so they are repeated with each new text.
+#[derive(Default)]
+pub struct Session {
+    moves: Vec<Move>,
+    shown: usize,
+    is_readers: bool,
+    view: Option<View>,
+    is_stale: bool,
+}
+
+impl Session {
+    /// All moves, also those after the one that is shown.
+    pub fn moves(&self) -> &[Move] {
+        &self.moves
+    }
+
+    /// The number of moves that are shown.
+    pub fn shown(&self) -> usize {
+        self.shown
+    }
+
+    /// Whether the reader has made the last move, and not the search.
+    pub fn is_readers(&self) -> bool {
+        self.is_readers
+    }
+
+    /// Whether the run has no room for another move.
+    pub fn is_full(&self) -> bool {
+        self.shown >= MOVES_MAX
+    }
+
+    /// The last view that a worker has sent.
+    pub fn view(&self) -> Option<&View> {
+        self.view.as_ref()
+    }
+
+    /// Whether the view is that of an earlier text.
+    pub fn is_stale(&self) -> bool {
+        self.is_stale
+    }
+
+    /// Makes a move after those that are shown, and drops the later ones.
+    pub fn make(&mut self, next: Move) {
+        if !self.is_full() {
+            self.moves.truncate(self.shown);
+            self.moves.push(next);
+            (self.shown, self.is_readers) = (self.moves.len(), true);
+        }
+    }
+
+    /// Shows the end of another run.
+    pub fn replace(&mut self, moves: Vec<Move>) {
+        (self.shown, self.moves, self.is_readers) = (moves.len(), moves, false);
+    }
+
+    pub(super) fn show(&mut self, moves: usize) {
+        self.shown = moves.min(self.moves.len());
+    }
+
+    pub(super) fn expire(&mut self) {
+        self.is_stale = true;
+    }
+
+    /// Takes the view of the present text. Returns the error of that text, if any.
+    pub(super) fn receive(&mut self, view: Result<Box<View>, Error>) -> Option<Error> {
+        self.is_stale = view.is_err();
+        view.map_or_else(Some, |view| self.view.insert(*view).panic.clone())
+    }
+}

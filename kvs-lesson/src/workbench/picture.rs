@@ -1,0 +1,101 @@
+//! Draws a run of the reader's code. That replays it, so a worker does it.
+
+use kvs_draw::figure::{self, Circle, Cursor, Moves, Stop, Tone, View};
+use kvs_draw::player::Player;
+use kvs_process::store::{EncodedConfig, Figure};
+use kvs_process::time::Time;
+use kvs_sim::world::Moment;
+use kvs_sim::{Input, Recording, Runner};
+use serde::{Deserialize, Serialize};
+
+use super::Tester;
+use super::replay::running;
+
+/// A run with the stops of its cursor.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Run {
+    /// The parts of the [`Recording`]. Only workers may know its store, so the page can't hold the recording itself.
+    pub(super) config: EncodedConfig,
+    pub(super) seed: u64,
+    pub(super) inputs: Vec<(Moment, Input)>,
+    pub(super) until: Time,
+    /// The instant of each move. None if the run is in real time.
+    pub(super) moves: Option<Vec<Time>>,
+    /// Whether the messages of clients are moves, too.
+    pub(super) holds_clients: bool,
+    /// Each with the number of events and inputs up to its end.
+    pub(super) stops: Vec<(u64, Stop)>,
+    /// The index of the step in which the reader's code goes wrong, or differs from the book's. In a whole file, it
+    /// is the last step before a check fails.
+    pub mistake: Option<usize>,
+    /// False if the code only differs from the book's.
+    pub has_failed: bool,
+}
+
+/// The picture of a [`Run`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Picture {
+    /// The diagram, and below it a server's disk if the scene is about that.
+    pub svg: String,
+    /// Whether time runs downwards.
+    pub runs_down: bool,
+    /// The position of each step on the axis of time, in pixels.
+    pub positions: Vec<i32>,
+    /// The height of the diagram without its cards, in pixels.
+    height: i32,
+}
+
+impl Picture {
+    /// Returns the index of the step that is nearest to a point. None below the diagram.
+    pub fn step_at(&self, x: f64, y: f64) -> Option<usize> {
+        if y > self.height.into() {
+            return None;
+        }
+        let distance = |step: &usize| (f64::from(self.positions[*step]) - if self.runs_down { y } else { x }).abs();
+        (0..self.positions.len()).min_by(|one, other| distance(one).total_cmp(&distance(other)))
+    }
+}
+
+impl Run {
+    pub(super) fn draw(&self, tester: &Tester, step: usize, (width, height): (u32, u32)) -> Result<Picture, String> {
+        let config = tester.config.store.as_ref().and_then(|store| self.config.decode_as(store));
+        let mut recording = Recording::new(config.ok_or("this run is one of another store")?, self.seed);
+        recording.swap_tail(0, self.inputs.clone());
+        let recording = running(&tester.program, &recording);
+        let front = tester.script.as_ref().map(|script| script.front.clone()).unwrap_or_default();
+        let (progress, chosen) = self.stops[step];
+        let mut runner = Runner::new(recording.clone(), &mut ());
+        while runner.replay().progress() < progress && runner.step(&mut ()) {}
+        // The caption tells the whole move.
+        if self.stops.get(step + 1).is_none_or(|(_, next)| next.at > chosen.at) {
+            runner.advance_to(chosen.at, &mut ());
+        }
+        let draw = |figure, at, view: &View<'_>| {
+            let mut player = Player::at(recording.clone(), at);
+            player.finish_seek();
+            figure::draw(figure, &player, view)
+        };
+        let mut view = View::new(width.into(), height.into());
+        let disk = (front.figure == Some(Figure::Disk)).then(|| draw(Figure::Disk, chosen.at, &view));
+        view.height -= disk.as_ref().map_or(0.0, |disk| disk.height);
+
+        let stops: Vec<Stop> = self.stops.iter().map(|(_, stop)| *stop).collect();
+        let circled = self.mistake.map(|index| stops[index]);
+        let tone = if self.has_failed { Tone::Bad } else { Tone::Neutral };
+        let circle = circled.and_then(|stop| Some(Circle { at: stop.at, node: stop.marked?, words: None, tone }));
+        let shows_people = front.shows_people || self.holds_clients || recording.config.servers == 1;
+        let moves = self.moves.clone().map(|instants| Moves { instants, shows_people, ..Moves::default() });
+        let cursor = Cursor { stops: &stops, chosen, circled, world: disk.is_none().then(|| runner.world()) };
+        let view =
+            View { card: &front.card, circle: circle.as_ref(), moves: moves.as_ref(), cursor: Some(&cursor), ..view };
+        let diagram = draw(Figure::Time, self.until, &view);
+
+        let mut svg = String::new();
+        [&diagram].into_iter().chain(&disk).for_each(|drawing| drawing.root.print(&mut svg));
+        #[expect(clippy::cast_possible_truncation, reason = "coordinates are small")]
+        let positions = stops.iter().filter_map(|stop| Some(diagram.axis.as_ref()?.x_of_stop(stop) as i32)).collect();
+        #[expect(clippy::cast_possible_truncation, reason = "coordinates are small")]
+        let height = diagram.axis.as_ref().and_then(|axis| axis.cards_top).unwrap_or(diagram.height) as i32;
+        Ok(Picture { svg, positions, height, runs_down: diagram.axis.is_some_and(|axis| axis.runs_down) })
+    }
+}

@@ -1,0 +1,195 @@
+//! The messages between the workbench and its workers.
+
+use kvs_interpreter::{Completion, Error, LatticeListing, Listing};
+use kvs_sim::moves::Move;
+use kvs_sim::schedule::Schedule;
+use kvs_sim::search::Driver;
+use serde::{Deserialize, Serialize};
+
+use super::lattice::{self, Help, Judgment, Model, View};
+use super::{Bench, Chapter, Draft, LabTest, Picture, Replay, Run, Tester, live};
+use crate::library::Library;
+use crate::scene::Script;
+
+/// A reader's code.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Submission {
+    /// The schedule of the scene that has the hole. None for a whole file.
+    pub scene: Option<String>,
+    /// The other rules of the file.
+    pub chapter: Chapter,
+    /// The file.
+    pub draft: Draft,
+}
+
+impl Submission {
+    pub(super) fn script(&self, library: &Library) -> Result<Script, String> {
+        let schedule = Schedule::parse(self.scene.as_deref().ok_or("this file has no scene")?, library.catalog())
+            .map_err(|error| error.to_string())?;
+        Script::new(&schedule, library).map_err(|error| error.to_string())
+    }
+}
+
+/// Work on a reader's text. None of it may run on the main thread.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Task {
+    /// Look for an error in a text.
+    Check {
+        /// The name of the store. None for a whole file.
+        store: Option<String>,
+        /// The file.
+        text: String,
+    },
+    /// List the words that can follow.
+    Complete {
+        /// The name of the store. None for a whole file, and for a value that merges.
+        store: Option<String>,
+        /// The file up to the word.
+        before: String,
+        /// The rest of the file.
+        after: String,
+    },
+    /// Give the first verdict.
+    Test {
+        /// The code.
+        code: Submission,
+        /// The moves with which the reader has won the puzzle, if any.
+        attack: Vec<Move>,
+        /// The schedules of the book's scenes. Those of other stores are skipped.
+        scenes: Vec<String>,
+    },
+    /// Begin the search of a whole file, or a test of its lab.
+    Begin(Submission, Option<LabTest>),
+    /// Go on with the cluster that runs a whole file.
+    Play(live::Order),
+    /// Draw a run.
+    Draw {
+        /// The code that the servers run.
+        code: Submission,
+        /// The run.
+        run: Box<Run>,
+        /// The index of the step at the cursor.
+        step: usize,
+        /// The width and the height of the room, in pixels.
+        size: (u32, u32),
+    },
+    /// Give the verdict on a value that merges.
+    Judge(Submission),
+    /// Show a run of such a value.
+    View {
+        /// The code.
+        code: Submission,
+        /// The run.
+        moves: Vec<lattice::Move>,
+        /// The number of moves to show.
+        shown: usize,
+        /// The width and the height of the room, in pixels.
+        size: (u32, u32),
+    },
+    /// Go on with the puzzle of such a value, after these moves.
+    Solve(Submission, Vec<lattice::Move>, Help),
+}
+
+/// The parts of a test, in their order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Stage {
+    /// The reader's own attack.
+    Attack,
+    /// The runs of the book's scenes, or the script of a lab's test.
+    Scenes,
+    /// Random runs.
+    Search,
+}
+
+/// The result of a test.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Verdict {
+    /// The code can't run.
+    Error(Error),
+    /// This run fails.
+    Fails(Box<Replay>),
+    /// In the last step of this run, the code acts unlike the book's. That is no failure.
+    Differs(Box<Replay>),
+    /// No run has failed, and the code has acted like the book's in this many steps.
+    ActsAlike(u32),
+    /// The code is a value that merges, and has met the checks of its scene.
+    Judged(Judgment),
+}
+
+/// A worker's reply to a [`Task`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Reply {
+    /// A text, and its first error.
+    Checked(String, Option<Error>),
+    /// The text up to a word, and the words that can follow.
+    Completed(String, Vec<Completion>),
+    /// A stage of a test has passed, with this many runs.
+    Passed(Stage, u32),
+    /// The verdict, with a run that is yet to be made smaller.
+    Preview(Verdict),
+    /// The verdict.
+    Tested(Verdict),
+    /// The search of a whole file can begin with this state. It has at most so many runs.
+    Begun(Box<Driver>, u32),
+    /// The next picture of a cluster.
+    Played(Box<live::Frame>),
+    /// The picture of a run.
+    Drawn(Picture),
+    /// The text of a value that merges, and a moment of its run.
+    Viewed(String, Result<Box<View>, Error>),
+    /// The run after some help. None if no short one wins the puzzle.
+    Solved(Option<Vec<lattice::Move>>),
+}
+
+impl Task {
+    /// Executes the task. The error says why its scene or its store makes no sense.
+    pub fn execute(self, library: &Library, reply: &mut dyn FnMut(Reply)) -> Result<(), String> {
+        let last = match self {
+            Self::Check { store, text } => {
+                let error = match store {
+                    Some(store) => listing_of(&store, library)?.check(&text).err(),
+                    None => Tester::of(&Bench::of_file(&text).submission(), library)?.err(),
+                };
+                Reply::Checked(text, error)
+            }
+            Self::Complete { store, before, after } => {
+                let text = [&*before, &after].concat();
+                let words = match store {
+                    Some(store) => listing_of(&store, library)?.complete(&text, before.len()),
+                    None if LatticeListing::is_lattice(&text) => LatticeListing::complete(&text, before.len()),
+                    None => kvs_interpreter::complete(&text, before.len()),
+                };
+                Reply::Completed(before, words)
+            }
+            Self::Test { code, attack, scenes } => Reply::Tested(match Tester::of(&code, library)? {
+                Ok(tester) => tester.test(&attack, &scenes, reply)?,
+                Err(error) => Verdict::Error(error),
+            }),
+            Self::Draw { code, run, step, size } => {
+                Reply::Drawn(run.draw(&*Tester::of_valid(&code, library)?, step, size)?)
+            }
+            Self::Begin(code, test) => match Tester::of(&code, library)? {
+                Ok(tester) => tester.begin(test.as_ref())?,
+                Err(error) => Reply::Tested(Verdict::Error(error)),
+            },
+            Self::Play(order) => Reply::Played(order.execute(library)?.into()),
+            Self::Judge(code) => Reply::Tested(
+                Model::of(&code, library)?.map_or_else(Verdict::Error, |mut model| Verdict::Judged(model.judge())),
+            ),
+            Self::View { code, moves, shown, size } => {
+                let view = Model::of(&code, library)?.and_then(|mut model| model.view(&moves, shown, size));
+                Reply::Viewed(code.draft.text(), view.map(Box::new))
+            }
+            Self::Solve(code, moves, help) => {
+                Reply::Solved(Model::of(&code, library)?.ok().and_then(|mut model| model.solve(&moves, help)))
+            }
+        };
+        reply(last);
+        Ok(())
+    }
+}
+
+fn listing_of(store: &str, library: &Library) -> Result<&'static Listing, String> {
+    let listing = library.catalog().find(store).and_then(|store| kvs_interpreter::listing(&store.config()));
+    listing.ok_or_else(|| format!("the file of the store {store} can't be edited"))
+}

@@ -1,0 +1,16 @@
+//! The test that the book gives to readers who compile their solution.
+
+use super::solutions::independent::server;
+
+#[ignore = "slow: the second tier runs it"]
+// ANCHOR: test
+#[test]
+fn passes_the_lab() -> Result<(), Box<dyn std::error::Error>> {
+    let store = server().try_into()?;
+    for (stage, test) in kvs_lesson::lab::RAFT.tests() {
+        println!("Stage {stage}, {}: {}", test.name, test.demands);
+        kvs_lesson::lab::RAFT.judge(test, &store, 1, Some(100))?;
+    }
+    Ok(())
+}
+// ANCHOR_END: test

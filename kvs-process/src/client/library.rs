@@ -1,0 +1,126 @@
+//! The part of a client that a store can replace.
+
+use alloc::boxed::Box;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use serde::{Serialize, Serializer};
+
+use super::{Client, Connection};
+use crate::data::{Boxable, Boxed};
+use crate::message::{Call, Message, Traffic};
+use crate::model::{KVSOperation, Request, Response};
+use crate::process::{Context, Inspect, NodeId};
+
+/// A store's own client library: what a client does with its user's operations.
+///
+/// Each method has a default, and together these are the plain client: it sends an operation as one request, retries
+/// that until a response arrives or it gives up, and tells its user the outcome. A library overrides what it does
+/// differently, with the steps that its [`Connection`] offers. A protocol [gives it to its
+/// clients](crate::store::StoreProtocol::client).
+///
+/// Like a server, a library is plain state, which needs `#[derive(Clone, Debug, PartialEq, Serialize)]`.
+pub trait ClientLibrary: Boxable + Inspect {
+    /// Starts the user's next operation. It is called when one waits, and no request is pending.
+    fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, Client>) {
+        if let Some(call) = connection.waiting().pop_front() {
+            let request = connection.announce(call.op.clone(), cx);
+            connection.send(request, call.to, call, self, cx);
+        }
+    }
+
+    /// Puts one attempt of a request on the network.
+    #[track_caller]
+    fn transmit(&mut self, server: NodeId, request: &Arc<Request>, cx: &mut Context<'_, Client>) {
+        cx.send(server, Message::Request(request.clone()));
+    }
+
+    /// Handles a server's response. It can be a duplicate, or belong to an earlier request.
+    fn on_response(
+        &mut self,
+        from: NodeId,
+        response: &Response,
+        connection: &mut Connection,
+        cx: &mut Context<'_, Client>,
+    ) {
+        if let Some(result) = connection.collect(from, response, cx) {
+            connection.succeed(result, cx);
+        }
+    }
+
+    /// Handles the retry timer: the pending request has got no response in time.
+    fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, Client>) {
+        if let Some(pending) = connection.retry(self, cx) {
+            let may_take_effect = pending.request.op.is_write();
+            connection.give_up(&pending, may_take_effect, cx);
+        }
+    }
+
+    /// Handles a message that the plain client doesn't know, such as [one of the library's own](Message::to_library).
+    fn on_message(
+        &mut self,
+        from: NodeId,
+        message: &Message,
+        connection: &mut Connection,
+        cx: &mut Context<'_, Client>,
+    ) {
+        let _ = (from, message, connection, cx);
+    }
+
+    /// Handles one of the library's [own timers](super::ClientTimer::Library).
+    fn on_timer(&mut self, name: &str, connection: &mut Connection, cx: &mut Context<'_, Client>) {
+        let _ = (name, connection, cx);
+    }
+
+    /// Returns the next operations of random traffic.
+    fn random_operations(
+        &mut self,
+        traffic: Traffic,
+        connection: &mut Connection,
+        cx: &mut Context<'_, Client>,
+    ) -> Vec<KVSOperation> {
+        let key = cx.random_below(traffic.keys) + 1;
+        let is_read = cx.random_below(100) < traffic.reads_percent;
+        connection.invent_operation(key, is_read, cx.me()).into_iter().collect()
+    }
+
+    /// Returns the user's call that the pending request belongs to. None if the library works on its own.
+    fn call(&self, connection: &Connection) -> Option<Call> {
+        connection.call()
+    }
+
+    /// Returns calls that would repeat the random operations with which it has just announced these requests.
+    fn calls_of_traffic(&self, announced: &[Arc<Request>], connection: &Connection) -> Vec<Call> {
+        let _ = announced;
+        self.call(connection).into_iter().collect()
+    }
+
+    /// Whether its user has begun a transaction that has not ended.
+    fn is_in_transaction(&self) -> bool {
+        false
+    }
+}
+
+pub(super) type AnyLibrary = Boxed<dyn ClientLibrary>;
+
+impl AnyLibrary {
+    pub(super) fn new(library: impl ClientLibrary) -> Self {
+        Self(Box::new(library))
+    }
+
+    pub(super) fn is_plain(&self) -> bool {
+        self.downcast_ref::<Plain>().is_some()
+    }
+}
+
+impl Serialize for AnyLibrary {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        erased_serde::serialize(&*self.0, serializer)
+    }
+}
+
+/// The library that overrides nothing.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(super) struct Plain;
+
+impl ClientLibrary for Plain {}
