@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use kvs_zoo::backend::Gossip;
 use kvs_zoo::prelude::*;
 
 // ANCHOR: last_write

@@ -1,5 +1,6 @@
 //! One server, no replication. A crash loses everything, unless the server has a journal.
 
+use kvs_zoo::backend::Local;
 use kvs_zoo::prelude::*;
 
 fn main() -> Result<(), Error> {
@@ -14,8 +15,8 @@ fn main() -> Result<(), Error> {
         println!("  Alice puts alpha = 1, then Bob puts alpha = 2.");
         println!("  Alice reads {:?}: the last write wins.", cluster.client("Alice").get("alpha")?);
 
-        cluster.crash("S1")?;
-        cluster.restart("S1")?;
+        cluster.crash(NodeId(0))?;
+        cluster.restart(NodeId(0))?;
         println!("  After a crash of S1, she reads {:?}.", cluster.client("Alice").get("alpha")?);
     }
     Ok(())

@@ -2,6 +2,7 @@
 //! `cargo run --features tokio --example my_async_store`
 #![allow(clippy::expect_used, reason = "a panic fails the test")]
 
+use kvs_zoo::asynchronous::{AsyncContext, AsyncProcess, Tokio};
 use kvs_zoo::prelude::*;
 use tokio::sync::Mutex;
 use tokio::time::timeout;
@@ -68,8 +69,7 @@ fn load(cx: &AsyncContext<Server>) -> KeyValue {
 }
 
 fn main() -> Result<(), Error> {
-    let servers = Servers::<Tokio<Server>>::minimal().surviving(Survives::TransientFaults);
-    let store = KVSServer::<KeyValue, _, _>::new(servers, Sticky).replicas(2);
+    let store = Servers::<Tokio<Server>>::minimal(2).surviving(Survives::TransientFaults);
 
     // The primary would execute a copy of a call again. Over TCP and without retries, there are no copies.
     let summary = hunt(&store).runs(20).without(Fault::Duplicate).check(Guarantee::Linearizability)?;

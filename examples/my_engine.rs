@@ -10,7 +10,12 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use kvs_zoo::disk::StorageFault;
+use kvs_zoo::engine::{
+    Batch, BatchEffect, Files, Generation, Incarnation, KeyRange, Plan, Storage, StorageError, check_engine,
+};
 use kvs_zoo::prelude::*;
+use kvs_zoo::values::{Version, Versioned};
 use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition};
 
 /// For each key: its value, the two parts of its generation, and the number of its version.

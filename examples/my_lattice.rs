@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kvs_zoo::backend::Gossip;
+use kvs_zoo::lattice::ReplicaId;
 use kvs_zoo::prelude::*;
 
 /// Identifies one addition: its replica, and a number that the replica has not used before.
@@ -58,11 +60,11 @@ fn main() -> Result<(), Error> {
     let store = KVSServer::<Cart, _, _>::new(Gossip::default(), Sticky);
     let mut cluster = Cluster::new(&store, Seed(1))?;
 
-    cluster.client("Alice").at("R1").update("cart", Edit::Add("milk".into()))?;
+    cluster.client("Alice").at(NodeId(0)).update("cart", Edit::Add("milk".into()))?;
     cluster.settle()?;
-    cluster.cut(["R1"], ["R2", "R3"])?;
-    cluster.client("Alice").at("R1").update("cart", Edit::Remove("milk".into()))?;
-    cluster.client("Bob").at("R2").update("cart", Edit::Add("milk".into()))?;
+    cluster.cut([NodeId(0)], [NodeId(1), NodeId(2)])?;
+    cluster.client("Alice").at(NodeId(0)).update("cart", Edit::Remove("milk".into()))?;
+    cluster.client("Bob").at(NodeId(1)).update("cart", Edit::Add("milk".into()))?;
     cluster.heal()?;
     cluster.settle()?;
     let cart = cluster.client("Alice").value("cart")?.unwrap_or_default();

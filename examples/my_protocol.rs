@@ -73,12 +73,12 @@ impl<const IS_FIXED: bool> Process for Server<IS_FIXED> {
 
 // ANCHOR: hunt
 fn main() -> Result<(), Error> {
-    let store = KVSServer::<KeyValue, _, _>::new(Servers::<Server<false>>::new(), RoundRobin).replicas(2);
+    let store = Servers::<Server<false>>::new(2).routing(RoundRobin);
     if let Err(error) = hunt(&store).check(Guarantee::Linearizability) {
         println!("With the bug: {error}\n");
     }
 
-    let fixed = KVSServer::<KeyValue, _, _>::new(Servers::<Server<true>>::new(), RoundRobin).replicas(2);
+    let fixed = Servers::<Server<true>>::new(2).routing(RoundRobin);
     println!("Fixed: {}", hunt(&fixed).check(Guarantee::Linearizability)?);
     Ok(())
 }

@@ -2,6 +2,7 @@
 
 use std::time::SystemTime;
 
+use kvs_zoo::backend::{Backend, MultiPaxos, Rabia, Raft};
 use kvs_zoo::prelude::*;
 
 // ANCHOR: machine

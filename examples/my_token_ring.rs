@@ -67,9 +67,8 @@ fn none_starves(members: &[&Member]) -> Result<(), String> {
 }
 
 fn main() -> Result<(), Error> {
-    let servers = Servers::new().without_clients().with_invariant(one_token_at_most).eventually(none_starves);
     // No key is ever used, but a store needs its three parts.
-    let ring = KVSServer::<KeyValue, _, _>::new(servers, Sticky).replicas(3);
+    let ring = Servers::new(3).without_clients().invariant("one token", one_token_at_most).eventually(none_starves);
     println!("With duplicates: {}", hunt(&ring).runs(50).without_faults().with(Fault::Duplicate).check_all()?);
     if let Err(error) = hunt(&ring).without(Fault::Crash).check_all() {
         println!("With a bad network: {error}");

@@ -1,15 +1,17 @@
 //! Three replicas that gossip, with causal consistency. Concurrent writes are both kept.
 
+use kvs_zoo::backend::Gossip;
 use kvs_zoo::prelude::*;
+use kvs_zoo::values::Siblings;
 
 fn main() -> Result<(), Error> {
     let store = KVSServer::<Siblings, _, _>::new(Gossip::causal(), RoundRobin).replicas(3);
     let mut cluster = Cluster::new(&store, Seed(1))?;
 
-    cluster.cut(["R1"], ["R2", "R3"])?;
-    cluster.client("Alice").at("R1").put("alpha", "a1")?;
-    cluster.client("Bob").at("R2").put("alpha", "a2")?;
-    cluster.client("Carol").at("R3").put("beta", "b1")?;
+    cluster.cut([NodeId(0)], [NodeId(1), NodeId(2)])?;
+    cluster.client("Alice").at(NodeId(0)).put("alpha", "a1")?;
+    cluster.client("Bob").at(NodeId(1)).put("alpha", "a2")?;
+    cluster.client("Carol").at(NodeId(2)).put("beta", "b1")?;
     show("R1 is cut off, and each replica has taken one write:", &cluster)?;
 
     cluster.heal()?;
@@ -29,7 +31,7 @@ fn main() -> Result<(), Error> {
 fn show(title: &str, cluster: &Cluster<Siblings>) -> Result<(), Error> {
     println!("{title}");
     for server in cluster.servers() {
-        println!("  {server}: {}", cluster.contents(&server)?.join(", "));
+        println!("  {}: {}", cluster.name(server), cluster.contents(server)?.join(", "));
     }
     Ok(())
 }

@@ -1,5 +1,6 @@
 //! Three independent servers that each store a part of the keys, by consistent hashing. A fourth one joins.
 
+use kvs_zoo::backend::{Local, Sharded};
 use kvs_zoo::prelude::*;
 
 fn main() -> Result<(), Error> {
@@ -12,11 +13,11 @@ fn main() -> Result<(), Error> {
     }
     show("The hash of a key determines its server. S4 is a spare:", &cluster)?;
 
-    cluster.join("S4")?;
+    cluster.join(NodeId(3))?;
     cluster.settle()?;
     show("S4 joins. Keys move only to it:", &cluster)?;
 
-    cluster.crash("S1")?;
+    cluster.crash(NodeId(0))?;
     let lost: Vec<_> = animals.into_iter().filter(|animal| cluster.client("Alice").get(animal).is_err()).collect();
     println!("S1 crashes. Only its keys are unavailable: {}.", lost.join(", "));
     Ok(())
@@ -25,7 +26,7 @@ fn main() -> Result<(), Error> {
 fn show(title: &str, cluster: &Cluster<KeyValue>) -> Result<(), Error> {
     println!("{title}");
     for server in cluster.servers() {
-        println!("  {server}: [{}]", cluster.contents(&server)?.join(", "));
+        println!("  {}: [{}]", cluster.name(server), cluster.contents(server)?.join(", "));
     }
     Ok(())
 }

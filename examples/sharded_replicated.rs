@@ -1,7 +1,9 @@
 //! Three shards, each with three replicas that gossip. Values carry their dependencies, so the store is causally
 //! consistent even across shards.
 
+use kvs_zoo::backend::{Gossip, Sharded};
 use kvs_zoo::prelude::*;
+use kvs_zoo::values::Causal;
 
 fn main() -> Result<(), Error> {
     // ANCHOR: compose
@@ -20,11 +22,11 @@ fn main() -> Result<(), Error> {
     cluster.settle()?;
     println!("Gossip stays within each shard. D is a spare one, which has not joined:");
     for server in cluster.servers() {
-        println!("  {server}: [{}]", cluster.contents(&server)?.join(", "));
+        println!("  {}: [{}]", cluster.name(server), cluster.contents(server)?.join(", "));
     }
 
-    for server in ["A1", "B1", "CR1"] {
-        cluster.crash(server)?;
+    for name in ["A1", "B1", "CR1"] {
+        cluster.crash(cluster.node(name)?)?;
     }
     let picture = (0..3).find_map(|_| cluster.client("Carol").get("picture").ok());
     println!("One replica of each shard crashes. Carol still reads {:?}.", picture.flatten());

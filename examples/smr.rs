@@ -1,12 +1,15 @@
 //! A replicated state machine on Rabia, with subscriptions, atomic batches, expiry and snapshots.
 
+use kvs_zoo::backend::Rabia;
 use kvs_zoo::prelude::*;
+use kvs_zoo::smr::BatchOperation;
+use kvs_zoo::values::KVStoreSMR;
 
 fn main() -> Result<(), Error> {
     let store = KVSServer::<KVStoreSMR, _, _>::new(Rabia, Sticky);
     let mut cluster = Cluster::new(&store, Seed(1))?;
 
-    cluster.client("Bob").at("N2").subscribe("user:")?;
+    cluster.client("Bob").at(NodeId(1)).subscribe("user:")?;
     cluster.settle()?;
 
     let put = |key: &str, value: &str| BatchOperation::Put(Key::abridged(key), Value::abridged(value));
@@ -28,11 +31,11 @@ fn main() -> Result<(), Error> {
         println!("  {notification}");
     }
 
-    cluster.crash("N3")?;
+    cluster.crash(NodeId(2))?;
     cluster.client("Alice").delete("motd")?;
-    cluster.restart("N3")?;
+    cluster.restart(NodeId(2))?;
     cluster.settle()?;
-    let are_equal = cluster.snapshot("N3")? == cluster.snapshot("N1")?;
+    let are_equal = cluster.snapshot(NodeId(2))? == cluster.snapshot(NodeId(0))?;
     println!("N3 has missed a delete, and caught up. Its snapshot equals that of N1: {are_equal}.");
     Ok(())
 }

@@ -1,6 +1,8 @@
 //! Conditional puts: each names the version that it replaces. The same server runs on three storage engines.
 
+use kvs_zoo::backend::{Backend, EmbeddedDb, FlatFile, InMemory};
 use kvs_zoo::prelude::*;
+use kvs_zoo::values::{Version, Versioned};
 
 fn main() -> Result<(), Error> {
     walk_through("In memory", InMemory)?;
@@ -20,8 +22,8 @@ fn walk_through(title: &str, engine: impl Backend<Versioned>) -> Result<(), Erro
         println!("  Alice tries to replace version {first}, too. That is {error}.");
     }
 
-    cluster.crash("S1")?;
-    cluster.restart("S1")?;
+    cluster.crash(NodeId(0))?;
+    cluster.restart(NodeId(0))?;
     match cluster.client("Alice").get("x")? {
         Some(Versioned { value, version }) => println!("  After a crash, x is {value}, version {version}."),
         None => println!("  After a crash, x is gone."),

@@ -4,20 +4,21 @@ use kvs_core::catalog::parts::Backend as Part;
 use kvs_core::gossip::{Delivery, GossipConfig};
 use kvs_process::store::{AnyProtocol, ClusterConfig};
 
-#[cfg(doc)]
-use crate::Causal;
-#[cfg(doc)]
-use crate::KVStoreSMR;
-#[cfg(doc)]
-use crate::LastWriteWins;
-#[cfg(doc)]
-use crate::Siblings;
 use crate::blueprint::Blueprint;
-use crate::{Crdt, KeyValue, StateMachine, Versioned, crdt, machine};
+#[cfg(doc)]
+use crate::values::Causal;
+#[cfg(doc)]
+use crate::values::KVStoreSMR;
+#[cfg(doc)]
+use crate::values::LastWriteWins;
+#[cfg(doc)]
+use crate::values::Siblings;
+use crate::values::{KeyValue, Versioned};
+use crate::{Crdt, StateMachine, crdt, machine};
 
 /// A way to store and replicate values `V`: the `S` of a [`KVSServer`](crate::KVSServer).
 ///
-/// | backend | values | servers |
+/// | backend | values | names of servers |
 /// |---|---|---|
 /// | [`Local`] | [`KeyValue`] | `S1` |
 /// | [`Gossip`] | [`Siblings`], [`LastWriteWins`], [`Causal`], your [`Crdt`] | `R1`, `R2`, … |
@@ -26,10 +27,10 @@ use crate::{Crdt, KeyValue, StateMachine, Versioned, crdt, machine};
 /// | [`Rabia`] | the same | `N1`, `N2`, … |
 /// | [`Abd`] | [`KeyValue`] | `R1`, `R2`, … |
 /// | [`InMemory`], [`FlatFile`], [`EmbeddedDb`], [`OnDisk`](crate::engine::OnDisk) with your engine | [`Versioned`] | `S1` |
-/// | [`Servers`](crate::Servers) with your protocol | [`KeyValue`], your [`StateMachine`] | `S1`, `S2`, … |
 /// | [`Sharded`] around any of these | those of that backend but [`KVStoreSMR`] | `A1`, `A2`, …, `B1`, … |
 ///
-/// You don't implement this trait. For a backend of your own, implement [`Process`](crate::Process).
+/// You don't implement this trait. For a protocol of your own, implement [`Process`](crate::Process), and use
+/// [`Servers`](crate::Servers).
 #[diagnostic::on_unimplemented(
     message = "the backend `{Self}` can't keep values of the type `{V}`",
     note = "`Gossip` needs a `Crdt`, and consensus a `StateMachine`: see the table in the docs of `Backend`"
@@ -85,7 +86,7 @@ macro_rules! ordered {
 
         impl<M: StateMachine> Backend<M> for $Name {
             fn blueprint(&self) -> Blueprint {
-                machine::add_to::<M>(Blueprint::of($part.config()))
+                machine::replicated::add_to::<M>(Blueprint::of($part.config()))
             }
         }
     )*};
@@ -149,8 +150,7 @@ engines! {
 
 /// Divides the keys among shards by consistent hashing. Each shard is an instance of the backend `S`.
 ///
-/// Any other backend can be sharded, also your [`Process`](crate::Process): each shard runs it on its own
-/// [`servers`](crate::Context::servers), and gets only the requests for its keys. Servers are named by their shards,
+/// Any other backend can be sharded. Servers are named by their shards,
 /// `A1`, `A2`, …, `B1`, …; those of shard C are `CR1`, …, because `C1` is a client. If a shard has one server, they are
 /// `S1`, `S2`, …. Shards of shards are refused with [`Error::Invalid`](crate::Error::Invalid).
 ///

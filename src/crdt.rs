@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::marker::PhantomData;
 
-/// Your own type of values for [`Gossip`](crate::Gossip): a state-based CRDT.
+/// Your own type of values for [`Gossip`](crate::backend::Gossip): a state-based CRDT.
 ///
 /// Each key has one value, which starts as `Default`. A client sends an [`Update`](Crdt::Update) to one replica, which
 /// applies it. Replicas send each other whole values, and [`Merge`](crate::Merge) them. Shapiro et al.,

@@ -63,14 +63,16 @@ pub use kvs_core::storage::engine::{
 use kvs_core::storage::engine::{CustomEngine, OpenEngine};
 use kvs_core::stores::versioned::ConditionalPuts;
 use kvs_process::data::Part;
-pub use kvs_process::disk::StorageFault;
-use kvs_process::disk::{Disk, Honesty};
-pub use kvs_process::model::{Generation, Key, Value};
+use kvs_process::disk::{Disk, Honesty, StorageFault};
+pub use kvs_process::model::Generation;
+use kvs_process::model::{Key, Value};
 use kvs_process::random::{Purpose, Stream};
 use kvs_process::store::AnyProtocol;
 
+use crate::backend::{Backend, FlatFile};
 use crate::blueprint::Blueprint;
-use crate::{Backend, Error, FlatFile, Random, Version, Versioned};
+use crate::values::{Version, Versioned};
+use crate::{Error, Random};
 
 /// A [`Storage`] that the simulator can open, copy and crash.
 ///

@@ -3,7 +3,7 @@
 //! [`UpDownCounter`] is the one that the page's gossip store uses for counters. It is a whole `Crdt`, too:
 //! `KVSServer::<UpDownCounter, _, _>::new(Gossip::default(), Sticky)`. The sets and maps have the usual methods of
 //! `BTreeSet` and `BTreeMap`. For a register in which the last write wins, use `Max<(HybridTimestamp, ReplicaId, T)>`
-//! with the timestamp and the ID of the [`Replica`](crate::Replica). The other types that implement
+//! with the timestamp and the ID of the [`Replica`](crate::lattice::Replica). The other types that implement
 //! [`Merge`](crate::Merge) are parts of built-in stores, in the crate `kvs-core`. [`DomPair`] is a lattice only if any
 //! two of its clocks are in order.
 //!
@@ -39,5 +39,16 @@
 //! # Ok::<(), Error>(())
 //! ```
 
-pub use kvs_core::lattice::{DomPair, MapUnion, Max, Pair, SetUnion, UpDownCounter};
-pub use kvs_process::model::HybridTimestamp;
+#[cfg(feature = "stores")]
+pub use kvs_core::lattice::DomPair;
+#[cfg(feature = "stores")]
+pub use kvs_core::lattice::MapUnion;
+#[cfg(feature = "stores")]
+pub use kvs_core::lattice::Max;
+#[cfg(feature = "stores")]
+pub use kvs_core::lattice::Pair;
+#[cfg(feature = "stores")]
+pub use kvs_core::lattice::SetUnion;
+#[cfg(feature = "stores")]
+pub use kvs_core::lattice::UpDownCounter;
+pub use kvs_process::model::{Dot, HybridTimestamp, Replica, ReplicaId, VectorClock};

@@ -24,13 +24,13 @@
 //! let store = KVSServer::<LastWriteWins, _, _>::new(Gossip::default(), RoundRobin).replicas(3);
 //! let mut cluster = Cluster::new(&store, Seed(1))?;
 //!
-//! cluster.cut(["R1"], ["R2", "R3"])?;
-//! cluster.client("Alice").at("R1").put("x", "1")?;
-//! assert_eq!(cluster.client("Bob").at("R2").get("x")?, None); // A stale read.
+//! cluster.cut([NodeId(0)], [NodeId(1), NodeId(2)])?;
+//! cluster.client("Alice").at(NodeId(0)).put("x", "1")?;
+//! assert_eq!(cluster.client("Bob").at(NodeId(1)).get("x")?, None); // A stale read.
 //!
 //! cluster.heal()?;
 //! cluster.settle()?;
-//! assert_eq!(cluster.client("Bob").at("R2").get("x")?.as_deref(), Some("1"));
+//! assert_eq!(cluster.client("Bob").at(NodeId(1)).get("x")?.as_deref(), Some("1"));
 //! # Ok::<(), Error>(())
 //! ```
 //!
@@ -133,12 +133,15 @@
 #![warn(clippy::missing_errors_doc)]
 
 #[cfg(feature = "tokio")]
-mod asynchronous;
-mod backend;
+pub mod asynchronous;
+#[cfg(feature = "stores")]
+pub mod backend;
 mod blueprint;
 mod cluster;
+#[cfg(feature = "stores")]
 mod crdt;
 mod data;
+#[cfg(feature = "stores")]
 pub mod engine;
 mod error;
 mod failure;
@@ -148,236 +151,87 @@ pub mod lattice;
 mod machine;
 mod notes;
 mod process;
-mod routing;
+pub mod routing;
+#[cfg(feature = "stores")]
 mod server;
+mod servers;
+#[cfg(feature = "stores")]
 pub mod smr;
-mod values;
+pub mod status;
+pub mod values;
 
-pub use kvs_core::catalog;
-pub use kvs_process::model::{Dot, KVStoreError, Merge, Replica, ReplicaId, VectorClock, Version, Versioned};
-pub use kvs_process::process::NodeId;
+pub use kvs_process::model::{Merge, Request, RequestId};
+pub use kvs_process::process::{Context, NodeId};
 pub use kvs_process::store::guard::watch;
-pub use kvs_process::store::{Claim, Fault, Figure, Guarantee, Store, StoreInfo, Survives};
+pub use kvs_process::store::{Claim, Fault, Guarantee, Survives};
 pub use kvs_sim::explore::Coverage;
 pub use kvs_sim::search::{Replayed, Summary, Untested};
 
-#[cfg(feature = "tokio")]
-pub use crate::asynchronous::AsyncContext;
-#[cfg(feature = "tokio")]
-pub use crate::asynchronous::AsyncProcess;
-#[cfg(feature = "tokio")]
-pub use crate::asynchronous::Tokio;
-pub use crate::backend::{
-    Abd, Backend, Chain, EmbeddedDb, FlatFile, Gossip, InMemory, Local, MultiPaxos, PrimaryBackup, Rabia, Raft, Sharded,
-};
+pub use crate::blueprint::Testable;
 pub use crate::cluster::{Client, Cluster, Messages};
+#[cfg(feature = "stores")]
 pub use crate::crdt::*;
 pub use crate::data::{Data, Random, Seed};
 pub use crate::error::Error;
 pub use crate::failure::Failure;
 pub use crate::hunt::{Hunt, hunt};
-// Only a glob keeps the docs that these modules add to traits of `kvs-core`.
+// Only a glob keeps the docs that these modules add to traits of `kvs-process`.
 pub use crate::machine::*;
 #[doc(hidden)]
 pub use crate::notes::write_note;
 pub use crate::process::*;
-pub use crate::routing::{Leader, Proxy, RoundRobin, Route, Router, Routing, Sticky};
+#[cfg(feature = "stores")]
 pub use crate::server::KVSServer;
-pub use crate::values::{Causal, KVSOperation, KVSResponse, KVStoreSMR, KeyValue, LastWriteWins, Siblings};
+pub use crate::servers::Servers;
 
-/// Everything in this crate and its modules, with `BTreeMap`, `Duration` and serde's two derives.
+/// The named stores that the page and the command `kvs` offer. [`Servers::into_store`] adds yours.
+pub mod catalog {
+    #[cfg(feature = "stores")]
+    pub use kvs_core::catalog::built_in;
+    pub use kvs_process::store::{Catalog, CatalogError, Store, StoreInfo};
+}
+
+/// For servers that keep their own files. Most need only [`Context::save`] and [`Context::durably`].
+pub mod disk {
+    pub use kvs_process::disk::{Disk, StorageFault};
+    pub use kvs_process::process::{SharedDisk, SyncContext};
+}
+
+/// Declares the [options](Process::Options) of a process, and the safety rules that a test can switch off.
+pub mod options {
+    pub use kvs_process::options::{RuleSet, option, options, rules};
+}
+
+/// Simulated time, in microseconds.
+pub mod time {
+    pub use kvs_process::time::{Instant, Span, Time};
+}
+
+/// What nearly every protocol, value and test needs, with `BTreeMap`, `Duration` and serde's two derives.
+///
+/// The built-in parts of a `KVSServer` aren't here. They are in the modules `backend` and [`values`].
 pub mod prelude {
     #[doc(no_inline)]
-    pub use std::collections::BTreeMap;
-    #[doc(no_inline)]
-    pub use std::time::Duration;
+    pub use std::{collections::BTreeMap, time::Duration};
 
     #[doc(no_inline)]
-    pub use serde::Deserialize;
-    #[doc(no_inline)]
-    pub use serde::Serialize;
+    pub use serde::{Deserialize, Serialize};
 
     #[doc(no_inline)]
-    pub use crate::Abd;
-    #[cfg(feature = "tokio")]
-    #[doc(no_inline)]
-    pub use crate::AsyncContext;
-    #[cfg(feature = "tokio")]
-    #[doc(no_inline)]
-    pub use crate::AsyncProcess;
-    #[doc(no_inline)]
-    pub use crate::Backend;
-    #[doc(no_inline)]
-    pub use crate::Causal;
-    #[doc(no_inline)]
-    pub use crate::Chain;
-    #[doc(no_inline)]
-    pub use crate::Claim;
-    #[doc(no_inline)]
-    pub use crate::Client;
-    #[doc(no_inline)]
-    pub use crate::ClientId;
-    #[doc(no_inline)]
-    pub use crate::Cluster;
-    #[doc(no_inline)]
-    pub use crate::Color;
-    #[doc(no_inline)]
-    pub use crate::Context;
-    #[doc(no_inline)]
-    pub use crate::Crdt;
-    #[doc(no_inline)]
-    pub use crate::Data;
-    #[doc(no_inline)]
-    pub use crate::Dot;
-    #[doc(no_inline)]
-    pub use crate::EmbeddedDb;
-    #[doc(no_inline)]
-    pub use crate::Error;
-    #[doc(no_inline)]
-    pub use crate::Failure;
-    #[doc(no_inline)]
-    pub use crate::Fault;
-    #[doc(no_inline)]
-    pub use crate::Field;
-    #[doc(no_inline)]
-    pub use crate::FlatFile;
-    #[doc(no_inline)]
-    pub use crate::Gossip;
-    #[doc(no_inline)]
-    pub use crate::Guarantee;
-    #[doc(no_inline)]
-    pub use crate::Hunt;
-    #[doc(no_inline)]
-    pub use crate::InMemory;
-    #[doc(no_inline)]
-    pub use crate::Instant;
-    #[doc(no_inline)]
-    pub use crate::KVSOperation;
-    #[doc(no_inline)]
-    pub use crate::KVSResponse;
-    #[doc(no_inline)]
-    pub use crate::KVSServer;
-    #[doc(no_inline)]
-    pub use crate::KVStoreError;
-    #[doc(no_inline)]
-    pub use crate::KVStoreSMR;
-    #[doc(no_inline)]
-    pub use crate::Key;
-    #[doc(no_inline)]
-    pub use crate::KeyValue;
-    #[doc(no_inline)]
-    pub use crate::Label;
-    #[doc(no_inline)]
-    pub use crate::LastWriteWins;
-    #[doc(no_inline)]
-    pub use crate::Leader;
-    #[doc(no_inline)]
-    pub use crate::Local;
-    #[doc(no_inline)]
-    pub use crate::LogEntry;
-    #[doc(no_inline)]
-    pub use crate::Merge;
-    #[doc(no_inline)]
-    pub use crate::MessageKind;
-    #[doc(no_inline)]
-    pub use crate::MultiPaxos;
-    #[doc(no_inline)]
-    pub use crate::NodeId;
-    #[doc(no_inline)]
-    pub use crate::PrimaryBackup;
-    #[doc(no_inline)]
-    pub use crate::Process;
-    #[doc(no_inline)]
-    pub use crate::Proxy;
-    #[doc(no_inline)]
-    pub use crate::Rabia;
-    #[doc(no_inline)]
-    pub use crate::Raft;
-    #[doc(no_inline)]
-    pub use crate::Random;
-    #[doc(no_inline)]
-    pub use crate::Replica;
-    #[doc(no_inline)]
-    pub use crate::ReplicaId;
-    #[doc(no_inline)]
-    pub use crate::Request;
-    #[doc(no_inline)]
-    pub use crate::RequestId;
-    #[doc(no_inline)]
-    pub use crate::RoundRobin;
-    #[doc(no_inline)]
-    pub use crate::Route;
-    #[doc(no_inline)]
-    pub use crate::Router;
-    #[doc(no_inline)]
-    pub use crate::Routine;
-    #[doc(no_inline)]
-    pub use crate::Routing;
-    #[doc(no_inline)]
-    pub use crate::RuleSet;
-    #[doc(no_inline)]
-    pub use crate::Seed;
-    #[doc(no_inline)]
-    pub use crate::ServerRole;
-    #[doc(no_inline)]
-    pub use crate::ServerStatus;
-    #[doc(no_inline)]
-    pub use crate::ServerValues;
-    #[doc(no_inline)]
-    pub use crate::Servers;
-    #[doc(no_inline)]
-    pub use crate::Sharded;
-    #[doc(no_inline)]
-    pub use crate::SharedDisk;
-    #[doc(no_inline)]
-    pub use crate::Siblings;
-    #[doc(no_inline)]
-    pub use crate::Span;
-    #[doc(no_inline)]
-    pub use crate::StateMachine;
-    #[doc(no_inline)]
-    pub use crate::Sticky;
-    #[doc(no_inline)]
-    pub use crate::Store;
-    #[doc(no_inline)]
-    pub use crate::StoreInfo;
-    #[doc(no_inline)]
-    pub use crate::Summary;
-    #[doc(no_inline)]
-    pub use crate::Survives;
-    #[doc(no_inline)]
-    pub use crate::Term;
-    #[doc(no_inline)]
-    pub use crate::Time;
-    #[cfg(feature = "tokio")]
-    #[doc(no_inline)]
-    pub use crate::Tokio;
-    #[doc(no_inline)]
-    pub use crate::TransactionOp;
-    #[doc(no_inline)]
-    pub use crate::Value;
-    #[doc(no_inline)]
-    pub use crate::VectorClock;
-    #[doc(no_inline)]
-    pub use crate::Version;
-    #[doc(no_inline)]
-    pub use crate::Versioned;
-    #[doc(no_inline)]
-    pub use crate::engine::*;
-    #[doc(no_inline)]
-    pub use crate::hunt::hunt;
-    #[doc(no_inline)]
-    pub use crate::lattice::*;
-    #[doc(no_inline)]
-    pub use crate::note;
-    #[doc(no_inline)]
-    pub use crate::option;
-    #[doc(no_inline)]
-    pub use crate::options;
-    #[doc(no_inline)]
-    pub use crate::rules;
-    #[doc(no_inline)]
-    pub use crate::smr::*;
+    pub use crate::{
+        Claim, Cluster, Context, Error, Fault, Guarantee, Merge, NodeId, Process, Random, Request, RequestId, Seed,
+        Servers, StateMachine, Survives,
+        hunt::hunt,
+        lattice::{Replica, VectorClock},
+        note,
+        options::{RuleSet, option, options, rules},
+        routing::{Leader, RoundRobin, Sticky},
+        time::{Instant, Span},
+        values::{KVSOperation, KVSResponse, Key, KeyValue, Value},
+    };
+    #[cfg(feature = "stores")]
+    #[doc(no_inline)]
+    pub use crate::{Crdt, KVSServer};
 }
 
 /// Runs the Rust of the README as a test.

@@ -1,20 +1,16 @@
-//! The door for a whole protocol.
+//! Documents the trait that a protocol implements.
 
-pub use kvs_process::message::{Color, Label, MessageKind, Payload, RoundId, RoundStep, Routine};
-pub use kvs_process::model::transaction::TransactionOp;
-pub use kvs_process::model::{ClientId, Key, Request, RequestId, Value};
-pub use kvs_process::options::{RuleSet, option, options, rules};
 /// Your own protocol: the state of one server, and what it does on each event.
 ///
-/// Every server runs the same type. [`Servers`] makes it the backend of a [`KVSServer`](crate::KVSServer). Clients send
-/// the commands of the machine `M`, by default [puts and gets](crate::KVSOperation). With `impl Process<Lock> for …`,
+/// Every server runs the same type. [`Servers`] makes a store of it, and takes what is to be checked. Clients send
+/// the commands of the machine `M`, by default [puts and gets](crate::values::KVSOperation). With `impl Process<Lock> for …`,
 /// they send those of your [`StateMachine`] `Lock`, which is then the specification of the protocol.
 ///
 /// **A step may depend only on the state, the event and its [`Context`].** Then a run can be repeated and shrunk.
 /// A hunt says so if a run doesn't repeat.
 ///
 /// To test a library whose types aren't `Clone` or have no serde, use [`Servers::minimal`]. If it owns its storage,
-/// give it a [`SharedDisk`].
+/// give it a [`SharedDisk`](crate::disk::SharedDisk).
 ///
 /// # What a server must expect
 ///
@@ -23,8 +19,8 @@ pub use kvs_process::options::{RuleSet, option, options, rules};
 ///   with its [`RequestId`]. The client waits for one second. Then the outcome is unknown, which breaks no guarantee.
 /// - A crash loses the state and the timers. Only what was [saved](Context::save) can survive.
 ///
-/// To leave out faults that your protocol isn't meant to survive, use [`Hunt::without`](crate::Hunt::without). The
-/// option `retry-after` changes how long clients wait. With the option `retries`, they send a request again, and
+/// To leave out faults that your protocol isn't meant to survive, use [`Hunt::without`](crate::Hunt::without).
+/// [`Servers::retry_after`] changes how long clients wait. With [`Servers::retries`], they send a request again, and
 /// servers get every copy.
 ///
 /// # How far to trust a pass
@@ -32,9 +28,9 @@ pub use kvs_process::options::{RuleSet, option, options, rules};
 /// A hunt samples runs, and proves nothing. Without invariants, it sees a mistake only if that reaches a client, which
 /// can take several faults in a row. If the [`status`](Process::status) has a role, a term and a log, faults aim at the
 /// leader, and [four standard invariants](kvs_process::store::invariant::ConsensusInvariants) are checked after each step. An
-/// [invariant](Servers::with_invariant) of your own, such as "servers that have decided a key agree", shows other
+/// [invariant](Servers::invariant) of your own, such as "servers that have decided a key agree", shows other
 /// mistakes at once. To learn how many [runs](crate::Hunt::runs) your protocol needs, declare its safety
-/// [`rules!`], switch one off with [`KVSServer::option`](crate::KVSServer::option), and see when that is found.
+/// [`rules!`](crate::options::rules), switch one off with [`Servers::option`], and see when that is found.
 ///
 /// # Example
 ///
@@ -69,25 +65,18 @@ pub use kvs_process::options::{RuleSet, option, options, rules};
 ///     }
 /// }
 ///
-/// let store = KVSServer::<KeyValue, _, _>::new(Servers::<Eager>::new(), Sticky).replicas(3);
+/// let store = Servers::<Eager>::new(3);
 /// let error = hunt(&store).without(Fault::Crash).check(Guarantee::Linearizability).unwrap_err();
 /// println!("{error}"); // A get overtakes `Replicate`.
 /// ```
 #[doc(inline)]
 pub use kvs_process::process::Process;
-pub use kvs_process::process::{Context, Mark, SharedDisk};
-pub use kvs_process::status::{
-    Ballot, Field, LogEntry, Lookup, Memory, Record, ServerRole, ServerStatus, ServerValues, Term,
-};
-pub use kvs_process::store::Servers;
-use kvs_process::store::{AnyProtocol, ClusterConfig, ProcessOptions};
-pub use kvs_process::time::{Instant, Span, Time};
 
-use crate::blueprint::Blueprint;
-use crate::{Backend, StateMachine, machine};
-
-impl<M: StateMachine, P: Process<M, Options: ProcessOptions>> Backend<M> for Servers<P, M> {
-    fn blueprint(&self) -> Blueprint {
-        machine::specify::<M>(Blueprint::of(ClusterConfig::without_retries(AnyProtocol::new(self.clone()))))
-    }
-}
+#[cfg(doc)]
+use crate::Context;
+#[cfg(doc)]
+use crate::RequestId;
+#[cfg(doc)]
+use crate::Servers;
+#[cfg(doc)]
+use crate::StateMachine;

@@ -10,12 +10,13 @@ use crate::NodeId;
 use crate::blueprint::Blueprint;
 use crate::guard::fail;
 
-/// A way to choose a server: the `R` of a [`KVSServer`](crate::KVSServer).
+/// A way to choose a server: the `R` of a [`KVSServer`](crate::KVSServer), or the [routing](crate::Servers::routing) of
+/// your own servers.
 ///
 /// That is [`Sticky`], [`RoundRobin`], [`Leader`], [`Proxy`] or your own [`Router`]. In a sharded store, the key
 /// determines the shard, and the router chooses among its servers.
 #[diagnostic::on_unimplemented(note = "use `Sticky`, `RoundRobin`, `Leader` or `Proxy`, or implement `Router`")]
-pub trait Routing {
+pub trait Routing: Send + Sync + 'static {
     #[doc(hidden)]
     fn add_to(self: Arc<Self>, blueprint: &mut Blueprint);
 }
@@ -45,7 +46,7 @@ routers! {
     /// [`Process`](crate::Process).
     Leader,
     /// All requests go to one more server, `P1`. It forwards each to the server that [`Sticky`] would choose, and
-    /// returns the reply. For [`Sharded`](crate::Sharded) around [`Local`](crate::Local) or [`Gossip`](crate::Gossip).
+    /// returns the reply. For [`Sharded`](crate::backend::Sharded) around [`Local`](crate::backend::Local) or [`Gossip`](crate::backend::Gossip).
     Proxy,
 }
 

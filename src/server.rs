@@ -1,6 +1,5 @@
 //! Composes values, a backend and a router into a store.
 
-use std::any::type_name;
 use std::fmt;
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -8,14 +7,17 @@ use std::time::Duration;
 
 use kvs_process::store::{ClusterConfig, Store, StoreInfo};
 
-use crate::blueprint::{Blueprint, UNNAMED};
-use crate::{Backend, Error, Routing, Span};
+use crate::Error;
+use crate::backend::Backend;
+use crate::blueprint::{Blueprint, Testable, short_name};
+use crate::routing::Routing;
+use crate::time::Span;
 
 /// A store, composed of values `V`, a backend `S` that stores and replicates them, and a router `R`.
 ///
 /// It is only a description. A [`Cluster`](crate::Cluster) runs it step by step, and [`hunt`](crate::hunt()) runs it
 /// with random faults. Both return [`Error::Invalid`] if its settings don't fit together. [`Backend`] has a table of
-/// the values that each backend takes.
+/// the values that each backend takes. For a protocol of your own, use [`Servers`](crate::Servers).
 ///
 /// ```
 /// use kvs_zoo::prelude::*;
@@ -46,13 +48,6 @@ impl<V, S: Backend<V>, R: Routing> KVSServer<V, S, R> {
         Self { backend, router: Arc::new(router), options: Vec::new(), values: PhantomData }
     }
 
-    /// Composes the parts, and erases their types.
-    pub(crate) fn blueprint(&self) -> Blueprint {
-        let mut blueprint = self.backend.blueprint();
-        self.router.clone().add_to(&mut blueprint);
-        Blueprint { name: Self::name(), options: self.options.clone(), ..blueprint }
-    }
-
     fn name() -> String {
         format!("{}-{}", short_name::<V>(), short_name::<S>())
     }
@@ -64,8 +59,8 @@ impl<V, S: Backend<V>, R: Routing> KVSServer<V, S, R> {
 
     /// Makes servers write to a journal before they reply, so that a crash loses nothing.
     ///
-    /// For [`Local`](crate::Local), [`Gossip`](crate::Gossip), [`PrimaryBackup`](crate::PrimaryBackup) and
-    /// [`Chain`](crate::Chain). Raft, Multi-Paxos and Rabia always have one.
+    /// For [`Local`](crate::backend::Local), [`Gossip`](crate::backend::Gossip), [`PrimaryBackup`](crate::backend::PrimaryBackup) and
+    /// [`Chain`](crate::backend::Chain). Raft, Multi-Paxos and Rabia always have one.
     pub fn journal(self) -> Self {
         self.option("journal", "on")
     }
@@ -82,8 +77,7 @@ impl<V, S: Backend<V>, R: Routing> KVSServer<V, S, R> {
     }
 
     /// Sets any other option by its name, such as `option("election-timeout", "150ms")` or
-    /// `option("crash-fate", "torn")`. A [`Process`](crate::Process) can have
-    /// [options of its own](crate::Process::Options).
+    /// `option("crash-fate", "torn")`.
     ///
     /// The error for an unknown name lists those of this store. The [command](crate#further) `kvs stores raft` also
     /// explains them. It is also an error to give an option two values, or to set one that undoes an earlier one.
@@ -95,15 +89,15 @@ impl<V, S: Backend<V>, R: Routing> KVSServer<V, S, R> {
         self
     }
 
-    /// Gives the store a name, so that it can join the list that the page and `kvs` are started with. The options that
-    /// were set become its defaults.
+    /// Gives the store a name, so that it can join the [catalog](crate::catalog) of the page and of `kvs`. The options
+    /// that were set become its defaults.
     ///
     /// ```
     /// use kvs_zoo::prelude::*;
     ///
     /// let info = StoreInfo { title: "Two shards of ABD", ..StoreInfo::named("sharded-abd") };
-    /// let mut stores = kvs_zoo::catalog::built_in();
-    /// stores.push(KVSServer::new(Sharded::new(2, Abd), Sticky).into_store(info)?);
+    /// let store = KVSServer::new(Sharded::new(2, Abd), Sticky).into_store(info)?;
+    /// let stores = kvs_zoo::catalog::built_in().with([store])?;
     /// # Ok::<(), Error>(())
     /// ```
     ///
@@ -112,15 +106,18 @@ impl<V, S: Backend<V>, R: Routing> KVSServer<V, S, R> {
     /// Returns [`Error::Invalid`] if the settings don't fit together, or if the name is not a word of small letters,
     /// digits and hyphens.
     pub fn into_store(self, info: StoreInfo) -> Result<Store, Error> {
-        let is_allowed = |sign: char| sign.is_ascii_lowercase() || sign.is_ascii_digit() || sign == '-';
-        if !info.name.starts_with(|sign: char| sign.is_ascii_lowercase()) || !info.name.chars().all(is_allowed) {
-            let name = info.name;
-            return Err(Error::Invalid(format!("`{name}` can't name a store: use small letters, digits and hyphens")));
-        }
-        let blueprint = self.blueprint();
-        let mut defaults = blueprint.with_options(blueprint.config.clients)?;
-        defaults.custom.fixed_options = blueprint.options.into_iter().map(|(name, _)| name).collect();
-        Ok(Store::new(info, defaults))
+        self.blueprint().into_store(info)
+    }
+}
+
+impl<V, S: Backend<V>, R: Routing> Testable for KVSServer<V, S, R> {
+    type Values = V;
+    type Server = ();
+
+    fn blueprint(&self) -> Blueprint {
+        let mut blueprint = self.backend.blueprint();
+        self.router.clone().add_to(&mut blueprint);
+        Blueprint { name: Self::name(), options: self.options.clone(), ..blueprint }
     }
 }
 
@@ -129,10 +126,7 @@ impl<V, S: Backend<V>, R: Routing> TryFrom<KVSServer<V, S, R>> for ClusterConfig
     type Error = Error;
 
     fn try_from(store: KVSServer<V, S, R>) -> Result<Self, Error> {
-        let mut config = store.blueprint().config(1)?;
-        // A client of real processes looks up the name of a store in its catalog. Without one, it takes the protocol's.
-        config.store.take_if(|store| store.name == UNNAMED);
-        Ok(config)
+        store.blueprint().config_for_processes()
     }
 }
 
@@ -146,11 +140,4 @@ impl<V, S: Backend<V>, R: Routing> fmt::Debug for KVSServer<V, S, R> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("KVSServer").field(&Self::name()).field(&self.options).finish()
     }
-}
-
-/// Returns the name of a type without paths, for file names: `Sharded-Raft`.
-fn short_name<T>() -> String {
-    let paths = type_name::<T>().split(|sign: char| !sign.is_alphanumeric() && !matches!(sign, '_' | ':'));
-    let names = paths.filter_map(|path| path.rsplit(':').next()).filter(|name| !name.is_empty());
-    names.collect::<Vec<_>>().join("-")
 }

@@ -1,6 +1,6 @@
-//! The types that belong to [`KVStoreSMR`](crate::KVStoreSMR): batches, notifications, metrics and snapshots.
+//! The types that belong to [`KVStoreSMR`](crate::values::KVStoreSMR): batches, notifications, metrics and snapshots.
 //!
-//! It runs on each backend that orders requests, but not on [`Sharded`](crate::Sharded) ones: a batch can use any keys.
+//! It runs on each backend that orders requests, but not on [`Sharded`](crate::backend::Sharded) ones: a batch can use any keys.
 //! Its time advances with the requests in the log. So a read of an expired value goes through the log in any read mode.
 //!
 //! ```
@@ -11,7 +11,7 @@
 //! cluster.settle()?;
 //!
 //! let mut restored = KVStoreSMR::default();
-//! restored.deserialize_state(&cluster.snapshot("S1")?).unwrap();
+//! restored.deserialize_state(&cluster.snapshot(NodeId(0))?).unwrap();
 //! assert_eq!(restored.size(), 1);
 //! # Ok::<(), Error>(())
 //! ```

@@ -3,6 +3,8 @@
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use kvs_zoo::Hunt;
+use kvs_zoo::asynchronous::{AsyncContext, AsyncProcess, Tokio};
 use kvs_zoo::prelude::*;
 use tokio::task::{spawn_blocking, yield_now};
 use tokio::time::{Instant, sleep, timeout};
@@ -52,8 +54,8 @@ impl<const BUG: u8> AsyncProcess for Primary<BUG> {
     }
 }
 
-fn store<P: AsyncProcess>() -> KVSServer<KeyValue, Servers<Tokio<P>>, Sticky> {
-    KVSServer::new(Servers::minimal().surviving(Survives::TransientFaults), Sticky).replicas(2)
+fn store<P: AsyncProcess>() -> Servers<Tokio<P>> {
+    Servers::minimal(2).surviving(Survives::TransientFaults)
 }
 
 #[track_caller]
@@ -83,13 +85,13 @@ fn other_tasks_run_during_a_sync() {
 #[test]
 fn a_copy_of_a_call_is_handled_again() {
     let mut cluster = Cluster::new(&store::<Primary<RIGHT>>(), Seed(1)).unwrap();
-    cluster.messages().from("S2").to("S1").hold().unwrap();
-    assert_eq!(cluster.client("Alice").at("S2").put("x", "1"), Err(Error::Unknown));
-    cluster.messages().from("S2").repeat().unwrap();
+    cluster.messages().from(NodeId(1)).to(NodeId(0)).hold().unwrap();
+    assert_eq!(cluster.client("Alice").at(NodeId(1)).put("x", "1"), Err(Error::Unknown));
+    cluster.messages().from(NodeId(1)).repeat().unwrap();
     for _ in 0..2 {
-        cluster.client("Bob").at("S1").put("x", "2").unwrap();
-        cluster.messages().from("S2").deliver().unwrap();
-        assert_eq!(cluster.client("Bob").at("S1").get("x"), Ok(Some("1".into())));
+        cluster.client("Bob").at(NodeId(0)).put("x", "2").unwrap();
+        cluster.messages().from(NodeId(1)).deliver().unwrap();
+        assert_eq!(cluster.client("Bob").at(NodeId(0)).get("x"), Ok(Some("1".into())));
     }
 }
 
@@ -218,10 +220,10 @@ fn timers_within_one_tick_fire_in_order() {
 #[test]
 fn no_timer_fires_during_a_pause() {
     let mut cluster = Cluster::new(&store::<Probe<WAKES_LATE>>(), Seed(1)).unwrap();
-    cluster.client("Alice").at("S1").put("x", "1").unwrap_err();
-    cluster.pause("S1").unwrap();
+    cluster.client("Alice").at(NodeId(0)).put("x", "1").unwrap_err();
+    cluster.pause(NodeId(0)).unwrap();
     cluster.run_for(Duration::from_secs(10)).unwrap();
-    assert_fails(cluster.resume("S1").and_then(|()| cluster.run_for(Duration::from_secs(1))), "overslept");
+    assert_fails(cluster.resume(NodeId(0)).and_then(|()| cluster.run_for(Duration::from_secs(1))), "overslept");
 }
 
 #[test]
@@ -260,7 +262,10 @@ fn an_invariant_sees_what_an_action_has_sent() {
         let mut booted = servers.iter().filter_map(|server| server.get());
         if booted.any(|server| server.calls.load(Ordering::Relaxed) > 0) { Err("called".into()) } else { Ok(()) }
     }
-    let store = KVSServer::new(Servers::minimal().with_invariant(is_never_called), Sticky);
+    let store = Servers::minimal(3).invariant("never called", is_never_called);
     let report = hunt(&store).check_invariants().unwrap_err().to_string();
-    assert!(report.starts_with("the invariant is broken: called") && report.contains(r#"("calls", 1)"#), "{report}");
+    assert!(
+        report.starts_with("the invariant \"never called\" is broken: called") && report.contains(r#"("calls", 1)"#),
+        "{report}"
+    );
 }

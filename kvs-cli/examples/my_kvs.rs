@@ -9,6 +9,7 @@
 use std::process::ExitCode;
 
 use kvs_zoo::catalog;
+use kvs_zoo::catalog::StoreInfo;
 use kvs_zoo::prelude::*;
 
 const KEEPER: NodeId = NodeId(0);
@@ -50,7 +51,8 @@ impl Process for Relay {
 
 fn main() -> Result<ExitCode, Error> {
     // This claim is wrong, as `hunt relay` shows: the network can duplicate a forwarded write.
-    let servers = Servers::<Relay>::new().claiming(Claim::new(Guarantee::Linearizability, &[]));
-    let relay = KVSServer::<KeyValue, _, _>::new(servers, Sticky).into_store(StoreInfo::named("relay"))?;
+    let relay = Servers::<Relay>::new(3)
+        .claiming(Claim::new(Guarantee::Linearizability, &[]))
+        .into_store(StoreInfo::named("relay"))?;
     Ok(kvs_cli::main(catalog::built_in().with([relay])?))
 }

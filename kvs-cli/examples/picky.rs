@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use kvs_process::store::Catalog;
+use kvs_zoo::catalog::StoreInfo;
 use kvs_zoo::prelude::*;
 
 #[derive(Clone, Debug)]
@@ -26,7 +27,6 @@ impl Process for Picky {
 }
 
 fn main() -> Result<ExitCode, Error> {
-    let servers = Servers::<Picky>::new().claiming(Claim::new(Guarantee::Linearizability, &[]));
-    let store = KVSServer::<KeyValue, _, _>::new(servers, Sticky).replicas(1);
+    let store = Servers::<Picky>::new(1).claiming(Claim::new(Guarantee::Linearizability, &[]));
     Ok(kvs_cli::main(Catalog::new([store.into_store(StoreInfo::named("picky"))?])?))
 }

@@ -14,7 +14,10 @@ use std::path::PathBuf;
 
 use kvs_cli::network::Deployment;
 use kvs_cli::server::Server;
+use kvs_zoo::disk::StorageFault;
+use kvs_zoo::engine::{Engine, Files, Incarnation, OnDisk};
 use kvs_zoo::prelude::*;
+use kvs_zoo::values::Versioned;
 
 use self::my_engine::{Redb, fault};
 

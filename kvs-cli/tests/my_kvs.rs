@@ -76,5 +76,7 @@ fn a_users_store_runs_as_real_processes() {
     assert_eq!(insist(format!("put x 1 --server {second}")), "ok\n");
     assert_eq!(insist(format!("get x --server {third}")), "1\n");
     assert!(run(&my_kvs(), &format!("txn get x --server {third}"), 2).contains("no transactions"));
-    assert!(run(Path::new(KVS), &format!("get x --server {third}"), 2).contains("with the same stores"));
+    assert!(
+        run(Path::new(KVS), &format!("get x --server {third}"), 2).contains("runs a store that this program lacks")
+    );
 }

@@ -9,7 +9,12 @@ use kvs_lesson::library::Library;
 use kvs_lesson::share;
 use kvs_lesson::work::{Dispatcher, Job, Report, Search};
 use kvs_sim::Recording;
+use kvs_zoo::backend::{Gossip, Local, Raft};
+use kvs_zoo::catalog::StoreInfo;
 use kvs_zoo::prelude::*;
+use kvs_zoo::time::Time;
+use kvs_zoo::values::Siblings;
+use kvs_zoo::{Hunt, Testable};
 use serde::de::DeserializeOwned;
 
 /// If this variable is set, the program is the command `kvs`.
@@ -92,14 +97,29 @@ fn main() -> ExitCode {
     let gossip = KVSServer::<Siblings, _, _>::new(Gossip::default(), Sticky);
     let linearizable = Some(Guarantee::Linearizability);
     compare(&raft, "raft", None, None);
-    compare(&raft, "raft reads=local", linearizable, Some("Linearizable"));
+    compare(&raft.local_reads(), "raft reads=local", linearizable, Some("Linearizable"));
     compare(&gossip, "replicated routing=sticky", None, None);
     compare(&gossip, "replicated routing=sticky", linearizable, Some("Linearizable"));
-    compare(&KVSServer::<KeyValue, _, _>::new(Local, Sticky), "local dedupe=off", None, Some("reference map"));
+    compare(
+        &KVSServer::<KeyValue, _, _>::new(Local, Sticky).option("dedupe", "off"),
+        "local dedupe=off",
+        None,
+        Some("reference map"),
+    );
     compare(&kvs_book::raft::server(), "small-raft", None, None);
-    compare(&kvs_book::raft::server(), "small-raft vote-once=off", None, Some("election safety"));
+    compare(
+        &kvs_book::raft::server().option("vote-once", "off"),
+        "small-raft vote-once=off",
+        None,
+        Some("election safety"),
+    );
     compare(&kvs_book::merge::server(), "small-gossip", None, None);
-    compare(&kvs_book::merge::server(), "small-gossip anti-entropy=off", None, Some("Eventually consistent"));
+    compare(
+        &kvs_book::merge::server().option("anti-entropy", "off"),
+        "small-gossip anti-entropy=off",
+        None,
+        Some("Eventually consistent"),
+    );
     compare(&kvs_book::lock::server(), "fencing", None, None);
     compare(&records::<true>(), "records", None, None);
     compare(&records::<false>(), "wrong-records", None, Some("Laws"));
@@ -107,19 +127,14 @@ fn main() -> ExitCode {
 }
 
 /// Searches a store in the three ways. `words` has its name and its options, and `broken` the property that it lacks.
-fn compare<V, S: Backend<V> + Clone, R: Routing>(
-    store: &KVSServer<V, S, R>,
-    words: &str,
-    goal: Option<Guarantee>,
-    broken: Option<&str>,
-) {
+/// Compares the verdicts on a composed store with those on the store of the catalog that has these words.
+fn compare(composed: &impl Testable, words: &str, goal: Option<Guarantee>, broken: Option<&str>) {
     let words: Vec<&str> = words.split(' ').collect();
-    let (mut composed, mut listed) = (store.clone(), library().catalog().get(words[0]).config());
+    let mut listed = library().catalog().get(words[0]).config();
     for (name, value) in words[1..].iter().map(|option| option.split_once('=').unwrap()) {
-        composed = composed.option(name, value);
         listed.set(name, value).unwrap();
     }
-    let of_api = in_test(&hunt(&composed), goal);
+    let of_api = in_test(&hunt(composed), goal);
     let (of_command, name) = in_command(&words, goal);
     assert_eq!((&of_command, name.as_deref()), (&of_api, broken), "the command and the API, for {words:?}");
     let (of_page, name) = in_page(&Recording::new(listed, 1), goal);

@@ -16,18 +16,15 @@ fn out(output: &Output) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-/// The stories have expectations of their own.
+/// The openings have expectations of their own.
 #[test]
-fn stories_run_as_they_say() {
-    let folder = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/stories")).expect("the folder");
-    let name = |path: std::path::PathBuf| path.file_stem().expect("a name").display().to_string();
-    let stories: Vec<String> = folder.map(|file| name(file.expect("a file").path())).collect();
-    let files: Vec<&str> = stories.iter().map(String::as_str).collect();
-    let output = kvs("run", &files);
+fn openings_run_as_they_say() {
+    let catalog = catalog::built_in();
+    let stores: Vec<&str> = catalog.stores().iter().map(|store| store.name).collect();
+    let output = kvs("run", &stores);
     let told = out(&output);
     assert!(output.status.success(), "{told}{}", String::from_utf8_lossy(&output.stderr));
-    assert_eq!(told.matches("all expectations hold").count(), stories.len());
-    assert!(told.contains("    The two writes of alpha were concurrent, so both values are kept."), "{told}");
+    assert_eq!(told.matches("all expectations hold").count(), stores.len());
 }
 
 #[test]

@@ -23,6 +23,6 @@ fn each_protocol_lists_all_its_kinds() {
     ] {
         assert_eq!(names(catalog::built_in().get(store).config().protocol.vocabulary().messages), variants, "{store}");
     }
-    let common = [subscriptions::Message::VARIANTS, sharding::Message::VARIANTS].concat();
-    assert!(names(Message::common_kinds()).ends_with(&common));
+    assert_eq!(names(subscriptions::KINDS), subscriptions::Message::VARIANTS);
+    assert!(names(Message::common_kinds()).ends_with(sharding::Message::VARIANTS));
 }

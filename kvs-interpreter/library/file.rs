@@ -1,17 +1,19 @@
-// The part of `kvs_zoo::prelude` with which a file composes and describes its store, in the language of `std.rs`.
+// The part of `kvs_zoo` with which a file composes and describes its store, in the language of `std.rs`.
 //
 // `src/store/file` calls the functions `entry_…`, and knows the order of these fields and variants.
 
 fn entry_derives() { demand::<ProcessState, ProcessMessage, ProcessTimer>() }
 fn demand<S: Clone + Debug, M: Clone + Debug + PartialEq + Serialize + Deserialize, T: Clone + Debug + PartialEq>() {}
-fn entry_composition() -> (Vec<Claim>, Stated, &str, Vec<(String, String)>) {
-    let KVSServer::<KeyValue, Servers<ProcessState>, _> { backend, router, options } = crate::server();
-    (backend.claims, backend.stated, router.routing(), options)
+fn entry_composition() -> (Vec<Claim>, Stated, &str, u32, Vec<(String, String)>) {
+    let servers: Servers<ProcessState> = crate::server();
+    (servers.claims, servers.stated, servers.routing, servers.replicas, servers.options)
 }
-fn entry_survives(options: &ProcessOptions) -> Option<Survives> { (crate::server().backend.survives?)(options) }
-fn entry_invariant(servers: &[&ProcessState]) -> Option<String> { (crate::server().backend.invariant?)(servers).err() }
+fn entry_survives(options: &ProcessOptions) -> Option<Survives> { (crate::server().survives?)(options) }
+fn entry_invariant(servers: &[&ProcessState]) -> Option<(&str, String)> {
+    crate::server().invariants.iter().find_map(|(name, check)| Some((*name, check(servers).err()?)))
+}
 fn entry_eventually(servers: &[&ProcessState]) -> Option<String> {
-    crate::server().backend.conditions.iter().find_map(|condition| condition(servers).err())
+    crate::server().conditions.iter().find_map(|condition| condition(servers).err())
 }
 fn entry_status(server: &ProcessState) -> (StatusHead, Option<Vec<LogEntry>>) {
     let ServerStatus { role, leads, term, snapshot, applied, may_diverge, votes, timer, waiting, log, .. } =
@@ -24,21 +26,6 @@ fn entry_actions(server: &ProcessState) -> Vec<ProcessTimer> { server.actions() 
 fn entry_describe(message: &ProcessMessage) -> Label { ProcessState::describe(message) }
 fn entry_describe_timer(timer: &ProcessTimer) -> Label { ProcessState::describe_timer(timer) }
 
-#[derive(Clone)] struct KVSServer<V, S, R> { backend: S, router: R, options: Vec<(String, String)> }
-
-impl<V, S, R> KVSServer<V, S, R> {
-    pub fn new(backend: S, router: R) -> Self { Self { backend, router, options: vec![] } }
-    pub fn replicas(self, replicas: u32) -> Self { self.option("replicas", replicas) }
-    pub fn latency(self, min: Duration, max: Duration) -> Self {
-        self.option("latency-min", Span(min.0)).option("latency-max", Span(max.0))
-    }
-    pub fn option(mut self, name: &str, value: impl Display) -> Self {
-        let option = (name.to_owned(), value.to_string());
-        if !self.options.contains(&option) { self.options.push(option); }
-        self
-    }
-}
-
 #[derive(Clone, Copy)] struct Sticky;
 #[derive(Clone, Copy)] struct RoundRobin;
 #[derive(Clone, Copy)] struct Leader;
@@ -49,10 +36,13 @@ impl Leader { fn routing(self) -> &str { "leader" } }
 
 #[derive(Clone, Default)]
 struct Servers<P> {
+    replicas: u32,
+    routing: &str,
+    options: Vec<(String, String)>,
     claims: Vec<Claim>,
     stated: Stated,
     survives: Option<fn(&ProcessOptions) -> Option<Survives>>,
-    invariant: Option<fn(&[&P]) -> Result<(), String>>,
+    invariants: Vec<(&str, fn(&[&P]) -> Result<(), String>)>,
     conditions: Vec<fn(&[&P]) -> Result<(), String>>,
 }
 
@@ -67,7 +57,19 @@ struct Stated {
 }
 
 impl<P> Servers<P> {
-    pub fn new() -> Self { Self::default() }
+    pub fn new(replicas: u32) -> Self { Self { replicas, routing: "sticky", ..Self::default() } }
+    pub fn replicas(self, replicas: u32) -> Self { Self { replicas, ..self } }
+    pub fn routing<R>(self, routing: R) -> Self { Self { routing: routing.routing(), ..self } }
+    pub fn retries(self, retries: u32) -> Self { self.option("retries", retries) }
+    pub fn retry_after(self, timeout: Duration) -> Self { self.option("retry-after", Span(timeout.0)) }
+    pub fn latency(self, min: Duration, max: Duration) -> Self {
+        self.option("latency-min", Span(min.0)).option("latency-max", Span(max.0))
+    }
+    pub fn option(mut self, name: &str, value: impl Display) -> Self {
+        let option = (name.to_owned(), value.to_string());
+        if !self.options.contains(&option) { self.options.push(option); }
+        self
+    }
     pub fn with_compare_and_set(mut self) -> Self { self.stated.takes_cas = true; self }
     pub fn with_deletes(mut self) -> Self { self.stated.takes_deletes = true; self }
     pub fn with_concurrent_requests(mut self) -> Self { self.stated.takes_concurrent_requests = true; self }
@@ -78,9 +80,10 @@ impl<P> Servers<P> {
     pub fn surviving_with(self, survives: fn(&ProcessOptions) -> Option<Survives>) -> Self {
         Self { survives: Some(survives), ..self }
     }
-    pub fn with_invariant(mut self, invariant: fn(&[&P]) -> Result<(), String>) -> Self {
+    pub fn invariant(mut self, name: &str, check: fn(&[&P]) -> Result<(), String>) -> Self {
         self.stated.has_invariant = true;
-        Self { invariant: Some(invariant), ..self }
+        self.invariants.push((name, check));
+        self
     }
     pub fn eventually(mut self, condition: fn(&[&P]) -> Result<(), String>) -> Self {
         self.stated.has_conditions = true;

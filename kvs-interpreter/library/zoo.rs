@@ -1,4 +1,4 @@
-// The covered part of `kvs_zoo::prelude`, in the language of `std.rs`.
+// The covered part of `kvs_zoo`, in the language of `std.rs`.
 //
 // Each type has the encoding of the real one. A function without a body is in `src/store/host.rs`.
 

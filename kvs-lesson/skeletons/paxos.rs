@@ -1,7 +1,7 @@
 //! The lab of the chapter "Paxos from scratch". Keep the names of the messages and the timer, and `server`.
 
-use kvs_zoo::Ballot;
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Ballot, LogEntry, ServerRole, ServerStatus};
 
 /// How long a proposer waits for a majority in each phase.
 const TIMEOUT: Span = Span::from_ms(400);
@@ -68,7 +68,7 @@ impl Process for Server {
 }
 
 /// The store that the lab asks for. The judge chooses the number of servers, the clients and the network itself.
-pub fn server() -> KVSServer<KeyValue, Servers<Server>, Sticky> {
+pub fn server() -> Servers<Server> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
-    KVSServer::new(Servers::new().claiming(linearizable).surviving(Survives::AnyMinority), Sticky)
+    Servers::new(3).claiming(linearizable).surviving(Survives::AnyMinority)
 }

@@ -1,6 +1,7 @@
 //! The lab of the chapter "Raft from scratch". Keep the names of the timers, the option, and the function `server`.
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{LogEntry, ServerRole, ServerStatus};
 
 const HEARTBEAT: Span = Span::from_ms(120);
 const ELECTION_TIMEOUT_MS: u32 = 300;
@@ -83,7 +84,7 @@ options! {
 }
 
 /// The store that the lab asks for. The judge chooses the number of servers, the clients and the network itself.
-pub fn server() -> KVSServer<KeyValue, Servers<Server>, Leader> {
+pub fn server() -> Servers<Server> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
-    KVSServer::new(Servers::new().claiming(linearizable).surviving(Survives::AnyMinority), Leader)
+    Servers::new(3).routing(Leader).claiming(linearizable).surviving(Survives::AnyMinority)
 }

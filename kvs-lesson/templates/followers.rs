@@ -12,6 +12,7 @@
 //! To break it, change the default of `failover` to true, and test it.
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Color, Label, LogEntry, MessageKind, ServerRole, ServerStatus, ServerValues};
 
 /// How often each server tells the others how much of the log it has.
 const HEARTBEAT: Span = Span::from_ms(250);
@@ -275,13 +276,12 @@ impl Followers {
 }
 
 /// Claims that confirmed writes are kept and reach all servers, and that a client's reads never go back in time.
-pub fn server() -> KVSServer<KeyValue, Servers<Followers>, Sticky> {
+pub fn server() -> Servers<Followers> {
     let disks = [Fault::Wipe, Fault::DamagedDisk];
-    let servers = Servers::new()
+    Servers::new(3)
         .claiming(Claim::new(Guarantee::Durability, &disks))
         .claiming(Claim::new(Guarantee::Convergence, &disks))
         .claiming(Claim::new(Guarantee::MonotonicReads, &[Fault::Wipe, Fault::Roaming]))
         .surviving(Survives::TransientFaults)
-        .with_concurrent_requests();
-    KVSServer::new(servers, Sticky)
+        .with_concurrent_requests()
 }

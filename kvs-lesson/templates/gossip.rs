@@ -1,6 +1,7 @@
 //! Each server takes writes, and tells the others later. This store has a bug: test it.
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::ServerValues;
 
 const PERIOD: Span = Span::from_secs(2);
 
@@ -69,7 +70,7 @@ impl Process for Server {
 }
 
 /// Claims that all copies are equal some time after the last write.
-pub fn server() -> KVSServer<KeyValue, Servers<Server>, Sticky> {
+pub fn server() -> Servers<Server> {
     let claim = Claim::new(Guarantee::Convergence, &[]);
-    KVSServer::new(Servers::new().claiming(claim), Sticky)
+    Servers::new(3).claiming(claim)
 }

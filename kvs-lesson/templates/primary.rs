@@ -3,6 +3,7 @@
 //! Claim `Survives::AnyMinority` at the end of this file, and see what is missing.
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{LogEntry, ServerRole, ServerStatus};
 
 const PRIMARY: NodeId = NodeId(0);
 
@@ -100,8 +101,7 @@ impl Server {
     }
 }
 
-pub fn server() -> KVSServer<KeyValue, Servers<Server>, Leader> {
+pub fn server() -> Servers<Server> {
     let claim = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
-    let servers = Servers::new().claiming(claim).surviving(Survives::TransientFaults);
-    KVSServer::new(servers, Leader)
+    Servers::new(3).routing(Leader).claiming(claim).surviving(Survives::TransientFaults)
 }

@@ -1,6 +1,7 @@
 //! Three copies of the data. This store has a bug: test it.
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::ServerValues;
 
 #[derive(Clone, Debug)]
 pub struct Server {
@@ -36,7 +37,7 @@ impl Process for Server {
 }
 
 /// Claims to act like a single copy, unless a disk is wiped.
-pub fn server() -> KVSServer<KeyValue, Servers<Server>, Sticky> {
+pub fn server() -> Servers<Server> {
     let claim = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
-    KVSServer::new(Servers::new().claiming(claim), Sticky)
+    Servers::new(3).claiming(claim)
 }

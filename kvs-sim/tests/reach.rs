@@ -34,7 +34,7 @@ fn code(text: &str) -> impl Iterator<Item = &str> {
 #[test]
 fn limits_of_protocols_can_be_made_small() {
     /// These don't limit anything that fills up during a run.
-    const OTHERS: [&str; 2] = ["PARTS", "FANOUT_MAX"];
+    const OTHERS: [&str; 3] = ["PARTS", "FANOUT_MAX", "READ_AT_ONCE"];
     let folders = ["consensus", "gossip", "sharding", "server/direct", "stores"];
     let mut limits = 0;
     for (path, text) in

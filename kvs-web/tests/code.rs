@@ -33,7 +33,8 @@ fn function_of(run: &GuidedPlayer) -> String {
 
 #[test]
 fn every_message_of_every_store_has_a_line_that_sends_it() {
-    const SENDING: [&str; 12] = [
+    const SENDING: [&str; 13] = [
+        ".transmit(",
         ".send(",
         ".send_common(",
         ".send_to_all(",

@@ -87,7 +87,13 @@ fn all_types() -> BTreeMap<String, ClusterConfig> {
         let own = StoreType::of(&store, crate::library().catalog()).unwrap();
         for slot in SLOTS {
             for choice in own.choices(slot) {
-                let Ok(other) = choice.store else { continue };
+                let other = match choice.store {
+                    Ok(other) => other,
+                    Err(why) => {
+                        assert!(!why.contains("This page lacks"), "Rust can compose {store:?} with {}", choice.name);
+                        continue;
+                    }
+                };
                 let its = StoreType::of(&other, crate::library().catalog()).unwrap();
                 assert_eq!(its.name(slot), choice.name);
                 let name = SLOTS.map(|slot| its.name(slot))[..4].join(", ");
@@ -163,8 +169,7 @@ fn a_part_that_does_not_fit_says_why() {
         ("local", "RoundRobin", "Needs replicas"),
         ("replicated", "Proxy", "Needs shards"),
         ("sharded-raft", "Proxy", "Local or Gossip"),
-        ("sharded-replicated", "UpDownCounter", "can't divide"),
-        ("abd", "2 shards", "On this page"),
+        ("sharded-replicated", "UpDownCounter", "needs all data on every server"),
     ] {
         let why = offered(&crate::library().catalog().get(store).config(), part).unwrap_err();
         assert!(why.contains(words), "{store} with {part}: {why}");

@@ -6,12 +6,16 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::{fmt, future, mem};
 
 use kvs_process::options::{OptionValue, Options, SafetyRule};
+use kvs_process::process::SyncContext;
 use kvs_process::random::{Choose, Purpose, Stream};
 use tokio::sync::oneshot;
 
 use super::AsyncProcess;
 use super::server::{CallId, Message, Timer, Tokio};
-use crate::{Context, KeyValue, NodeId, RequestId, SharedDisk, StateMachine, Time};
+use crate::disk::SharedDisk;
+use crate::time::Time;
+use crate::values::KeyValue;
+use crate::{Context, NodeId, RequestId, StateMachine};
 
 /// All that the tasks of an [`AsyncProcess`] can use besides tokio: the network, randomness and a disk.
 ///

@@ -13,7 +13,9 @@ use kvs_process::store::ProcessOptions;
 pub use self::context::AsyncContext;
 use self::server::NoState;
 pub use self::server::Tokio;
-use crate::{KeyValue, Label, NodeId, Request, ServerStatus, StateMachine};
+use crate::status::{Label, ServerStatus};
+use crate::values::KeyValue;
+use crate::{NodeId, Request, StateMachine};
 
 /// One server of a store that is written for tokio. It needs the feature `tokio`.
 ///
@@ -44,7 +46,7 @@ pub trait AsyncProcess<M: StateMachine = KeyValue>: Sized + Send + Sync + 'stati
     type Reply: PlainMessage;
     /// The type of the [`actions`](Self::actions), or `()`. It needs `Clone`, `Debug` and `PartialEq`.
     type Action: TimerName;
-    /// A struct of [`options!`](crate::options!), a [`RuleSet`](crate::RuleSet), or `()`.
+    /// A struct of [`options!`](crate::options!), a [`RuleSet`](crate::options::RuleSet), or `()`.
     type Options: ProcessOptions;
 
     /// How often a server without other events looks at tokio's timers. A longer tick makes a search faster.

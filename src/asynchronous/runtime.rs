@@ -12,8 +12,8 @@ use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::Notify;
 use tokio::{task, time};
 
-use crate::Instant;
 use crate::guard::{catch_first, fail};
+use crate::time::Instant;
 
 /// How often tasks may be polled at one instant. Unlike a limit on real time, this fails the same runs on all machines.
 const POLLS_MAX: u32 = 20_000;

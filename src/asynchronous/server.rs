@@ -7,7 +7,9 @@ use tokio::sync::SetOnce;
 
 use super::runtime::SteppedRuntime;
 use super::{AsyncContext, AsyncProcess};
-use crate::{Context, KeyValue, Label, NodeId, Process, Request, ServerStatus, StateMachine};
+use crate::status::{Label, ServerStatus};
+use crate::values::KeyValue;
+use crate::{Context, NodeId, Process, Request, StateMachine};
 
 /// The [`Process`] that runs an [`AsyncProcess`] on a tokio runtime of its own: `Servers::<Tokio<Mine>>::minimal()`.
 pub struct Tokio<P: AsyncProcess<M>, M: StateMachine = KeyValue> {

@@ -4,7 +4,7 @@ use kvs_process::store::invariant::Sequence;
 use kvs_sim::world::MessageStatus;
 use kvs_sim::{Fate, Input, Pattern};
 
-use crate::{Cluster, Error};
+use crate::{Cluster, Error, NodeId};
 
 /// Some messages of a [`Cluster`], selected by their sender, receiver and kind.
 ///
@@ -15,40 +15,40 @@ use crate::{Cluster, Error};
 /// cluster.client("Alice").put("x", "1")?;
 /// let old = cluster.leader().expect("a leader has committed the write");
 ///
-/// cluster.messages().from(&old).hold()?;
+/// cluster.messages().from(old).hold()?;
 /// cluster.run_for(Duration::from_secs(5))?;
-/// assert_ne!(cluster.leader(), Some(old.clone()));
+/// assert_ne!(cluster.leader(), Some(old));
 ///
 /// // The old leader's messages arrive late, and one of them twice.
-/// cluster.messages().from(&old).kind("AppendEntries").repeat()?;
-/// cluster.messages().from(&old).release()?;
+/// cluster.messages().from(old).kind("AppendEntries").repeat()?;
+/// cluster.messages().from(old).release()?;
 /// assert_eq!(cluster.client("Bob").get("x")?.as_deref(), Some("1"));
 /// # Ok::<(), Error>(())
 /// ```
 #[must_use = "this only selects messages"]
-pub struct Messages<'a, V> {
-    cluster: &'a mut Cluster<V>,
-    from: Option<String>,
-    to: Option<String>,
+pub struct Messages<'a, V, P = ()> {
+    cluster: &'a mut Cluster<V, P>,
+    from: Option<NodeId>,
+    to: Option<NodeId>,
     kind: Option<String>,
 }
 
-impl<'a, V> Messages<'a, V> {
-    pub(super) fn new(cluster: &'a mut Cluster<V>) -> Self {
+impl<'a, V, P> Messages<'a, V, P> {
+    pub(super) fn new(cluster: &'a mut Cluster<V, P>) -> Self {
         Self { cluster, from: None, to: None, kind: None }
     }
 
     /// Selects only those that this server sends.
-    pub fn from(self, server: &str) -> Self {
-        Self { from: Some(server.into()), ..self }
+    pub fn from(self, server: NodeId) -> Self {
+        Self { from: Some(server), ..self }
     }
 
     /// Selects only those for this server.
-    pub fn to(self, server: &str) -> Self {
-        Self { to: Some(server.into()), ..self }
+    pub fn to(self, server: NodeId) -> Self {
+        Self { to: Some(server), ..self }
     }
 
-    /// Selects only those of this [kind](crate::Label::kind), which by default is the name of their variant.
+    /// Selects only those of this [kind](crate::status::Label::kind), which by default is the name of their variant.
     pub fn kind(self, kind: &str) -> Self {
         Self { kind: Some(kind.into()), ..self }
     }
@@ -128,8 +128,8 @@ impl<'a, V> Messages<'a, V> {
     }
 
     fn pattern(&self) -> Result<Pattern, Error> {
-        let server = |name: &Option<String>| name.as_deref().map(|name| self.cluster.server(name)).transpose();
-        Ok(Pattern { kind: self.kind.as_deref().map(Into::into), from: server(&self.from)?, to: server(&self.to)? })
+        let server = |end: Option<NodeId>| end.map(|server| self.cluster.checked(server)).transpose();
+        Ok(Pattern { kind: self.kind.as_deref().map(Into::into), from: server(self.from)?, to: server(self.to)? })
     }
 
     fn oldest(&self) -> Result<Sequence, Error> {

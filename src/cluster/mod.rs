@@ -1,15 +1,18 @@
 //! Runs a store step by step.
 
+#[cfg(feature = "stores")]
+mod built_in;
 mod client;
 mod messages;
 
 use std::marker::PhantomData;
 use std::time::Duration;
 
-use kvs_process::message::{Call, Message};
+use kvs_process::message::{Call, Message, Notice};
 use kvs_process::model::{KVSResponse as Answer, Outcome};
-use kvs_process::store::Names;
+use kvs_process::status::ServerStatus;
 use kvs_process::store::invariant::WorldEvent;
+use kvs_process::store::{Names, Node};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::{RECOVERY, Run, Violation, catching_up_time, have_caught_up, states};
 use kvs_sim::explore::{Counterexample, RunCheck, Target, first_found};
@@ -22,15 +25,17 @@ pub use self::client::Client;
 pub use self::messages::Messages;
 use crate::blueprint::Blueprint;
 use crate::guard::watch;
-use crate::smr::{Metrics, Notice};
-use crate::{Backend, Error, Failure, Guarantee, KVSServer, KVStoreSMR, NodeId, Routing, Seed, ServerStatus};
+use crate::{Error, Failure, Guarantee, NodeId, Process, Seed, StateMachine, Testable};
 
 const CLIENTS_MAX: u32 = 8;
 
-/// A simulated cluster of a store with values `V`, which you drive step by step.
+/// A simulated cluster of a store with values `V`, which you drive step by step. `P` is your [`Process`], if the store
+/// has one.
 ///
-/// Time passes only while a call waits, and is simulated: a minute takes milliseconds. [`Backend`](crate::Backend)
-/// lists the names of servers, and so does [`servers`](Self::servers).
+/// Time passes only while a call waits, and is simulated: a minute takes milliseconds.
+///
+/// The servers are `NodeId(0)`, `NodeId(1)`, …. Reports call them `S1`, `S2`, …, or by their roles and shards, and
+/// [`node`](Self::node) finds a server by such a name.
 ///
 /// ```
 /// use kvs_zoo::prelude::*;
@@ -38,9 +43,9 @@ const CLIENTS_MAX: u32 = 8;
 /// let store = KVSServer::<Siblings, _, _>::new(Gossip::default(), RoundRobin);
 /// let mut cluster = Cluster::new(&store, Seed(1))?;
 ///
-/// cluster.cut(["R1"], ["R2", "R3"])?;
-/// cluster.client("Alice").at("R1").put("cart", "milk")?;
-/// cluster.client("Bob").at("R2").put("cart", "eggs")?;
+/// cluster.cut([NodeId(0)], [NodeId(1), NodeId(2)])?;
+/// cluster.client("Alice").at(NodeId(0)).put("cart", "milk")?;
+/// cluster.client("Bob").at(NodeId(1)).put("cart", "eggs")?;
 /// cluster.heal()?;
 /// cluster.settle()?;
 /// assert_eq!(cluster.client("Bob").get("cart")?, ["eggs", "milk"]);
@@ -49,9 +54,9 @@ const CLIENTS_MAX: u32 = 8;
 ///
 /// # Errors
 ///
-/// Any call returns [`Error::Invalid`] for the name of no server, or for a step that isn't possible now, such as a
+/// Any call returns [`Error::Invalid`] for an ID of no server, or for a step that isn't possible now, such as a
 /// restart of a server that is up. It returns [`Error::Failed`] if the store panics or breaks its laws or invariants.
-pub struct Cluster<V> {
+pub struct Cluster<V, P = ()> {
     blueprint: Blueprint,
     runner: Runner,
     checks: RunCheck,
@@ -59,23 +64,24 @@ pub struct Cluster<V> {
     /// The names of the clients so far, in the order of their nodes.
     clients: Vec<String>,
     notices: Notices,
-    values: PhantomData<fn() -> V>,
+    types: PhantomData<fn() -> (V, P)>,
 }
 
-impl<V> Cluster<V> {
+impl<V, P> Cluster<V, P> {
     /// Starts the servers of a store.
     ///
     /// # Errors
     ///
     /// Returns [`Error::Invalid`] if an option is unknown or the settings don't fit together, and [`Error::Failed`] if
     /// a server panics or breaks an invariant as it boots.
-    pub fn new<S: Backend<V>, R: Routing>(store: &KVSServer<V, S, R>, seed: Seed) -> Result<Self, Error> {
+    pub fn new(store: &impl Testable<Values = V, Server = P>, seed: Seed) -> Result<Self, Error> {
         let blueprint = store.blueprint();
-        let store = blueprint.config(CLIENTS_MAX)?;
-        let (mut checks, names) = (RunCheck::for_invariants(&store), Names::new(&store));
-        let runner = watched(seed.0, || Runner::new(Recording::new(store, seed.0), &mut checks));
+        let config = blueprint.config(CLIENTS_MAX)?;
+        let names = Names::new(&config);
+        let mut checks = RunCheck::for_invariants(&config);
+        let runner = watched(seed.0, || Runner::new(Recording::new(config, seed.0), &mut checks));
         let notices = Notices::default();
-        let mut cluster = Self { blueprint, runner, checks, names, clients: Vec::new(), notices, values: PhantomData };
+        let mut cluster = Self { blueprint, runner, checks, names, clients: Vec::new(), notices, types: PhantomData };
         watched(seed.0, || cluster.check_step())?;
         Ok(cluster)
     }
@@ -88,7 +94,7 @@ impl<V> Cluster<V> {
 
     /// Returns the client with this name. Choose any names, up to eight. Reports call the clients `C1`, `C2`, … in the
     /// order of their first use.
-    pub fn client(&mut self, name: &str) -> Client<'_, V> {
+    pub fn client(&mut self, name: &str) -> Client<'_, V, P> {
         let index = self.clients.iter().position(|known| known == name).unwrap_or_else(|| {
             self.clients.push(name.into());
             self.clients.len() - 1
@@ -102,14 +108,14 @@ impl<V> Cluster<V> {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Invalid`] if a group is empty, or has the name of no server.
-    pub fn cut<'a>(
+    /// Returns [`Error::Invalid`] if a group is empty, or has an ID of no server.
+    pub fn cut(
         &mut self,
-        some: impl IntoIterator<Item = &'a str>,
-        others: impl IntoIterator<Item = &'a str>,
+        some: impl IntoIterator<Item = NodeId>,
+        others: impl IntoIterator<Item = NodeId>,
     ) -> Result<(), Error> {
-        let some = some.into_iter().map(|name| self.server(name)).collect::<Result<_, _>>()?;
-        let others = others.into_iter().map(|name| self.server(name)).collect::<Result<_, _>>()?;
+        let some = some.into_iter().map(|server| self.checked(server)).collect::<Result<_, _>>()?;
+        let others = others.into_iter().map(|server| self.checked(server)).collect::<Result<_, _>>()?;
         self.act(Input::Cut(Links::Between(vec![some, others])))
     }
 
@@ -122,17 +128,17 @@ impl<V> Cluster<V> {
         self.act(Input::HealAll)
     }
 
-    /// Selects all messages, to hold, drop or repeat some: `cluster.messages().from("S1").kind("Vote").hold()`.
-    pub fn messages(&mut self) -> Messages<'_, V> {
+    /// Selects all messages, to hold, drop or repeat some: `cluster.messages().from(NodeId(0)).kind("Vote").hold()`.
+    pub fn messages(&mut self) -> Messages<'_, V, P> {
         Messages::new(self)
     }
 
     /// Returns the server that leads according to its [status](crate::Process::status). If several do, it is the one
     /// with the highest term.
-    pub fn leader(&self) -> Option<String> {
+    pub fn leader(&self) -> Option<NodeId> {
         let status = |server| self.status_of(server);
         let leaders = self.runner.config().server_ids().filter(|server| status(*server).leads);
-        Some(self.names.name(leaders.max_by_key(|server| status(*server).term)?).into())
+        leaders.max_by_key(|server| status(*server).term)
     }
 
     /// Returns the [status](crate::Process::status) of a server. It is empty while the server is down.
@@ -140,8 +146,8 @@ impl<V> Cluster<V> {
     /// # Errors
     ///
     /// Returns [`Error::Invalid`] if there is no such server.
-    pub fn status(&self, server: &str) -> Result<ServerStatus<'_>, Error> {
-        Ok(self.status_of(self.server(server)?))
+    pub fn status(&self, server: NodeId) -> Result<ServerStatus<'_>, Error> {
+        Ok(self.status_of(self.checked(server)?))
     }
 
     /// Fires a server's running timer of this [kind](crate::Process::describe_timer) now, or takes such an
@@ -151,8 +157,8 @@ impl<V> Cluster<V> {
     ///
     /// Returns [`Error::Invalid`] if there is no such server, or if it has no such timer or action now. Returns
     /// [`Error::Failed`] if your code panics or breaks its laws or invariants.
-    pub fn fire(&mut self, server: &str, timer: &str) -> Result<(), Error> {
-        self.act(Input::Fire { node: self.server(server)?, timer: timer.into() })
+    pub fn fire(&mut self, server: NodeId, timer: &str) -> Result<(), Error> {
+        self.act(Input::Fire { node: self.checked(server)?, timer: timer.into() })
     }
 
     /// Crashes a server. It loses its memory, and the writes that are not on its disk yet.
@@ -160,8 +166,8 @@ impl<V> Cluster<V> {
     /// # Errors
     ///
     /// Returns [`Error::Invalid`] if there is no such server, or if it is already down.
-    pub fn crash(&mut self, server: &str) -> Result<(), Error> {
-        self.act(Input::Crash(self.server(server)?))
+    pub fn crash(&mut self, server: NodeId) -> Result<(), Error> {
+        self.act(Input::Crash(self.checked(server)?))
     }
 
     /// Starts a server that has crashed.
@@ -170,8 +176,8 @@ impl<V> Cluster<V> {
     ///
     /// Returns [`Error::Invalid`] if there is no such server, or if it is up. Returns [`Error::Failed`] if it panics or
     /// breaks an invariant as it boots.
-    pub fn restart(&mut self, server: &str) -> Result<(), Error> {
-        self.act(Input::Restart(self.server(server)?))
+    pub fn restart(&mut self, server: NodeId) -> Result<(), Error> {
+        self.act(Input::Restart(self.checked(server)?))
     }
 
     /// Stops a server for a while. Its messages and timers wait.
@@ -179,8 +185,8 @@ impl<V> Cluster<V> {
     /// # Errors
     ///
     /// Returns [`Error::Invalid`] if there is no such server, or if it is down or already paused.
-    pub fn pause(&mut self, server: &str) -> Result<(), Error> {
-        self.act(Input::Pause(self.server(server)?))
+    pub fn pause(&mut self, server: NodeId) -> Result<(), Error> {
+        self.act(Input::Pause(self.checked(server)?))
     }
 
     /// Lets a paused server continue.
@@ -188,17 +194,17 @@ impl<V> Cluster<V> {
     /// # Errors
     ///
     /// Returns [`Error::Invalid`] if there is no such server, or if it isn't paused.
-    pub fn resume(&mut self, server: &str) -> Result<(), Error> {
-        self.act(Input::Resume(self.server(server)?))
+    pub fn resume(&mut self, server: NodeId) -> Result<(), Error> {
+        self.act(Input::Resume(self.checked(server)?))
     }
 
-    /// Lets the spare shard of this server join a [`Sharded`](crate::Sharded) store. Keys begin to move to it.
+    /// Lets the spare shard of this server join a [`Sharded`](crate::backend::Sharded) store. Keys begin to move to it.
     ///
     /// # Errors
     ///
     /// Returns [`Error::Invalid`] if there is no such server, or if the store has fixed shards or members.
-    pub fn join(&mut self, server: &str) -> Result<(), Error> {
-        self.act(self.runner.sim().change_of_members(&[self.server(server)?], true).map_err(Error::invalid)?)
+    pub fn join(&mut self, server: NodeId) -> Result<(), Error> {
+        self.act(self.runner.sim().change_of_members(&[self.checked(server)?], true).map_err(Error::invalid)?)
     }
 
     /// Lets a server leave its shard, which hands its keys over when its last server has left. If the servers of a
@@ -207,8 +213,8 @@ impl<V> Cluster<V> {
     /// # Errors
     ///
     /// Returns [`Error::Invalid`] if the store has fixed shards or members, or if no server would be left.
-    pub fn leave(&mut self, server: &str) -> Result<(), Error> {
-        self.act(self.runner.sim().change_of_members(&[self.server(server)?], false).map_err(Error::invalid)?)
+    pub fn leave(&mut self, server: NodeId) -> Result<(), Error> {
+        self.act(self.runner.sim().change_of_members(&[self.checked(server)?], false).map_err(Error::invalid)?)
     }
 
     /// Lets simulated time pass.
@@ -291,9 +297,27 @@ impl<V> Cluster<V> {
         Duration::from_micros(self.runner.now().as_us())
     }
 
-    /// Returns the names of all servers, whatever their role.
-    pub fn servers(&self) -> Vec<String> {
-        self.runner.config().server_ids().map(|node| self.names.name(node).into()).collect()
+    /// Returns all servers, whatever their role.
+    pub fn servers(&self) -> Vec<NodeId> {
+        self.runner.config().server_ids().collect()
+    }
+
+    /// Returns the server that reports call by this name, such as `S1`, or `B2` in a sharded store.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if there is no such server.
+    pub fn node(&self, name: &str) -> Result<NodeId, Error> {
+        let node = self.names.node(name).filter(|node| self.runner.config().is_server(*node));
+        node.ok_or_else(|| {
+            let names: Vec<_> = self.servers().into_iter().map(|server| self.name(server)).collect();
+            Error::Invalid(format!("there is no server {name}, only {}", names.join(", ")))
+        })
+    }
+
+    /// Returns the name by which reports call a server.
+    pub fn name(&self, server: NodeId) -> &str {
+        self.names.name(server)
     }
 
     /// Returns the data of a server as text: a line such as `x = 1` for each key, or for each field if the server is a
@@ -302,17 +326,26 @@ impl<V> Cluster<V> {
     /// # Errors
     ///
     /// Returns [`Error::Invalid`] if there is no such server.
-    pub fn contents(&self, server: &str) -> Result<Vec<String>, Error> {
-        watched(self.seed(), || Ok(contents(self.runner.world(), self.server(server)?)))
+    pub fn contents(&self, server: NodeId) -> Result<Vec<String>, Error> {
+        watched(self.seed(), || Ok(contents(self.runner.world(), self.checked(server)?)))
     }
 
-    pub(crate) fn server(&self, name: &str) -> Result<NodeId, Error> {
-        let node = self.names.node(name).filter(|node| self.runner.config().is_server(*node));
-        node.ok_or_else(|| Error::Invalid(format!("there is no server {name}, only {}", self.servers().join(", "))))
+    /// Returns the ID if it is that of a server.
+    fn checked(&self, server: NodeId) -> Result<NodeId, Error> {
+        let servers = self.runner.config().servers;
+        if server.0 >= servers {
+            let last = servers - 1;
+            return Err(Error::Invalid(format!("there is no server NodeId({}): the last is NodeId({last})", server.0)));
+        }
+        Ok(server)
     }
 
-    pub(crate) fn first_server(&self) -> NodeId {
-        self.runner.config().asked_ids().next().unwrap_or(NodeId(0))
+    /// Returns the node of a server that is up.
+    fn running(&self, server: NodeId) -> Result<&Node, Error> {
+        if !self.runner.world().is_up(self.checked(server)?) {
+            return Err(Error::Invalid(format!("{} is down", self.name(server))));
+        }
+        Ok(self.runner.world().node(server))
     }
 
     /// Lets a client call an operation, and waits for its end. The client's timeout ends it at the latest.
@@ -337,11 +370,6 @@ impl<V> Cluster<V> {
             }
             self.check_step()?;
         }
-    }
-
-    /// Returns the notifications that a client has got since the last call.
-    pub(crate) fn take_notices(&mut self, client: NodeId) -> Vec<Notice> {
-        self.notices.0.extract_if(.., |(node, _)| *node == client).map(|(_, notice)| notice).collect()
     }
 
     pub(crate) fn act(&mut self, input: Input) -> Result<(), Error> {
@@ -383,34 +411,15 @@ impl<V> Cluster<V> {
     }
 }
 
-impl Cluster<KVStoreSMR> {
-    /// Returns a replica's state as it would send it to another one. Equal states have equal bytes.
-    /// [`KVStoreSMR::deserialize_state`] restores it.
+impl<M: StateMachine, P: Process<M>> Cluster<M, P> {
+    /// Returns the state of a server, which is your own type.
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Invalid`] if there is no such server, if it is down or no replica, or if its state has more
-    /// than 64 MiB.
-    pub fn snapshot(&self, server: &str) -> Result<Vec<u8>, Error> {
-        self.store(server)?.serialize_state().map_err(Error::invalid)
-    }
-
-    /// Returns what a replica has counted since it started.
-    ///
-    /// # Errors
-    ///
-    /// Returns [`Error::Invalid`] if there is no such server, or if it is down or no replica.
-    pub fn metrics(&self, server: &str) -> Result<Metrics, Error> {
-        Ok(self.store(server)?.metrics())
-    }
-
-    fn store(&self, server: &str) -> Result<&KVStoreSMR, Error> {
-        let node = self.server(server)?;
-        if !self.runner.world().is_up(node) {
-            return Err(Error::Invalid(format!("{server} is down")));
-        }
-        let store = self.runner.world().node(node).as_server().and_then(|server| server.storage().machine());
-        store.ok_or_else(|| Error::Invalid(format!("{server} is no replica")))
+    /// Returns [`Error::Invalid`] if there is no such server, or if it is down.
+    pub fn server(&self, server: NodeId) -> Result<&P, Error> {
+        let process = self.running(server)?.get();
+        process.ok_or_else(|| Error::Invalid(format!("{} doesn't run your process", self.name(server))))
     }
 }
 

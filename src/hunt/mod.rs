@@ -12,7 +12,7 @@ use kvs_sim::search::{CLIENTS, Limits, Progress, Search, Verdict};
 
 use crate::blueprint::Blueprint;
 use crate::guard::{warn, watch};
-use crate::{Backend, Error, Failure, Guarantee, KVSServer, Routing, Seed, Summary};
+use crate::{Error, Failure, Guarantee, Seed, Summary, Testable};
 
 /// After shrinking for this long, a hunt tells the reason for the wait.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
@@ -30,7 +30,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(5);
 /// assert_eq!(error.failure().unwrap().inputs(), 4);
 /// # Ok::<(), Error>(())
 /// ```
-pub fn hunt<V, S: Backend<V>, R: Routing>(store: &KVSServer<V, S, R>) -> Hunt {
+pub fn hunt(store: &impl Testable) -> Hunt {
     Hunt {
         store: store.blueprint(),
         limits: Limits::default(),
@@ -121,7 +121,7 @@ impl Hunt {
     /// - `FlippedBit` and `DamagedFile`.
     /// - `Wipe`, unless a store that gossips is checked for its own guarantees.
     /// - `EarlyTimer`, unless the store [tolerates it](crate::Servers::with_early_timers).
-    /// - `Roaming`, with a [`Router`](crate::Router) of yours, or if you name a guarantee about sessions.
+    /// - `Roaming`, with a [`Router`](crate::routing::Router) of yours, or if you name a guarantee about sessions.
     pub fn with(mut self, fault: Fault) -> Self {
         self.faults.push((fault, true));
         self

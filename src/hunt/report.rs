@@ -3,7 +3,6 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io, thread};
 
-use kvs_draw::report::to_html;
 use kvs_sim::explore::Counterexample;
 use kvs_sim::search::Search;
 use kvs_sim::story::{Report, Story};
@@ -100,6 +99,7 @@ impl Failure {
 }
 
 /// Returns the run as an HTML page. None if the run is too long for one, or if drawing makes a user's code panic.
+#[cfg(feature = "html")]
 fn page(report: &Report) -> Option<String> {
     const STEPS_MAX: usize = 100;
     const EVENTS_MAX: u64 = 50_000;
@@ -108,7 +108,12 @@ fn page(report: &Report) -> Option<String> {
     if !is_short {
         return None;
     }
-    catch(|| to_html(report)).ok()?
+    catch(|| kvs_draw::report::to_html(report)).ok()?
+}
+
+#[cfg(not(feature = "html"))]
+fn page(_report: &Report) -> Option<String> {
+    None
 }
 
 /// Says what is wrong, without knowing what the store's requests mean.

@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 use std::{env, fmt, io, thread};
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::ServerStatus;
 
 const IS_CHILD: &str = "KVS_TEST_ABORTS";
 
@@ -41,7 +42,7 @@ impl Process for Hasty {
 #[test]
 fn panic_in_drop_is_told_with_the_first_panic_and_the_seed() {
     if env::var_os(IS_CHILD).is_some() {
-        let store = KVSServer::<KeyValue, _, _>::new(Servers::<Hasty>::new(), Sticky);
+        let store = Servers::<Hasty>::new(3);
         hunt(&store).seed(Seed(17)).runs(1).check(Guarantee::Linearizability).unwrap();
     }
     let child = Command::new(env::current_exe().unwrap()).arg("panic_in_drop").env(IS_CHILD, "1").output().unwrap();
@@ -129,12 +130,11 @@ impl Process for Stuck {
     }
 }
 
-fn stuck() -> KVSServer<KeyValue, Servers<Stuck>, RoundRobin> {
-    let servers = Servers::minimal().with_invariant(|_| {
+fn stuck() -> Servers<Stuck> {
+    Servers::minimal(3).routing(RoundRobin).invariant("test", |_| {
         reach("invariant");
         Ok(())
-    });
-    KVSServer::new(servers, RoundRobin)
+    })
 }
 
 /// Runs the calling test again in a child process for each bug, where it calls `code`. With a limit of this many

@@ -1,6 +1,9 @@
 //! Parts that fit together combine, and others get a sentence.
 
+use kvs_zoo::backend::{Abd, Backend, Chain, FlatFile, Gossip, Local, PrimaryBackup, Rabia, Raft, Sharded};
 use kvs_zoo::prelude::*;
+use kvs_zoo::routing::{Proxy, Route, Router, Routing};
+use kvs_zoo::values::{Causal, LastWriteWins, Siblings};
 
 use crate::{fails, passes};
 
@@ -15,7 +18,8 @@ fn invalid<T>(result: Result<T, Error>) -> String {
 #[test]
 fn servers_have_the_names_that_the_docs_list() {
     fn names<V>(backend: impl Backend<V>) -> String {
-        Cluster::new(&KVSServer::new(backend, Sticky), Seed(1)).unwrap().servers().join(" ")
+        let cluster = Cluster::new(&KVSServer::new(backend, Sticky), Seed(1)).unwrap();
+        cluster.servers().into_iter().map(|server| cluster.name(server)).collect::<Vec<_>>().join(" ")
     }
     assert_eq!(names(Local), "S1");
     assert_eq!(names::<Siblings>(Gossip::default()), "R1 R2 R3");
@@ -59,9 +63,11 @@ fn mistakes_get_a_sentence() {
     assert!(invalid(hunt(&local).check(Guarantee::Convergence)).starts_with("no run of this store can break"));
 
     let mut cluster = new(local).unwrap();
-    assert_eq!(invalid(cluster.crash("C1")), "there is no server C1, only S1");
-    assert_eq!(invalid(cluster.client("Alice").at("R1").get("x")), "there is no server R1, only S1");
-    assert_eq!(invalid(cluster.restart("S1")), "the server is already up");
+    assert_eq!(invalid(cluster.node("C1")), "there is no server C1, only S1");
+    let no_server = "there is no server NodeId(1): the last is NodeId(0)";
+    assert_eq!(invalid(cluster.crash(NodeId(1))), no_server);
+    assert_eq!(invalid(cluster.client("Alice").at(NodeId(1)).get("x")), no_server);
+    assert_eq!(invalid(cluster.restart(NodeId(0))), "the server is already up");
     assert!(invalid(cluster.client("Alice").get(&"x".repeat(65))).starts_with("a key has at most 64 characters"));
     (2..=8).for_each(|number| cluster.client(&format!("client {number}")).put("x", "1").unwrap());
     assert_eq!(invalid(cluster.client("Zoe").get("x")), "Zoe is one client too many: a cluster has 8");
@@ -71,7 +77,7 @@ fn mistakes_get_a_sentence() {
 fn cluster_reports_divergence_and_stale_reads() {
     let store = KVSServer::<LastWriteWins, _, _>::new(Gossip::default(), Sticky);
     let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
-    cluster.cut(["R1"], ["R2", "R3"]).unwrap();
+    cluster.cut([NodeId(0)], [NodeId(1), NodeId(2)]).unwrap();
     cluster.client("Alice").put("x", "1").unwrap();
     assert_eq!(cluster.settle(), Err(Error::Diverged));
     assert_eq!(cluster.check(Guarantee::Linearizability), Ok(()));

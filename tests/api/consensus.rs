@@ -1,7 +1,8 @@
 //! The standard invariants, and the runs that aim at a leader.
 
-use kvs_process::store::AnyProtocol;
+use kvs_process::store::ClusterConfig;
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{LogEntry, ServerRole, ServerStatus, Term};
 
 use crate::fails;
 
@@ -98,7 +99,7 @@ impl<const BUG: u8> Process for Scripted<BUG> {
         let log = log.iter().map(|term| LogEntry::no_op().in_term(*term));
         let mut status = ServerStatus::new(role).in_term(term).with_log(log, applied);
         if BUG == BALLOT_WITHOUT {
-            status.term = Some(Term::Ballot(kvs_zoo::Ballot { num: term, proposer_id: self.me }));
+            status.term = Some(Term::Ballot(kvs_zoo::status::Ballot { num: term, proposer_id: self.me }));
         }
         ServerStatus { may_diverge: BUG == MAY_DIVERGE, ..status }
     }
@@ -106,7 +107,7 @@ impl<const BUG: u8> Process for Scripted<BUG> {
 
 /// Returns the name of the invariant that the search of the page finds broken, with its sentence.
 fn violation<const BUG: u8>() -> String {
-    let store = kvs_process::store::ClusterConfig::without_retries(AnyProtocol::new(Servers::<Scripted<BUG>>::new()));
+    let store = ClusterConfig::try_from(Servers::<Scripted<BUG>>::new(3)).unwrap();
     let hunt =
         kvs_sim::explore::Hunt { faults: kvs_process::store::Faults::NONE, ..kvs_sim::explore::Hunt::new(store) };
     hunt.run(1).map(|found| format!("{}: {}", found.violation.name(), found.what())).unwrap_or_default()
@@ -170,7 +171,7 @@ impl Process for Compacting {
 
 #[test]
 fn a_search_triggers_the_actions_of_a_process() {
-    let store = KVSServer::new(Servers::<Compacting>::new(), Sticky).replicas(1);
+    let store = Servers::<Compacting>::new(1);
     let failure =
         fails(hunt(&store).without_faults().runs(10).check(Guarantee::Linearizability), "not linearizable", 3);
     assert!(failure.to_string().contains("Compact"), "{failure}");
@@ -226,12 +227,12 @@ impl Process for Eventful {
 
 #[test]
 fn a_pass_says_what_has_happened_in_its_runs() {
-    let store = KVSServer::new(Servers::<Eventful>::new(), Sticky).replicas(1);
+    let store = Servers::<Eventful>::new(1);
     let summary = hunt(&store).without_faults().runs(2).check_invariants().unwrap().to_string();
     let expected = "the runs had 6 elections and 4 dropped entries\n  rules that never applied: unused\n";
     assert!(summary.contains(expected), "{summary}");
 
-    let store = KVSServer::new(Servers::<Compacting>::new(), Sticky).replicas(1);
+    let store = Servers::<Compacting>::new(1);
     let coverage = hunt(&store).without_faults().runs(10).check_assertions().unwrap().coverage;
     assert!(coverage.actions() > Some(0) && coverage.elections().is_none(), "{coverage:?}");
 }

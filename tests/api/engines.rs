@@ -3,7 +3,11 @@
 use kvs_core::storage::engine::{
     EmbeddedDbOptions, EmbeddedDbStorage, FlatFileMode, FlatFileOptions, FlatFileStorage, InMemoryStorage,
 };
+use kvs_zoo::Summary;
+use kvs_zoo::disk::StorageFault;
+use kvs_zoo::engine::{Batch, Engine, Files, Incarnation, KeyRange, OnDisk, Storage, StorageError, check_engine};
 use kvs_zoo::prelude::*;
+use kvs_zoo::values::{Version, Versioned};
 
 use crate::{fails, passes};
 

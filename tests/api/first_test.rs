@@ -1,6 +1,7 @@
 //! The tests that the book's reference prints.
 
 // ANCHOR: first
+use kvs_zoo::backend::Raft;
 use kvs_zoo::prelude::*;
 
 #[test]
@@ -10,7 +11,7 @@ fn a_write_survives_the_crash_of_its_leader() -> Result<(), Error> {
 
     cluster.client("Alice").put("city", "Rome")?;
     let leader = cluster.leader().expect("a leader has confirmed the write");
-    cluster.crash(&leader)?;
+    cluster.crash(leader)?;
     cluster.run_for(Duration::from_secs(5))?;
 
     assert_eq!(cluster.client("Bob").get("city")?.as_deref(), Some("Rome"));
@@ -26,14 +27,14 @@ fn late_messages_of_an_old_leader_do_no_harm() -> Result<(), Error> {
     cluster.client("Alice").put("city", "Rome")?;
     let old = cluster.leader().expect("a leader has confirmed the write");
 
-    cluster.messages().from(&old).hold()?;
+    cluster.messages().from(old).hold()?;
     cluster.run_for(Duration::from_secs(5))?;
     let new = cluster.leader().expect("the others have elected one");
     assert_ne!(new, old);
-    cluster.client("Bob").at(&new).put("city", "Oslo")?;
+    cluster.client("Bob").at(new).put("city", "Oslo")?;
 
-    cluster.messages().from(&old).kind("AppendEntries").repeat()?;
-    cluster.messages().from(&old).release()?;
+    cluster.messages().from(old).kind("AppendEntries").repeat()?;
+    cluster.messages().from(old).release()?;
     assert_eq!(cluster.client("Alice").get("city")?.as_deref(), Some("Oslo"));
     Ok(())
 }

@@ -6,6 +6,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use kvs_process::store::ClusterConfig;
 use kvs_sim::{Input, Recording, Runner};
+use kvs_zoo::Summary;
+use kvs_zoo::backend::Gossip;
+use kvs_zoo::disk::{SharedDisk, SyncContext};
 use kvs_zoo::prelude::*;
 
 use crate::{fails, passes};
@@ -57,8 +60,8 @@ impl<const BUG: u8> Process for Library<BUG> {
     }
 }
 
-fn library<const BUG: u8>() -> KVSServer<KeyValue, Servers<Library<BUG>>, Sticky> {
-    KVSServer::new(Servers::minimal(), Sticky)
+fn library<const BUG: u8>() -> Servers<Library<BUG>> {
+    Servers::minimal(3)
 }
 
 #[test]
@@ -105,11 +108,11 @@ fn a_sync_through_a_shared_disk_covers_the_writes_of_earlier_steps() {
     }
 
     fn survives<const SYNCS: bool>() -> bool {
-        let store = KVSServer::<KeyValue, _, _>::new(Servers::<Files<SYNCS>>::minimal(), Sticky).replicas(1);
+        let store = Servers::<Files<SYNCS>>::minimal(1);
         let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
         cluster.client("Alice").put("x", "1").unwrap();
-        cluster.crash("S1").unwrap();
-        cluster.restart("S1").unwrap();
+        cluster.crash(NodeId(0)).unwrap();
+        cluster.restart(NodeId(0)).unwrap();
         cluster.client("Alice").get("x").unwrap().is_some()
     }
     assert_eq!([survives::<true>(), survives::<false>()], [true, false]);
@@ -174,8 +177,7 @@ fn invariants_are_checked_without_a_guarantee() {
     }
 
     fn check<const LIMIT: u32>() -> Result<Summary, Error> {
-        let servers = Servers::<Mute<LIMIT>>::minimal().with_invariant(Mute::invariant);
-        hunt(&KVSServer::<KeyValue, _, _>::new(servers, Sticky)).runs(5).check_invariants()
+        hunt(&Servers::<Mute<LIMIT>>::minimal(3).invariant("limit", Mute::invariant)).runs(5).check_invariants()
     }
     assert!(check::<1_000>().unwrap().to_string().contains("checked: invariants\n  3 servers"));
     fails(check::<2>(), "too many", 2);
@@ -185,16 +187,16 @@ fn invariants_are_checked_without_a_guarantee() {
 fn a_cluster_holds_drops_and_repeats_messages() {
     let mut cluster = Cluster::new(&library::<RIGHT>(), Seed(1)).unwrap();
     assert!(cluster.messages().drop().is_err() && cluster.leader().is_none());
-    cluster.messages().to("S1").kind("Forward").hold().unwrap();
+    cluster.messages().to(NodeId(0)).kind("Forward").hold().unwrap();
     for value in ["1", "2"] {
-        assert_eq!(cluster.client("Alice").at("S2").put("x", value), Err(Error::Unknown));
+        assert_eq!(cluster.client("Alice").at(NodeId(1)).put("x", value), Err(Error::Unknown));
     }
-    cluster.messages().from("S2").drop().unwrap();
-    cluster.messages().from("S2").repeat().unwrap();
+    cluster.messages().from(NodeId(1)).drop().unwrap();
+    cluster.messages().from(NodeId(1)).repeat().unwrap();
     assert_eq!(cluster.messages().list().unwrap().len(), 2);
-    assert_eq!(cluster.client("Bob").at("S1").get("x"), Ok(None));
-    cluster.messages().from("S2").deliver().unwrap();
-    assert_eq!(cluster.client("Bob").at("S1").get("x"), Ok(Some("2".into())));
+    assert_eq!(cluster.client("Bob").at(NodeId(0)).get("x"), Ok(None));
+    cluster.messages().from(NodeId(1)).deliver().unwrap();
+    assert_eq!(cluster.client("Bob").at(NodeId(0)).get("x"), Ok(Some("2".into())));
 }
 
 /// A list whose order depends on the order of merges.

@@ -1,5 +1,6 @@
 //! A user's own conditions of liveness, for a protocol without clients.
 
+use kvs_zoo::Hunt;
 use kvs_zoo::prelude::*;
 
 use crate::fails;
@@ -56,11 +57,11 @@ fn one_leader<const BUG: u8>(servers: &[&Elector<BUG>]) -> Result<(), String> {
 }
 
 fn election<const BUG: u8>() -> Servers<Elector<BUG>> {
-    Servers::new().without_clients().eventually(one_leader)
+    Servers::new(3).without_clients().eventually(one_leader)
 }
 
 fn search<const BUG: u8>(servers: Servers<Elector<BUG>>) -> Hunt {
-    hunt(&KVSServer::<KeyValue, _, _>::new(servers, Sticky)).runs(30)
+    hunt(&servers).runs(30)
 }
 
 #[test]
@@ -85,7 +86,7 @@ fn a_condition_must_stay_true() {
 
 #[test]
 fn servers_that_never_talk_do_not_pass() {
-    let mute = Servers::<Elector<NEVER_STARTS>>::new().without_clients().with_invariant(|_| Ok(()));
+    let mute = Servers::<Elector<NEVER_STARTS>>::new(3).without_clients().invariant("test", |_| Ok(()));
     let error = search(mute).check_all().unwrap_err().to_string();
     assert!(error.starts_with("no server ever got a message"), "{error}");
 }
@@ -93,7 +94,7 @@ fn servers_that_never_talk_do_not_pass() {
 #[test]
 fn a_stall_of_clients_that_were_not_meant_names_the_fix() {
     fails(
-        search(Servers::new().eventually(one_leader::<RIGHT>)).runs(1).check_all(),
+        search(Servers::new(3).eventually(one_leader::<RIGHT>)).runs(1).check_all(),
         "`Servers::without_clients()`",
         1,
     );

@@ -2,6 +2,8 @@
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use kvs_zoo::Summary;
+use kvs_zoo::backend::{Backend, Chain, MultiPaxos, PrimaryBackup, Rabia, Raft, Sharded};
 use kvs_zoo::prelude::*;
 
 use crate::{fails, passes};
@@ -90,13 +92,13 @@ fn machines_move_with_their_keys_and_survive_snapshots() -> Result<(), Error> {
     for (key, item) in ('a'..='l').zip(0..) {
         cluster.client("Alice").call((key, Command::Push(item)))?;
     }
-    cluster.join("B1")?;
+    cluster.join(cluster.node("B1")?)?;
     cluster.settle()?;
-    let (kept, moved) = (cluster.contents("A1")?.len(), cluster.contents("B1")?.len());
+    let (kept, moved) = (cluster.contents(cluster.node("A1")?)?.len(), cluster.contents(cluster.node("B1")?)?.len());
     assert!(moved > 0 && kept + moved == 12, "{kept} and {moved}");
     for server in cluster.servers() {
-        cluster.crash(&server)?;
-        cluster.restart(&server)?;
+        cluster.crash(server)?;
+        cluster.restart(server)?;
     }
     for (key, item) in ('a'..='l').zip(0..) {
         assert_eq!(cluster.client("Bob").call((key, Command::Pop))?, Some(item));

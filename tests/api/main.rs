@@ -26,6 +26,7 @@ mod smr;
 mod values;
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::{Failure, Summary};
 
 /// Returns the failure of a search, and checks its reason and its length.
 #[track_caller]

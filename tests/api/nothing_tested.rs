@@ -1,5 +1,6 @@
 //! Stores that break no guarantee, and must not pass all the same.
 
+use kvs_zoo::Hunt;
 use kvs_zoo::prelude::*;
 
 const FORGETS: u8 = 0;
@@ -34,7 +35,7 @@ impl<const EXCUSE: u8> Process for Miser<EXCUSE> {
 }
 
 fn miser<const EXCUSE: u8>() -> Hunt {
-    let store = KVSServer::<KeyValue, _, _>::new(Servers::<Miser<EXCUSE>>::new(), Sticky).replicas(1);
+    let store = Servers::<Miser<EXCUSE>>::new(1);
     hunt(&store).runs(20).without_faults()
 }
 

@@ -153,8 +153,8 @@ impl Process<Owner> for Paxos {
     }
 }
 
-fn paxos() -> KVSServer<Owner, Servers<Paxos, Owner>, Sticky> {
-    KVSServer::new(Servers::new(), Sticky)
+fn paxos() -> Servers<Paxos, Owner> {
+    Servers::new(3)
 }
 
 #[test]

@@ -2,9 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use kvs_process::store::AnyProtocol;
+use kvs_process::store::ClusterConfig;
 use kvs_sim::explore;
+use kvs_zoo::backend::Raft;
 use kvs_zoo::prelude::*;
+use kvs_zoo::time::Time;
+use kvs_zoo::{Hunt, Summary};
 
 use crate::machines::{ONE, Queue};
 use crate::{fails, passes};
@@ -80,11 +83,11 @@ impl<M: StateMachine, const BUG: u8> Central<M, BUG> {
 }
 
 fn central<M: StateMachine, const BUG: u8>() -> Hunt {
-    hunt(&KVSServer::new(Servers::<Central<M, BUG>, M>::new().with_invariant(Central::invariant), Sticky))
+    hunt(&Servers::<Central<M, BUG>, M>::new(3).invariant("one leader", Central::invariant))
 }
 
 fn surviving<M: StateMachine, const BUG: u8>(survives: Survives) -> Hunt {
-    hunt(&KVSServer::new(Servers::<Central<M, BUG>, M>::new().surviving(survives), Sticky)).runs(100)
+    hunt(&Servers::<Central<M, BUG>, M>::new(3).surviving(survives)).runs(100)
 }
 
 fn check<const BUG: u8>() -> Result<Summary, Error> {
@@ -96,14 +99,14 @@ fn right_protocol_passes() {
     passes(surviving::<KeyValue, RIGHT>(Survives::TransientFaults).check(Guarantee::Linearizability));
     passes(central::<KeyValue, RIGHT>().runs(50).check(Guarantee::Convergence));
     passes(surviving::<Queue<ONE>, RIGHT>(Survives::TransientFaults).runs(50).check(Guarantee::Linearizability));
-    let torn = KVSServer::new(Servers::<Central<KeyValue, RIGHT>>::new(), Sticky).option("crash-fate", "torn");
+    let torn = Servers::<Central<KeyValue, RIGHT>>::new(3).option("crash-fate", "torn");
     passes(hunt(&torn).runs(100).check(Guarantee::Linearizability));
 }
 
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn request_reaches_a_server_at_most_once_even_across_crashes() {
-    let alone = KVSServer::new(Servers::<Central<Queue<ONE>, NO_DEDUPE>, _>::new(), Sticky).replicas(1);
+    let alone = Servers::<Central<Queue<ONE>, NO_DEDUPE>, _>::new(1);
     passes(hunt(&alone).runs(200).check(Guarantee::Linearizability));
     fails(hunt(&alone.option("retries", 3)).check(Guarantee::Linearizability), "not linearizable", 5);
 }
@@ -113,7 +116,7 @@ fn mistakes_of_protocols_are_found() {
     fails(check::<NO_SYNC>(), "not linearizable", 4);
     fails(central::<Queue<ONE>, NO_DEDUPE>().check(Guarantee::Linearizability), "not linearizable", 5);
     fails(check::<FRAGILE_BOOT>(), "S1: panicked at tests", 3);
-    fails(check::<TWO_LEADERS>(), "the invariant is broken: two leaders", 1);
+    fails(check::<TWO_LEADERS>(), "the invariant \"one leader\" is broken: two leaders", 1);
     let retires = surviving::<KeyValue, RETIRES>(Survives::TransientFaults);
     fails(retires.check(Guarantee::Linearizability), "All servers are up", 4);
 }
@@ -144,8 +147,8 @@ fn a_pass_says_which_progress_was_checked() {
 
 #[test]
 fn the_search_of_the_command_and_the_page_finds_a_stall_that_is_no_list_of_moves() {
-    let servers = Servers::<Central<KeyValue, RIGHT>>::new().surviving(Survives::AnyMinority);
-    let hunt = explore::Hunt::new(kvs_process::store::ClusterConfig::without_retries(AnyProtocol::new(servers)));
+    let servers = Servers::<Central<KeyValue, RIGHT>>::new(3).surviving(Survives::AnyMinority);
+    let hunt = explore::Hunt::new(ClusterConfig::try_from(servers).unwrap());
     let stall = explore::shrink(&(1..=20).find_map(|seed| hunt.run(seed)).unwrap(), &mut |_| true);
     assert_eq!((stall.violation.name(), stall.recording.inputs().len()), ("Progress", 2));
     assert!(kvs_sim::moves::reduce(&stall).is_none());
@@ -154,21 +157,20 @@ fn the_search_of_the_command_and_the_page_finds_a_stall_that_is_no_list_of_moves
 #[test]
 fn the_search_of_the_command_and_the_page_checks_the_invariant_of_a_process() {
     fn violation<const BUG: u8>() -> Option<&'static str> {
-        let servers = Servers::<Central<KeyValue, BUG>>::new().with_invariant(Central::invariant);
-        let store = kvs_process::store::ClusterConfig::without_retries(AnyProtocol::new(servers));
+        let servers = Servers::<Central<KeyValue, BUG>>::new(3).invariant("one leader", Central::invariant);
+        let store = ClusterConfig::try_from(servers).unwrap();
         let hunt = explore::Hunt::new(store);
         (1..=5).find_map(|seed| hunt.run(seed)).map(|counterexample| counterexample.violation.name())
     }
-    assert_eq!(violation::<TWO_LEADERS>(), Some("process"));
-    assert_ne!(violation::<RIGHT>(), Some("process"));
+    assert_eq!(violation::<TWO_LEADERS>(), Some("one leader"));
+    assert_ne!(violation::<RIGHT>(), Some("one leader"));
 }
 
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn a_restart_right_after_a_reply_shows_what_a_single_server_forgets() {
     fn check<const BUG: u8>() -> Result<Summary, Error> {
-        let servers = Servers::<Central<KeyValue, BUG>>::new().with_invariant(Central::invariant);
-        let store = KVSServer::new(servers, Sticky).replicas(1);
+        let store = Servers::<Central<KeyValue, BUG>>::new(1).invariant("one leader", Central::invariant);
         hunt(&store.option("retries", 3).option("retry-after", "300ms")).runs(200).check(Guarantee::Linearizability)
     }
     passes(check::<RIGHT>());
@@ -211,19 +213,19 @@ impl Process for Chatty {
 
 #[test]
 fn the_backlog_of_a_paused_server_is_no_flood() {
-    let mut cluster = Cluster::new(&KVSServer::new(Servers::<Chatty>::new(), Sticky), Seed(1)).unwrap();
-    cluster.pause("S1").unwrap();
+    let mut cluster = Cluster::new(&Servers::<Chatty>::new(3), Seed(1)).unwrap();
+    cluster.pause(NodeId(0)).unwrap();
     cluster.run_for(Duration::from_secs(10)).unwrap();
-    cluster.resume("S1").unwrap();
+    cluster.resume(NodeId(0)).unwrap();
     cluster.run_for(Duration::from_millis(100)).unwrap();
 }
 
 #[test]
 fn a_short_pause_excuses_no_flood() {
-    let store = KVSServer::new(Servers::<Central<KeyValue, ECHOES>>::new(), Sticky);
+    let store = Servers::<Central<KeyValue, ECHOES>>::new(3);
     let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
-    cluster.pause("S1").unwrap();
-    cluster.resume("S1").unwrap();
+    cluster.pause(NodeId(0)).unwrap();
+    cluster.resume(NodeId(0)).unwrap();
     let error = cluster.client("Alice").put("x", "1").unwrap_err();
     assert!(error.to_string().contains("more than 2000 messages are in flight"), "{error}");
 }
@@ -290,7 +292,7 @@ impl<const REPEATS: bool> Process for Spreading<REPEATS> {
 #[test]
 fn convergence_of_a_protocol_is_checked_by_reads() {
     fn check<const REPEATS: bool>() -> Result<Summary, Error> {
-        hunt(&KVSServer::new(Servers::<Spreading<REPEATS>>::new(), Sticky)).runs(40).check(Guarantee::Convergence)
+        hunt(&Servers::<Spreading<REPEATS>>::new(3)).runs(40).check(Guarantee::Convergence)
     }
     passes(check::<true>());
     fails(check::<false>(), "not eventually consistent", 5);

@@ -1,5 +1,6 @@
 //! Saved runs, after the code of their store has changed.
 
+use kvs_zoo::Hunt;
 use kvs_zoo::prelude::*;
 
 /// Passes each request to the first server, which executes a duplicated one twice. It sends `GREETINGS` harmless
@@ -31,8 +32,7 @@ impl<const GREETINGS: u32, const REPLIES: bool> Process for Forwarder<GREETINGS,
 }
 
 fn search<const GREETINGS: u32, const REPLIES: bool>() -> Hunt {
-    let servers = Servers::<Forwarder<GREETINGS, REPLIES>>::new();
-    hunt(&KVSServer::<KeyValue, _, _>::new(servers, Sticky).replicas(3)).without(Fault::Crash)
+    hunt(&Servers::<Forwarder<GREETINGS, REPLIES>>::new(3)).without(Fault::Crash)
 }
 
 fn saved_run(first_seed: u64) -> String {

@@ -1,6 +1,9 @@
 //! The words of reports.
 
+use kvs_zoo::Hunt;
+use kvs_zoo::backend::{Local, Raft};
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Field, ServerStatus};
 
 /// A list of words that must not have "bad".
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -42,8 +45,8 @@ fn a_crash_says_which_write_it_has_undone() {
     let mut cluster = Cluster::new(&store, Seed(1)).unwrap().without_invariants();
     cluster.client("Alice").put("n0", "n1").unwrap();
     for _ in 0..2 {
-        cluster.crash("S1").unwrap();
-        cluster.restart("S1").unwrap();
+        cluster.crash(NodeId(0)).unwrap();
+        cluster.restart(NodeId(0)).unwrap();
     }
     assert_eq!(cluster.client("Alice").get("n0"), Ok(None));
     let report = cluster.check(Guarantee::Linearizability).unwrap_err().to_string();
@@ -91,9 +94,9 @@ fn a_saved_run_fails_in_the_same_way_until_the_bug_is_fixed() {
 fn a_failure_is_one_page_with_pictures_of_each_step() {
     let store = KVSServer::<KeyValue, _, _>::new(Raft, RoundRobin).local_reads();
     let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
-    cluster.cut(["S1", "S2"], ["S3"]).unwrap();
+    cluster.cut([NodeId(0), NodeId(1)], [NodeId(2)]).unwrap();
     cluster.client("Alice").put("x", "<b>{steps}").unwrap();
-    assert_eq!(cluster.client("Bob").at("S3").get("x"), Ok(None));
+    assert_eq!(cluster.client("Bob").at(NodeId(2)).get("x"), Ok(None));
     let report = cluster.check(Guarantee::Linearizability).unwrap_err().to_string();
     let page = std::fs::read_to_string(report.split(' ').find(|word| word.ends_with(".html")).unwrap()).unwrap();
     let is_step =
@@ -120,8 +123,8 @@ struct Rounds<const SHOWS_FIELD: bool> {
 }
 
 impl<const SHOWS_FIELD: bool> Rounds<SHOWS_FIELD> {
-    fn store(replicas: u32) -> KVSServer<KeyValue, Servers<Self>, Sticky> {
-        KVSServer::new(Servers::new(), Sticky).replicas(replicas)
+    fn store(replicas: u32) -> Servers<Self> {
+        Servers::new(replicas)
     }
 
     fn end_round(&mut self) {
@@ -187,8 +190,8 @@ fn moves_that_repeat_are_counted() {
 fn events_that_repeat_in_real_time_are_counted() {
     let mut cluster = Cluster::new(&Rounds::<true>::store(1), Seed(1)).unwrap();
     for _ in 0..4 {
-        cluster.crash("S1").unwrap();
-        cluster.restart("S1").unwrap();
+        cluster.crash(NodeId(0)).unwrap();
+        cluster.restart(NodeId(0)).unwrap();
     }
     for _ in 0..3 {
         cluster.client("Alice").get("x").unwrap_err();

@@ -2,7 +2,9 @@
 
 use std::collections::HashSet;
 
+use kvs_zoo::Summary;
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{LogEntry, ServerRole, ServerStatus};
 
 use crate::fails;
 
@@ -83,11 +85,11 @@ impl<const BUG: u8> Process for Single<BUG> {
 }
 
 fn servers<const BUG: u8>() -> Servers<Single<BUG>> {
-    Servers::new().claiming(Claim::new(Guarantee::Linearizability, &[Fault::Crash]))
+    Servers::new(3).claiming(Claim::new(Guarantee::Linearizability, &[Fault::Crash]))
 }
 
-fn alone<const BUG: u8>(servers: Servers<Single<BUG>>) -> KVSServer<KeyValue, Servers<Single<BUG>>, Sticky> {
-    KVSServer::new(servers, Sticky).replicas(1)
+fn alone<const BUG: u8>(servers: Servers<Single<BUG>>) -> Servers<Single<BUG>> {
+    servers.replicas(1)
 }
 
 #[test]
@@ -123,14 +125,14 @@ fn a_pass_names_what_was_not_tested() {
     assert_eq!(untested(summary), ["progress", "deletes", "retries"]);
     fails(hunt(&alone(servers::<IGNORES_DELETES>().with_deletes())).check_all(), "not linearizable", 3);
 
-    let complete = alone(servers::<RIGHT>().with_deletes().surviving(Survives::TransientFaults)).option("retries", 3);
+    let complete = alone(servers::<RIGHT>().with_deletes().surviving(Survives::TransientFaults)).retries(3);
     assert_eq!(untested(hunt(&complete).runs(30).check_all().unwrap()), [""; 0]);
 }
 
 #[test]
 fn a_retry_must_be_answered() {
     fn check<const BUG: u8>() -> Result<Summary, Error> {
-        hunt(&alone(servers::<BUG>().surviving(Survives::TransientFaults)).option("retries", 1)).runs(5).check_all()
+        hunt(&alone(servers::<BUG>().surviving(Survives::TransientFaults)).retries(1)).runs(5).check_all()
     }
     for (result, request) in [(check::<IGNORES_RETRIES>(), "`get"), (check::<IGNORES_RETRIES_OF_WRITES>(), "`put")] {
         let failure = fails(result, "no retry succeeds", 6);
@@ -146,10 +148,10 @@ fn a_timer_that_keeps_the_run_busy_is_named() {
 
 #[test]
 fn a_failure_that_does_not_repeat_is_still_reported() {
-    let store = KVSServer::<KeyValue, _, _>::new(servers::<ITERATES_HASH_SET>(), Sticky);
+    let store = servers::<ITERATES_HASH_SET>();
     let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
-    cluster.client("Alice").at("S1").put("x", "1").unwrap();
-    cluster.client("Bob").at("S2").get("x").unwrap();
+    cluster.client("Alice").at(NodeId(0)).put("x", "1").unwrap();
+    cluster.client("Bob").at(NodeId(1)).get("x").unwrap();
     for error in [hunt(&store).check_all().unwrap_err(), cluster.check(Guarantee::Linearizability).unwrap_err()] {
         let report = error.failure().unwrap_or_else(|| panic!("{error}")).to_string();
         let (failure, cause) = report.split_once("isn't deterministic").unwrap_or_else(|| panic!("{report}"));

@@ -1,7 +1,12 @@
 //! Settings mean the same in any order, and a pass says what was tested.
 
+use std::fmt::Debug;
+
 use kvs_process::store::ClusterConfig;
+use kvs_zoo::Hunt;
+use kvs_zoo::backend::{Abd, Backend, Chain, FlatFile, Gossip, Local, MultiPaxos, Rabia, Raft, Sharded};
 use kvs_zoo::prelude::*;
+use kvs_zoo::values::{LastWriteWins, Siblings};
 
 use crate::fails;
 
@@ -74,9 +79,15 @@ const SETTINGS: [(&str, &str); 13] = [
 ];
 
 fn check_orders<V>(backend: impl Backend<V>) {
-    let plain = KVSServer::new(backend, RoundRobin);
+    check_orders_of(&KVSServer::new(backend, RoundRobin), |store, name, value| store.option(name, value));
+}
+
+fn check_orders_of<S: Clone + Debug>(plain: &S, set: impl Fn(S, &str, &str) -> S)
+where
+    ClusterConfig: TryFrom<S>,
+{
     let build = |settings: &[(&str, &str)]| {
-        let store = settings.iter().fold(plain.clone(), |store, (name, value)| store.option(name, value));
+        let store = settings.iter().fold(plain.clone(), |store, (name, value)| set(store, name, value));
         ClusterConfig::try_from(store).ok().map(|store| ClusterConfig { custom: Default::default(), ..store })
     };
     let routing = build(&[]).unwrap().routing;
@@ -92,7 +103,7 @@ fn check_orders<V>(backend: impl Backend<V>) {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn any_order_of_settings_gives_the_same_store_or_an_error() {
-    check_orders(Servers::<Eager>::new());
+    check_orders_of(&Servers::<Eager>::new(3).routing(RoundRobin), |store, name, value| store.option(name, value));
     check_orders(Local);
     check_orders(FlatFile);
     check_orders(Abd);
@@ -109,7 +120,7 @@ fn any_order_of_settings_gives_the_same_store_or_an_error() {
 
 #[test]
 fn process_keeps_its_servers_whatever_else_is_set() {
-    let new = || KVSServer::<KeyValue, _, _>::new(Servers::<Eager>::new(), Sticky);
+    let new = || Servers::<Eager>::new(3);
     for (name, value) in &SETTINGS[1..7] {
         for (store, servers) in [(new(), 3), (new().replicas(5), 5)] {
             let store = store.option(name, value);
@@ -149,7 +160,7 @@ fn pass_that_has_tested_nothing_is_an_error() {
 
 #[test]
 fn no_fault_lets_a_message_overtake_on_a_fifo_link() {
-    let store = KVSServer::<KeyValue, _, _>::new(Servers::<Ordered>::new(), Sticky);
+    let store = Servers::<Ordered>::new(3);
     let check = |store| {
         hunt(&store).runs(200).without(Fault::Crash).without(Fault::EarlyTimer).check(Guarantee::Linearizability)
     };

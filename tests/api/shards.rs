@@ -1,6 +1,10 @@
 //! Any backend can be sharded. Keys move where the backend hands them over.
 
+use kvs_zoo::backend::{Abd, FlatFile, Gossip, Sharded};
+use kvs_zoo::catalog::StoreInfo;
 use kvs_zoo::prelude::*;
+use kvs_zoo::values::Causal;
+use kvs_zoo::{Hunt, Testable};
 
 use crate::{fails, passes};
 
@@ -34,31 +38,31 @@ impl<const SAVES: bool> Process for First<SAVES> {
 }
 
 /// Returns the keys among [`KEYS`] that a server's contents mention.
-fn keys_at<V>(cluster: &Cluster<V>, server: &str) -> Vec<&'static str> {
-    let contents = cluster.contents(server).unwrap().join(" ");
+fn keys_at<V, P>(cluster: &Cluster<V, P>, server: &str) -> Vec<&'static str> {
+    let contents = cluster.contents(cluster.node(server).unwrap()).unwrap().join(" ");
     KEYS.into_iter().filter(|key| contents.contains(&format!("value-of-{key}"))).collect()
 }
 
 #[test]
 fn each_key_of_a_fixed_shard_is_in_that_shard_only_wherever_the_client_asks() {
-    fn check(backend: impl Backend<KeyValue>) {
-        let store = KVSServer::new(Sharded::new(2, backend), Sticky);
-        let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
-        assert_eq!(cluster.servers().join(" "), "A1 A2 A3 B1 B2 B3");
+    fn check(store: &impl Testable<Values = KeyValue>) {
+        let mut cluster = Cluster::new(store, Seed(1)).unwrap();
+        let names: Vec<_> = cluster.servers().into_iter().map(|server| cluster.name(server)).collect();
+        assert_eq!(names, ["A1", "A2", "A3", "B1", "B2", "B3"]);
         for key in KEYS {
-            cluster.client("Alice").at("A1").put(key, &format!("value-of-{key}")).unwrap();
+            cluster.client("Alice").at(NodeId(0)).put(key, &format!("value-of-{key}")).unwrap();
         }
         cluster.settle().unwrap();
         let (at_a, at_b) = (keys_at(&cluster, "A1"), keys_at(&cluster, "B1"));
         assert!(!at_a.is_empty() && !at_b.is_empty(), "{at_a:?}, {at_b:?}");
         assert_eq!(at_a.len() + at_b.len(), KEYS.len(), "{at_a:?}, {at_b:?}");
         for key in KEYS {
-            assert_eq!(cluster.client("Bob").at("B1").get(key), Ok(Some(format!("value-of-{key}"))));
+            assert_eq!(cluster.client("Bob").at(NodeId(3)).get(key), Ok(Some(format!("value-of-{key}"))));
         }
-        assert!(matches!(cluster.leave("A1"), Err(Error::Invalid(_))));
+        assert!(matches!(cluster.leave(NodeId(0)), Err(Error::Invalid(_))));
     }
-    check(Abd);
-    check(Servers::<First<true>>::new());
+    check(&KVSServer::new(Sharded::new(2, Abd), Sticky));
+    check(&Servers::<First<true>>::new(3).shards(2));
 }
 
 #[test]
@@ -66,8 +70,8 @@ fn fixed_shards_keep_the_guarantee_of_their_backend() {
     let check = |hunt: Hunt| hunt.runs(60).check(Guarantee::Linearizability);
     passes(check(hunt(&KVSServer::new(Sharded::new(2, Abd), RoundRobin))));
     passes(check(hunt(&KVSServer::new(Sharded::new(2, FlatFile), Sticky))));
-    passes(check(hunt(&KVSServer::new(Sharded::new(3, Servers::<First<true>>::new()), Sticky).replicas(1))));
-    let forgetful = KVSServer::new(Sharded::new(3, Servers::<First<false>>::new()), Sticky).replicas(1);
+    passes(check(hunt(&Servers::<First<true>>::new(1).shards(3))));
+    let forgetful = Servers::<First<false>>::new(1).shards(3);
     fails(check(hunt(&forgetful)), "not linearizable", 5);
 }
 
@@ -82,10 +86,10 @@ fn shards_of_the_causal_store_join_and_leave() {
     assert!(keys_at(&cluster, "CR1").is_empty() && !keys_at(&cluster, "A1").is_empty());
 
     for server in ["CR1", "CR2"] {
-        cluster.join(server).unwrap();
+        cluster.join(cluster.node(server).unwrap()).unwrap();
     }
     for server in ["A1", "A2"] {
-        cluster.leave(server).unwrap();
+        cluster.leave(cluster.node(server).unwrap()).unwrap();
     }
     cluster.settle().unwrap();
     assert!(keys_at(&cluster, "A1").is_empty() && !keys_at(&cluster, "CR1").is_empty());

@@ -1,6 +1,9 @@
 //! The features of `KVStoreSMR`, on each protocol.
 
+use kvs_zoo::backend::{Backend, Chain, MultiPaxos, PrimaryBackup, Rabia, Raft, Sharded};
 use kvs_zoo::prelude::*;
+use kvs_zoo::smr::{BatchOperation, BatchResult, Cause, ChangeNotification, Metrics, Notice, Queued, SnapshotError};
+use kvs_zoo::values::{KVStoreError, KVStoreSMR};
 
 use crate::passes;
 
@@ -63,6 +66,7 @@ fn batch_deletes_atomically() -> Result<(), Error> {
 #[test]
 fn values_expire_and_subscribers_get_typed_changes() -> Result<(), Error> {
     for (mut cluster, replica) in clusters() {
+        let replica = cluster.node(replica)?;
         cluster.client("Bob").at(replica).subscribe("user:")?;
         cluster.settle()?;
         cluster.client("Alice").put_for("user:1", "guest", Duration::from_secs(20))?;
@@ -91,11 +95,12 @@ fn subscribers_hear_of_a_write_when_all_servers_have_it() -> Result<(), Error> {
     fn check(backend: impl Backend<KVStoreSMR>, subscribed: &str) -> Result<(), Error> {
         let store = KVSServer::new(backend, Sticky).option("backups", 2).option("retries", 0);
         let mut cluster = Cluster::new(&store, Seed(1))?;
+        let subscribed = cluster.node(subscribed)?;
         cluster.client("Bob").at(subscribed).subscribe("")?;
         cluster.settle()?;
         assert_eq!(cluster.client("Bob").notifications()?, [Notice::Subscribed]);
-        cluster.cut(["S1", "S2"], ["S3"])?;
-        assert!(cluster.client("Alice").at("S1").put("x", "1").is_err());
+        cluster.cut([NodeId(0), NodeId(1)], [NodeId(2)])?;
+        assert!(cluster.client("Alice").at(NodeId(0)).put("x", "1").is_err());
         assert_eq!(cluster.contents(subscribed)?, ["x = 1"]);
         assert_eq!(cluster.client("Bob").notifications()?, [], "{subscribed}");
         cluster.heal()?;
@@ -137,7 +142,7 @@ fn snapshot_restores_a_store() -> Result<(), Error> {
     let mut cluster = cluster(Raft);
     cluster.client("Alice").put("x", "1")?;
     cluster.settle()?;
-    let mut snapshot = cluster.snapshot("S2")?;
+    let mut snapshot = cluster.snapshot(NodeId(1))?;
     let mut restored = KVStoreSMR::default();
     assert_eq!(restored.deserialize_state(&snapshot), Ok(()));
     assert_eq!((restored.size(), restored.get(&key("x"))), (1, Some(&value("1"))));
@@ -154,7 +159,7 @@ fn replicas_count_their_commands() -> Result<(), Error> {
     assert_eq!((alice.get("x")?.as_deref(), alice.get("y")?), (Some("1"), None));
     assert!(alice.put("", "no key").is_err());
     cluster.settle()?;
-    assert_eq!(cluster.metrics("S3")?, Metrics { done: 3, refused: 1, hits: 1, misses: 1, ..Metrics::default() });
+    assert_eq!(cluster.metrics(NodeId(2))?, Metrics { done: 3, refused: 1, hits: 1, misses: 1, ..Metrics::default() });
     Ok(())
 }
 

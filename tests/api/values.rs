@@ -2,7 +2,11 @@
 
 use std::collections::{BTreeMap, HashSet};
 
+use kvs_zoo::Summary;
+use kvs_zoo::backend::{Backend, Gossip, Sharded};
+use kvs_zoo::lattice::{HybridTimestamp, Max, ReplicaId, UpDownCounter};
 use kvs_zoo::prelude::*;
+use kvs_zoo::routing::Routing;
 
 use crate::{fails, passes};
 
@@ -168,10 +172,10 @@ fn the_built_in_counter_goes_through_the_same_door() {
     let store = KVSServer::<UpDownCounter, _, _>::new(Gossip::default(), RoundRobin);
     passes(hunt(&store).runs(10).check(Guarantee::Convergence));
     let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
-    cluster.client("Alice").at("R1").update("likes", 5).unwrap();
-    cluster.client("Bob").at("R2").update("likes", -2).unwrap();
+    cluster.client("Alice").at(NodeId(0)).update("likes", 5).unwrap();
+    cluster.client("Bob").at(NodeId(1)).update("likes", -2).unwrap();
     cluster.settle().unwrap();
-    assert_eq!(cluster.client("Bob").at("R3").value("likes").unwrap().unwrap().sum(), 3);
+    assert_eq!(cluster.client("Bob").at(NodeId(2)).value("likes").unwrap().unwrap().sum(), 3);
 }
 
 /// The built-in registers use only what a user's type can use, too.

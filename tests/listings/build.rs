@@ -53,7 +53,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         fs::write(out.join(format!("whole_{file}")), text)?;
         let module = quote::format_ident!("whole_{}", file.trim_end_matches(".rs"));
         modules.push(quote!(#[allow(warnings, clippy::all, clippy::pedantic, clippy::restriction)] mod #module;));
-        stores.push(quote!(#module::server().into_store(kvs_zoo::StoreInfo::named("compiled")).unwrap()));
+        stores.push(quote!(#module::server().into_store(kvs_zoo::catalog::StoreInfo::named("compiled")).unwrap()));
     }
     let all = quote! {
         #(#modules)*

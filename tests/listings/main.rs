@@ -14,7 +14,8 @@ use kvs_process::store::ClusterConfig;
 use kvs_sim::check::Violation;
 use kvs_sim::explore::{Hunt, RandomRun, first_violation};
 use kvs_sim::{Recording, TraceHash};
-use kvs_zoo::{Store, Time};
+use kvs_zoo::catalog::Store;
+use kvs_zoo::time::Time;
 
 /// The bytes of a listing that a mutant replaces, and its text.
 type Change = (Range<usize>, &'static str);

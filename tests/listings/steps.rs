@@ -90,7 +90,7 @@ fn steps_with_the_same_effects_are_alike() {
 
 #[test]
 fn a_comparison_leaves_the_run_as_it_is() {
-    for store in kvs_book::library().catalog().stores().iter().map(kvs_zoo::Store::config) {
+    for store in kvs_book::library().catalog().stores().iter().map(kvs_zoo::catalog::Store::config) {
         let Some(listing) = listing(&store) else { continue };
         let program = Program::new(listing, listing.text, std::slice::from_ref(&(1..2))).unwrap();
         let [compared, compiled] = [program.compared_with(&program).failing_at_difference().install(&store), store]

@@ -5,6 +5,7 @@
 use std::collections::VecDeque;
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Label, ServerStatus, ServerValues};
 
 mod rules;
 mod show;

@@ -2,6 +2,8 @@
 //! Chapter "Transactions": one server that isolates transactions, with a switch on each rule.
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{ServerStatus, ServerValues};
+use kvs_zoo::values::{ClientId, KVStoreError, TransactionOp};
 
 mod rules;
 mod show;

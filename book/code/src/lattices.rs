@@ -12,6 +12,8 @@ pub mod removal;
 pub mod score;
 
 use kvs_interpreter::LatticeListing;
+use kvs_zoo::backend::Gossip;
+use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
 
 macro_rules! listings {

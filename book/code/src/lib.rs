@@ -20,7 +20,8 @@ pub mod two_phase;
 
 use kvs_interpreter::{editable, without_switches};
 use kvs_lesson::library::{Library, Programs};
-use kvs_zoo::{Store, catalog};
+use kvs_zoo::catalog;
+use kvs_zoo::catalog::Store;
 
 pub use self::programs::{program_with, programs};
 

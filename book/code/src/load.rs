@@ -6,6 +6,7 @@
 use std::collections::VecDeque;
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Label, ServerStatus};
 
 mod rules;
 mod show;

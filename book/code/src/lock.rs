@@ -4,6 +4,8 @@
 //! Paxos. The last is the storage. On the others, a put starts a job, which takes the lock and then writes.
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Field, Label, ServerStatus, ServerValues};
+use kvs_zoo::time::Time;
 
 mod machine;
 mod rules;

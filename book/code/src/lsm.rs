@@ -1,6 +1,8 @@
 //! Chapter "Inside one server's disk": an LSM tree, with a switch on each rule.
 
+use kvs_zoo::disk::SyncContext;
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Label, ServerStatus};
 
 mod files;
 mod rules;

@@ -2,8 +2,9 @@
 
 #![expect(clippy::duplicate_mod, reason = "one adapter serves both releases")]
 
-use kvs_zoo::Figure;
+use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Color, Figure, MessageKind, Routine};
 
 /// noraft 0.4.0, whose voters compare only the lengths of logs.
 #[path = "noraft"]

@@ -1,6 +1,9 @@
 //! Chapter "One server": request IDs, a write-ahead log and compare-and-set, with a switch on each rule.
 
+use kvs_zoo::disk::SyncContext;
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{ServerStatus, ServerValues};
+use kvs_zoo::values::KVStoreError;
 
 mod rules;
 mod show;

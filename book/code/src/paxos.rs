@@ -5,8 +5,9 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use kvs_zoo::Ballot;
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Ballot, Label, ServerStatus, ServerValues};
+use kvs_zoo::values::KVStoreError;
 
 mod rules;
 mod show;

@@ -3,6 +3,8 @@
 //! rustfmt has formatted the files, so a blank line before an unindented one separates two items. `tests/listings`
 //! compiles the results.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use super::without_switches;
 
 struct Chapter {
@@ -85,8 +87,47 @@ impl Chapter {
             ("(Clone, PartialEq,", "(Clone, Debug, PartialEq,"),
         ];
         text = replacements.iter().fold(text, |text, (old, new)| text.replace(old, new));
-        without_unused_constants(&text)
+        self.with_imports(&without_unused_constants(&text))
     }
+
+    /// Replaces the listing's imports from `kvs_zoo` with those that the whole program needs.
+    fn with_imports(&self, text: &str) -> String {
+        let is_import = |item: &String| item.starts_with("use kvs_zoo");
+        let mut all = items(text);
+        let lines = all.iter().filter(|item| !is_import(item)).flat_map(|item| item.lines());
+        let code = lines.filter_map(|line| line.split("//").next());
+        let words: BTreeSet<&str> = code.flat_map(|line| line.split(|sign: char| !sign.is_alphanumeric())).collect();
+
+        let mut imports: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+        for (module, name) in self.modules.iter().chain([&self.listing]).flat_map(|file| imports_of(file)) {
+            // Code doesn't name a trait whose methods it calls.
+            let is_needed = if name == "SyncContext" {
+                text.contains("when_synced") || text.contains("durably_if")
+            } else {
+                words.contains(name)
+            };
+            if name == "*" || is_needed {
+                imports.entry(module).or_default().insert(name);
+            }
+        }
+        let lines = imports.into_iter().map(|(module, names)| match &Vec::from_iter(names)[..] {
+            [name] => format!("use kvs_zoo::{module}::{name};"),
+            names => format!("use kvs_zoo::{module}::{{{}}};", names.join(", ")),
+        });
+        if let Some(item) = all.iter_mut().find(|item| is_import(item)) {
+            *item = lines.collect::<Vec<_>>().join("\n");
+        }
+        all.join("\n\n") + "\n"
+    }
+}
+
+/// Returns each name that a file imports from a module of `kvs_zoo`, after that module.
+fn imports_of(file: &str) -> impl Iterator<Item = (&str, &str)> {
+    let statements = file.split("use kvs_zoo::").skip(1).filter_map(|rest| rest.split(';').next());
+    statements.filter_map(|statement| statement.split_once("::")).flat_map(|(module, names)| {
+        let names = names.split(['{', ',', '}']).map(str::trim).filter(|name| !name.is_empty());
+        names.map(move |name| (module, name))
+    })
 }
 
 fn items(text: &str) -> Vec<String> {

@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Label, ServerStatus, ServerValues};
 
 mod rules;
 mod show;

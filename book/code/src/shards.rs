@@ -3,6 +3,8 @@
 //! Each shard has one copy. An operator decides when it moves, and it always goes to the next server.
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::routing::{Route, Router};
+use kvs_zoo::status::{Label, ServerStatus, ServerValues};
 
 mod ring;
 mod rules;

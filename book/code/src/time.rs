@@ -2,7 +2,10 @@
 //!
 //! It has no deletions, and never forgets a write.
 
+use kvs_zoo::lattice::{Dot, ReplicaId};
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Label, ServerStatus, ServerValues};
+use kvs_zoo::time::Time;
 
 mod rules;
 mod show;

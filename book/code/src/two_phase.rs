@@ -6,7 +6,9 @@
 use std::collections::BTreeSet;
 use std::mem::take;
 
+use kvs_zoo::disk::SyncContext;
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Label, ServerStatus, ServerValues};
 
 mod rules;
 mod show;

@@ -19,15 +19,15 @@ fn it_is_linearizable_without_waiting_if_the_leader_never_changes() {
 #[test]
 fn waiting_for_all_is_not_enough_if_followers_answer_reads() {
     let mut cluster = Cluster::new(&server().option("failover", "off").option("leader-reads", "off"), Seed(1)).unwrap();
-    cluster.cut(["S1"], ["S3"]).unwrap();
-    assert!(cluster.client("Alice").at("S1").put("city", "Rome").is_err());
-    assert_eq!(cluster.client("Bob").at("S2").get("city").unwrap().as_deref(), Some("Rome"));
-    assert_eq!(cluster.client("Bob").at("S3").get("city").unwrap(), None);
+    cluster.cut([NodeId(0)], [NodeId(2)]).unwrap();
+    assert!(cluster.client("Alice").at(NodeId(0)).put("city", "Rome").is_err());
+    assert_eq!(cluster.client("Bob").at(NodeId(1)).get("city").unwrap().as_deref(), Some("Rome"));
+    assert_eq!(cluster.client("Bob").at(NodeId(2)).get("city").unwrap(), None);
 }
 
 #[test]
 fn any_crash_stops_writes_until_the_server_is_back() {
-    for (down, up) in [("S1", "S2"), ("S2", "S3"), ("S3", "S1")] {
+    for (down, up) in [(NodeId(0), NodeId(1)), (NodeId(1), NodeId(2)), (NodeId(2), NodeId(0))] {
         let mut cluster = Cluster::new(&server(), Seed(1)).unwrap();
         cluster.crash(down).unwrap();
         cluster.run_for(Duration::from_secs(5)).unwrap();
@@ -39,28 +39,28 @@ fn any_crash_stops_writes_until_the_server_is_back() {
 }
 
 /// Lets Bob write Oslo at a new leader, while Berlin is cut off.
-fn split(store: &KVSServer<KeyValue, Servers<Copies>, Sticky>) -> Cluster<KeyValue> {
+fn split(store: &Servers<Copies>) -> Cluster<KeyValue, Copies> {
     let mut cluster = Cluster::new(store, Seed(1)).unwrap();
-    cluster.client("Alice").at("S1").put("city", "Rome").unwrap();
+    cluster.client("Alice").at(NodeId(0)).put("city", "Rome").unwrap();
     cluster.run_for(Duration::from_secs(1)).unwrap();
-    cluster.cut(["S1"], ["S2", "S3"]).unwrap();
+    cluster.cut([NodeId(0)], [NodeId(1), NodeId(2)]).unwrap();
     cluster.run_for(Duration::from_secs(2)).unwrap();
-    cluster.client("Bob").at("S2").put("city", "Oslo").unwrap();
+    cluster.client("Bob").at(NodeId(1)).put("city", "Oslo").unwrap();
     cluster
 }
 
 #[test]
 fn the_later_term_wins_against_the_later_write() {
     let mut cluster = split(&server().option("wait-for-one", "off").option("wait-for-all", "off"));
-    cluster.client("Alice").at("S1").put("city", "Paris").unwrap();
+    cluster.client("Alice").at(NodeId(0)).put("city", "Paris").unwrap();
     cluster.heal().unwrap();
     cluster.run_for(Duration::from_secs(1)).unwrap();
-    assert_eq!(cluster.client("Alice").at("S1").get("city").unwrap().as_deref(), Some("Oslo"));
+    assert_eq!(cluster.client("Alice").at(NodeId(0)).get("city").unwrap().as_deref(), Some("Oslo"));
 }
 
 #[test]
 fn a_replaced_leader_that_waits_for_one_confirms_no_write_but_answers_reads() {
     let mut cluster = split(&server().option("wait-for-all", "off"));
-    assert_eq!(cluster.client("Alice").at("S1").get("city").unwrap().as_deref(), Some("Rome"));
-    assert!(cluster.client("Alice").at("S1").put("city", "Paris").is_err());
+    assert_eq!(cluster.client("Alice").at(NodeId(0)).get("city").unwrap().as_deref(), Some("Rome"));
+    assert!(cluster.client("Alice").at(NodeId(0)).put("city", "Paris").is_err());
 }

@@ -13,7 +13,7 @@ use kvs_web::model::guide::GuidedPlayer;
 use kvs_zoo::Guarantee::{ReadCommitted, SnapshotIsolation, StrictSerializability};
 use kvs_zoo::prelude::*;
 
-type Server = KVSServer<KeyValue, Servers<Database>, Sticky>;
+type Server = Servers<Database>;
 
 /// Returns the database with only the first rules of the chapter.
 fn with_rules(count: usize) -> Server {

@@ -42,12 +42,12 @@ const FIGURES: [(&str, &[&str]); 8] = [
 
 /// Returns the files of a figure with a seed, for a book and for a phone.
 fn draw(name: &str, seed: u32) -> [String; 2] {
+    let library = &crate::library().with_plain_names();
     let text = fs::read_to_string(format!("{GALLERY}/{name}.kvs")).unwrap();
     let schedule =
-        Schedule::parse(&text.replacen("\nfigure ", &format!("\nseed {seed}\nfigure "), 1), crate::library().catalog())
-            .unwrap();
-    let script = Script::new(&schedule, crate::library())
-        .unwrap_or_else(|failure| unreachable!("{name}, seed {seed}: {failure}"));
+        Schedule::parse(&text.replacen("\nfigure ", &format!("\nseed {seed}\nfigure "), 1), library.catalog()).unwrap();
+    let script =
+        Script::new(&schedule, library).unwrap_or_else(|failure| unreachable!("{name}, seed {seed}: {failure}"));
     let pictures = [script.main_picture()];
     let still = |width| Still { width, ..Still::new(&pictures) };
     [720.0, 375.0].map(|width| still(width).of_script(&script, &script.parts[0], Moments::Story))

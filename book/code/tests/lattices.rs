@@ -6,6 +6,8 @@ use kvs_lesson::scene::Script;
 use kvs_lesson::workbench::lattice::{Judgment, View};
 use kvs_lesson::workbench::{Task, Verdict, Workbench};
 use kvs_sim::schedule::{Check, Schedule};
+use kvs_zoo::backend::Gossip;
+use kvs_zoo::lattice::{DomPair, ReplicaId, SetUnion};
 use kvs_zoo::prelude::*;
 
 use crate::effort::effort;

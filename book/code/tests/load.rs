@@ -5,6 +5,7 @@ use kvs_sim::History;
 use kvs_sim::explore::load_curve::latencies;
 use kvs_sim::schedule::Schedule;
 use kvs_zoo::prelude::*;
+use kvs_zoo::time::Time;
 
 fn run(options: &str, statements: &str) -> History {
     let mut shop = store().unwrap().config();

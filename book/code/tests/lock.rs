@@ -1,7 +1,9 @@
 //! The claims of "Consensus at work" about the lock.
 
 use kvs_book::lock::{Acquire, Lock, server};
+use kvs_zoo::backend::{MultiPaxos, Raft};
 use kvs_zoo::prelude::*;
+use kvs_zoo::time::Time;
 
 #[test]
 fn the_lock_runs_on_raft_and_on_paxos() {

@@ -1,7 +1,9 @@
 //! The small gossip converges, its wrong merges break the laws that the chapter says, and its table is measured.
 
 use kvs_book::merge::server;
+use kvs_zoo::backend::Gossip;
 use kvs_zoo::prelude::*;
+use kvs_zoo::values::Siblings;
 
 const CHAPTER: &str = include_str!("../../src/merge.md");
 
@@ -21,19 +23,19 @@ fn rumors_alone_do_not_converge() {
 #[test]
 fn a_removal_stays_and_beats_a_concurrent_raise() {
     let mut cluster = Cluster::new(&server(), Seed(1)).unwrap();
-    let settle = |cluster: &mut Cluster<KeyValue>| cluster.run_for(Duration::from_secs(3)).unwrap();
-    cluster.client("Alice").at("S1").put("milk", "2").unwrap();
+    let settle = |cluster: &mut Cluster<KeyValue, _>| cluster.run_for(Duration::from_secs(3)).unwrap();
+    cluster.client("Alice").at(NodeId(0)).put("milk", "2").unwrap();
     settle(&mut cluster);
-    cluster.cut(["S1"], ["S2", "S3"]).unwrap();
-    cluster.client("Alice").at("S1").delete("milk").unwrap();
-    cluster.client("Bob").at("S2").put("milk", "3").unwrap();
+    cluster.cut([NodeId(0)], [NodeId(1), NodeId(2)]).unwrap();
+    cluster.client("Alice").at(NodeId(0)).delete("milk").unwrap();
+    cluster.client("Bob").at(NodeId(1)).put("milk", "3").unwrap();
     cluster.heal().unwrap();
     settle(&mut cluster);
-    assert_eq!(cluster.client("Bob").at("S2").get("milk").unwrap(), None);
+    assert_eq!(cluster.client("Bob").at(NodeId(1)).get("milk").unwrap(), None);
 
-    cluster.client("Bob").at("S2").put("milk", "1").unwrap();
+    cluster.client("Bob").at(NodeId(1)).put("milk", "1").unwrap();
     settle(&mut cluster);
-    assert_eq!(cluster.client("Alice").at("S1").get("milk").unwrap().as_deref(), Some("1"));
+    assert_eq!(cluster.client("Alice").at(NodeId(0)).get("milk").unwrap().as_deref(), Some("1"));
 }
 
 /// The results of many runs with one rumor each.
@@ -48,7 +50,7 @@ struct Spread {
 }
 
 /// `start` returns a cluster in which one replica has just got the news.
-fn measure<V: 'static>(runs: u64, start: impl Fn(Seed) -> Cluster<V>) -> Spread {
+fn measure<V, P>(runs: u64, start: impl Fn(Seed) -> Cluster<V, P>) -> Spread {
     let (mut rounds, mut missed, mut complete) = (Vec::new(), 0.0, 0);
     for seed in 1..=runs {
         let mut cluster = start(Seed(seed));
@@ -56,7 +58,7 @@ fn measure<V: 'static>(runs: u64, start: impl Fn(Seed) -> Cluster<V>) -> Spread 
         let mut heard = Vec::new();
         // Ten rounds without a new listener: the rumor is dead.
         while heard.len() < 10 || heard[heard.len() - 10] != heard[heard.len() - 1] {
-            let has_heard = |server: &&String| cluster.contents(server).unwrap().concat().contains("news");
+            let has_heard = |server: &&NodeId| cluster.contents(**server).unwrap().concat().contains("news");
             heard.push(servers.iter().filter(has_heard).count());
             cluster.run_for(Duration::from_millis(100)).unwrap();
         }

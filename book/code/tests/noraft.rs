@@ -11,12 +11,12 @@ fn a_calm_day() -> Result<(), Error> {
     let mut cluster = Cluster::new(&v0_4::server(), Seed(1))?;
     cluster.run_for(Duration::from_secs(2))?;
     let leader = cluster.leader().unwrap();
-    cluster.client("Bob").at(&leader).put("seat", "Bob")?;
+    cluster.client("Bob").at(leader).put("seat", "Bob")?;
 
-    cluster.crash(&leader)?;
+    cluster.crash(leader)?;
     cluster.run_for(Duration::from_secs(2))?;
     let leader = cluster.leader().unwrap();
-    assert_eq!(cluster.client("Bob").at(&leader).get("seat")?.as_deref(), Some("Bob"));
+    assert_eq!(cluster.client("Bob").at(leader).get("seat")?.as_deref(), Some("Bob"));
     // ANCHOR_END: by_hand
     Ok(())
 }

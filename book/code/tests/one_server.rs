@@ -3,7 +3,9 @@
 use kvs_book::one_server::{OneServer, Rule, server, server_with_cas};
 use kvs_process::options::SafetyRule;
 use kvs_sim::{History, Operation, explore};
+use kvs_zoo::Hunt;
 use kvs_zoo::prelude::*;
+use kvs_zoo::values::KVStoreError;
 
 #[test]
 fn it_is_linearizable_whatever_a_crash_does_to_unsynced_writes() {

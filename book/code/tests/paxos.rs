@@ -15,8 +15,8 @@ fn it_is_linearizable() {
 #[test]
 fn any_two_servers_go_on_and_the_seat_stays_sold() {
     let mut cluster = Cluster::new(&server(), Seed(1)).unwrap();
-    cluster.client("Alice").at("S1").put("seat", "Alice").unwrap();
-    for (down, up) in [("S1", "S2"), ("S2", "S3"), ("S3", "S1")] {
+    cluster.client("Alice").at(NodeId(0)).put("seat", "Alice").unwrap();
+    for (down, up) in [(NodeId(0), NodeId(1)), (NodeId(1), NodeId(2)), (NodeId(2), NodeId(0))] {
         cluster.crash(down).unwrap();
         assert!(cluster.client("Bob").at(up).put("seat", "Bob").is_err());
         assert_eq!(cluster.client("Bob").at(up).get("seat").unwrap().as_deref(), Some("Alice"), "without {down}");

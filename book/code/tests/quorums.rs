@@ -3,7 +3,7 @@
 use kvs_book::quorums::{SmallQuorums, server};
 use kvs_zoo::prelude::*;
 
-fn is_broken(store: &KVSServer<KeyValue, Servers<SmallQuorums>, RoundRobin>) -> bool {
+fn is_broken(store: &Servers<SmallQuorums>) -> bool {
     matches!(hunt(store).runs(2_000).check(Guarantee::Linearizability), Err(Error::Failed(_)))
 }
 
@@ -63,10 +63,10 @@ fn it_does_not_survive_a_lost_disk() {
 #[test]
 fn it_answers_at_once_without_any_one_server() {
     let mut cluster = Cluster::new(&server(), Seed(1)).unwrap();
-    for (down, up) in [("S1", "S2"), ("S2", "S3"), ("S3", "S1")] {
+    for (down, up) in [(NodeId(0), NodeId(1)), (NodeId(1), NodeId(2)), (NodeId(2), NodeId(0))] {
         cluster.crash(down).unwrap();
-        cluster.client("Alice").at(up).put("x", down).unwrap();
-        assert_eq!(cluster.client("Bob").at(up).get("x").unwrap().as_deref(), Some(down));
+        cluster.client("Alice").at(up).put("x", &down.to_string()).unwrap();
+        assert_eq!(cluster.client("Bob").at(up).get("x").unwrap(), Some(down.to_string()));
         cluster.restart(down).unwrap();
     }
 }

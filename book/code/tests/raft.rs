@@ -17,9 +17,9 @@ fn it_is_linearizable() {
 #[test]
 fn clients_find_a_new_leader() {
     let mut cluster = Cluster::new(&server(), Seed(1)).unwrap();
-    let put = |cluster: &mut Cluster<KeyValue>| (0..6).any(|_| cluster.client("Alice").put("x", "1").is_ok());
+    let put = |cluster: &mut Cluster<KeyValue, _>| (0..6).any(|_| cluster.client("Alice").put("x", "1").is_ok());
     cluster.run_for(Duration::from_secs(2)).unwrap();
-    for server in ["S1", "S2", "S3"] {
+    for server in [NodeId(0), NodeId(1), NodeId(2)] {
         assert!(put(&mut cluster));
         cluster.crash(server).unwrap();
         cluster.run_for(Duration::from_secs(2)).unwrap();

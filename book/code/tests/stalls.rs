@@ -4,7 +4,9 @@ use std::cell::Cell;
 use std::collections::BTreeSet;
 
 use kvs_sim::explore::{self, Counterexample};
+use kvs_zoo::catalog::StoreInfo;
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{LogEntry, ServerRole, ServerStatus};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Mistake {
@@ -187,8 +189,8 @@ fn wait_for_leader(cx: &mut Cx<'_>) {
     cx.set_timer((), Span::from_ms(timeout.into()));
 }
 
-fn store() -> KVSServer<KeyValue, Servers<Server>, Leader> {
-    KVSServer::new(Servers::new().surviving(Survives::AnyMinority), Leader)
+fn store() -> Servers<Server> {
+    Servers::new(3).routing(Leader).surviving(Survives::AnyMinority)
 }
 
 /// Returns the first failure in as many runs as a hunt has by default.

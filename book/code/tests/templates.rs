@@ -7,6 +7,7 @@ mod dynamo;
 #[path = "../../../kvs-lesson/templates/followers.rs"]
 mod followers;
 
+use kvs_zoo::Summary;
 use kvs_zoo::prelude::*;
 
 use crate::effort::effort;
@@ -39,19 +40,19 @@ fn follower_that_is_cut_off_does_not_take_over() {
     for cut_after in (0..250).step_by(25) {
         let mut cluster = Cluster::new(&followers::server().option("failover", "on"), Seed(1)).unwrap();
         // After these restarts, the three servers send their heartbeats at different times.
-        for follower in ["S2", "S3"] {
+        for follower in [NodeId(1), NodeId(2)] {
             cluster.run_for(ms(90)).unwrap();
             cluster.crash(follower).unwrap();
             cluster.restart(follower).unwrap();
         }
         cluster.run_for(ms(1_000 + cut_after)).unwrap();
 
-        cluster.cut(["S2"], ["S1", "S3"]).unwrap();
-        cluster.client("Alice").at("S1").put("x", "1").unwrap();
+        cluster.cut([NodeId(1)], [NodeId(0), NodeId(2)]).unwrap();
+        cluster.client("Alice").at(NodeId(0)).put("x", "1").unwrap();
         cluster.run_for(ms(3_000)).unwrap();
         cluster.heal().unwrap();
         cluster.run_for(ms(1_000)).unwrap();
-        assert_eq!(cluster.client("Bob").at("S2").get("x").unwrap().as_deref(), Some("1"), "{cut_after}");
+        assert_eq!(cluster.client("Bob").at(NodeId(1)).get("x").unwrap().as_deref(), Some("1"), "{cut_after}");
     }
 }
 

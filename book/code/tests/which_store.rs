@@ -2,7 +2,9 @@
 
 use kvs_process::store::ClusterConfig;
 use kvs_web::model::route::Route;
+use kvs_zoo::backend::{Abd, Chain, Gossip, Rabia, Raft, Sharded};
 use kvs_zoo::prelude::*;
+use kvs_zoo::values::{LastWriteWins, Siblings};
 
 // ANCHOR: compose
 #[test]
@@ -87,7 +89,7 @@ macro_rules! row {
         let mut cluster = start();
         let servers = cluster.servers();
         for (index, server) in servers.iter().enumerate().skip(1) {
-            cluster.cut([server.as_str()], servers[..index].iter().map(String::as_str)).unwrap();
+            cluster.cut([*server], servers[..index].iter().copied()).unwrap();
         }
         cluster.run_for(CALM).unwrap();
         let reads = cluster.client("Alice").get("x").is_ok();
@@ -99,8 +101,8 @@ macro_rules! row {
         };
 
         let mut cluster = start();
-        servers.iter().for_each(|server| cluster.crash(server).unwrap());
-        servers.iter().for_each(|server| cluster.restart(server).unwrap());
+        servers.iter().for_each(|&server| cluster.crash(server).unwrap());
+        servers.iter().for_each(|&server| cluster.restart(server).unwrap());
         cluster.run_for(CALM).unwrap();
         let after_reboot = match cluster.client("Alice").get("x") {
             Ok(Some(_)) => "has the data",

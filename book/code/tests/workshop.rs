@@ -22,7 +22,8 @@ use kvs_lesson::work::{Dispatcher, Job, Report};
 use kvs_lesson::workbench::live::{Click, Frame, Mode, Order};
 use kvs_lesson::workbench::{Bench, LabTest, Reply, Stage, Task, Verdict};
 use kvs_lesson::workshop::{self, Exam, File, Open, Shelf, Storage, Template};
-use kvs_zoo::prelude::{Error, Gossip, Guarantee, KVSServer, NodeId, Sticky, hunt};
+use kvs_zoo::backend::Gossip;
+use kvs_zoo::prelude::{Error, Guarantee, KVSServer, NodeId, Sticky, hunt};
 
 const ROOM: (u32, u32) = (640, 420);
 

@@ -1,5 +1,6 @@
 //! A lock with leases, as a state machine. Its clients use their tokens long after their leases have ended.
 
+use kvs_zoo::backend::Raft;
 use kvs_zoo::prelude::*;
 
 use crate::support::{Verdict, code, hunt_in_code, submit};

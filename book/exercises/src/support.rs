@@ -3,7 +3,10 @@
 use std::any::Any;
 use std::cell::RefCell;
 
+use kvs_zoo::Hunt;
+use kvs_zoo::backend::Backend;
 use kvs_zoo::prelude::*;
+use kvs_zoo::routing::Routing;
 
 /// A judge's decision. The error is the report for the reader.
 pub type Verdict = Result<(), Box<dyn std::error::Error>>;

@@ -1,5 +1,6 @@
 //! Three doctors sign off in a store that has only snapshot isolation. One must stay on call.
 
+use kvs_zoo::backend::Raft;
 use kvs_zoo::prelude::*;
 
 use crate::support::{Verdict, code, hunt_in_code, submit};

@@ -16,11 +16,11 @@ const TICK: Span = Span::from_ms(500);
 const KINDS: &[MessageKind] = &[MessageKind::new("Gossip", Color::Data, "the sender's newest write to a key")];
 
 /// Returns a store of three servers that run the program.
-pub fn store() -> KVSServer<KeyValue, Servers<Hydro>, RoundRobin> {
+pub fn store() -> Servers<Hydro> {
     // A server that crashes before it gossips loses a write that it has confirmed.
     let claim = Claim::new(Guarantee::Convergence, &[Fault::Crash, Fault::Wipe]);
     // A dataflow isn't `Clone`, so the simulator copies a server by repeating its steps.
-    KVSServer::new(Servers::minimal().claiming(claim), RoundRobin).replicas(3)
+    Servers::minimal(3).routing(RoundRobin).claiming(claim)
 }
 
 /// One server. It saves nothing: after a crash, it gets the data of the others by gossip.

@@ -27,17 +27,17 @@ fn the_servers_converge() -> Result<(), Error> {
 #[test]
 fn a_restarted_server_catches_up_by_gossip() -> Result<(), Error> {
     let mut cluster = Cluster::new(&store(), Seed(1))?;
-    cluster.client("Alice").at("S1").put("city", "Rome")?;
-    cluster.client("Alice").at("S2").put("city", "Oslo")?;
-    assert_eq!(cluster.contents("S1")?, [r#"data: {"city": "Rome"}"#]);
+    cluster.client("Alice").at(NodeId(0)).put("city", "Rome")?;
+    cluster.client("Alice").at(NodeId(1)).put("city", "Oslo")?;
+    assert_eq!(cluster.contents(NodeId(0))?, [r#"data: {"city": "Rome"}"#]);
 
-    cluster.crash("S1")?;
-    cluster.restart("S1")?;
-    assert_eq!(cluster.contents("S1")?, ["data: {}"]);
+    cluster.crash(NodeId(0))?;
+    cluster.restart(NodeId(0))?;
+    assert_eq!(cluster.contents(NodeId(0))?, ["data: {}"]);
 
     cluster.run_for(Duration::from_secs(1))?;
-    assert_eq!(cluster.contents("S1")?, [r#"data: {"city": "Oslo"}"#]);
-    assert_eq!(cluster.client("Bob").at("S1").get("city")?.as_deref(), Some("Oslo"));
+    assert_eq!(cluster.contents(NodeId(0))?, [r#"data: {"city": "Oslo"}"#]);
+    assert_eq!(cluster.client("Bob").at(NodeId(0)).get("city")?.as_deref(), Some("Oslo"));
     Ok(())
 }
 

@@ -32,8 +32,8 @@ pub struct RaftRs {
     data: KeyValue,
 }
 
-pub fn store() -> KVSServer<KeyValue, Servers<RaftRs>, Leader> {
-    KVSServer::new(Servers::minimal(), Leader)
+pub fn store() -> Servers<RaftRs> {
+    Servers::minimal(3).routing(Leader)
 }
 
 impl Process for RaftRs {

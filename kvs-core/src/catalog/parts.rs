@@ -187,8 +187,9 @@ impl Composition {
         if !self.backend.is_in(&config) {
             choose(&mut config, self.backend.choice());
         }
-        if let Values::Crdt(crdt) = self.values {
-            choose(&mut config, crdt.name);
+        // All CRDTs are values of one option.
+        if matches!((self.values, Values::of(&config)), (Values::Crdt(_), Some(Values::Crdt(_)))) {
+            config = self.values.put_into(config);
         }
         if let Some(shards) = self.shards {
             config.set("shards", &format!("{shards}")).ok()?;

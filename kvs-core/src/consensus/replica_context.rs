@@ -4,7 +4,7 @@ use core::ops::{Deref, DerefMut};
 
 use kvs_process::disk::StorageFault;
 use kvs_process::model::{Request, RequestId, Response};
-use kvs_process::process::{Context, Mark, NodeId, Protocol, SourceLine};
+use kvs_process::process::{Context, Mark, NodeId, Protocol, SourceLine, StoreContext};
 use kvs_process::replication::LogCommand;
 use kvs_process::time::Time;
 

@@ -4,7 +4,7 @@ use alloc::boxed::Box;
 use alloc::sync::Arc;
 
 use kvs_process::model::{Key, VectorClock};
-use kvs_process::process::NodeId;
+use kvs_process::process::{NodeId, StoreContext};
 use serde::{Deserialize, Serialize};
 
 use super::{Cx, DIFFERENCE_FOUND, EpidemicGossip, Item, Message, Timer, item};

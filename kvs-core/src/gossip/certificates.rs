@@ -12,7 +12,7 @@ use alloc::vec::Vec;
 use kvs_process::data::SortedMap;
 use kvs_process::model::{Key, Stored};
 use kvs_process::options::{Condition, GOSSIP, SAFETY, choices, options};
-use kvs_process::process::{Context, Mark, NodeId, Protocol};
+use kvs_process::process::{Context, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 

@@ -27,7 +27,7 @@ use kvs_process::data::SortedSet;
 use kvs_process::message::{Color, Label, MessageKind, Payload, Routine};
 use kvs_process::model::{Key, ReplicaId, ShownValues, Stored, Value, VectorClock, Write};
 use kvs_process::options::{Condition, GOSSIP, RuleSet, SAFETY, choices, options, rules};
-use kvs_process::process::{Context, Event, Mark, NodeId, Protocol};
+use kvs_process::process::{Context, Event, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::random::Probability;
 use kvs_process::status::Field;
 use kvs_process::time::Span;

@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::model::{Dot, Key};
-use kvs_process::process::NodeId;
+use kvs_process::process::{NodeId, StoreContext};
 use serde::{Deserialize, Serialize};
 
 use super::{

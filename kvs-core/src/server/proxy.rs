@@ -12,7 +12,7 @@ use alloc::vec::Vec;
 use kvs_process::data::SortedMap;
 use kvs_process::message::{Message, sharding};
 use kvs_process::model::{ClientId, Request, RequestId};
-use kvs_process::process::{Context, Inspect, NodeId, Process};
+use kvs_process::process::{Context, Inspect, NodeId, Process, StoreContext};
 use kvs_process::routing::hash::HashOf;
 use kvs_process::routing::map::ShardMap;
 use kvs_process::routing::view::View;

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use kvs_process::message::sharding::Parcel;
 use kvs_process::model::Key;
-use kvs_process::process::{Event, NodeId};
+use kvs_process::process::{Event, NodeId, StoreContext};
 use kvs_process::routing::view::{ShardName, View};
 use kvs_process::store::component::sharding::HandoffEnds;
 use kvs_process::time::Span;

@@ -3,7 +3,7 @@
 use alloc::sync::Arc;
 
 use kvs_process::model::{KVSOperation, Key, Request, RequestId};
-use kvs_process::process::NodeId;
+use kvs_process::process::{NodeId, StoreContext, SyncContext};
 use kvs_process::routing::view::View;
 use kvs_process::store::component::sharding::Misrouted;
 

@@ -83,7 +83,7 @@ impl<'a> Items<'a> {
                 return Err(at.not_covered(&format!("two items with the name `{name}`")));
             }
         }
-        items.is_whole = items.definition_id("KVSServer", false).is_some();
+        items.is_whole = items.definition_id("Servers", false).is_some();
         Ok(items)
     }
 

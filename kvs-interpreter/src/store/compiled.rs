@@ -1,6 +1,5 @@
 //! The compiled process with its types erased. It describes and checks the servers that run its text.
 
-use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::any::Any;
@@ -12,7 +11,8 @@ use kvs_process::message::{PeerMessage, Timer};
 use kvs_process::options::{OptionSpec, Options, SafetyRule};
 use kvs_process::process::Process;
 use kvs_process::status::{ServerStatus, ServerValues};
-use kvs_process::store::{AnyProtocol, ProcessOptions, Servers};
+use kvs_process::store::invariant::Checked;
+use kvs_process::store::{AnyProtocol, ProcessOptions, ProcessProtocol};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -22,7 +22,7 @@ pub(super) trait Compiled: Sync {
     fn timer(&self, bytes: &[u8]) -> Option<Timer>;
     fn encode_options(&self, protocol: &dyn Options) -> Vec<u8>;
     fn rules(&self) -> &'static [OptionSpec];
-    fn invariant(&self, protocol: &AnyProtocol, servers: &[&dyn State]) -> Result<(), String>;
+    fn check_invariants(&self, protocol: &AnyProtocol, servers: &[&dyn State]) -> Checked;
 }
 
 /// The state of a server as pictures and checks see it, such as the compiled type.
@@ -83,8 +83,9 @@ where
         R::OPTIONS
     }
 
-    fn invariant(&self, protocol: &AnyProtocol, servers: &[&dyn State]) -> Result<(), String> {
-        let Some(check) = protocol.downcast_ref().and_then(Servers::<P>::invariant) else { return Ok(()) };
-        check(&servers.iter().filter_map(|&server| (server as &dyn Any).downcast_ref()).collect::<Vec<_>>())
+    fn check_invariants(&self, protocol: &AnyProtocol, servers: &[&dyn State]) -> Checked {
+        let Some(protocol) = protocol.downcast_ref::<ProcessProtocol<P>>() else { return Ok(()) };
+        let servers: Vec<&P> = servers.iter().filter_map(|&server| (server as &dyn Any).downcast_ref()).collect();
+        protocol.invariants.iter().try_for_each(|invariant| invariant.check(&servers))
     }
 }

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use core::fmt;
 
 use kvs_process::disk::Disk;
-use kvs_process::process::{Context, NodeId, SourceLine};
+use kvs_process::process::{Context, NodeId, SourceLine, StoreContext, SyncContext};
 use kvs_process::time::{Instant, Span};
 use serde::de::{SeqAccess, Visitor};
 use serde::ser::SerializeTuple;

@@ -38,7 +38,7 @@ use crate::suggestion::Completion;
 
 /// Returns the store of a file that has no compiled twin. Its name is `path`, and it is [`editable`].
 ///
-/// The file has an `impl Process`, and a function `server` that composes its `KVSServer`. A copy of the text is never
+/// The file has an `impl Process`, and a function `server` that returns its `Servers`. A copy of the text is never
 /// freed, because stores name their texts for as long as the program runs.
 ///
 /// # Errors
@@ -60,7 +60,7 @@ pub fn complete(text: &str, offset: usize) -> Vec<Completion> {
 
 /// Returns a store that can also run a changed text of its listing.
 ///
-/// The store's protocol must be [`Servers`](kvs_process::store::Servers) of the listing's process.
+/// The store's protocol must be the [`ProcessProtocol`](kvs_process::store::ProcessProtocol) of the listing's process.
 pub fn editable(store: &Store, listing: &'static Listing) -> Store {
     let mut defaults = store.config();
     defaults.protocol = AnyProtocol::new(Editable { original: defaults.protocol, listing, program: None });

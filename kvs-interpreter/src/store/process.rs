@@ -15,7 +15,7 @@ use kvs_process::options::{OptionSpec, OptionValue, Options};
 use kvs_process::process::{Context, NodeId, Process, Server};
 use kvs_process::status::{ServerStatus, ServerValues};
 use kvs_process::store::AnyProtocol;
-use kvs_process::store::invariant::{self, Checked, ClusterView, Facts, Invariant, violated, violated_at};
+use kvs_process::store::invariant::{self, Checked, ClusterView, Facts, Invariant, violated_at};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::compiled::{Compiled, State};
@@ -340,7 +340,7 @@ impl Invariant for StepInvariant {
     }
 }
 
-/// Checks the compiled process's own invariant.
+/// Checks the compiled process's own invariants.
 #[derive(Clone)]
 pub(super) struct CompiledInvariant {
     pub(super) servers: Range<u32>,
@@ -355,7 +355,6 @@ impl Invariant for CompiledInvariant {
             let Some(server) = cluster.node(node).get::<Interpreted>() else { continue };
             states.extend(server.shown.as_deref());
         }
-        let result = self.twin.invariant(&self.protocol, &states);
-        result.or_else(|why| violated("process", format!("the invariant is broken: {why}")))
+        self.twin.check_invariants(&self.protocol, &states)
     }
 }

@@ -2,16 +2,18 @@
 
 use super::lexer::{Token, tokens};
 use super::{File, Origin, Type, TypeKind};
-use crate::error::Result;
+use crate::error::{Error, Result};
 
-/// Names that need an import, each with its path.
-const HOMES: [(&str, &str); 6] = [
-    ("Process", "kvs_zoo::prelude::*"),
-    ("BTreeSet", "std::collections::BTreeSet"),
-    ("VecDeque", "std::collections::VecDeque"),
-    ("Ordering", "std::cmp::Ordering"),
-    ("Reverse", "std::cmp::Reverse"),
-    ("Ballot", "kvs_zoo::Ballot"),
+/// The modules with names that need an import, each with those names.
+const HOMES: [(&str, &[&str]); 8] = [
+    ("kvs_zoo::prelude", &["Process"]),
+    ("kvs_zoo::lattice", &["DomPair", "Dot", "MapUnion", "Max", "Pair", "ReplicaId", "SetUnion"]),
+    ("kvs_zoo::status", &["Ballot", "Color", "Field", "Label", "LogEntry", "MessageKind", "Routine"]),
+    ("kvs_zoo::status", &["ServerRole", "ServerStatus", "ServerValues", "Term"]),
+    ("kvs_zoo::time", &["Time"]),
+    ("kvs_zoo::values", &["ClientId", "KVStoreError"]),
+    ("std::cmp", &["Ordering", "Reverse"]),
+    ("std::collections", &["BTreeSet", "VecDeque"]),
 ];
 
 impl File {
@@ -19,19 +21,24 @@ impl File {
     pub(crate) fn expect_imports(&self, text: &str) -> Result<()> {
         let tokens = tokens(text, Origin::Reader)?;
         let statements = || tokens.split(|token| token.text == ";");
-        for (name, path) in HOMES {
-            let has = |statement: &[Token<'_>], word| statement.iter().any(|token| token.text == word);
-            let module = path.rsplit("::").nth(1).unwrap_or_default();
-            let imports = |it: &[Token<'_>]| has(it, "use") && (has(it, name) || (has(it, module) && has(it, "*")));
+        for (path, name) in HOMES.iter().flat_map(|(path, names)| names.iter().map(move |name| (path, *name))) {
+            let module = path.rsplit("::").next().unwrap_or_default();
             let unqualified = tokens.windows(3).find(|three| three[2].text == name && three[0].text != "::");
             if let Some([.., token]) = unqualified
-                && !statements().any(imports)
+                && !statements().any(|statement| imports(statement, module, name))
                 && !self.defines(name)
             {
-                return Err(token.at.error(format!("`{name}` needs `use {path};` at the top of the file")));
+                let item = if module == "prelude" { "*" } else { name };
+                return Err(missing_import(token, &format!("{path}::{item}")));
             }
         }
-        Ok(())
+        let needs_trait = tokens.iter().find(|token| ["durably_if", "when_synced"].contains(&token.text));
+        match needs_trait {
+            Some(token) if !statements().any(|statement| imports(statement, "disk", "SyncContext")) => {
+                Err(missing_import(token, "kvs_zoo::disk::SyncContext"))
+            }
+            _ => Ok(()),
+        }
     }
 
     fn defines(&self, name: &str) -> bool {
@@ -53,4 +60,14 @@ impl File {
             _ => Ok(()),
         }
     }
+}
+
+/// Whether a statement imports a name of a module, by itself or with `*`.
+fn imports(statement: &[Token<'_>], module: &str, name: &str) -> bool {
+    let has = |word| statement.iter().any(|token| token.text == word);
+    has("use") && (has(name) || (has(module) && has("*")))
+}
+
+fn missing_import(token: &Token<'_>, path: &str) -> Error {
+    token.at.error(format!("`{}` needs `use {path};` at the top of the file", token.text))
 }

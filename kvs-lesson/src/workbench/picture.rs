@@ -2,7 +2,7 @@
 
 use kvs_draw::figure::{self, Circle, Cursor, Moves, Stop, Tone, View};
 use kvs_draw::player::Player;
-use kvs_process::store::{EncodedConfig, Figure};
+use kvs_process::store::{Catalog, EncodedConfig, Figure};
 use kvs_process::time::Time;
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording, Runner};
@@ -57,9 +57,17 @@ impl Picture {
 }
 
 impl Run {
-    pub(super) fn draw(&self, tester: &Tester, step: usize, (width, height): (u32, u32)) -> Result<Picture, String> {
-        let config = tester.config.store.as_ref().and_then(|store| self.config.decode_as(store));
-        let mut recording = Recording::new(config.ok_or("this run is one of another store")?, self.seed);
+    pub(super) fn draw(
+        &self,
+        tester: &Tester,
+        catalog: &Catalog,
+        step: usize,
+        (width, height): (u32, u32),
+    ) -> Result<Picture, String> {
+        // The tester's store may be a file that no catalog has. An attack from another scene can have another store.
+        let own = tester.config.store.as_ref().and_then(|store| self.config.decode_as(store));
+        let config = own.or_else(|| catalog.decode(&self.config));
+        let mut recording = Recording::new(config.ok_or("the store of this run is unknown")?, self.seed);
         recording.swap_tail(0, self.inputs.clone());
         let recording = running(&tester.program, &recording);
         let front = tester.script.as_ref().map(|script| script.front.clone()).unwrap_or_default();

@@ -166,7 +166,7 @@ impl Task {
                 Err(error) => Verdict::Error(error),
             }),
             Self::Draw { code, run, step, size } => {
-                Reply::Drawn(run.draw(&*Tester::of_valid(&code, library)?, step, size)?)
+                Reply::Drawn(run.draw(&*Tester::of_valid(&code, library)?, library.catalog(), step, size)?)
             }
             Self::Begin(code, test) => match Tester::of(&code, library)? {
                 Ok(tester) => tester.begin(test.as_ref())?,

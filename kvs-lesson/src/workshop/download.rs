@@ -52,7 +52,8 @@ fn with_test(text: &str) -> String {
         text.lines().find_map(|line| line.trim_start().strip_prefix("impl Crdt for ")?.split([' ', '{']).next());
     let search = match value {
         Some(value) if LatticeListing::is_lattice(text) => {
-            format!("hunt(&KVSServer::<{value}, _, _>::new(Gossip::default(), Sticky)).check(Guarantee::Convergence)")
+            let store = format!("KVSServer::<{value}, _, _>::new(kvs_zoo::backend::Gossip::default(), Sticky)");
+            format!("hunt(&{store}).check(Guarantee::Convergence)")
         }
         _ => "hunt(&server()).check_all()".into(),
     };

@@ -14,7 +14,7 @@ use crate::model::{
     ClientId, KVSOperation, KVSResponse, KVStoreError, Kept, Key, Merge, Outcome, Request, RequestId, Response, Seen,
     Value, VectorClock, Workload, numbered_key,
 };
-use crate::process::{Context, Mark, NodeId};
+use crate::process::{Context, Mark, NodeId, StoreContext};
 use crate::routing::Router;
 use crate::routing::view::View;
 

@@ -31,7 +31,7 @@ choices! {
 /// A number from the timestamp server. Later ones are greater.
 pub type Timestamp = u64;
 
-/// A request of the transaction protocol. [Servers that run transactions](crate::store::Servers::with_transactions) get
+/// A request of the transaction protocol. Servers that run transactions get
 /// `Begin`, `Commit` and `Abort` from the client, and none of the others.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TransactionOp {

@@ -179,7 +179,7 @@ mod tests {
     use crate::model::Request;
     use crate::process::{Clocks, Context, Effect, Event, Host, NodeId, Process};
     use crate::random::{Purpose, Stream};
-    use crate::store::{AnyProtocol, ClusterConfig, Servers};
+    use crate::store::{AnyProtocol, ClusterConfig, ProcessProtocol};
 
     rules! {
         enum Rule {
@@ -225,7 +225,7 @@ mod tests {
 
     #[test]
     fn a_rule_that_is_off_is_false_and_leaves_one_mark() {
-        let mut store = ClusterConfig::without_retries(AnyProtocol::new(Servers::<Asker>::new()));
+        let mut store = ClusterConfig::without_retries(AnyProtocol::new(ProcessProtocol::<Asker>::default()));
         let (first, value) = store.options().find(|(option, _)| option.name == "first").unwrap();
         assert_eq!((first.group, first.help, value), ("Safety", "The first rule.", OptionValue::Switch(true)));
         assert_eq!(boot(&store), ([true, false, true, true], vec![]));

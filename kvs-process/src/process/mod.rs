@@ -16,7 +16,7 @@ mod steps;
 use alloc::vec::Vec;
 use core::fmt::Debug;
 
-pub use context::{Context, DAMAGED, Detached};
+pub use context::{Context, DAMAGED, Detached, StoreContext, SyncContext};
 pub use erased_serde::Serialize as Inspect;
 pub use host::{Clocks, Effect, Event, Host, Leaves, SourceLine};
 pub(crate) use server::Capabilities;
@@ -32,8 +32,8 @@ use crate::status::{ServerStatus, ServerValues};
 
 /// One value of this type is the state of one server.
 pub trait Process<M: StateMachine = KeyValue>: Sized + Debug + Send + Sync + 'static {
-    /// The messages between servers. [`Servers::new`](crate::store::Servers::new) needs them to be
-    /// [`Data`](crate::data::Data), and the process to be `Clone`; [`Servers::minimal`](crate::store::Servers::minimal)
+    /// The messages between servers. `Servers::new` needs them to be
+    /// [`Data`](crate::data::Data), and the process to be `Clone`; `Servers::minimal`
     /// needs neither.
     type Message: PlainMessage;
     /// The names of timers; `()` if there is at most one.
@@ -46,7 +46,7 @@ pub trait Process<M: StateMachine = KeyValue>: Sized + Debug + Send + Sync + 'st
     fn boot(cx: &mut Context<'_, Self, M>) -> Self;
 
     /// Handles a client's request. [Reply](Context::reply) now, in a later step, or never. Only a protocol
-    /// [without clients](crate::store::Servers::without_clients) can leave this out.
+    /// without clients can leave this out.
     fn on_request(&mut self, request: Request<M::Command>, cx: &mut Context<'_, Self, M>) {
         cx.refuse(request.id);
     }

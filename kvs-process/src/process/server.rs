@@ -18,6 +18,7 @@ use crate::data::{Data, SortedSet, fail};
 use crate::message::{Codec, Message, sharding};
 use crate::model::{KVSResponse, Key, KeyValue, RequestId, StateMachine, Value, from_request};
 use crate::options::OptionSpec;
+use crate::process::StoreContext;
 use crate::routing::map::ShardMap;
 use crate::status::{ServerStatus, ServerValues, ShardStatus, StorageRef};
 

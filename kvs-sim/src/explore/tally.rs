@@ -162,11 +162,9 @@ impl Tally {
     /// Servers that never elect or commit violate no invariant.
     fn check_statuses(&self, hunt: &Hunt) -> Result<(), String> {
         if !self.has_invariants(hunt) {
-            return Err(
-                "there is no invariant to check: use `Servers::with_invariant`, or give the process a `status` \
+            return Err("there is no invariant to check: use `Servers::invariant`, or give the process a `status` \
                         with a term or a log. If its steps check themselves with `assert!`, use `check_assertions`"
-                    .into(),
-            );
+                .into());
         }
         let lacks_leader = self.has_leader == Some(false) && self.coverage.elections().is_none();
         let why = match self.has_commit {

@@ -113,7 +113,7 @@ mod tests {
     use alloc::vec::Vec;
 
     use kvs_process::model::{ClientId, KVSOperation, Key, Request, RequestId};
-    use kvs_process::process::{Context, Process};
+    use kvs_process::process::{Context, Process, StoreContext};
     use kvs_process::random::{Probability, Purpose, Stream};
     use kvs_process::store::{DiskOptions, LinkOptions};
     use kvs_process::time::Time;

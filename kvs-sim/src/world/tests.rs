@@ -1,6 +1,6 @@
 use kvs_process::message::Fill;
 use kvs_process::model::Request;
-use kvs_process::process::{Context, Process, Server};
+use kvs_process::process::{Context, Process, Server, SyncContext};
 
 use super::*;
 

@@ -74,6 +74,10 @@ fn parse_errors_name_the_position_and_what_was_expected() {
         ("put 🦓🦓 x", "line 1, column 8: expected `=`, not `x`"),
         ("C7: get k", "line 1, column 1: expected a client (C1, C2), not `C7`"),
         ("drop Rumour R1->R2", "line 1, column 6: expected a message: a kind (Request, Response, Redirect, "),
+        (
+            "zoo raft\ndeliver Rumor",
+            "line 2, column 9: expected a message: a kind (Request, Response, Redirect, PreVote",
+        ),
         ("zoo raft\nfire Vote S1", "line 2, column 6: expected a timer (Election, "),
         ("deliver all", "line 1, column 9: expected one message"),
         ("drop next Rumor from R1 R2", "line 1, column 11: expected a message with one sender and one receiver"),
@@ -101,11 +105,6 @@ fn failed_lines_report_what_was_found() {
         ("run 1s\nat 1ms", "line 2: it is already 1s: choose a later time"),
         ("deliver Rumor R1->R2", "line 1: no message matches; in flight: none"),
         ("zoo raft\nfire Heartbeat S1", "line 2: that timer isn't set; set at S1: Election"),
-        (
-            "zoo raft\ndeliver Rumor",
-            "line 2: this store sends no Rumor; its messages are Request, Response, Redirect, PreVote, PreVoteReply, \
-             RequestVote, VoteReply, AppendEntries, AppendReply, InstallSnapshot",
-        ),
         ("crash R1\ncrash R1", "line 2: the server is already down"),
         ("expect disagree", "line 1: expected different data, found equal data"),
         ("put a=1 -> R1\nduplicate Response", "line 2: no message matches; in flight: Request C1->R1"),

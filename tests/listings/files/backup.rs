@@ -2,7 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use kvs_zoo::disk::SyncContext;
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{
+    Color, Field, Label, LogEntry, MessageKind, Routine, ServerRole, ServerStatus, ServerValues, Term,
+};
 
 const PRIMARY: NodeId = NodeId(0);
 const KINDS: &[MessageKind] = &[MessageKind::new("Stored", Color::Ack, "a backup's length").routine(Routine::AsReply)];
@@ -153,15 +157,16 @@ fn all_have_the_applied_entries(servers: &[&Server]) -> Result<(), String> {
     }
 }
 
-pub(crate) fn server() -> KVSServer<KeyValue, Servers<Server>, Leader> {
-    let servers = Servers::<Server>::new()
+pub(crate) fn server() -> Servers<Server> {
+    Servers::<Server>::new(2)
+        .routing(Leader)
         .with_deletes()
         .with_early_timers()
         .claiming(Claim::new(Guarantee::Linearizability, &[Fault::Wipe]))
-        .with_invariant(all_have_the_applied_entries)
+        .invariant("applied entries are copied", all_have_the_applied_entries)
         .eventually(|all| if all.iter().any(|it| it.is_primary) { Ok(()) } else { Err("no primary".into()) })
-        .surviving_with(|options| options.boasts.then_some(Survives::AllBut(1)));
-    KVSServer::new(servers, Leader).replicas(2).latency(Duration::from_millis(10), Duration::from_millis(70))
+        .surviving_with(|options| options.boasts.then_some(Survives::AllBut(1)))
+        .latency(Duration::from_millis(10), Duration::from_millis(70))
 }
 
 #[test]

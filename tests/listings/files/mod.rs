@@ -9,7 +9,8 @@ use kvs_sim::Runner;
 use kvs_sim::explore::{Hunt, RandomRun, Target};
 use kvs_sim::search::{Search, Verdict};
 use kvs_sim::world::World;
-use kvs_zoo::{NodeId, StoreInfo};
+use kvs_zoo::NodeId;
+use kvs_zoo::catalog::StoreInfo;
 
 use crate::{assert_same, compiled_programs, run};
 

@@ -1,7 +1,8 @@
 //! Describes the leader and its followers to pictures, reports and the search.
 
-use kvs_zoo::Figure;
+use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Color, Figure, Label, LogEntry, MessageKind, Routine, ServerRole, ServerStatus};
 
 use super::{Copies, Entry, Message, Role, Timer};
 
@@ -48,9 +49,9 @@ pub(super) fn timer(timer: &Timer) -> Label<'_> {
 }
 
 /// Composes three servers, with clients that each stay with one of them.
-pub fn server() -> KVSServer<KeyValue, Servers<Copies>, Sticky> {
+pub fn server() -> Servers<Copies> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
-    KVSServer::new(Servers::new().claiming(linearizable).surviving(Survives::TransientFaults), Sticky)
+    Servers::new(3).claiming(linearizable).surviving(Survives::TransientFaults)
 }
 
 /// Returns the store `copies`.

@@ -3,7 +3,9 @@
 
 use std::fmt;
 
+use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Field, ServerStatus};
 
 use super::Database;
 
@@ -28,13 +30,13 @@ impl fmt::Debug for Database {
 }
 
 /// Composes one server with clients that send it their transactions.
-pub fn server() -> KVSServer<KeyValue, Servers<Database>, Sticky> {
+pub fn server() -> Servers<Database> {
     let serializable = Claim::new(Guarantee::StrictSerializability, &[Fault::Crash, Fault::Wipe]);
     // Locks never expire here, so a client that has timed out can block the others for ever.
-    let servers = Servers::<Database>::new()
+    Servers::<Database>::new(1)
         .with_transactions()
-        .surviving_with(|it| (!it.locks).then_some(Survives::TransientFaults));
-    KVSServer::new(servers.claiming(serializable), Sticky).replicas(1)
+        .surviving_with(|it| (!it.locks).then_some(Survives::TransientFaults))
+        .claiming(serializable)
 }
 
 /// Returns the store `database`.

@@ -1,7 +1,9 @@
 //! A cart with a checkout, for Alice at the first replica and Bob at the second. Each seals a part of it, as in Alvaro
 //! et al., *Blazes: Coordination Analysis for Distributed Programs*, ICDE 2014.
 
+use kvs_zoo::lattice::ReplicaId;
 use kvs_zoo::prelude::*;
+use kvs_zoo::values::KVStoreError;
 
 /// The items of one shopper.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]

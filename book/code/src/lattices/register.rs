@@ -1,5 +1,6 @@
 //! A register whose merge comes from its type, as in Wu et al., *Anna: A KVS For Any Scale*, ICDE 2018, §VI.
 
+use kvs_zoo::lattice::{MapUnion, Max, Pair, ReplicaId};
 use kvs_zoo::prelude::*;
 
 // ANCHOR: register

@@ -1,6 +1,7 @@
 //! A counter that can also go down: the PN-Counter of Shapiro et al., *A comprehensive study of Convergent and
 //! Commutative Replicated Data Types*, 2011, §3.1.3.
 
+use kvs_zoo::lattice::ReplicaId;
 use kvs_zoo::prelude::*;
 
 // ANCHOR: count

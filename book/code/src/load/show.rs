@@ -1,7 +1,9 @@
 //! Describes the shop to pictures and reports.
 
-use kvs_zoo::Figure;
+use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
+use kvs_zoo::routing::{Route, Router};
+use kvs_zoo::status::{Color, Figure, Label, MessageKind};
 
 use super::{Message, Shop, Timer};
 
@@ -37,10 +39,13 @@ impl Router for FrontDoor {
 }
 
 /// Composes the shop. The option `replicas` is the number of its servers.
-pub fn server() -> KVSServer<KeyValue, Servers<Shop>, FrontDoor> {
+pub fn server() -> Servers<Shop> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
-    let servers = Servers::new().with_concurrent_requests().surviving(Survives::TransientFaults);
-    KVSServer::new(servers.claiming(linearizable), FrontDoor)
+    Servers::new(3)
+        .routing(FrontDoor)
+        .with_concurrent_requests()
+        .surviving(Survives::TransientFaults)
+        .claiming(linearizable)
 }
 
 /// Returns the store `shop`, with a database and no web server, in a fast network.

@@ -1,6 +1,7 @@
 //! The lock as a state machine, which any protocol can replicate.
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::time::Time;
 
 use super::Lock;
 

@@ -1,7 +1,8 @@
 //! Describes the lock service, the storage and the jobs to pictures and reports.
 
-use kvs_zoo::Figure;
+use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Color, Figure, Label, MessageKind};
 
 use super::{Fencing, Message};
 
@@ -25,8 +26,8 @@ pub(super) fn message(message: &Message) -> Label<'_> {
 }
 
 /// Composes the lock service, two servers for jobs, and the storage.
-pub fn server() -> KVSServer<KeyValue, Servers<Fencing>, RoundRobin> {
-    KVSServer::new(Servers::new().with_invariant(Fencing::invariant), RoundRobin).replicas(4)
+pub fn server() -> Servers<Fencing> {
+    Servers::new(4).routing(RoundRobin).invariant("writes in token order", Fencing::invariant)
 }
 
 /// Returns the store `fencing`.

@@ -1,7 +1,8 @@
 //! Describes the LSM tree to pictures and reports, and makes a store of it.
 
+use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
-use kvs_zoo::{Figure, Lookup, Memory, Record};
+use kvs_zoo::status::{Field, Figure, Label, Lookup, Memory, Record, ServerStatus};
 
 use super::files::take_record;
 use super::{Entries, LOG, MANIFEST, OLD_LOG, SmallLsm, Step, Table, bits_of};
@@ -83,10 +84,9 @@ fn decode_file(name: &str, mut bytes: &[u8]) -> Vec<Record> {
 }
 
 /// Composes one server with clients that don't retry. It keeps no request IDs, so a duplicate can break it.
-pub fn server() -> KVSServer<KeyValue, Servers<SmallLsm>, Sticky> {
+pub fn server() -> Servers<SmallLsm> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe, Fault::DamagedDisk, Fault::Duplicate]);
-    let servers = Servers::new().with_deletes().claiming(linearizable).surviving(Survives::TransientFaults);
-    KVSServer::new(servers, Sticky).replicas(1)
+    Servers::new(1).with_deletes().claiming(linearizable).surviving(Survives::TransientFaults)
 }
 
 /// Returns the store `small-lsm`.

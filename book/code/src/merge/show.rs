@@ -2,7 +2,9 @@
 
 use std::sync::LazyLock;
 
+use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Color, Label, MessageKind, Routine};
 
 use super::{Gossiper, Line, Message, Timer};
 
@@ -54,9 +56,9 @@ pub(super) fn timer(timer: &Timer) -> Label<'_> {
 }
 
 /// Composes three replicas, with clients that each stay with one of them.
-pub fn server() -> KVSServer<KeyValue, Servers<Gossiper>, Sticky> {
+pub fn server() -> Servers<Gossiper> {
     let convergent = Claim::new(Guarantee::Convergence, &[]);
-    KVSServer::new(Servers::new().with_deletes().claiming(convergent).surviving(Survives::AllBut(1)), Sticky)
+    Servers::new(3).with_deletes().claiming(convergent).surviving(Survives::AllBut(1))
 }
 
 /// Returns the store `small-gossip`.

@@ -2,6 +2,7 @@
 //! Makes a store of noraft. That agrees only on the positions of commands, so this adapter sends and stores them.
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Label, LogEntry, ServerRole, ServerStatus, ServerValues};
 
 use super::library::{
     Action, LogEntries, LogEntry as Kind, LogPosition, Message, Role, {self as noraft},
@@ -34,9 +35,9 @@ struct Saved {
 
 // ANCHOR: store
 /// Composes three servers, with clients that look for the leader.
-pub fn server() -> KVSServer<KeyValue, Servers<Noraft>, Leader> {
+pub fn server() -> Servers<Noraft> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
-    KVSServer::new(Servers::minimal().with_clone().claiming(linearizable).surviving(Survives::AnyMinority), Leader)
+    Servers::minimal(3).routing(Leader).with_clone().claiming(linearizable).surviving(Survives::AnyMinority)
 }
 // ANCHOR_END: store
 

@@ -2,8 +2,9 @@
 
 use std::fmt;
 
+use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
-use kvs_zoo::{Figure, Memory, Record};
+use kvs_zoo::status::{Field, Figure, Memory, Record, ServerStatus};
 
 use super::{OneServer, take_record};
 
@@ -45,20 +46,17 @@ impl fmt::Debug for OneServer {
 }
 
 /// Composes one server with clients that retry.
-pub fn server() -> KVSServer<KeyValue, Servers<OneServer>, Sticky> {
-    compose(Servers::new())
+pub fn server() -> Servers<OneServer> {
+    Servers::new(1)
+        .retries(3)
+        .retry_after(Duration::from_millis(300))
+        .claiming(Claim::new(Guarantee::Linearizability, &[Fault::Wipe, Fault::DamagedDisk]))
+        .surviving(Survives::TransientFaults)
 }
 
 /// Composes one server with clients that also send compare-and-set.
-pub fn server_with_cas() -> KVSServer<KeyValue, Servers<OneServer>, Sticky> {
-    compose(Servers::new().with_compare_and_set())
-}
-
-fn compose(servers: Servers<OneServer>) -> KVSServer<KeyValue, Servers<OneServer>, Sticky> {
-    let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe, Fault::DamagedDisk]);
-    let server =
-        KVSServer::new(servers.claiming(linearizable).surviving(Survives::TransientFaults), Sticky).replicas(1);
-    server.option("retries", 3).option("retry-after", "300ms")
+pub fn server_with_cas() -> Servers<OneServer> {
+    server().with_compare_and_set()
 }
 
 /// Returns the store `one-server`.

@@ -1,7 +1,7 @@
 //! The switches of the small Paxos, and the mistakes that the chapter tries in place of its rules.
 
-use kvs_zoo::Ballot;
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::Ballot;
 
 use super::{Acceptor, Cx, Entry, Proposal, Saved};
 

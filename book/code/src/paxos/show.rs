@@ -2,8 +2,11 @@
 
 use std::fmt;
 
+use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
-use kvs_zoo::{Figure, Payload, RoundId, RoundStep};
+use kvs_zoo::status::{
+    Color, Field, Figure, Label, LogEntry, MessageKind, Payload, RoundId, RoundStep, ServerRole, ServerStatus, Term,
+};
 
 use super::{Body, Entry, Message, Proposal, SmallPaxos};
 
@@ -126,11 +129,12 @@ fn value(entry: &Entry) -> String {
 }
 
 /// Composes three servers, with clients that each stay with one of them.
-pub fn server() -> KVSServer<KeyValue, Servers<SmallPaxos>, Sticky> {
+pub fn server() -> Servers<SmallPaxos> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
     // Without backoff, two proposers can duel for ever.
-    let servers = Servers::<SmallPaxos>::new().surviving_with(|it| it.backoff.then_some(Survives::AnyMinority));
-    KVSServer::new(servers.claiming(linearizable), Sticky)
+    Servers::<SmallPaxos>::new(3)
+        .surviving_with(|it| it.backoff.then_some(Survives::AnyMinority))
+        .claiming(linearizable)
 }
 
 /// Returns the store `small-paxos`.

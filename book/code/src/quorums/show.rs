@@ -2,7 +2,9 @@
 
 use std::fmt;
 
+use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Color, Field, Label, MessageKind, ServerStatus};
 
 use super::{Message, SmallQuorums, Stamped};
 
@@ -67,10 +69,12 @@ pub(super) fn message(message: &Message) -> Label<'_> {
 }
 
 /// Composes three servers, with clients that send each request to the next one.
-pub fn server() -> KVSServer<KeyValue, Servers<SmallQuorums>, RoundRobin> {
+pub fn server() -> Servers<SmallQuorums> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
-    let servers = Servers::<SmallQuorums>::new().surviving_with(|it| Some(Survives::AllBut(it.r.max(it.w))));
-    KVSServer::new(servers.claiming(linearizable), RoundRobin)
+    Servers::<SmallQuorums>::new(3)
+        .routing(RoundRobin)
+        .surviving_with(|it| Some(Survives::AllBut(it.r.max(it.w))))
+        .claiming(linearizable)
 }
 
 /// Returns the store `small-quorums`.

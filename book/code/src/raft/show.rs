@@ -1,7 +1,8 @@
 //! Describes the small Raft to pictures, reports and the search.
 
-use kvs_zoo::Figure;
+use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Color, Field, Figure, Label, LogEntry, MessageKind, Routine, ServerRole, ServerStatus};
 
 use super::{Append, ELECTION_TIMEOUT_MS, Message, Role, SmallRaft, Timer};
 
@@ -68,9 +69,9 @@ pub(super) fn timer(timer: &Timer) -> Label<'_> {
 }
 
 /// Composes three servers, with clients that look for the leader.
-pub fn server() -> KVSServer<KeyValue, Servers<SmallRaft>, Leader> {
+pub fn server() -> Servers<SmallRaft> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
-    KVSServer::new(Servers::new().claiming(linearizable).surviving(Survives::AnyMinority), Leader)
+    Servers::new(3).routing(Leader).claiming(linearizable).surviving(Survives::AnyMinority)
 }
 
 /// Returns the store `small-raft`.

@@ -2,7 +2,9 @@
 
 use std::fmt;
 
+use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Color, Field, Label, MessageKind, ServerStatus};
 
 use super::{ByRing, Message, Shard, SmallShards, Timer};
 
@@ -77,13 +79,15 @@ pub(super) fn timer(timer: &Timer) -> Label<'_> {
 }
 
 /// Composes three servers, with clients that retry.
-pub fn server() -> KVSServer<KeyValue, Servers<SmallShards>, ByRing> {
-    let servers = Servers::new()
-        .with_invariant(SmallShards::invariant)
+pub fn server() -> Servers<SmallShards> {
+    Servers::new(3)
+        .routing(ByRing)
+        .invariant("one owner", SmallShards::invariant)
         .claiming(Claim::new(Guarantee::Linearizability, &[Fault::Wipe]))
         .claiming(Claim::new(Guarantee::Durability, &[Fault::Wipe]))
-        .surviving(Survives::TransientFaults);
-    KVSServer::new(servers, ByRing).option("retries", 3).option("retry-after", "500ms")
+        .surviving(Survives::TransientFaults)
+        .retries(3)
+        .retry_after(Duration::from_millis(500))
 }
 
 /// Returns the store `small-shards`.

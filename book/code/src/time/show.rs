@@ -2,7 +2,10 @@
 
 use std::fmt;
 
+use kvs_zoo::catalog::{Store, StoreInfo};
+use kvs_zoo::lattice::ReplicaId;
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Color, Field, Label, MessageKind, Routine, ServerStatus, ServerValues};
 
 use super::{Leaderless, Message, Write};
 
@@ -121,13 +124,13 @@ impl fmt::Debug for Leaderless {
 }
 
 /// Composes three replicas, with clients that each stay with one of them.
-pub fn server() -> KVSServer<KeyValue, Servers<Leaderless>, Sticky> {
+pub fn server() -> Servers<Leaderless> {
     let while_they_stay = |guarantee| Claim::new(guarantee, &[Fault::Roaming, Fault::Wipe]);
-    let servers = Servers::new()
-        .with_invariant(check)
+    Servers::new(3)
+        .invariant("causal order", check)
         .surviving(Survives::AllBut(1))
-        .claiming(while_they_stay(Guarantee::ReadYourWrites));
-    KVSServer::new(servers.claiming(while_they_stay(Guarantee::MonotonicReads)), Sticky)
+        .claiming(while_they_stay(Guarantee::ReadYourWrites))
+        .claiming(while_they_stay(Guarantee::MonotonicReads))
 }
 
 /// Returns the store `leaderless`.

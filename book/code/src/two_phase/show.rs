@@ -1,6 +1,8 @@
 //! Describes two-phase commit to pictures, reports and the search.
 
+use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Color, Field, Label, LogEntry, MessageKind, ServerRole, ServerStatus};
 
 use super::{COORDINATOR, Message, Outcome, Saved, Timer, TwoPhase};
 
@@ -66,10 +68,12 @@ pub(super) fn timer(timer: &Timer) -> Label<'_> {
 }
 
 /// Composes a coordinator and two participants.
-pub fn server() -> KVSServer<KeyValue, Servers<TwoPhase>, Sticky> {
+pub fn server() -> Servers<TwoPhase> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
-    let servers = Servers::new().with_invariant(TwoPhase::invariant).claiming(linearizable);
-    KVSServer::new(servers.surviving(Survives::TransientFaults), Sticky)
+    Servers::new(3)
+        .invariant("atomic commit", TwoPhase::invariant)
+        .claiming(linearizable)
+        .surviving(Survives::TransientFaults)
 }
 
 /// Returns the store `two-phase`.

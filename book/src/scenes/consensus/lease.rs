@@ -3,6 +3,8 @@
 //! The roles are fixed, and one lease covers all keys. The speeds of the clocks may differ by a tenth.
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Field, Label, ServerStatus, ServerValues};
+use kvs_zoo::time::Time;
 
 const LEADER: NodeId = NodeId(0);
 const CACHE: NodeId = NodeId(1);
@@ -144,8 +146,7 @@ impl Process for Server {
     }
 }
 
-pub fn server() -> KVSServer<KeyValue, Servers<Server>, RoundRobin> {
+pub fn server() -> Servers<Server> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
-    let servers = Servers::new().claiming(linearizable).surviving(Survives::TransientFaults).with_early_timers();
-    KVSServer::new(servers, RoundRobin).replicas(2)
+    Servers::new(2).routing(RoundRobin).claiming(linearizable).surviving(Survives::TransientFaults).with_early_timers()
 }

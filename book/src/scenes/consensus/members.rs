@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Field, Label, ServerRole, ServerStatus};
 
 const OLD: [NodeId; 3] = [NodeId(0), NodeId(1), NodeId(2)];
 const NEW: [NodeId; 3] = [NodeId(0), NodeId(1), NodeId(3)];
@@ -222,7 +223,11 @@ fn check_progress(servers: &[&Server]) -> Result<(), String> {
     Err("no leader finishes the change".into())
 }
 
-pub fn server() -> KVSServer<KeyValue, Servers<Server>, Leader> {
-    let servers = Servers::new().without_clients().with_early_timers();
-    KVSServer::new(servers.surviving(Survives::AnyMinority).eventually(check_progress), Leader).replicas(4)
+pub fn server() -> Servers<Server> {
+    Servers::new(4)
+        .routing(Leader)
+        .without_clients()
+        .with_early_timers()
+        .surviving(Survives::AnyMinority)
+        .eventually(check_progress)
 }

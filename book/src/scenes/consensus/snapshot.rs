@@ -4,6 +4,7 @@
 //! follower never needs the leader's snapshot.
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Field, Label, ServerRole, ServerStatus, ServerValues};
 
 const LEADER: NodeId = NodeId(0);
 const FOLLOWER: NodeId = NodeId(1);
@@ -186,8 +187,11 @@ fn check(servers: &[&Server]) -> Result<(), String> {
     Ok(())
 }
 
-pub fn server() -> KVSServer<KeyValue, Servers<Server>, Leader> {
+pub fn server() -> Servers<Server> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
-    let servers = Servers::new().claiming(linearizable).surviving(Survives::TransientFaults).with_invariant(check);
-    KVSServer::new(servers, Leader).replicas(2)
+    Servers::new(2)
+        .routing(Leader)
+        .claiming(linearizable)
+        .surviving(Survives::TransientFaults)
+        .invariant("short log", check)
 }

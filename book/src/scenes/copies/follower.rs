@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Label, LogEntry, ServerRole, ServerStatus};
 
 const LEADER: NodeId = NodeId(0);
 const FOLLOWER: NodeId = NodeId(1);
@@ -128,8 +129,11 @@ fn check(servers: &[&Server]) -> Result<(), String> {
     }
 }
 
-pub fn server() -> KVSServer<KeyValue, Servers<Server>, Leader> {
+pub fn server() -> Servers<Server> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
-    let servers = Servers::new().claiming(linearizable).surviving(Survives::TransientFaults).with_invariant(check);
-    KVSServer::new(servers, Leader).replicas(2)
+    Servers::new(2)
+        .routing(Leader)
+        .claiming(linearizable)
+        .surviving(Survives::TransientFaults)
+        .invariant("log prefix", check)
 }

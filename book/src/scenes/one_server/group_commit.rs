@@ -1,6 +1,7 @@
 //! One server that saves its data only ten times a second.
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Label, ServerValues};
 
 const TICK: Span = Span::from_ms(100);
 
@@ -64,7 +65,7 @@ impl Process for Server {
     }
 }
 
-pub fn server() -> KVSServer<KeyValue, Servers<Server>, Sticky> {
+pub fn server() -> Servers<Server> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
-    KVSServer::new(Servers::new().claiming(linearizable).surviving(Survives::TransientFaults), Sticky).replicas(1)
+    Servers::new(1).claiming(linearizable).surviving(Survives::TransientFaults)
 }

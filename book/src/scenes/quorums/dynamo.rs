@@ -13,6 +13,8 @@
 //! To break it, change the default of `r` to 1, and test it.
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Color, Field, Label, MessageKind, ServerStatus, ServerValues};
+use kvs_zoo::time::Time;
 
 /// How long a coordinator waits for a replica before it asks a stand-in.
 const SILENCE: Span = Span::from_ms(300);
@@ -328,10 +330,13 @@ fn preference_list(key: &Key, cx: &Context<'_, Dynamo>) -> (Vec<NodeId>, Vec<Nod
 /// Claims that confirmed writes are kept, and that clients read their own writes. The second takes R + W > N.
 ///
 /// Clients don't retry: a late copy of a write would get a new timestamp, and replace later writes.
-pub fn server() -> KVSServer<KeyValue, Servers<Dynamo>, Sticky> {
+pub fn server() -> Servers<Dynamo> {
     // A wrong clock, or two equal timestamps, can make an earlier write win.
     let durable = Claim::new(Guarantee::Durability, &[Fault::Wipe, Fault::DamagedDisk, Fault::Skew, Fault::Tie]);
     let own_writes = Claim::new(Guarantee::ReadYourWrites, &[Fault::Wipe, Fault::Skew, Fault::Tie]);
-    let servers = Servers::new().claiming(durable).claiming(own_writes).surviving(Survives::TransientFaults);
-    KVSServer::new(servers.with_concurrent_requests(), Sticky)
+    Servers::new(3)
+        .claiming(durable)
+        .claiming(own_writes)
+        .surviving(Survives::TransientFaults)
+        .with_concurrent_requests()
 }

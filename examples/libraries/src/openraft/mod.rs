@@ -37,11 +37,13 @@ pub struct OpenRaft {
     storage: Storage,
 }
 
-pub fn store() -> KVSServer<KeyValue, Servers<Tokio<OpenRaft>>, Leader> {
+pub fn store() -> Servers<Tokio<OpenRaft>> {
     // While only two servers vote, the store needs both.
-    let servers = Servers::minimal().surviving(Survives::TransientFaults);
     // The library gives a call 50 ms.
-    KVSServer::new(servers, Leader).latency(Duration::from_millis(1), Duration::from_millis(15))
+    Servers::minimal(3)
+        .routing(Leader)
+        .surviving(Survives::TransientFaults)
+        .latency(Duration::from_millis(1), Duration::from_millis(15))
 }
 
 impl AsyncProcess for OpenRaft {

@@ -9,7 +9,7 @@ use kvs_process::disk::{Disk, StorageFault};
 use kvs_process::model::{
     HybridTimestamp, KVSOperation, Key, Request, RequestId, Response, Seen, StateMachine, Stored,
 };
-use kvs_process::process::{Context, NodeId};
+use kvs_process::process::{Context, NodeId, StoreContext};
 use serde::{Deserialize, Serialize};
 
 use super::DirectServer;

@@ -21,7 +21,7 @@ use kvs_process::model::{
     ClientId, Clocks, KVSOperation, KVSResponse, KVStoreError, Keyless, Replica, ReplicaId, Request, Response, Stored,
     VectorClock,
 };
-use kvs_process::process::{Context, Event, Inspect, Mark, NodeId, Process};
+use kvs_process::process::{Context, Event, Inspect, Mark, NodeId, Process, StoreContext, SyncContext};
 use kvs_process::status::{ServerStatus, ServerValues};
 use kvs_process::store::component::server::{
     CONFIRMED_EARLY, KEPT_APART, Pipeline, READ_SNAPSHOT, ReplicatedInto, ServerOptions, ServerRule,

@@ -21,7 +21,7 @@ use alloc::vec::Vec;
 use kvs_process::data::SortedMap;
 use kvs_process::message::sharding::{Inventory, Message, RESEND, Timer};
 use kvs_process::model::{CausalVersion, Dependencies, Key, Merge, Seen, Stored};
-use kvs_process::process::{Context, Mark, NodeId};
+use kvs_process::process::{Context, Mark, NodeId, StoreContext};
 use kvs_process::status::StorageRef;
 use kvs_process::store::component::server::ServerRule;
 use serde::Serialize;

@@ -11,7 +11,7 @@ use alloc::sync::Arc;
 use kvs_process::data::SortedMap;
 use kvs_process::message::{Label, Message, sharding};
 use kvs_process::model::{ClientId, KVSOperation, KVSResponse, KVStoreError, Request, RequestId};
-use kvs_process::process::{Context, Event, Inspect, NodeId, Process};
+use kvs_process::process::{Context, Event, Inspect, NodeId, Process, StoreContext};
 use kvs_process::status::{ServerStatus, ServerValues, ShardStatus};
 use serde::Serialize;
 

@@ -8,7 +8,7 @@ use alloc::sync::Arc;
 
 use kvs_process::message::{Message, sharding};
 use kvs_process::model::{ClientId, KVSOperation, KVSResponse, Request, RequestId, Response, Seen};
-use kvs_process::process::{Context, NodeId};
+use kvs_process::process::{Context, NodeId, StoreContext};
 use kvs_process::routing::view::{ShardName, View};
 use kvs_process::store::component::group::MoveRule;
 use serde::Serialize;

@@ -67,7 +67,7 @@ use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::disk::journal::Journal;
 use kvs_process::message::Label;
 use kvs_process::model::{KVSOperation, KVSResponse, Kept, Key, Request, Sender, Value};
-use kvs_process::process::{Context, Inspect, Mark, NodeId, Process};
+use kvs_process::process::{Context, Inspect, Mark, NodeId, Process, StoreContext};
 use kvs_process::status::{ServerStatus, ServerValues, StorageRef};
 pub use message::{Message, Register, RegisterList, Round, Tag, Timer};
 pub use options::{Options, Rule};

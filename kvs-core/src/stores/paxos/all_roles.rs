@@ -5,7 +5,7 @@ use alloc::sync::Arc;
 
 use kvs_process::message::Label;
 use kvs_process::model::Request;
-use kvs_process::process::{Event, Leaves, NodeId, Process, Protocol};
+use kvs_process::process::{Event, Leaves, NodeId, Process, Protocol, StoreContext};
 use kvs_process::replication::ReadMode;
 use kvs_process::status::{ServerRole, ServerStatus};
 use serde::Serialize;

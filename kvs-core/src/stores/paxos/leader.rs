@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
 use kvs_process::model::{Request, RequestId, Sender};
-use kvs_process::process::{Context, Mark, NodeId};
+use kvs_process::process::{Context, Mark, NodeId, StoreContext};
 use kvs_process::replication::{LogCommand, ReadMode, Votes};
 use kvs_process::status::{EntryState, LogEntry};
 use kvs_process::time::{Instant, Span};

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 use kvs_process::data::SortedMap;
 use kvs_process::message::{Label, Message as Common, sharding};
 use kvs_process::model::{Request, RequestId, Sender};
-use kvs_process::process::{Context, Inspect, NodeId, Process};
+use kvs_process::process::{Context, Inspect, NodeId, Process, StoreContext};
 use kvs_process::replication::ReadMode;
 use kvs_process::status::{ServerRole, ServerStatus};
 use serde::Serialize;

@@ -7,7 +7,7 @@ use kvs_process::disk::Disk;
 use kvs_process::disk::journal::Journal;
 use kvs_process::message::Label;
 use kvs_process::model::{Request, Sender};
-use kvs_process::process::{Event, Mark, NodeId, Protocol};
+use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::replication::{LogCommand, READ_ALONE, ReadMode};
 use kvs_process::status::{EntryState, LogEntry, ServerRole, ServerStatus};
 use serde::{Deserialize, Serialize};

@@ -3,7 +3,7 @@
 use alloc::sync::Arc;
 
 use kvs_process::model::Request;
-use kvs_process::process::NodeId;
+use kvs_process::process::{NodeId, StoreContext};
 
 use super::options::JOINED_WITHOUT_STATE;
 use super::{Cx, GAP, INSTALLED, Message, PrimaryBackup};

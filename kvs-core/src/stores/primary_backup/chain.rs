@@ -25,7 +25,7 @@
 use alloc::sync::Arc;
 
 use kvs_process::model::{KVSOperation, Request};
-use kvs_process::process::{Mark, NodeId};
+use kvs_process::process::{Mark, NodeId, StoreContext};
 use kvs_process::status::ServerRole;
 
 use super::{Cx, Message, PrimaryBackup, REPEATED};

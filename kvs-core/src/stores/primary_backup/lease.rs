@@ -7,7 +7,7 @@
 
 use alloc::sync::Arc;
 
-use kvs_process::process::Mark;
+use kvs_process::process::{Mark, StoreContext};
 use kvs_process::time::Instant;
 
 use super::{Cx, Form, PrimaryBackup, PrimaryView, Reads};

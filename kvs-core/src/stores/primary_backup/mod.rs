@@ -51,7 +51,7 @@ use kvs_process::data::SortedMap;
 use kvs_process::disk::journal::Journal;
 use kvs_process::message::Label;
 use kvs_process::model::{KVStoreError, Request, Response};
-use kvs_process::process::{Event, Mark, NodeId, Protocol};
+use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::replication::LogCommand;
 use kvs_process::routing::view::View;
 use kvs_process::status::{EntryState, LogEntry, ServerRole, ServerStatus, StatusSnapshot, Term};

@@ -3,7 +3,7 @@
 use alloc::sync::Arc;
 
 use kvs_process::model::{Request, RequestId};
-use kvs_process::process::NodeId;
+use kvs_process::process::{NodeId, StoreContext};
 
 use super::options::{PING_INTERVAL, READ_FROM_MEMORY};
 use super::{

@@ -3,7 +3,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::process::NodeId;
+use kvs_process::process::{NodeId, StoreContext};
 use kvs_process::routing::view::View;
 
 use super::options::PING_INTERVAL;

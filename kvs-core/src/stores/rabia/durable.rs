@@ -3,6 +3,7 @@
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
+use kvs_process::process::StoreContext;
 use kvs_process::replication::majority;
 use serde::{Deserialize, Serialize};
 

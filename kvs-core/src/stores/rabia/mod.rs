@@ -40,7 +40,7 @@ use kvs_process::disk::journal::Journal;
 use kvs_process::message::Label;
 use kvs_process::model::{KVSOperation, Request, RequestId};
 use kvs_process::options::{LIMITS, Limits, Needs, ORDER, RuleSet, SAFETY, choices, options, rules};
-use kvs_process::process::{Event, Mark, NodeId, Protocol};
+use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::replication::{LogCommand, READ_ALONE, READS, ReadMode};
 use kvs_process::status::{Activity, EntryState, LogEntry, ServerRole, ServerStatus};
 use kvs_process::time::Span;

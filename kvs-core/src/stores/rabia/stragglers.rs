@@ -3,7 +3,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::process::NodeId;
+use kvs_process::process::{NodeId, StoreContext};
 
 use super::{CAUGHT_UP, Cx, LogCommand, Message, Missed, Rabia, Rule, STRAGGLER_TOLD, Timer};
 

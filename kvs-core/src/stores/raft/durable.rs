@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 
 use kvs_process::disk::journal::Journal;
 use kvs_process::disk::{Disk, StorageFault};
-use kvs_process::process::NodeId;
+use kvs_process::process::{NodeId, StoreContext};
 use serde::{Deserialize, Serialize};
 
 use super::log::{Entry, Log, Position};

@@ -2,7 +2,7 @@
 
 use alloc::boxed::Box;
 
-use kvs_process::process::NodeId;
+use kvs_process::process::{NodeId, StoreContext};
 use kvs_process::replication::{LogCommand, ReadMode, Votes};
 use kvs_process::time::{Instant, Span};
 

@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::process::NodeId;
+use kvs_process::process::{NodeId, StoreContext};
 use kvs_process::replication::{LogCommand, Members};
 use kvs_process::routing::view::View;
 

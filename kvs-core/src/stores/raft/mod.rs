@@ -193,7 +193,7 @@ use alloc::vec::Vec;
 
 use kvs_process::message::Label;
 use kvs_process::model::Request;
-use kvs_process::process::{Event, Mark, NodeId, Protocol};
+use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::replication::{Members, Votes};
 use kvs_process::routing::view::View;
 use kvs_process::status::{EntryState, Field, LogEntry, ServerRole, ServerStatus, Term};

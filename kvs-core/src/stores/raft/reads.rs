@@ -3,6 +3,7 @@
 use alloc::sync::Arc;
 
 use kvs_process::model::Request;
+use kvs_process::process::StoreContext;
 use kvs_process::replication::{LogCommand, READ_ALONE, ReadMode};
 use kvs_process::time::Instant;
 use serde::Serialize;

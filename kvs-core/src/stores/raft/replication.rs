@@ -5,7 +5,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
-use kvs_process::process::NodeId;
+use kvs_process::process::{NodeId, StoreContext};
 use kvs_process::replication::{LogCommand, Members, Votes};
 use kvs_process::time::{Instant, Span};
 use serde::Serialize;

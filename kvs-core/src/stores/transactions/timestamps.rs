@@ -3,7 +3,7 @@
 use kvs_process::disk::journal::Journal;
 use kvs_process::model::transaction::{Answer, Timestamp, TransactionOp};
 use kvs_process::model::{KVSOperation, KVSResponse, Request};
-use kvs_process::process::{Context, Inspect, Mark, NodeId, Process};
+use kvs_process::process::{Context, Inspect, Mark, NodeId, Process, StoreContext};
 use kvs_process::status::{Activity, ServerRole, ServerStatus};
 use serde::Serialize;
 

@@ -25,7 +25,7 @@ use kvs_process::model::{
     KVSOperation, KVSResponse, KVStoreError, Key, Outcome, Request, Response, Version, Versioned,
 };
 use kvs_process::options::{CLIENTS, SAFETY, choices, options};
-use kvs_process::process::{Context, Mark, NodeId};
+use kvs_process::process::{Context, Mark, NodeId, StoreContext};
 use kvs_process::random::Probability;
 use serde::Serialize;
 

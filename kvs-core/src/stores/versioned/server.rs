@@ -6,7 +6,7 @@ use alloc::sync::Arc;
 use kvs_process::data::{Part, SortedMap};
 use kvs_process::message::{Label, Message};
 use kvs_process::model::{KVSOperation, KVSResponse, KVStoreError, Request, Response, Seen, Sender};
-use kvs_process::process::{Context, Inspect, Mark, NodeId, Process};
+use kvs_process::process::{Context, Inspect, Mark, NodeId, Process, StoreContext, SyncContext};
 use kvs_process::status::{ServerValues, StorageRef};
 use kvs_process::time::Span;
 use serde::Serialize;

@@ -82,8 +82,7 @@ impl Description {
         let server = server.ok_or_else(|| {
             Position::START.error(
                 "a store needs a function `server` that says what it guarantees, such as `pub fn server() -> \
-                 KVSServer<KeyValue, Servers<Server>, Sticky> { KVSServer::new(Servers::new().claiming(\
-                 Claim::new(Guarantee::Linearizability, &[Fault::Wipe])), Sticky) }`",
+                 Servers<Server> { Servers::new(3).claiming(Claim::new(Guarantee::Linearizability, &[Fault::Wipe])) }`",
             )
         })?;
         checker.entry("entry_derives")?;

@@ -1,4 +1,4 @@
-//! The store that the file's function `server` composes. It acts as [`Servers`](kvs_process::store::Servers) does.
+//! The store that the file's function `server` composes. It acts as a compiled `Servers` does.
 
 use alloc::string::{String, ToString};
 use alloc::sync::Arc;
@@ -15,13 +15,14 @@ use kvs_process::store::invariant::{
 };
 use kvs_process::store::{
     AnyProtocol, Claim, ClusterConfig, Fault, Guarantee, OptionError, Part, Store, StoreInfo, StoreProtocol, Survives,
-    Testability,
+    Testability, broken_invariant,
 };
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 
-use super::{Description, Entry, TEXT_MAX};
+use super::{Description, Entry, TEXT_MAX, intern};
 use crate::error::{self, Trapping};
-use crate::store::process::{Interpreted, Setup};
+use crate::store::process::{ERROR, Interpreted, Setup};
 use crate::store::program::Program;
 use crate::value::Fuel;
 use crate::view::shortened;
@@ -31,6 +32,7 @@ struct Composition {
     claims: Vec<(Guarantee, Vec<Fault>)>,
     stated: Stated,
     router: String,
+    replicas: u32,
     options: Vec<(String, String)>,
 }
 
@@ -52,7 +54,7 @@ pub(in crate::store) fn compose(
     info: StoreInfo,
 ) -> error::Result<ClusterConfig> {
     let (code, at) = (&program.code, file.composition.at);
-    let Composition { claims, stated, router, options } =
+    let Composition { claims, stated, router, replicas, mut options } =
         file.composition.get(&code.program, Vec::new(), &mut Fuel::full()).map_err(|trap| *trap.error)?;
     let protocol = Protocol {
         program: program.clone(),
@@ -66,6 +68,7 @@ pub(in crate::store) fn compose(
         "round-robin" => RoutingOptions::RoundRobin,
         _ => RoutingOptions::Sticky,
     };
+    ClusterConfig::add_replicas_option(&mut options, replicas);
     let store = Store::new(info, ClusterConfig::without_retries(AnyProtocol::new(protocol)).routed(routing));
     let mut store = store.with_options(&options).map_err(|why| at.error(why))?;
     store.custom.fixed_options = options.into_iter().map(|(name, _)| name).collect();
@@ -107,14 +110,18 @@ impl StoreProtocol for Protocol {
     }
 
     fn eventually(&self, servers: &[NodeId], cluster: &dyn ClusterView) -> Option<Result<(), String>> {
-        self.stated.has_conditions.then(|| check(|file| &file.eventually, servers.iter().copied(), cluster))
+        let check = || match complaint::<String>(|file| &file.eventually, servers.iter().copied(), cluster)? {
+            Some(why) => Err(shortened(&why, TEXT_MAX)),
+            None => Ok(()),
+        };
+        self.stated.has_conditions.then(check)
     }
 
     fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
         for servers in config.groups() {
             list.add_for(servers.clone(), ConsensusInvariants::default());
             if self.stated.has_invariant {
-                list.add_for(servers.clone(), OwnInvariant(servers));
+                list.add_for(servers.clone(), OwnInvariants(servers));
             }
         }
     }
@@ -174,29 +181,30 @@ impl fmt::Debug for Protocol {
     }
 }
 
-/// Calls a check with the states of those servers that run. It is that of their own text, which has their types.
-fn check(
+/// Calls a check with the states of those servers that run, and returns what it complains of. The check is that of their
+/// own text, which has their types. Fails if the check itself stops.
+fn complaint<T: DeserializeOwned>(
     entry: fn(&Description) -> &Entry,
     servers: impl Iterator<Item = NodeId>,
     cluster: &dyn ClusterView,
-) -> Result<(), String> {
+) -> Result<Option<T>, String> {
     let running: Vec<_> = servers.filter_map(|node| cluster.node(node).get::<Interpreted>()?.own_view()).collect();
-    let Some(first) = running.first() else { return Ok(()) };
+    let Some(first) = running.first() else { return Ok(None) };
     let states = running.iter().map(|server| server.state.clone()).collect::<Vec<_>>().into();
-    match entry(&first.file).get::<Option<String>>(&first.code.program, vec![states], &mut Fuel::full()) {
-        Ok(None) => Ok(()),
-        Ok(Some(why)) => Err(shortened(&why, TEXT_MAX)),
-        Err(trap) => Err(format!("its check stops in {}", trap.error)),
-    }
+    let result = entry(&first.file).get(&first.code.program, vec![states], &mut Fuel::full());
+    result.map_err(|trap| format!("its check stops in {}", trap.error))
 }
 
-/// The function of `with_invariant`, for these servers.
+/// The invariants that the file's function `server` states, for these servers.
 #[derive(Clone)]
-struct OwnInvariant(Range<u32>);
+struct OwnInvariants(Range<u32>);
 
-impl Invariant for OwnInvariant {
+impl Invariant for OwnInvariants {
     fn after_step(&mut self, cluster: &dyn ClusterView, _: &Facts) -> Checked {
-        let result = check(|file| &file.invariant, self.0.clone().map(NodeId), cluster);
-        result.or_else(|why| violated("process", format!("the invariant is broken: {why}")))
+        match complaint::<(String, String)>(|file| &file.invariant, self.0.clone().map(NodeId), cluster) {
+            Ok(None) => Ok(()),
+            Ok(Some((name, why))) => broken_invariant(intern(&name).unwrap_or(ERROR), &shortened(&why, TEXT_MAX)),
+            Err(why) => violated(ERROR, format!("an invariant can't be checked: {why}")),
+        }
     }
 }

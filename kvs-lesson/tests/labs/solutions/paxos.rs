@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use kvs_zoo::Ballot;
+use kvs_zoo::disk::SyncContext;
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Ballot, LogEntry, ServerRole, ServerStatus};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Change {
@@ -244,7 +245,7 @@ fn send(to: NodeId, message: Message, cx: &mut Cx<'_>) {
 }
 
 /// The store that the lab asks for. The judge chooses the number of servers, the clients and the network itself.
-pub fn server() -> KVSServer<KeyValue, Servers<Server>, Sticky> {
+pub fn server() -> Servers<Server> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
-    KVSServer::new(Servers::new().claiming(linearizable).surviving(Survives::AnyMinority), Sticky)
+    Servers::new(3).claiming(linearizable).surviving(Survives::AnyMinority)
 }

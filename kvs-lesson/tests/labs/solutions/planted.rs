@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{LogEntry, ServerRole, ServerStatus};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Change {
@@ -437,7 +438,7 @@ options! {
 }
 
 /// The store that the lab asks for. The judge chooses the number of servers, the clients and the network itself.
-pub fn server() -> KVSServer<KeyValue, Servers<Server>, Leader> {
+pub fn server() -> Servers<Server> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
-    KVSServer::new(Servers::new().claiming(linearizable).surviving(Survives::AnyMinority), Leader)
+    Servers::new(3).routing(Leader).claiming(linearizable).surviving(Survives::AnyMinority)
 }

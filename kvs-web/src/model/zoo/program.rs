@@ -25,7 +25,7 @@ impl StoreType<'_> {
         let values = values.menu().type_name;
         let router = self.name(Slot::Router);
         format!(
-            r#"use kvs_zoo::prelude::*;
+            r#"use kvs_zoo::{{backend::*, lattice::*, prelude::*, routing::*, values::*}};
 
 pub fn store() -> KVSServer<{values}, {storage}, {router}> {{
     KVSServer::new({backend}, {router}){options}

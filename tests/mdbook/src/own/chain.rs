@@ -1,6 +1,7 @@
 //! A chain of two servers. The head takes the writes, and the tail confirms them and answers the reads.
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::ServerValues;
 
 const HEAD: NodeId = NodeId(0);
 const TAIL: NodeId = NodeId(1);
@@ -61,7 +62,6 @@ impl Server {
 }
 
 /// Returns the store, which is linearizable unless a disk is wiped.
-pub fn server() -> KVSServer<KeyValue, Servers<Server>, Leader> {
-    let servers = Servers::new().claiming(Claim::new(Guarantee::Linearizability, &[Fault::Wipe]));
-    KVSServer::new(servers, Leader).replicas(2)
+pub fn server() -> Servers<Server> {
+    Servers::new(2).routing(Leader).claiming(Claim::new(Guarantee::Linearizability, &[Fault::Wipe]))
 }

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use kvs_process::message::Notice;
 use kvs_process::model::{ChangePosition, Key, Queued, SubscriptionId};
-use kvs_process::process::{Context, NodeId, Protocol};
+use kvs_process::process::{Context, NodeId, Protocol, StoreContext};
 use serde::Serialize;
 
 use super::{Message, NoticeNumber};

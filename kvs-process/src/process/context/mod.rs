@@ -1,3 +1,8 @@
+//! The only way for a step to reach the world.
+
+mod store;
+mod sync;
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::any::Any;
@@ -5,10 +10,12 @@ use core::any::Any;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+pub use self::store::StoreContext;
+pub use self::sync::SyncContext;
 use super::saved::Saved;
 use super::{Effect, Host, Leaves, Mark, NodeId, PeerMessage, Process, Protocol, SourceLine, Timer};
 use crate::data::{decode, fail, to_bytes};
-use crate::disk::{Disk, StorageFault};
+use crate::disk::Disk;
 use crate::message::{Codec, Message};
 use crate::model::{KVSResponse, KVStoreError, KeyValue, RequestId, StateMachine, to_answer};
 use crate::options::{OptionSpec, SafetyRule};
@@ -94,17 +101,6 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
         self.send_common_for(SourceLine::caller(), to, (self.erase_message)(message, self.codec));
     }
 
-    /// Sends one of the messages that all stores have in common, to any node.
-    #[track_caller]
-    pub fn send_common(&mut self, to: NodeId, message: impl Into<Message>) {
-        self.send_common_for(SourceLine::caller(), to, message.into());
-    }
-
-    /// Sends a common message that another line has asked for.
-    pub fn send_common_for(&mut self, line: SourceLine, to: NodeId, message: Message) {
-        self.request(Effect::Send { to, message, leaves: self.leaves, line });
-    }
-
     /// Starts a timer that fires once, `after` a [`Span`] or a `Duration` on the monotonic clock. Restarts it if an
     /// equal one is running.
     pub fn set_timer(&mut self, timer: P::Timer, after: impl Into<Span>) {
@@ -114,12 +110,6 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
     /// Stops a timer, if it is running.
     pub fn cancel_timer(&mut self, timer: P::Timer) {
         self.request(Effect::CancelTimer((self.erase_timer)(timer)));
-    }
-
-    /// Syncs the disk, and fires a timer when everything written by the end of this step is durable. It is for code
-    /// that must know that moment; to delay a message, use [`durably`](Self::durably). The sync can't be canceled.
-    pub fn sync_then(&mut self, timer: P::Timer) {
-        self.request(Effect::Sync((self.erase_timer)(timer)));
     }
 
     /// Returns this node's disk, for files and [journals](crate::disk::journal). Writes reach the page cache at
@@ -150,7 +140,7 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
     }
 
     /// Returns what was [saved](Self::save) last, which must have the type `T`. None if the disk is empty. If the disk
-    /// is damaged, the server [refuses to start](Self::refuse_to_start).
+    /// is damaged, the server refuses to start.
     #[track_caller]
     pub fn load<T: DeserializeOwned>(&mut self) -> Option<T> {
         self.open_saved();
@@ -170,18 +160,6 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
         self.leaving(Leaves::WhenWritten)
     }
 
-    /// Like [`durably`](Self::durably) if `waits`; otherwise the context is unchanged.
-    pub fn durably_if(&mut self, waits: bool) -> Context<'_, P, M> {
-        self.leaving(if waits { Leaves::WhenWritten } else { self.leaves })
-    }
-
-    /// Returns a context whose messages wait only for writes that have been [synced](Disk::sync) so far. They do not
-    /// wait for a write that the node forgot to sync, so a crash can lose that write after the message was sent.
-    pub fn when_synced(&mut self) -> Context<'_, P, M> {
-        self.saved.write_shared(self.host.disk);
-        self.leaving(Leaves::WhenSynced(self.host.disk.asked()))
-    }
-
     fn leaving(&mut self, leaves: Leaves) -> Context<'_, P, M> {
         Context { leaves, ..self.with_types(self.erase_message, self.erase_timer) }
     }
@@ -196,22 +174,6 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
         Context { host, servers, options, rules_off, saved: self.saved, leaves, codec, erase_message, erase_timer }
     }
 
-    /// Returns `has_changed`. If it is true, the page shows the caller's line as the one at which this step has changed
-    /// the node's data.
-    #[track_caller]
-    pub fn changed(&mut self, has_changed: bool) -> bool {
-        if has_changed {
-            self.request(Effect::Changed(SourceLine::caller()));
-        }
-        has_changed
-    }
-
-    /// Adds an entry to the event log. `subject` is a number such as a slot or a term; 0 if there is none.
-    #[track_caller]
-    pub fn mark(&mut self, mark: Mark, subject: u64) {
-        self.request(Effect::Mark { mark, subject, line: SourceLine::caller() });
-    }
-
     /// Applies a safety rule of [`rules!`](crate::options!). Returns `applies` if the rule is on.
     ///
     /// Returns false if the rule is switched off. If it `applies`, the step then leaves the rule's mark, once, so that
@@ -222,68 +184,12 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
         applies && self.apply_rule(&R::OPTIONS[rule.index()])
     }
 
-    /// Like [`rule`](Self::rule) for one that applies, if only its switch is known.
-    #[doc(hidden)]
-    #[track_caller]
-    pub fn apply_rule(&mut self, switch: &OptionSpec) -> bool {
-        is_on_or_mark(switch, self.rules_off, self.host.effects)
-    }
-
-    /// Returns the number of effects that this step has requested so far.
-    #[doc(hidden)]
-    pub fn effect_count(&self) -> usize {
-        self.host.effects.len()
-    }
-
-    /// Names the line that has requested the effects from index `first` on. An interpreter needs this.
-    #[doc(hidden)]
-    pub fn attribute_effects(&mut self, first: usize, source: SourceLine) {
-        for effect in self.host.effects.iter_mut().skip(first) {
-            if let Effect::Send { line, .. } | Effect::Mark { line, .. } | Effect::Changed(line) = effect {
-                *line = source;
-            }
-        }
-    }
-
-    /// Refuses to start, because of this fault. The node is down after this step, and its disk unchanged if the step
-    /// has not written to it.
-    #[track_caller]
-    pub fn refuse_to_start(&mut self, fault: StorageFault) {
-        self.mark(DAMAGED, 0);
-        self.request(Effect::Halt(fault));
-    }
-
     /// Returns a context that collects effects instead, so that the node can change them and then
     /// [request](Self::request) them.
     pub(crate) fn collecting<'b>(&'b mut self, effects: &'b mut Vec<Effect>) -> Context<'b, P, M> {
         let mut cx = self.leaving(self.leaves);
         cx.host.effects = effects;
         cx
-    }
-
-    /// Returns the context of another role of the same protocol, which this node plays too.
-    pub fn role<Q: Protocol<Message = P::Message, Timer = P::Timer>>(&mut self) -> Context<'_, Q> {
-        self.with_types(self.erase_message, self.erase_timer)
-    }
-
-    /// Takes back the first message that this step has sent to its own node and that `is_wanted`, so that the node can
-    /// handle it in the same step.
-    pub fn take_back(&mut self, is_wanted: fn(&P::Message, Leaves) -> bool) -> Option<P::Message>
-    where
-        P::Message: Clone + 'static,
-    {
-        for (index, effect) in self.host.effects.iter().enumerate() {
-            if let Effect::Send { to, message: Message::Peer(message), leaves, .. } = effect
-                && *to == self.host.me
-                && let Some(message) = message.get()
-                && is_wanted(message, *leaves)
-            {
-                let message = message.clone();
-                self.host.effects.remove(index);
-                return Some(message);
-            }
-        }
-        None
     }
 
     pub(crate) fn request(&mut self, effect: Effect) {

@@ -1,0 +1,32 @@
+use super::Context;
+use crate::process::{Effect, Leaves, Protocol};
+
+/// Other ways to wait for the disk than [`Context::durably`], for code that syncs its files by itself, or that must know
+/// when they are durable.
+pub trait SyncContext<P: Protocol<M>, M> {
+    /// Like [`durably`](Context::durably) if `waits`; otherwise the context is unchanged.
+    fn durably_if(&mut self, waits: bool) -> Context<'_, P, M>;
+
+    /// Returns a context whose messages wait only for writes that have been [synced](Disk::sync) so far. They do not
+    /// wait for a write that the node forgot to sync, so a crash can lose that write after the message was sent.
+    fn when_synced(&mut self) -> Context<'_, P, M>;
+
+    /// Syncs the disk, and fires a timer when everything written by the end of this step is durable. It is for code
+    /// that must know that moment; to delay a message, use [`durably`](Context::durably). The sync can't be canceled.
+    fn sync_then(&mut self, timer: P::Timer);
+}
+
+impl<P: Protocol<M>, M> SyncContext<P, M> for Context<'_, P, M> {
+    fn durably_if(&mut self, waits: bool) -> Context<'_, P, M> {
+        self.leaving(if waits { Leaves::WhenWritten } else { self.leaves })
+    }
+
+    fn when_synced(&mut self) -> Context<'_, P, M> {
+        self.saved.write_shared(self.host.disk);
+        self.leaving(Leaves::WhenSynced(self.host.disk.asked()))
+    }
+
+    fn sync_then(&mut self, timer: P::Timer) {
+        self.request(Effect::Sync((self.erase_timer)(timer)));
+    }
+}

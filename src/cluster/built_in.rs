@@ -1,0 +1,244 @@
+//! What a [`Cluster`] and its clients can do with the values of the built-in stores.
+
+use std::time::Duration;
+
+use kvs_process::data::Encoded;
+use kvs_process::message::Watch;
+use kvs_process::model::{
+    BatchOperation, BatchResult, Change, CustomOp, KVSOperation as Op, KVSResponse as Answer, Key, Value,
+};
+use kvs_sim::Input;
+
+use super::client::{Client, strings};
+use crate::data::decode;
+use crate::smr::{Metrics, Notice};
+use crate::time::Span;
+use crate::values::{Causal, KVStoreSMR, LastWriteWins, Siblings, Version, Versioned};
+use crate::{Cluster, Crdt, Error, NodeId};
+
+impl Cluster<KVStoreSMR> {
+    /// Returns a replica's state as it would send it to another one. Equal states have equal bytes.
+    /// [`KVStoreSMR::deserialize_state`] restores it.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if there is no such server, if it is down or no replica, or if its state has more
+    /// than 64 MiB.
+    pub fn snapshot(&self, server: NodeId) -> Result<Vec<u8>, Error> {
+        self.store(server)?.serialize_state().map_err(Error::invalid)
+    }
+
+    /// Returns what a replica has counted since it started.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if there is no such server, or if it is down or no replica.
+    pub fn metrics(&self, server: NodeId) -> Result<Metrics, Error> {
+        Ok(self.store(server)?.metrics())
+    }
+
+    fn store(&self, server: NodeId) -> Result<&KVStoreSMR, Error> {
+        let store = self.running(server)?.as_server().and_then(|server| server.storage().machine());
+        store.ok_or_else(|| Error::Invalid(format!("{} is no replica", self.name(server))))
+    }
+
+    fn first_server(&self) -> NodeId {
+        self.runner.config().asked_ids().next().unwrap_or(NodeId(0))
+    }
+
+    /// Returns the notifications that a client has got since the last call.
+    fn take_notices(&mut self, client: NodeId) -> Vec<Notice> {
+        self.notices.0.extract_if(.., |(node, _)| *node == client).map(|(_, notice)| notice).collect()
+    }
+}
+
+/// The requests for your own [`Crdt`]. The built-in registers refuse them: they have `put`, `get` and `delete`.
+impl<V: Crdt> Client<'_, V> {
+    /// Has a replica apply an update to the value of a key.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Unknown`] if no reply comes: the write may still take effect. See also the errors of [any
+    /// request](Client#errors).
+    pub fn update(&mut self, key: &str, update: V::Update) -> Result<(), Error> {
+        self.write(Change::<V, _>::Update(update).to_op(Key::new(key)?))
+    }
+
+    /// Has a replica merge a value into that of a key.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Unknown`] if no reply comes: the write may still take effect. See also the errors of [any
+    /// request](Client#errors).
+    pub fn merge(&mut self, key: &str, value: V) -> Result<(), Error> {
+        self.write(Change::<V, V::Update>::Merge(value).to_op(Key::new(key)?))
+    }
+
+    /// Returns a replica's value of a key; None if it has none.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Unavailable`] if no reply comes. See also the errors of [any request](Client#errors).
+    pub fn value(&mut self, key: &str) -> Result<Option<V>, Error> {
+        let data = Encoded { bytes: [].into(), text: "read".into() };
+        self.send(Op::Custom(CustomOp { key: Key::new(key)?, is_write: false, data }.into()), |answer| match answer {
+            Answer::Custom(value) => Some(Some(decode(&value.bytes))),
+            answer => answer.values().map(|_| None),
+        })
+    }
+}
+
+strings!(LastWriteWins, Causal, KVStoreSMR);
+
+impl Client<'_, Siblings> {
+    /// Stores a value under a key. It replaces the siblings that this client has read or written.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Unknown`] if no reply comes: the write may still take effect. See also the errors of [any
+    /// request](Client#errors).
+    pub fn put(&mut self, key: &str, value: &str) -> Result<(), Error> {
+        self.write(Op::Put(Key::new(key)?, Value::new(value)?))
+    }
+
+    /// Returns all concurrent values of a key, in alphabetical order.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Unavailable`] if no reply comes. See also the errors of [any request](Client#errors).
+    pub fn get(&mut self, key: &str) -> Result<Vec<String>, Error> {
+        self.read(key)
+    }
+
+    /// Deletes the siblings that this client has read or written.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Unknown`] if no reply comes: the write may still take effect. See also the errors of [any
+    /// request](Client#errors).
+    pub fn delete(&mut self, key: &str) -> Result<(), Error> {
+        self.write(Op::Delete(Key::new(key)?))
+    }
+}
+
+impl Client<'_, KVStoreSMR> {
+    /// Stores a value that expires after this time.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Refused`] if the key is empty, the value too large, or the store full. See also the errors of
+    /// [any request](Client#errors).
+    pub fn put_for(&mut self, key: &str, value: &str, ttl: Duration) -> Result<(), Error> {
+        self.write(Op::PutFor(Key::new(key)?, Value::new(value)?, Span::from(ttl)))
+    }
+
+    /// Returns whether a key has a value.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Unavailable`] if no reply comes. See also the errors of [any request](Client#errors).
+    pub fn exists(&mut self, key: &str) -> Result<bool, Error> {
+        self.send(Op::Exists(Key::new(key)?), |answer| match answer {
+            Answer::Exists(exists) => Some(*exists),
+            _ => None,
+        })
+    }
+
+    /// Returns all keys, in order.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Unavailable`] if no reply comes. See also the errors of [any request](Client#errors).
+    pub fn list_keys(&mut self) -> Result<Vec<String>, Error> {
+        self.send(Op::ListKeys, |answer| match answer {
+            Answer::Keys(keys) => Some(keys.iter().map(|key| key.as_str().into()).collect()),
+            _ => None,
+        })
+    }
+
+    /// Returns the number of keys.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Unavailable`] if no reply comes. See also the errors of [any request](Client#errors).
+    pub fn size(&mut self) -> Result<u64, Error> {
+        self.send(Op::Size, |answer| match answer {
+            Answer::Size(size) => Some(*size),
+            _ => None,
+        })
+    }
+
+    /// Deletes all keys.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Unknown`] if no reply comes: the write may still take effect. See also the errors of [any
+    /// request](Client#errors).
+    pub fn clear(&mut self) -> Result<(), Error> {
+        self.write(Op::Clear)
+    }
+
+    /// Executes 1 to 16 operations atomically: if the store refuses one, none takes effect.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] for no operations or more than 16, and [`Error::Refused`] with the reason for which
+    /// the store refused one. See also the errors of [any request](Client#errors).
+    pub fn batch(&mut self, operations: impl IntoIterator<Item = BatchOperation>) -> Result<Vec<BatchResult>, Error> {
+        self.send(Op::Batch(operations.into_iter().collect()), |answer| match answer {
+            Answer::Batch(results) => Some(results.to_vec()),
+            _ => None,
+        })
+    }
+
+    /// Subscribes to the changes of all keys with this prefix, at the first replica or at the one named by
+    /// [`at`](Self::at). The subscription begins when its message arrives.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if the store's notifications are off, if the prefix is too long for a key, if
+    /// [`at`](Self::at) names no server, or if eight other clients were used before.
+    pub fn subscribe(&mut self, prefix: &str) -> Result<(), Error> {
+        let server = self.target()?.unwrap_or_else(|| self.cluster.first_server());
+        let watch = Watch { server, prefix: Key::new(prefix)?, is_on: true };
+        self.cluster.act(Input::Watch { client: self.node.clone()?, watch: watch.into() })
+    }
+
+    /// Returns the notifications that have arrived since the last call, in order. No time passes.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if eight other clients were used before this one.
+    pub fn notifications(&mut self) -> Result<Vec<Notice>, Error> {
+        Ok(self.cluster.take_notices(self.node.clone()?))
+    }
+}
+
+impl Client<'_, Versioned> {
+    /// Stores a value if the key has the `expected` version, or with [`Version::ABSENT`] if it doesn't exist. Returns
+    /// the new version.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Refused`] if the key has another version, or if it exists or is missing against the
+    /// expectation. Returns [`Error::Unknown`] if the client can't tell whether the write took effect. See also the
+    /// errors of [any request](Client#errors).
+    pub fn put(&mut self, key: &str, value: &str, expected: Version) -> Result<Version, Error> {
+        self.send(Op::PutIf(Key::new(key)?, Value::new(value)?, expected), |answer| match answer {
+            Answer::PutAt(version) => Some(*version),
+            _ => None,
+        })
+    }
+
+    /// Returns the value of a key with its version; None if it has none.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Unavailable`] if no reply comes. See also the errors of [any request](Client#errors).
+    pub fn get(&mut self, key: &str) -> Result<Option<Versioned>, Error> {
+        self.send(Op::Get(Key::new(key)?), |answer| match answer {
+            Answer::GetAt(versioned) => Some(Some(versioned.clone())),
+            answer => answer.values().map(|_| None),
+        })
+    }
+}

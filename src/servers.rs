@@ -1,0 +1,327 @@
+//! Describes a store whose servers run a user's process.
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use kvs_process::model::{KeyValue, OperationKind};
+use kvs_process::store::{
+    AnyProtocol, ClusterConfig, NamedInvariant, ProcessOptions, ProcessProtocol, Store, StoreInfo,
+};
+use kvs_process::time::Span;
+
+use crate::blueprint::{Blueprint, Testable, short_name};
+use crate::routing::{Routing, Sticky};
+use crate::{Claim, Data, Error, Process, StateMachine, Survives, machine};
+
+/// A store whose servers all run your [`Process`] `P`, with all that you state about it.
+///
+/// It is only a description. [`hunt`](crate::hunt()) runs it with random faults, and a [`Cluster`](crate::Cluster) step
+/// by step. Both return [`Error::Invalid`] if its settings don't fit together.
+///
+/// Clients send the commands of the machine `M`, by default puts and gets. The servers are `NodeId(0)`, `NodeId(1)`, …,
+/// which reports call `S1`, `S2`, ….
+///
+/// ```
+/// use kvs_zoo::prelude::*;
+///
+/// /// Passes a token around a ring.
+/// #[derive(Clone, Debug)]
+/// struct Ring { has_token: bool, rounds: u32 }
+///
+/// impl Process for Ring {
+///     type Message = ();
+///     type Timer = ();
+///     type Options = ();
+///
+///     fn boot(cx: &mut Context<'_, Self>) -> Self {
+///         cx.set_timer((), Span::from_ms(100));
+///         Self { has_token: cx.me() == NodeId(0), rounds: 0 }
+///     }
+///
+///     fn on_message(&mut self, _from: NodeId, (): (), cx: &mut Context<'_, Self>) {
+///         self.has_token = true;
+///         self.rounds += 1;
+///         cx.set_timer((), Span::from_ms(100));
+///     }
+///
+///     fn on_timer(&mut self, (): (), cx: &mut Context<'_, Self>) {
+///         if self.has_token {
+///             self.has_token = false;
+///             let next = (cx.me().index() + 1) % cx.servers().len();
+///             cx.send(cx.servers()[next], ());
+///         }
+///     }
+/// }
+///
+/// fn one_token(servers: &[&Ring]) -> Result<(), String> {
+///     match servers.iter().filter(|server| server.has_token).count() {
+///         0 | 1 => Ok(()),
+///         tokens => Err(format!("{tokens} servers have a token")),
+///     }
+/// }
+///
+/// let limit = 10_000;
+/// let store = Servers::<Ring>::new(3)
+///     .without_clients()
+///     .invariant("one token", one_token)
+///     .invariant("few rounds", move |servers| match servers.iter().find(|server| server.rounds > limit) {
+///         Some(server) => Err(format!("{} rounds", server.rounds)),
+///         None => Ok(()),
+///     });
+///
+/// // A duplicated message or a restart makes a second token.
+/// let error = hunt(&store).check_invariants().unwrap_err();
+/// assert!(error.to_string().contains("one token"));
+///
+/// let mut cluster = Cluster::new(&store, Seed(1))?;
+/// cluster.crash(NodeId(2))?;
+/// cluster.run_for(Duration::from_secs(1))?;
+/// assert_eq!(cluster.server(NodeId(1))?.rounds, 1);
+/// # Ok::<(), Error>(())
+/// ```
+#[must_use]
+pub struct Servers<P: Process<M>, M: StateMachine = KeyValue> {
+    protocol: ProcessProtocol<P, M>,
+    replicas: u32,
+    shards: Option<u32>,
+    routing: Arc<dyn Routing>,
+    /// The options that the user has set, in order.
+    options: Vec<(String, String)>,
+}
+
+/// # The cluster
+impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
+    /// Creates a store of 1 to 25 servers. Each client stays with one of them, waits for a second, and doesn't retry.
+    pub fn new(replicas: u32) -> Self
+    where
+        P: Clone,
+        P::Message: Data,
+    {
+        Self::minimal(replicas).with_clone().with_serde()
+    }
+
+    /// Like [`new`](Self::new), for a process that isn't `Clone`, or whose messages have only `Clone` and `Debug`. That
+    /// is enough for random runs, their reports and the page: a server is then copied by repeating its steps.
+    pub fn minimal(replicas: u32) -> Self {
+        let protocol = ProcessProtocol::default();
+        Self { protocol, replicas, shards: None, routing: Arc::new(Sticky), options: Vec::new() }
+    }
+
+    /// Lets the simulator clone a [minimal](Self::minimal) process. The exhaustive search needs that, and the page
+    /// rewinds faster.
+    pub fn with_clone(mut self) -> Self
+    where
+        P: Clone,
+    {
+        self.protocol.allow_cloning();
+        self
+    }
+
+    /// Lets the messages of a [minimal](Self::minimal) process be encoded. Real processes need that.
+    pub fn with_serde(mut self) -> Self
+    where
+        P::Message: Data,
+    {
+        self.protocol.allow_encoding();
+        self
+    }
+
+    /// Changes the number of servers. With [shards](Self::shards), it is that of each shard.
+    pub fn replicas(self, replicas: u32) -> Self {
+        Self { replicas, ..self }
+    }
+
+    /// Divides the keys among 1 to 12 shards. Each shard runs the protocol on its own
+    /// [`servers`](crate::Context::servers), and gets only the requests for its keys. Reports call the servers `A1`,
+    /// `A2`, …, `B1`, ….
+    pub fn shards(self, shards: u32) -> Self {
+        Self { shards: Some(shards), ..self }
+    }
+
+    /// Sets the shortest and the longest time that a message takes. The default is 20 to 60 ms.
+    pub fn latency(self, min: Duration, max: Duration) -> Self {
+        self.option("latency-min", Span::from(min)).option("latency-max", Span::from(max))
+    }
+
+    /// Sets any other option by its name: one of [your own](Process::Options), as in `option("quorum", 2)`, or one of
+    /// the simulator, as in `option("crash-fate", "torn")`.
+    ///
+    /// The error for an unknown name lists those of this store. It is also an error to give an option two values.
+    pub fn option(mut self, name: &str, value: impl fmt::Display) -> Self {
+        let option = (name.into(), value.to_string());
+        if !self.options.contains(&option) {
+            self.options.push(option);
+        }
+        self
+    }
+
+    /// Gives the store a name, so that it can join the [catalog](crate::catalog) of the page and of `kvs`. The options
+    /// that were set become its defaults.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Invalid`] if the settings don't fit together, or if the name is not a word of small letters,
+    /// digits and hyphens.
+    pub fn into_store(self, info: StoreInfo) -> Result<Store, Error> {
+        self.blueprint().into_store(info)
+    }
+}
+
+/// # Its clients
+impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
+    /// Sets how clients choose a server. The default is [`Sticky`].
+    pub fn routing(self, routing: impl Routing) -> Self {
+        Self { routing: Arc::new(routing), ..self }
+    }
+
+    /// Lets a client send a request again this many times if no reply comes. Servers then get every copy, so they must
+    /// recognize its [`RequestId`](crate::RequestId). The default is 0.
+    pub fn retries(self, retries: u32) -> Self {
+        self.option("retries", retries)
+    }
+
+    /// Sets how long a client waits for a reply before it retries or gives up. The default is one second.
+    pub fn retry_after(self, timeout: Duration) -> Self {
+        self.option("retry-after", Span::from(timeout))
+    }
+
+    /// Lets clients send deletes, on the page and in searches.
+    pub fn with_deletes(self) -> Self {
+        self.taking(OperationKind::Delete)
+    }
+
+    /// Lets clients send compare-and-set, in schedules, on the page and in searches.
+    pub fn with_compare_and_set(self) -> Self {
+        self.taking(OperationKind::CompareAndSet)
+    }
+
+    /// Lets clients send [begin, commit and abort](crate::values::TransactionOp). Runs are then checked for isolation
+    /// levels, and not for the guarantees of single operations.
+    ///
+    /// A transaction belongs to the [`ClientId`](crate::values::ClientId) of its requests. After any timeout, a client
+    /// goes on with a new one, as if it had lost its connection. So refuse a get, put or commit whose client has no
+    /// open transaction: it may be the rest of one that a timeout or a crash has ended.
+    pub fn with_transactions(self) -> Self {
+        self.taking(OperationKind::Transaction)
+    }
+
+    fn taking(mut self, kind: OperationKind) -> Self {
+        self.protocol.operations = self.protocol.operations.with(kind);
+        self
+    }
+
+    /// Lets a client have many open requests while a search [overloads](crate::Fault::Overload) the store. Each has
+    /// another [`sender`](crate::values::ClientId::sender).
+    pub fn with_concurrent_requests(mut self) -> Self {
+        self.protocol.testability.takes_concurrent_requests = true;
+        self
+    }
+
+    /// Says that the protocol has no clients, as an election. Searches then send no requests, and check only its
+    /// [invariants](Self::invariant) and what must [eventually](Self::eventually) hold.
+    pub fn without_clients(mut self) -> Self {
+        self.protocol.operations = self.protocol.operations.without(OperationKind::PutAndGet);
+        self
+    }
+}
+
+/// # What is checked
+impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
+    /// Adds an invariant, such as "a shard has at most one owner". It is checked after each step of each run.
+    ///
+    /// `check` gets the servers that are up, in the order of their IDs; with [shards](Self::shards), those of one shard
+    /// at a time. If it returns an error, which says what is wrong, the run fails. A closure that uses a local variable
+    /// needs `move`.
+    pub fn invariant(
+        mut self,
+        name: &'static str,
+        check: impl Fn(&[&P]) -> Result<(), String> + Send + Sync + 'static,
+    ) -> Self {
+        self.protocol.invariants.push(NamedInvariant { name, condition: Arc::new(check) });
+        self
+    }
+
+    /// Adds a condition of liveness, such as "exactly one server leads". The error says what doesn't hold yet.
+    ///
+    /// After the faults of a run, the condition must become true within a minute, and then stay true for five seconds.
+    /// As many servers as the protocol [survives](Self::surviving) stay down or cut off meanwhile, by default none.
+    /// `check` gets the others.
+    pub fn eventually(mut self, check: impl Fn(&[&P]) -> Result<(), String> + Send + Sync + 'static) -> Self {
+        self.protocol.eventually.push(Arc::new(check));
+        self
+    }
+
+    /// Adds a guarantee, which [`Hunt::check_all`](crate::Hunt::check_all), `kvs hunt` and the page check.
+    pub fn claiming(mut self, claim: Claim) -> Self {
+        self.protocol.claims.push(claim);
+        self
+    }
+
+    /// Says how many servers the store can lose. Searches then check its progress, too: after their random faults, they
+    /// keep that many servers down or cut off, and the others must serve a client. If clients retry, a request must
+    /// also succeed when its first reply is lost.
+    pub fn surviving(self, survives: Survives) -> Self {
+        self.surviving_with(move |_| Some(survives))
+    }
+
+    /// Like [`surviving`](Self::surviving), if that depends on the options. None promises no progress.
+    pub fn surviving_with(
+        mut self,
+        survives: impl Fn(&P::Options) -> Option<Survives> + Send + Sync + 'static,
+    ) -> Self {
+        self.protocol.survives = Arc::new(survives);
+        self
+    }
+
+    /// Lets searches fire timers before they are due. Use it unless safety depends on a timer, as with a lease.
+    pub fn with_early_timers(mut self) -> Self {
+        self.protocol.testability.tolerates_early_timers = true;
+        self
+    }
+
+    /// Says that a step takes about this many times the usual few microseconds. Shrinking then makes fewer attempts,
+    /// and long runs are shorter.
+    pub fn with_slowdown(mut self, factor: u32) -> Self {
+        self.protocol.testability.step_cost = factor.max(1).into();
+        self
+    }
+}
+
+impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Testable for Servers<P, M> {
+    type Values = M;
+    type Server = P;
+
+    fn blueprint(&self) -> Blueprint {
+        let config = ClusterConfig::without_retries(AnyProtocol::new(self.protocol.clone()));
+        let mut blueprint = machine::specify::<M>(Blueprint::of(config));
+        if let Some(shards) = self.shards {
+            blueprint.config = blueprint.config.in_shards(shards);
+        }
+        self.routing.clone().add_to(&mut blueprint);
+        let mut options = self.options.clone();
+        ClusterConfig::add_replicas_option(&mut options, self.replicas);
+        Blueprint { name: short_name::<P>(), options, ..blueprint }
+    }
+}
+
+/// Gives the store to the crates below this one, for example to `kvs-cli`, which runs it as real processes.
+impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> TryFrom<Servers<P, M>> for ClusterConfig {
+    type Error = Error;
+
+    fn try_from(store: Servers<P, M>) -> Result<Self, Error> {
+        store.blueprint().config_for_processes()
+    }
+}
+
+impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Clone for Servers<P, M> {
+    fn clone(&self) -> Self {
+        Self { protocol: self.protocol.clone(), routing: self.routing.clone(), options: self.options.clone(), ..*self }
+    }
+}
+
+impl<P: Process<M>, M: StateMachine> fmt::Debug for Servers<P, M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Servers").field(&short_name::<P>()).field(&self.replicas).field(&self.options).finish()
+    }
+}
