@@ -67,7 +67,6 @@ fn none_starves(members: &[&Member]) -> Result<(), String> {
 }
 
 fn main() -> Result<(), Error> {
-    // No key is ever used, but a store needs its three parts.
     let ring = Servers::new(3).without_clients().invariant("one token", one_token_at_most).eventually(none_starves);
     println!("With duplicates: {}", hunt(&ring).runs(50).without_faults().with(Fault::Duplicate).check_all()?);
     if let Err(error) = hunt(&ring).without(Fault::Crash).check_all() {

@@ -10,8 +10,8 @@ use crate::guard::protect;
 /// The name of a composed store that is not in the catalog.
 pub(crate) const UNNAMED: &str = "composed";
 
-/// A store that [`hunt`](crate::hunt()) and [`Cluster`](crate::Cluster) can run: [`Servers`](crate::Servers) of your own
-/// protocol, or a `KVSServer` of built-in parts. You don't implement this trait.
+/// A store that [`hunt`](crate::hunt()) and [`Cluster`](crate::Cluster) can run: [`Servers`](crate::Servers) of your
+/// own protocol, or a `KVSServer` of built-in parts. You don't implement this trait.
 #[diagnostic::on_unimplemented(note = "use `Servers::<YourProcess>::new(3)`, or a `KVSServer`")]
 pub trait Testable {
     /// The values, which determine the requests of a [`Client`](crate::Client).

@@ -17,6 +17,7 @@ use std::marker::PhantomData;
 /// - Your own [`invariant`](Crdt::invariant) and [`check_updates`](Crdt::check_updates) hold.
 ///
 /// ```
+/// use kvs_zoo::backend::Gossip;
 /// use kvs_zoo::prelude::*;
 ///
 /// /// A counter that keeps the greater of two counts. That is a lattice, but it loses concurrent increments.

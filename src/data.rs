@@ -1,7 +1,7 @@
 //! What the doors ask of a user's types, and how these are encoded.
 
 pub use kvs_process::data::Data;
-pub(crate) use kvs_process::data::{decode, encode, to_bytes};
+pub(crate) use kvs_process::data::{decode, to_bytes};
 pub use kvs_process::random::Random;
 
 /// The seed of all randomness in a run. Equal seeds give equal runs, on every platform.

@@ -4,7 +4,10 @@
 //! backend of a store. [`Plan`] applies the rules for versions, so an engine only has to store its effect.
 //!
 //! ```
+//! use kvs_zoo::disk::StorageFault;
+//! use kvs_zoo::engine::*;
 //! use kvs_zoo::prelude::*;
+//! use kvs_zoo::values::{Version, Versioned};
 //!
 //! /// Keeps everything in one file, and writes it again for each change.
 //! #[derive(Clone, Serialize, Deserialize)]
@@ -62,7 +65,7 @@ pub use kvs_core::storage::engine::{
 };
 use kvs_core::storage::engine::{CustomEngine, OpenEngine};
 use kvs_core::stores::versioned::ConditionalPuts;
-use kvs_process::data::Part;
+use kvs_process::data::CustomPart;
 use kvs_process::disk::{Disk, Honesty, StorageFault};
 pub use kvs_process::model::Generation;
 use kvs_process::model::{Key, Value};
@@ -114,7 +117,7 @@ impl<E: Engine> Backend<Versioned> for OnDisk<E> {
     fn blueprint(&self) -> Blueprint {
         // In place of an engine that keeps its values on the disk, so that the checks expect this.
         let mut blueprint = FlatFile.blueprint();
-        let engine: Part<dyn CustomEngine> = Part(Arc::new(Opener::<E>(PhantomData)));
+        let engine: CustomPart<dyn CustomEngine> = CustomPart(Arc::new(Opener::<E>(PhantomData)));
         let flat_file = blueprint.config.protocol.downcast_ref().cloned().unwrap_or_default();
         blueprint.config.protocol = AnyProtocol::new(ConditionalPuts { engine: Some(engine), ..flat_file });
         blueprint.config.custom.has_own_storage = true;
@@ -125,8 +128,12 @@ impl<E: Engine> Backend<Versioned> for OnDisk<E> {
 struct Opener<E>(PhantomData<E>);
 
 impl<E: Engine> CustomEngine for Opener<E> {
-    fn open(&self, files: &mut dyn Files, incarnation: Incarnation) -> Result<Part<dyn OpenEngine>, StorageFault> {
-        Ok(Part(Arc::new(Open(E::open(files, incarnation)?))))
+    fn open(
+        &self,
+        files: &mut dyn Files,
+        incarnation: Incarnation,
+    ) -> Result<CustomPart<dyn OpenEngine>, StorageFault> {
+        Ok(CustomPart(Arc::new(Open(E::open(files, incarnation)?))))
     }
 }
 

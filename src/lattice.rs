@@ -3,11 +3,13 @@
 //! [`UpDownCounter`] is the one that the page's gossip store uses for counters. It is a whole `Crdt`, too:
 //! `KVSServer::<UpDownCounter, _, _>::new(Gossip::default(), Sticky)`. The sets and maps have the usual methods of
 //! `BTreeSet` and `BTreeMap`. For a register in which the last write wins, use `Max<(HybridTimestamp, ReplicaId, T)>`
-//! with the timestamp and the ID of the [`Replica`](crate::lattice::Replica). The other types that implement
+//! with the timestamp and the ID of the [`Replica`]. The other types that implement
 //! [`Merge`](crate::Merge) are parts of built-in stores, in the crate `kvs-core`. [`DomPair`] is a lattice only if any
 //! two of its clocks are in order.
 //!
 //! ```
+//! use kvs_zoo::backend::Gossip;
+//! use kvs_zoo::lattice::{MapUnion, Max, UpDownCounter};
 //! use kvs_zoo::prelude::*;
 //!
 //! /// The votes for each answer, and the latest round that any voter has seen.

@@ -13,13 +13,18 @@
 //! opt-level = 1 # Searches get several times faster. The first build then takes a few minutes.
 //! ```
 //!
+//! **To test a protocol of your own,** implement [`Process`], and give it to [`Servers`], whose page has a whole test
+//! with two invariants. The rest of this page begins with the built-in stores.
+//!
 //! # 1. Compose a store, and drive it
 //!
-//! A [`KVSServer`] has three parts: its values, a [`Backend`] that stores and replicates them, and a way of [`Routing`]
-//! requests. A [`Cluster`] runs it step by step, and a [`Client`] sends requests.
+//! A [`KVSServer`] has three parts: its [`values`], a [`backend`] that stores and replicates them, and a way of
+//! [`routing`] requests. A [`Cluster`] runs it step by step, and a [`Client`] sends requests.
 //!
 //! ```
+//! use kvs_zoo::backend::Gossip;
 //! use kvs_zoo::prelude::*;
+//! use kvs_zoo::values::LastWriteWins;
 //!
 //! let store = KVSServer::<LastWriteWins, _, _>::new(Gossip::default(), RoundRobin).replicas(3);
 //! let mut cluster = Cluster::new(&store, Seed(1))?;
@@ -41,6 +46,7 @@
 //! it.
 //!
 //! ```
+//! use kvs_zoo::backend::Raft;
 //! use kvs_zoo::prelude::*;
 //!
 //! let store = KVSServer::<KeyValue, _, _>::new(Raft, RoundRobin);
@@ -60,9 +66,9 @@
 //! |---|---|---|---|
 //! | a value that merges | [`Merge`], [`Crdt`] | `KVSServer::<Mine, _, _>::new(Gossip::default(), Sticky)` | `Convergence` |
 //! | a state machine | [`StateMachine`] | `KVSServer::<Mine, _, _>::new(Raft, Leader)` | `Linearizability` |
-//! | a whole protocol | [`Process`] | `KVSServer::<KeyValue, _, _>::new(Servers::<Mine>::new(), Sticky)` | most |
-//! | an async server | `AsyncProcess` (feature `tokio`) | likewise, with `Servers::<Tokio<Mine>>::minimal()` | most |
-//! | a router | [`Router`] | `KVSServer::<Siblings, _, _>::new(Gossip::default(), Mine)` | any |
+//! | a whole protocol | [`Process`] | `Servers::<Mine>::new(3)` | most |
+//! | an async server | `AsyncProcess` (feature `tokio`) | `Servers::<Tokio<Mine>>::minimal(3)` | most |
+//! | a router | [`Router`](routing::Router) | `KVSServer::<Siblings, _, _>::new(Gossip::default(), Mine)` | any |
 //! | a storage engine | [`engine`] | `KVSServer::<Versioned, _, _>::new(OnDisk::<Mine>::new(), Sticky)` | `Durability` |
 //!
 //! Your types need [`Data`], which is a line of derives. A panic in your code fails the run like a broken guarantee, so
@@ -73,6 +79,7 @@
 //! ```
 //! use std::collections::BTreeSet;
 //!
+//! use kvs_zoo::backend::{Gossip, Sharded};
 //! use kvs_zoo::prelude::*;
 //!
 //! #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -119,6 +126,16 @@
 //! ```toml
 #![doc = include_str!("../examples/lints/clippy.toml")]
 //! ```
+//!
+//! # Features
+//!
+//! | feature | adds |
+//! |---|---|
+//! | `stores` (default) | [`KVSServer`] and the built-in stores |
+//! | `html` (default) | an HTML file with a diagram for each run that fails |
+//! | `tokio` | the module `asynchronous`, for servers that are written for tokio |
+//!
+//! A test of your own [`Process`] compiles sooner with `default-features = false`.
 //!
 //! # Further
 //!

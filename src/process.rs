@@ -3,8 +3,8 @@
 /// Your own protocol: the state of one server, and what it does on each event.
 ///
 /// Every server runs the same type. [`Servers`] makes a store of it, and takes what is to be checked. Clients send
-/// the commands of the machine `M`, by default [puts and gets](crate::values::KVSOperation). With `impl Process<Lock> for …`,
-/// they send those of your [`StateMachine`] `Lock`, which is then the specification of the protocol.
+/// the commands of the machine `M`, by default [puts and gets](crate::values::KVSOperation). With `impl Process<Lock>
+/// for …`, they send those of your [`StateMachine`] `Lock`, which is then the specification of the protocol.
 ///
 /// **A step may depend only on the state, the event and its [`Context`].** Then a run can be repeated and shrunk.
 /// A hunt says so if a run doesn't repeat.
@@ -27,8 +27,8 @@
 ///
 /// A hunt samples runs, and proves nothing. Without invariants, it sees a mistake only if that reaches a client, which
 /// can take several faults in a row. If the [`status`](Process::status) has a role, a term and a log, faults aim at the
-/// leader, and [four standard invariants](kvs_process::store::invariant::ConsensusInvariants) are checked after each step. An
-/// [invariant](Servers::invariant) of your own, such as "servers that have decided a key agree", shows other
+/// leader, and [four standard invariants](kvs_process::store::invariant::ConsensusInvariants) are checked after each
+/// step. An [invariant](Servers::invariant) of your own, such as "servers that have decided a key agree", shows other
 /// mistakes at once. To learn how many [runs](crate::Hunt::runs) your protocol needs, declare its safety
 /// [`rules!`](crate::options::rules), switch one off with [`Servers::option`], and see when that is found.
 ///

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use kvs_process::data::Part;
+use kvs_process::data::CustomPart;
 use kvs_process::model::{KVSOperation as Op, Key, RequestId};
 use kvs_process::routing::{CustomRouter, RoutingOptions};
 
@@ -46,7 +46,8 @@ routers! {
     /// [`Process`](crate::Process).
     Leader,
     /// All requests go to one more server, `P1`. It forwards each to the server that [`Sticky`] would choose, and
-    /// returns the reply. For [`Sharded`](crate::backend::Sharded) around [`Local`](crate::backend::Local) or [`Gossip`](crate::backend::Gossip).
+    /// returns the reply. For [`Sharded`](crate::backend::Sharded) around [`Local`](crate::backend::Local) or
+    /// [`Gossip`](crate::backend::Gossip).
     Proxy,
 }
 
@@ -55,7 +56,10 @@ routers! {
 /// It chooses where a request goes first. Retries and redirects follow the rules of the backend.
 ///
 /// ```
+/// use kvs_zoo::backend::Gossip;
 /// use kvs_zoo::prelude::*;
+/// use kvs_zoo::routing::{Route, Router};
+/// use kvs_zoo::values::LastWriteWins;
 ///
 /// /// Sends writes to the first replica, and reads to the last.
 /// struct ReadReplica;
@@ -93,7 +97,7 @@ pub struct Route<'a> {
 
 impl<R: Router> Routing for R {
     fn add_to(self: Arc<Self>, blueprint: &mut Blueprint) {
-        blueprint.config.custom.router = Some(Part(Arc::new(Erased(self))));
+        blueprint.config.custom.router = Some(CustomPart(Arc::new(Erased(self))));
     }
 }
 

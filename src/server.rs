@@ -20,7 +20,9 @@ use crate::time::Span;
 /// the values that each backend takes. For a protocol of your own, use [`Servers`](crate::Servers).
 ///
 /// ```
+/// use kvs_zoo::backend::{Gossip, Local, Raft, Sharded};
 /// use kvs_zoo::prelude::*;
+/// use kvs_zoo::values::Siblings;
 ///
 /// let local = KVSServer::<KeyValue, _, _>::new(Local, Sticky).journal();
 /// let replicated = KVSServer::<Siblings, _, _>::new(Gossip::causal(), RoundRobin).replicas(5);
@@ -30,6 +32,7 @@ use crate::time::Span;
 /// A backend that can't keep the values is a compile error:
 ///
 /// ```compile_fail,E0277
+/// # use kvs_zoo::backend::Gossip;
 /// # use kvs_zoo::prelude::*;
 /// KVSServer::<KeyValue, _, _>::new(Gossip::default(), Sticky); // Plain values can't be merged.
 /// ```
@@ -59,8 +62,9 @@ impl<V, S: Backend<V>, R: Routing> KVSServer<V, S, R> {
 
     /// Makes servers write to a journal before they reply, so that a crash loses nothing.
     ///
-    /// For [`Local`](crate::backend::Local), [`Gossip`](crate::backend::Gossip), [`PrimaryBackup`](crate::backend::PrimaryBackup) and
-    /// [`Chain`](crate::backend::Chain). Raft, Multi-Paxos and Rabia always have one.
+    /// For [`Local`](crate::backend::Local), [`Gossip`](crate::backend::Gossip),
+    /// [`PrimaryBackup`](crate::backend::PrimaryBackup) and [`Chain`](crate::backend::Chain). Raft, Multi-Paxos and
+    /// Rabia always have one.
     pub fn journal(self) -> Self {
         self.option("journal", "on")
     }
@@ -93,6 +97,8 @@ impl<V, S: Backend<V>, R: Routing> KVSServer<V, S, R> {
     /// that were set become its defaults.
     ///
     /// ```
+    /// use kvs_zoo::backend::{Abd, Sharded};
+    /// use kvs_zoo::catalog::StoreInfo;
     /// use kvs_zoo::prelude::*;
     ///
     /// let info = StoreInfo { title: "Two shards of ABD", ..StoreInfo::named("sharded-abd") };

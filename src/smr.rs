@@ -1,10 +1,13 @@
 //! The types that belong to [`KVStoreSMR`](crate::values::KVStoreSMR): batches, notifications, metrics and snapshots.
 //!
-//! It runs on each backend that orders requests, but not on [`Sharded`](crate::backend::Sharded) ones: a batch can use any keys.
-//! Its time advances with the requests in the log. So a read of an expired value goes through the log in any read mode.
+//! It runs on each backend that orders requests, but not on [`Sharded`](crate::backend::Sharded) ones: a batch can use
+//! any keys. Its time advances with the requests in the log. So a read of an expired value goes through the log in any
+//! read mode.
 //!
 //! ```
+//! use kvs_zoo::backend::Raft;
 //! use kvs_zoo::prelude::*;
+//! use kvs_zoo::values::KVStoreSMR;
 //!
 //! let mut cluster = Cluster::new(&KVSServer::<KVStoreSMR, _, _>::new(Raft, Leader), Seed(1))?;
 //! cluster.client("Alice").put("x", "1")?;

@@ -1,5 +1,5 @@
-//! Clients in this process: each runs the [client](kvs_process::client::Client) of the simulator, which retries a request
-//! with the same ID.
+//! Clients in this process: each runs the [client](kvs_process::client::Client) of the simulator, which retries a
+//! request with the same ID.
 
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, SyncSender, channel, sync_channel};

@@ -102,13 +102,13 @@ fn a_file_works_in_other_layouts_or_is_told_what_to_change() {
     let windows = STORE.replace("(&self, version: u32)", "(\n&self,\nversion: u32,\n)").replace("    ", "\t");
     check(&format!("\u{feff}// fn takes(it)\n{windows}").replace('\n', "\r\n"), 0, "no mistake");
     check(&STORE.replace(&format!("\n        {RULE}\n"), RULE), 1, "a.kvs:7:1: the body of `takes` must be on lines");
-    check(&STORE.replace("self.version += 1", "self.edition += 1"), 1, "src/chain.rs:37:14: ");
+    check(&STORE.replace("self.version += 1", "self.edition += 1"), 1, "src/chain.rs:38:14: ");
 }
 
 #[test]
 fn no_picture_is_drawn_of_a_scene_that_would_lack_a_part() {
     for (lines, words) in [
-        ("put x=1\nrun 1s", "a.kvs:1:1: in chain.rs, Tokyo stops in line 59"),
+        ("put x=1\nrun 1s", "a.kvs:1:1: in chain.rs, Tokyo stops in line 60"),
         ("listing \"chain.rs\" takes\ntask \"Do it.\"\ngoal S1 down", "a.kvs:3:1: a `listing` goes with"),
     ] {
         let book = Book::new().with("chain.rs", &STORE.replace(RULE, "self.version - version > 0"));

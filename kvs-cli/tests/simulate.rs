@@ -76,7 +76,7 @@ fn run_shrinks_a_long_run_before_it_says_why() {
 
 #[test]
 fn run_reports_success_failures_and_parse_errors() {
-    let scene = concat!(env!("CARGO_MANIFEST_DIR"), "/../kvs-sim/tests/scenarios/retry_after_lost_reply.kvs");
+    let scene = concat!(env!("CARGO_MANIFEST_DIR"), "/../kvs-sim/tests/schedules/retry_after_lost_reply.kvs");
     let holds = kvs("run", &["--quiet", scene]);
     assert_eq!(holds.status.code(), Some(0));
     assert!(out(&holds).contains("all expectations hold"));
@@ -104,7 +104,7 @@ fn run_reports_success_failures_and_parse_errors() {
 
 #[test]
 fn run_exports_one_run_without_other_output() {
-    let scene = concat!(env!("CARGO_MANIFEST_DIR"), "/../kvs-sim/tests/scenarios/retry_after_lost_reply.kvs");
+    let scene = concat!(env!("CARGO_MANIFEST_DIR"), "/../kvs-sim/tests/schedules/retry_after_lost_reply.kvs");
     let first =
         "; kvs-zoo model: map\n{:process 0, :type :invoke, :f :put, :key \"x\", :value \"1\", :time 0, :index 0}\n";
     let output = kvs("run", &["--export", "jepsen", scene]);

@@ -4,8 +4,8 @@
 //! time and, if there is one, the network. (With the feature `std`, the [storage engines](storage::engine) can also use
 //! a real directory.)
 //!
-//! A server is a [`process::Process`]: its state, and a method for each kind of event. `kvs-sim` runs such servers in a
-//! simulated world, and `kvs serve` as real processes.
+//! A server is a [`Process`](kvs_process::process::Process): its state, and a method for each kind of event. `kvs-sim`
+//! runs such servers in a simulated world, and `kvs serve` as real processes.
 //!
 //! # Modules
 //!

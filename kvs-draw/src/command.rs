@@ -44,8 +44,8 @@ pub enum Command {
     },
     /// Repeat the run with other options. Another store starts without inputs, with the same seed.
     Compose(Box<ClusterConfig>),
-    /// Return to the run that a restart, a change of the configuration or [`Command::Open`] has replaced, at the instant
-    /// where it was left.
+    /// Return to the run that a restart, a change of the configuration or [`Command::Open`] has replaced, at the
+    /// instant where it was left.
     RestoreReplaced,
     /// Replace the recording by one that shares its beginning, and go to an instant in it. Can be undone.
     Continue(Box<Recording>, Time),

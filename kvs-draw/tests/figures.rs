@@ -17,7 +17,7 @@ use crate::support::{catalog, parse_schedule};
 
 const SCENES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../book/src/scenes");
 const RUNS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/runs");
-const SCENARIOS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../kvs-sim/tests/scenarios");
+const SCHEDULES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../kvs-sim/tests/schedules");
 
 /// Reads a run that tests know in detail. Those of the book change with its text.
 pub(crate) fn saved(name: &str) -> Schedule {
@@ -70,7 +70,7 @@ fn assert_fits(what: &str, player: &Player) {
 #[test]
 fn no_text_overlaps_another_or_leaves_a_figure_in_any_scene_or_scenario() {
     let mut found = Vec::new();
-    let entries = [SCENES, SCENARIOS].into_iter().flat_map(|folder| fs::read_dir(folder).unwrap());
+    let entries = [SCENES, SCHEDULES].into_iter().flat_map(|folder| fs::read_dir(folder).unwrap());
     for path in entries.map(|entry| entry.unwrap().path()) {
         if path.extension().is_some_and(|extension| extension == "kvs") {
             let name = path.file_stem().unwrap().to_str().unwrap();

@@ -5,7 +5,7 @@ use kvs_core::stores::raft::Raft;
 use kvs_draw::board::Board;
 use kvs_draw::figure::Drawing;
 use kvs_lesson::puzzle::{Attempt, Hint, Puzzle, Turn};
-use kvs_lesson::scene::Script;
+use kvs_lesson::scene::Scene;
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Purpose, Stream};
 use kvs_sim::Fate;
@@ -90,10 +90,9 @@ fn cards_have_the_terms_of_raft_and_each_delivery_has_its_arrow() {
 #[test]
 fn a_card_counts_all_entries_that_it_has_no_room_for() {
     let puts = "C1: put x=1 expect ok\n".repeat(20);
-    let script =
-        Script::new(&parse_schedule(&format!("zoo raft replicas=1\nrun 2s\n{puts}")).unwrap(), crate::library())
-            .unwrap();
-    let (recording, end) = script.first_run();
+    let scene = Scene::new(&parse_schedule(&format!("zoo raft replicas=1\nrun 2s\n{puts}")).unwrap(), crate::library())
+        .unwrap();
+    let (recording, end) = scene.first_run();
     let drawing = Board::of_steps(recording.clone(), vec![end], None, 1).draw(1_000.0, 440.0);
     let small = texts(&drawing, "f-small");
     let left_out: usize = small.iter().find_map(|text| text.strip_prefix('+')?.parse().ok()).unwrap();

@@ -3,7 +3,7 @@
 use kvs_draw::figure::order::draw_with_sliders;
 use kvs_draw::order::{Game, Move, Outcome};
 use kvs_draw::player::Player;
-use kvs_lesson::scene::{Moments, Picture, Script, Still};
+use kvs_lesson::scene::{Moments, Picture, Scene, Still};
 use kvs_process::model::{KVSOperation, Outcome as Reply};
 use kvs_process::store::Guarantee;
 use kvs_sim::schedule::Order;
@@ -22,7 +22,7 @@ impl Dice {
 
 /// Returns a script with all three games, and its history. Three clients each send two requests to a replica of their
 /// choice, and the links between the replicas are slow.
-fn random_script(seed: u64) -> (Script, History) {
+fn random_scene(seed: u64) -> (Scene, History) {
     let mut dice = Dice(seed);
     let mut lines = vec![
         format!("seed {seed}"),
@@ -36,16 +36,16 @@ fn random_script(seed: u64) -> (Script, History) {
         lines.push(format!("C{}: {request} -> R{}", number % 3 + 1, dice.roll(3) + 1));
         lines.push(format!("run {}ms", if number % 3 == 2 { 410 } else { 1 + dice.roll(250) }));
     }
-    let script = script(&lines.join("\n")).unwrap_or_else(|why| panic!("seed {seed}: {why}"));
-    let (recording, end) = script.first_run();
+    let scene = scene(&lines.join("\n")).unwrap_or_else(|why| panic!("seed {seed}: {why}"));
+    let (recording, end) = scene.first_run();
     let mut player = Player::at(recording.clone(), end);
     player.finish_seek();
     let history = player.history().whole().unwrap().clone();
-    (script, history)
+    (scene, history)
 }
 
-fn script(text: &str) -> Result<Script, String> {
-    Script::new(&parse_schedule(text).unwrap(), crate::library()).map_err(|failure| failure.to_string())
+fn scene(text: &str) -> Result<Scene, String> {
+    Scene::new(&parse_schedule(text).unwrap(), crate::library()).map_err(|failure| failure.to_string())
 }
 
 /// Returns the value that an operation wrote or read.
@@ -108,8 +108,8 @@ fn assert_shows_order(game: &Game) {
 fn the_game_the_checker_and_brute_force_agree() {
     let (all, mut kinds) = (permutations(6), std::collections::BTreeSet::new());
     for seed in 0..300 {
-        let (script, history) = random_script(seed);
-        for game in &script.games {
+        let (scene, history) = random_scene(seed);
+        for game in &scene.games {
             let guarantee = game.task().guarantee;
             let allowed: Vec<_> = all.iter().filter(|order| keeps_rules(guarantee, &history, order)).collect();
             let exists = |reader| allowed.iter().any(|order| explains(&history, order, reader));
@@ -124,7 +124,7 @@ fn the_game_the_checker_and_brute_force_agree() {
             assert_eq!((shown.is_legal(), shown.outcome()), (holds, Outcome::Shown), "seed {seed}");
             assert_shows_order(&shown);
         }
-        kinds.insert(script.games.iter().filter(|game| game.has_order()).count());
+        kinds.insert(scene.games.iter().filter(|game| game.has_order()).count());
     }
     assert_eq!(kinds.len(), 4, "some histories keep no guarantee, some one, some two, and some all: {kinds:?}");
 }
@@ -133,8 +133,8 @@ fn the_game_the_checker_and_brute_force_agree() {
 fn no_move_breaks_the_rules_and_the_keys_reach_every_order() {
     let all = permutations(6);
     for seed in 0..30 {
-        let ((script, history), mut dice) = (random_script(seed), Dice(seed));
-        for mut game in script.games {
+        let ((scene, history), mut dice) = (random_scene(seed), Dice(seed));
+        for mut game in scene.games {
             let guarantee = game.task().guarantee;
             for _ in 0..40 {
                 let (bar, fraction) = (dice.roll(6), f64::from(u8::try_from(dice.roll(120)).unwrap()) / 100.0 - 0.1);
@@ -168,7 +168,7 @@ C2: get x -> R3    expect none
 
 #[test]
 fn a_point_leaves_its_bar_only_without_real_time() {
-    let games = script(STALE).unwrap().games;
+    let games = scene(STALE).unwrap().games;
     for (mut game, outcome) in games.into_iter().zip([Outcome::Open, Outcome::Solved]) {
         assert_eq!(game.complaint().as_deref(), Some("C2 got nothing, but at that point x holds 1."));
         game.play(Move::Drag(1, 0.0));
@@ -179,7 +179,7 @@ fn a_point_leaves_its_bar_only_without_real_time() {
 
 #[test]
 fn a_key_pushes_the_points_that_must_stay_ahead() {
-    let game = script(&format!("{STALE}C2: get y -> R3 expect none")).unwrap().games.remove(1);
+    let game = scene(&format!("{STALE}C2: get y -> R3 expect none")).unwrap().games.remove(1);
     let after = |moves: &[Move]| {
         let mut game = game.clone();
         for action in moves {
@@ -193,15 +193,15 @@ fn a_key_pushes_the_points_that_must_stay_ahead() {
 
 #[test]
 fn the_still_picture_has_the_solution_of_the_last_game() {
-    let script = script(STALE).unwrap();
-    let svg = Still::new(&[Picture::Stage]).of_script(&script, &script.parts[0], Moments::End);
+    let scene = scene(STALE).unwrap();
+    let svg = Still::new(&[Picture::Stage]).of_scene(&scene, &scene.parts[0], Moments::End);
     assert!(svg.contains("The order: C2 reads x = nothing. C1 writes x = 1."));
 }
 
 #[test]
 fn a_history_that_the_board_cannot_show_is_an_error() {
     for more in ["delete x expect ok", "C2: get x", "fill 9\nrun 5s"] {
-        let problem = script(&format!("{STALE}{more}")).expect_err(more);
+        let problem = scene(&format!("{STALE}{more}")).expect_err(more);
         assert!(problem.contains("2 to 8 puts"), "{problem}");
     }
 }

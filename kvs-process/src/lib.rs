@@ -12,7 +12,8 @@
 //!
 //! - The basics: [`data`] and its encoding, [`time`], [`random`] numbers, and how to declare [`options`](mod@options)
 //!   and safety rules.
-//! - What stores are made of: the data [`model`], the parts of [`replication`], [`routing`] to shards, and the [`disk`].
+//! - What stores are made of: the data [`model`], the parts of [`replication`], [`routing`] to shards, and the
+//!   [`disk`].
 //! - Nodes: a server shows a [`status`], sends a [`message`], and is a [`process`]. A [`client`] sends it requests.
 //! - [`store`]: a whole store as a value, with its options, guarantees and invariants.
 

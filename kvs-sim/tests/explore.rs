@@ -288,7 +288,7 @@ fn late_duplicate_after_a_crash_is_no_violation() {
 /// consistency.
 #[test]
 fn missing_dependency_breaks_causal_consistency() {
-    let schedule = parse_schedule(include_str!("scenarios/effect_without_cause.kvs")).expect("a valid schedule");
+    let schedule = parse_schedule(include_str!("schedules/effect_without_cause.kvs")).expect("a valid schedule");
     let broken = schedule.halves().map(|half| {
         let outcome = half.run(&mut ());
         first_violation(&outcome.recording, outcome.end, false).map(|found| found.violation)

@@ -7,7 +7,7 @@ use std::path::Path;
 /// Returns the text of each schedule, by its file name without the extension.
 pub(crate) fn schedules() -> BTreeMap<String, String> {
     let mut schedules = BTreeMap::new();
-    for folder in ["../book/src/scenes", "tests/scenarios"] {
+    for folder in ["../book/src/scenes", "tests/schedules"] {
         let entries = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(folder)).expect("a folder");
         let paths = entries.map(|entry| entry.expect("a file").path());
         for path in paths.filter(|path| path.extension().is_some_and(|extension| extension == "kvs")) {

@@ -106,7 +106,7 @@ fn a_run_that_is_made_by_hand_is_told_as_it_is() {
 
 #[test]
 fn a_store_with_leases_is_told_in_real_time() {
-    let outcome = parse_schedule(include_str!("scenarios/lease_and_clocks.kvs")).expect("a schedule").run(&mut ());
+    let outcome = parse_schedule(include_str!("schedules/lease_and_clocks.kvs")).expect("a schedule").run(&mut ());
     let found = first_violation_of(Guarantee::Linearizability, &outcome.recording, outcome.end).expect("a stale read");
     let report = Report::reduced(&found);
     assert!(report.play.is_none() && report.to_string().contains("The clock of"), "{report}");

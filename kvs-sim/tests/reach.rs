@@ -66,7 +66,7 @@ fn every_mark_occurs_in_a_test_or_scene() {
         let files = fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("an entry").path());
         files.filter(|path| path.is_file()).map(|path| fs::read_to_string(path).expect("text")).collect::<String>()
     };
-    let tests_and_scenes = ["tests", "tests/random_runs", "tests/cases", "tests/scenarios", "../book/src/scenes"]
+    let tests_and_scenes = ["tests", "tests/random_runs", "tests/cases", "tests/schedules", "../book/src/scenes"]
         .map(|folder| read(root.join(folder)))
         .concat();
     let mut marks = 0;

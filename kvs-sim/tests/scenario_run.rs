@@ -9,7 +9,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{ClusterConfig, Guarantee, Names};
 use kvs_process::time::{Span, Time};
-use kvs_sim::explore::{FaultScenario, Figures, Measure, PeriodFault, ScenarioRun};
+use kvs_sim::explore::{FaultScenario, Figures, Measure, PeriodFault, ScenarioInputs};
 use kvs_sim::world::Observer;
 use kvs_sim::{History, Input, Recording, Replay, Trace, TraceEvent, first_difference};
 use proptest::prelude::*;
@@ -23,7 +23,7 @@ fn config(name: &str) -> ClusterConfig {
 }
 
 fn horizon() -> Time {
-    Time::ZERO + ScenarioRun::LENGTH
+    Time::ZERO + ScenarioInputs::LENGTH
 }
 
 /// Replays a run up to an instant.
@@ -59,7 +59,7 @@ fn refusals(recording: &Recording) -> Vec<String> {
 #[ignore = "slow: the second tier runs it"]
 fn all_stores_get_the_same_requests_at_the_same_times() {
     for scenario in FaultScenario::ALL {
-        let run = ScenarioRun::new(scenario, 7);
+        let run = ScenarioInputs::new(scenario, 7);
         let asked = |recording: &Recording| -> Vec<(Time, u32, KVSOperation)> {
             let servers = recording.config.servers;
             let calls = recording.inputs().iter().filter_map(|(at, input)| match input {
@@ -72,7 +72,7 @@ fn all_stores_get_the_same_requests_at_the_same_times() {
         assert_eq!(expected.len(), run.requests());
         assert!(
             expected.iter().map(|(_, client, _)| client).collect::<BTreeSet<_>>().len()
-                == ScenarioRun::CLIENTS as usize
+                == ScenarioInputs::CLIENTS as usize
         );
         for store in catalog().stores() {
             let recording = run.recording(&store.config());
@@ -88,7 +88,7 @@ fn all_stores_get_the_same_requests_at_the_same_times() {
 #[test]
 fn every_fault_can_be_applied_and_ends() {
     for seed in 0..6 {
-        let run = ScenarioRun::new(FaultScenario::All, seed);
+        let run = ScenarioInputs::new(FaultScenario::All, seed);
         assert!(run.periods().len() > 2 && run.periods().iter().all(|period| period.from < period.until));
         for store in catalog().stores() {
             let recording = run.recording(&store.config());
@@ -105,7 +105,7 @@ fn every_fault_can_be_applied_and_ends() {
 #[test]
 fn partition_isolates_a_site_with_its_servers_and_client() {
     let run = (0..20)
-        .map(|seed| ScenarioRun::new(FaultScenario::Cut, seed))
+        .map(|seed| ScenarioInputs::new(FaultScenario::Cut, seed))
         .find(|run| run.periods().iter().any(|period| period.fault == PeriodFault::Cut(1)));
     let run = run.expect("some seed cuts the second site off");
     let period = run.periods()[0];
@@ -127,7 +127,7 @@ fn partition_isolates_a_site_with_its_servers_and_client() {
 
 #[test]
 fn one_of_two_data_centers_takes_the_majority_along() {
-    let run = ScenarioRun::new(FaultScenario::DataCenterDown, 1);
+    let run = ScenarioInputs::new(FaultScenario::DataCenterDown, 1);
     let recording = run.recording(&config("raft"));
     let replay = replay_until(&recording, run.periods()[0].from + Span::from_ms(1), &mut ());
     let is_up = |server| replay.sim().world().is_up(server);
@@ -137,7 +137,7 @@ fn one_of_two_data_centers_takes_the_majority_along() {
 #[test]
 fn crash_at_a_site_without_servers_hits_another_server() {
     for seed in 0..6 {
-        let run = ScenarioRun::new(FaultScenario::OneDown, seed);
+        let run = ScenarioInputs::new(FaultScenario::OneDown, seed);
         let recording = run.recording(&config("local"));
         let replay = replay_until(&recording, run.periods()[0].from + Span::from_ms(1), &mut ());
         assert!(!replay.sim().world().is_up(NodeId(0)), "seed {seed}");
@@ -149,10 +149,10 @@ proptest! {
     #[test]
     fn equal_seeds_give_equal_runs(seed: u64, scenario in 0..5_usize, kind in 0..catalog().stores().len()) {
         let (scenario, config) = (FaultScenario::ALL[scenario], catalog().stores()[kind].config());
-        let recording = ScenarioRun::new(scenario, seed).recording(&config);
-        prop_assert_eq!(&recording, &ScenarioRun::new(scenario, seed).recording(&config));
+        let recording = ScenarioInputs::new(scenario, seed).recording(&config);
+        prop_assert_eq!(&recording, &ScenarioInputs::new(scenario, seed).recording(&config));
         prop_assert!(recording.inputs().is_sorted_by_key(|(at, _)| *at));
-        prop_assert_eq!(recording.config.clients, ScenarioRun::CLIENTS);
+        prop_assert_eq!(recording.config.clients, ScenarioInputs::CLIENTS);
         let end = Time::ZERO + Span::from_secs(5);
         prop_assert_eq!(Figures::of(&recording, end, EVERY), Figures::of(&recording, end, EVERY));
         let asked = recording.inputs().iter().filter(|(at, input)| at.time <= end && matches!(input, Input::Call { .. }));
@@ -172,7 +172,7 @@ fn scenarios_are_found_by_name() {
 #[test]
 fn without_faults_all_requests_succeed_and_no_read_is_stale() {
     for name in ["local", "sharded", "raft", "linearizable", "smr", "primary-backup", "abd", "versioned"] {
-        let recording = ScenarioRun::new(FaultScenario::Calm, 3).recording(&config(name));
+        let recording = ScenarioInputs::new(FaultScenario::Calm, 3).recording(&config(name));
         let figures = Figures::of(&recording, horizon(), EVERY);
         let refused = if name == "versioned" { figures.failed } else { 0 };
         assert_eq!((figures.answered + refused, figures.unknown, figures.open()), (figures.asked, 0, 0), "{name}");
@@ -190,7 +190,7 @@ fn without_faults_all_requests_succeed_and_no_read_is_stale() {
 
 #[test]
 fn in_a_partition_raft_is_unavailable_and_gossip_is_stale() {
-    let run = ScenarioRun::new(FaultScenario::Cut, 1);
+    let run = ScenarioInputs::new(FaultScenario::Cut, 1);
     let figures = |name: &str| Figures::of(&run.recording(&config(name)), horizon(), EVERY);
     let (gossip, raft) = (figures("replicated"), figures("raft"));
     let worst = |figures: &Figures, measure| figures.series(measure).iter().flatten().map(|point| point.value).min();

@@ -49,7 +49,7 @@ fn known_runs_break_exactly_what_they_expect() {
 /// it.
 #[test]
 fn replaced_leader_has_not_stepped_down_when_it_answers() {
-    let text = include_str!("scenarios/raft_stale_read.kvs");
+    let text = include_str!("schedules/raft_stale_read.kvs");
     let (before, _) = text.split_once("C2: get x -> S1").expect("the read");
     let steps_down = |then: &str| {
         let text = format!("{before}{then}\nexpect mark \"steps down\" S1");

@@ -41,7 +41,7 @@ fn all_engines_give_the_same_replies() {
 /// One scenario runs on each engine: replies are the same until the power fails.
 #[test]
 fn engines_differ_only_after_a_crash() {
-    let text = include_str!("scenarios/three_disks_embedded.kvs");
+    let text = include_str!("schedules/three_disks_embedded.kvs");
     let whole = parse_schedule(text).expect("a valid schedule");
     let (before, _) = text.split_once("crash S1").expect("the scenario has a crash");
     let before = parse_schedule(before).expect("its beginning");

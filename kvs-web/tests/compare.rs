@@ -227,7 +227,8 @@ proptest! {
     #[test]
     fn arbitrary_fragments_do_not_panic(text in "\\PC{0,80}", tail in "[a-z0-9=&?%-]{0,60}") {
         let _decoded = ComparisonLink::decode(&text, crate::library().catalog());
-        let _decoded = ComparisonLink::decode(&format!("compare?store=replicated&{tail}&store=raft"), crate::library().catalog());
+        let link = format!("compare?store=replicated&{tail}&store=raft");
+        let _decoded = ComparisonLink::decode(&link, crate::library().catalog());
     }
 }
 

@@ -71,7 +71,7 @@ fn a_new_name_changes_nothing_else() {
 #[test]
 fn a_link_opens_the_exact_step() {
     let mut player = Player::new(share::decode("replicated?seed=3", crate::library().catalog()).expect("a store").0);
-    let moves = kvs_draw::player::script::command(&player, "cut R1 | R2; put x=1; run 2s").expect("moves");
+    let moves = kvs_draw::player::statements::command(&player, "cut R1 | R2; put x=1; run 2s").expect("moves");
     for command in [moves, Command::Seek(Time::ZERO), Command::StepBack] {
         let _changes = player.apply(command).expect("it is done");
     }
@@ -91,7 +91,7 @@ fn a_link_to_a_run_that_has_stopped_at_a_violation_stops_there() {
     let mut player = Player::new(share::decode("replicated?seed=3", crate::library().catalog()).expect("a store").0);
     player.set_stops(true);
     let moves = "cut R1 | R2 R3; C1: put x=1 -> R1; run 1s; C2: get x -> R3; run 1s";
-    let moves = kvs_draw::player::script::command(&player, moves).expect("moves");
+    let moves = kvs_draw::player::statements::command(&player, moves).expect("moves");
     for command in [moves, Command::Seek(Time::ZERO), Command::Play] {
         let _changes = player.apply(command).expect("it is done");
     }

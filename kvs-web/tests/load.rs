@@ -21,7 +21,7 @@ fn load_curve_rises_until_the_server_is_overloaded() {
     let local = crate::library().catalog().find("local").expect("a store").config();
     let mut reports = Vec::new();
     load_curves(&[share::encode(&Recording::new(local, 1), Time::ZERO)], crate::library().catalog(), &mut |report| {
-        reports.push(report)
+        reports.push(report);
     });
     let [WorkerReport::Load(curve)] = &reports[..] else { panic!("{reports:?}") };
     assert_eq!((curve.limit, &*curve.limited_by), (200, "the server"));

@@ -61,8 +61,8 @@ run 1s
 fn the_stage_is_in_front_until_its_task_is_done_unless_the_reader_chooses() {
     let (mut reader, figure) = (open(QUORUMS), Pane::Figure(Figure::Time));
     let front = |reader: &Reader, chosen| {
-        let scene = reader.scene();
-        scene.front_pane(&scene.panes(Some(Figure::Time), false), chosen)
+        let reading = reader.reading();
+        reading.front_pane(&reading.panes(Some(Figure::Time), false), chosen)
     };
     assert_eq!([front(&reader, None), front(&reader, Some(figure))], [Pane::Stage, figure]);
     reader.step(SceneStep::ShowMe).unwrap();
@@ -95,45 +95,45 @@ fn a_story_stops_before_captions_and_at_questions_and_shows_nothing_early() {
     assert_eq!((reader.watch_passages().unwrap(), reader.player.inputs_done()), (Phase::Waiting, 2));
     reader.step(SceneStep::Next).unwrap();
     assert_eq!((reader.watch_passages().unwrap(), reader.player.recording().inputs().len()), (Phase::Asking, 4));
-    let head = reader.scene().head();
+    let head = reader.reading().head();
     assert_eq!((head.caption, head.question), (Some("Two."), Some("What does C2 read?")));
     reader.step(SceneStep::Next).unwrap();
     reader.step(SceneStep::Answer(0)).unwrap();
     reader.step(SceneStep::Answer(1)).unwrap();
-    assert!(!reader.scene().foot().has_reasons, "the outcome plays first");
+    assert!(!reader.reading().foot().has_reasons, "the outcome plays first");
     assert_eq!(reader.watch_passages().unwrap(), Phase::End);
-    let foot = reader.scene().foot();
+    let foot = reader.reading().foot();
     assert_eq!((foot.chosen, foot.has_reasons, foot.rule), (Some(0), true, None));
-    assert!(heads(&reader.script()).contains(&reader.scene().head()));
+    assert!(heads(&reader.scene()).contains(&reader.reading().head()));
     reader.act(Input::HealAll).unwrap();
     assert!(reader.player.is_playing(), "an action starts the clock");
     reader.step(SceneStep::Next).unwrap();
     assert_eq!((reader.watch_passages().unwrap(), reader.player.config().servers), (Phase::End, 4));
-    assert!(reader.scene().is_finished() && reader.scene().foot().rule.is_some());
+    assert!(reader.reading().is_finished() && reader.reading().foot().rule.is_some());
 }
 
 #[test]
 fn a_setting_judges_the_goals_anew_and_again_keeps_it() {
     let mut reader = open(QUORUMS);
-    assert!(reader.player.is_playing() && reader.scene().direction(&reader.player).notes.len() == 1);
+    assert!(reader.player.is_playing() && reader.reading().direction(&reader.player).notes.len() == 1);
     reader.act(Input::Cut(Links::Between(vec![vec![NodeId(0), NodeId(1)], vec![NodeId(2)]]))).unwrap();
     for button in [0, 1] {
         reader.step(SceneStep::Press(button)).unwrap();
         reader.wait(5_000).unwrap();
     }
-    assert!(reader.has_won() && reader.player.is_playing() && reader.scene().foot().question.is_some());
+    assert!(reader.has_won() && reader.player.is_playing() && reader.reading().foot().question.is_some());
     for (position, has_won) in [(1, false), (0, true), (1, false)] {
         reader.step(SceneStep::Move { control: 0, position }).unwrap();
         reader.wait(FRAME_MS).unwrap();
         assert_eq!(reader.has_won(), has_won);
     }
     reader.step(SceneStep::Again).unwrap();
-    assert_eq!((reader.scene().position(0, &reader.player), reader.player.inputs_done()), (Some(1), 1));
+    assert_eq!((reader.reading().position(0, &reader.player), reader.player.inputs_done()), (Some(1), 1));
     reader.step(SceneStep::ShowMe).unwrap();
     reader.watch_passages().unwrap();
     reader.wait(1_000).unwrap();
-    assert_eq!(reader.scene().success(), Some(Success::Author));
-    assert_eq!(reader.scene().position(0, &reader.player), Some(0));
+    assert_eq!(reader.reading().success(), Some(Success::Author));
+    assert_eq!(reader.reading().position(0, &reader.player), Some(0));
 }
 
 #[test]
@@ -156,10 +156,10 @@ set read-quorum=2
 expect C2 1"#;
     assert_eq!(check_scene(text), Ok(()));
     let mut reader = open(text);
-    assert_eq!(reader.scene().position(1, &reader.player), Some(0));
+    assert_eq!(reader.reading().position(1, &reader.player), Some(0));
     reader.step(SceneStep::ShowMe).unwrap();
     reader.watch_passages().unwrap();
-    assert_eq!([0, 1].map(|control| reader.scene().position(control, &reader.player)), [Some(1), Some(1)]);
+    assert_eq!([0, 1].map(|control| reader.reading().position(control, &reader.player)), [Some(1), Some(1)]);
 }
 
 #[test]
@@ -168,7 +168,7 @@ fn in_the_dare_time_stands_still_and_only_the_cut_wins() {
         let mut reader = Reader::new(kvs_web::model::front::dare(crate::library()).scene.unwrap()).unwrap();
         reader.watch_passages().unwrap();
         reader.wait(5_000).unwrap();
-        assert!(reader.scene().waits_for_action(&reader.player));
+        assert!(reader.reading().waits_for_action(&reader.player));
         reader.act(Input::Cut(Links::pair(NodeId(0), NodeId(other)))).unwrap();
         reader.step(SceneStep::Press(0)).unwrap();
         assert_eq!(reader.watch(10_000, &mut Reader::has_won).unwrap(), wins);
@@ -180,7 +180,7 @@ fn with_reduced_motion_each_action_takes_one_frame() {
     let mut reader = Reader::new(kvs_web::model::front::dare(crate::library()).scene.unwrap()).unwrap();
     reader.wants_reduced_motion = true;
     reader.wait(FRAME_MS).unwrap();
-    assert_eq!(reader.scene().phase(), Phase::Turn);
+    assert_eq!(reader.reading().phase(), Phase::Turn);
     reader.act(Input::Cut(Links::pair(NodeId(0), NodeId(1)))).unwrap();
     reader.wait(FRAME_MS).unwrap();
     reader.step(SceneStep::Press(0)).unwrap();
@@ -191,9 +191,9 @@ fn with_reduced_motion_each_action_takes_one_frame() {
 #[test]
 fn a_schedule_without_texts_plays_once_from_its_first_input() {
     let mut reader = open("zoo raft\nrun 2s\nput x=1 expect ok");
-    assert_eq!((reader.scene().phase(), reader.player.now()), (Phase::Playing, Time::from_us(2_000_000)));
+    assert_eq!((reader.reading().phase(), reader.player.now()), (Phase::Playing, Time::from_us(2_000_000)));
     assert_eq!(reader.watch_passages().unwrap(), Phase::End);
-    assert!(!reader.player.is_playing() && !reader.script().has_stops());
+    assert!(!reader.player.is_playing() && !reader.scene().has_stops());
 }
 
 #[test]
@@ -207,12 +207,12 @@ fn a_try_that_fails_is_told_the_first_goal_that_it_misses() {
     ] {
         let mut reader = open(&QUORUMS.replace("goal linearizable broken", &format!("goal R1 up\ngoal {goal}")));
         reader.wait(1_000).unwrap();
-        assert_eq!(reader.scene().foot().miss, None, "the reader hasn't tried yet");
+        assert_eq!(reader.reading().foot().miss, None, "the reader hasn't tried yet");
         reader.step(SceneStep::Press(1)).unwrap();
         reader.wait(5_000).unwrap();
-        assert_eq!(reader.scene().foot().miss, Some(words));
+        assert_eq!(reader.reading().foot().miss, Some(words));
         reader.step(SceneStep::ShowMe).unwrap();
-        assert_eq!(reader.scene().foot().miss, None);
+        assert_eq!(reader.reading().foot().miss, None);
     }
 }
 
@@ -221,14 +221,14 @@ fn the_caption_fits_only_the_first_run_of_the_author() {
     let mut reader =
         open("zoo replicated\ntask \"Crash it.\"\ngoal R1 down\ncrash R1\nfix replicas=4\nsay \"More.\"\nrun 1s");
     reader.act(Input::Crash(NodeId(0))).unwrap();
-    assert!(reader.watch(1_000, &mut Reader::has_won).unwrap() && !reader.scene().fits_caption());
+    assert!(reader.watch(1_000, &mut Reader::has_won).unwrap() && !reader.reading().fits_caption());
     reader.step(SceneStep::ShowMe).unwrap();
     reader.watch_passages().unwrap();
-    assert!(reader.scene().fits_caption());
+    assert!(reader.reading().fits_caption());
     reader.act(Input::Restart(NodeId(0))).unwrap();
-    assert!(!reader.scene().fits_caption());
+    assert!(!reader.reading().fits_caption());
     reader.step(SceneStep::Next).unwrap();
-    assert_eq!((reader.watch_passages().unwrap(), reader.scene().fits_caption()), (Phase::End, false));
+    assert_eq!((reader.watch_passages().unwrap(), reader.reading().fits_caption()), (Phase::End, false));
 }
 
 #[test]
@@ -237,7 +237,7 @@ fn a_dial_follows_the_clock_that_the_reader_turns_on_the_stage() {
     let mut reader = open(&QUORUMS.replace("setting", dial));
     for (offset_us, position) in [(-1_000_000, 1), (-1_800_000, 2), (500_000, 0)] {
         reader.act(Input::Clock { node: NodeId(1), offset_us }).unwrap();
-        assert_eq!(reader.scene().position(0, &reader.player), Some(position));
+        assert_eq!(reader.reading().position(0, &reader.player), Some(position));
     }
 }
 
@@ -260,12 +260,12 @@ fn a_scene_is_solved_by_its_task_or_by_its_last_question_or_game() {
     ] {
         let mut reader = open(text);
         for step in steps {
-            assert_eq!(reader.scene().solved_by(), None, "before {step:?} in {text}");
+            assert_eq!(reader.reading().solved_by(), None, "before {step:?} in {text}");
             reader.step(step).unwrap();
-            if reader.scene().game().is_none() {
+            if reader.reading().game().is_none() {
                 reader.watch_passages().unwrap();
             }
         }
-        assert_eq!(reader.scene().solved_by(), Some(solver), "{text}");
+        assert_eq!(reader.reading().solved_by(), Some(solver), "{text}");
     }
 }

@@ -62,7 +62,7 @@ function attacks() {
   return scenes.filter((scene) => /^zoo .*=off/m.test(scene)).join("\f");
 }
 
-/** Returns the text of a module with the functions that the page can show: ours, and those of the program's crate. */
+/** Returns the text of a module with the functions that the page can show: ours, and those of a crate with stores. */
 export function excerpts(crate) {
   const folders = new Set(["kvs-process", "kvs-core", "book/code", crate].map((folder) => join(folder, "src")));
   return run("cargo", "run", "--quiet", "--package=kvs-excerpts", ...folders);

@@ -22,7 +22,7 @@ const index = String(built.get("index.html"));
 const [link] = /<link\b[^>]*\brel="rust"[^>]*>/.exec(readFileSync(process.env.TRUNK_HTML_FILE, "utf8"));
 const attribute = (name) => new RegExp(`\\s${name}="(.*?)"`).exec(link)?.[1] ?? "";
 const crate = relative(root, resolve(process.env.TRUNK_SOURCE_DIR, attribute("href").replace(/Cargo\.toml$/, "")));
-const isOurCrate = crate === "book/code";
+const isOurCrate = crate === "kvs-web";
 
 try {
   const [program] = await Promise.all([buildPage(), buildBook()]);
@@ -41,7 +41,7 @@ try {
 
 /** Returns the program. A development build lacks the stores' pictures and the licenses, which take some seconds. */
 async function buildPage() {
-  const files = await collect(built.set("excerpts.js", await excerpts(crate)));
+  const files = await collect(built.set("excerpts.js", await excerpts(isOurCrate ? "book/code" : crate)));
   files.set("index.html", withPreview(index, "index.html", site));
   const program = await start(built.get("playground.js"), built.get("playground_bg.wasm"));
   files.set("stills.json", JSON.stringify(isRelease ? stills(program) : {}));

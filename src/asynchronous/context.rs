@@ -116,8 +116,8 @@ impl<P: AsyncProcess<M>, M: StateMachine> AsyncContext<P, M> {
         synced.await;
     }
 
-    /// Applies a safety rule of [`rules!`](crate::rules!), as [`Context::rule`] does. Returns `applies` if the rule is
-    /// on, and false if it is off.
+    /// Applies a safety rule of [`rules!`](crate::options::rules), as [`Context::rule`] does. Returns `applies` if the
+    /// rule is on, and false if it is off.
     #[must_use]
     pub fn rule<R: SafetyRule + Send>(&self, rule: R, applies: bool) -> bool {
         // Only for the rule's mark: the task needs the result now.

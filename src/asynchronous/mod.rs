@@ -46,7 +46,7 @@ pub trait AsyncProcess<M: StateMachine = KeyValue>: Sized + Send + Sync + 'stati
     type Reply: PlainMessage;
     /// The type of the [`actions`](Self::actions), or `()`. It needs `Clone`, `Debug` and `PartialEq`.
     type Action: TimerName;
-    /// A struct of [`options!`](crate::options!), a [`RuleSet`](crate::options::RuleSet), or `()`.
+    /// A struct of [`options!`](crate::options::options), a [`RuleSet`](crate::options::RuleSet), or `()`.
     type Options: ProcessOptions;
 
     /// How often a server without other events looks at tokio's timers. A longer tick makes a search faster.

@@ -11,7 +11,7 @@ use crate::status::{Label, ServerStatus};
 use crate::values::KeyValue;
 use crate::{Context, NodeId, Process, Request, StateMachine};
 
-/// The [`Process`] that runs an [`AsyncProcess`] on a tokio runtime of its own: `Servers::<Tokio<Mine>>::minimal()`.
+/// The [`Process`] that runs an [`AsyncProcess`] on a tokio runtime of its own: `Servers::<Tokio<Mine>>::minimal(3)`.
 pub struct Tokio<P: AsyncProcess<M>, M: StateMachine = KeyValue> {
     /// Declared before the runtime, so that a task has the last reference to it: see `boot`.
     process: Arc<SetOnce<P>>,
@@ -45,7 +45,7 @@ pub enum Timer<Action> {
 }
 
 impl<P: AsyncProcess<M>, M: StateMachine> Tokio<P, M> {
-    /// Returns the process, for an [invariant](crate::Servers::with_invariant). None until its `boot` has returned.
+    /// Returns the process, for an [invariant](crate::Servers::invariant). None until its `boot` has returned.
     pub fn get(&self) -> Option<&P> {
         self.process.get()
     }

@@ -9,6 +9,7 @@ use crate::{Cluster, Error, NodeId};
 /// Some messages of a [`Cluster`], selected by their sender, receiver and kind.
 ///
 /// ```
+/// use kvs_zoo::backend::Raft;
 /// use kvs_zoo::prelude::*;
 ///
 /// let mut cluster = Cluster::new(&KVSServer::<KeyValue, _, _>::new(Raft, Leader), Seed(1))?;

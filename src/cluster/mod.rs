@@ -38,7 +38,9 @@ const CLIENTS_MAX: u32 = 8;
 /// [`node`](Self::node) finds a server by such a name.
 ///
 /// ```
+/// use kvs_zoo::backend::Gossip;
 /// use kvs_zoo::prelude::*;
+/// use kvs_zoo::values::Siblings;
 ///
 /// let store = KVSServer::<Siblings, _, _>::new(Gossip::default(), RoundRobin);
 /// let mut cluster = Cluster::new(&store, Seed(1))?;

@@ -20,6 +20,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(5);
 /// Prepares a search for a run in which a store fails. [`Hunt::check`] or [`Hunt::check_all`] starts it.
 ///
 /// ```
+/// use kvs_zoo::backend::Local;
 /// use kvs_zoo::prelude::*;
 ///
 /// let store = KVSServer::<KeyValue, _, _>::new(Local, Sticky);
@@ -148,8 +149,8 @@ impl Hunt {
         Self { checks_invariants: false, ..self }
     }
 
-    /// Gives all runs the store's own options, also those that are [marked](kvs_process::options::OptionSpec::varied) to
-    /// be varied. To keep a single one, set it.
+    /// Gives all runs the store's own options, also those that are [marked](kvs_process::options::OptionSpec::varied)
+    /// to be varied. To keep a single one, set it.
     pub fn without_varied_options(self) -> Self {
         Self { varies_options: false, ..self }
     }

@@ -10,8 +10,8 @@ use std::sync::Arc;
 use kvs_check::linearizable::Linearizability;
 use kvs_check::model::Model;
 use kvs_check::{Budget, Undecided, Verdict};
-/// Your own state machine, for [`Raft`](crate::backend::Raft), [`MultiPaxos`](crate::backend::MultiPaxos), [`Rabia`](crate::backend::Rabia) and
-/// the other backends that order requests.
+/// Your own state machine, for [`Raft`](crate::backend::Raft), [`MultiPaxos`](crate::backend::MultiPaxos),
+/// [`Rabia`](crate::backend::Rabia) and the other backends that order requests.
 ///
 /// Each replica starts with `Default`, and executes the same commands in the same order. The backend takes care of
 /// retries, journals and snapshots. Schneider, *Implementing Fault-Tolerant Services Using the State Machine Approach*,
@@ -27,6 +27,7 @@ use kvs_check::{Budget, Undecided, Verdict};
 ///   logic,** which the model would share.
 ///
 /// ```
+/// use kvs_zoo::backend::Raft;
 /// use kvs_zoo::prelude::*;
 ///
 /// #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kvs_core::catalog::parts::Values;
+use kvs_process::data::encode;
 use kvs_process::model::{KVSOperation as Op, KVSResponse as Answer, Key, MachineState, Value, takes_operations};
 use kvs_process::store::InitialState;
 use serde::{Deserialize, Serialize};
@@ -11,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::{StateMachine, random_request, specify};
 use crate::Random;
 use crate::blueprint::Blueprint;
-use crate::data::{decode, encode, to_bytes};
+use crate::data::{decode, to_bytes};
 use crate::guard::{catch, fail};
 use crate::values::{KVStoreSMR, KeyValue};
 

@@ -129,8 +129,8 @@ fn process_keeps_its_servers_whatever_else_is_set() {
     }
     let store = new().replicas(3).latency(Duration::from_millis(5), Duration::from_millis(50));
     fails(hunt(&store).without(Fault::Crash).check(Guarantee::Linearizability), "not linearizable", 6);
-    let twice = Cluster::new(&new().replicas(3).replicas(5), Seed(1)).err().unwrap();
-    assert_eq!(twice.to_string(), "`replicas` is given twice, as 3 and as 5: leave one out");
+    let twice = Cluster::new(&new().retries(3).retries(5), Seed(1)).err().unwrap();
+    assert_eq!(twice.to_string(), "`retries` is given twice, as 3 and as 5: leave one out");
 }
 
 #[test]

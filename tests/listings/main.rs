@@ -165,6 +165,12 @@ fn a_text_cannot_hide_from_the_checks() {
 }
 
 #[test]
+fn a_stray_sign_in_the_process_is_an_error_and_no_endless_loop() {
+    let raft = listing(&raft_with(&[])).unwrap();
+    assert!(raft.check(&raft.text.replace("// ANCHOR_END: show", "/ ANCHOR_END: show")).is_err());
+}
+
+#[test]
 fn a_listing_with_a_piece_cut_out_is_checked_without_a_panic() {
     let raft = listing(&raft_with(&[])).unwrap();
     for (start, length) in (0..raft.text.len() - 30).step_by(41).zip([1, 2, 5, 30].into_iter().cycle()) {

@@ -32,9 +32,9 @@ test("the command kvs needs no other features than the tests", () => {
 
 test("the page needs no other features than the tests of wasm-pack", () => {
   const target = "--target wasm32-unknown-unknown";
-  // Only the page needs the book's crate, and the libraries that its chapters test.
-  const all = new Set([...crates(target), ...crates(`--package kvs-book --features ui --depth 1 ${target}`)]);
-  assertIncluded(`--package kvs-book --features ui --edges no-dev ${target}`, all);
+  // Only the page's own crate gets one more feature.
+  const page = `--package kvs-web --features playground --edges no-dev ${target}`;
+  assertIncluded(page, new Set([...crates(target), ...crates(`${page} --depth 0`)]));
 });
 
 test("native tests don't compile Yew", () => {

@@ -19,19 +19,19 @@ pub(crate) const END: Time = Time::from_us(8_000_000);
 /// A store with its options, a seed, and the hash of the run's trace.
 const RUNS: [(&str, u64, u64); 14] = [
     ("local journal=on loss=10% crash-fate=torn", 7, 0xf955_fd7f_df6b_9693),
-    ("replicated replicas=5 duplication=5% direct-mail=on", 42, 0x6032_e259_9e9f_8130),
-    ("replicated values=lww cooling=coin contacts=blind", u64::MAX, 0xd441_f2ed_9d87_53eb),
-    ("sharded loss=5% misrouted=forwarded virtual-nodes=8", 11, 0x8b75_d5c1_8cb3_73e7),
-    ("sharded-causal duplication=5%", 12, 0x09e3_4a3c_9b42_3b27),
-    ("sharded-replicated loss=5% duplication=5%", 13, 0xf779_d3c8_651f_458e),
-    ("primary-backup loss=5% duplication=5%", 14, 0x04e5_66d5_5c7c_42fc),
-    ("abd loss=5% duplication=5%", 15, 0x9670_cb59_fa78_6f99),
-    ("raft loss=5% duplication=5%", 17, 0xaf79_5c80_f797_34fd),
-    ("sharded-raft loss=5% duplication=5%", 18, 0xa6c5_a72c_f8e1_0914),
-    ("paxos loss=5% duplication=5%", 19, 0xb2e7_c2e2_6a42_dc7d),
-    ("rabia loss=5% duplication=5%", 20, 0xac50_bcac_f07c_1402),
-    ("versioned loss=5% duplication=5%", 21, 0x3eef_0f2c_f72d_6cc9),
-    ("transactions loss=5% duplication=5%", 22, 0x11bd_d0a9_2488_738b),
+    ("replicated replicas=5 duplication=5% direct-mail=on", 42, 0x0f1e_b418_6440_49f6),
+    ("replicated values=lww cooling=coin contacts=blind", u64::MAX, 0x795e_d0ea_9475_89a5),
+    ("sharded loss=5% misrouted=forwarded virtual-nodes=8", 11, 0xbbb4_cf30_c287_94ec),
+    ("sharded-causal duplication=5%", 12, 0x910f_851f_bbd7_6902),
+    ("sharded-replicated loss=5% duplication=5%", 13, 0x086c_e236_e7af_816f),
+    ("primary-backup loss=5% duplication=5%", 14, 0x8e4a_9370_8866_4dfd),
+    ("abd loss=5% duplication=5%", 15, 0x9579_c695_d8d5_9ddd),
+    ("raft loss=5% duplication=5%", 17, 0x1de6_69a9_65db_0cd4),
+    ("sharded-raft loss=5% duplication=5%", 18, 0xd219_6568_72cf_653d),
+    ("paxos loss=5% duplication=5%", 19, 0xafda_bfc0_0b0a_5102),
+    ("rabia loss=5% duplication=5%", 20, 0xde54_327c_a36a_f06f),
+    ("versioned loss=5% duplication=5%", 21, 0xb50a_b444_5427_9e29),
+    ("transactions loss=5% duplication=5%", 22, 0x285a_c309_496b_98d1),
 ];
 
 /// A run, and the hash of its trace.

@@ -5,7 +5,7 @@
 
 use std::fs;
 
-use kvs_lesson::scene::{Moments, Script, Still};
+use kvs_lesson::scene::{Moments, Scene, Still};
 use kvs_sim::schedule::Schedule;
 
 const GALLERY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../src/reference/gallery");
@@ -46,11 +46,10 @@ fn draw(name: &str, seed: u32) -> [String; 2] {
     let text = fs::read_to_string(format!("{GALLERY}/{name}.kvs")).unwrap();
     let schedule =
         Schedule::parse(&text.replacen("\nfigure ", &format!("\nseed {seed}\nfigure "), 1), library.catalog()).unwrap();
-    let script =
-        Script::new(&schedule, library).unwrap_or_else(|failure| unreachable!("{name}, seed {seed}: {failure}"));
-    let pictures = [script.main_picture()];
+    let scene = Scene::new(&schedule, library).unwrap_or_else(|failure| unreachable!("{name}, seed {seed}: {failure}"));
+    let pictures = [scene.main_picture()];
     let still = |width| Still { width, ..Still::new(&pictures) };
-    [720.0, 375.0].map(|width| still(width).of_script(&script, &script.parts[0], Moments::Story))
+    [720.0, 375.0].map(|width| still(width).of_scene(&scene, &scene.parts[0], Moments::Story))
 }
 
 #[test]

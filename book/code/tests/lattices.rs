@@ -2,7 +2,7 @@
 
 use kvs_book::lattices::{LISTINGS, amount, cart, checkout, likes, register, removal, score};
 use kvs_interpreter::{Lattice, Operation, State};
-use kvs_lesson::scene::Script;
+use kvs_lesson::scene::Scene;
 use kvs_lesson::workbench::lattice::{Judgment, View};
 use kvs_lesson::workbench::{Task, Verdict, Workbench};
 use kvs_sim::schedule::{Check, Schedule};
@@ -15,18 +15,18 @@ use crate::scenes::{check_all, scenes_with, text_of};
 
 /// A workbench, and what the page and its workers do for it.
 struct Page {
-    script: Script,
+    scene: Scene,
     bench: Workbench,
 }
 
 impl Page {
     fn open(name: &str) -> Self {
-        let script = Script::new(
+        let scene = Scene::new(
             &Schedule::parse(&text_of(name.trim_end_matches(".kvs")), crate::library().catalog()).unwrap(),
             crate::library(),
         )
         .unwrap();
-        Self { bench: Workbench::new(&script).unwrap(), script }
+        Self { bench: Workbench::new(&scene).unwrap(), scene }
     }
 
     fn write(&mut self, code: &str) -> &mut Self {
@@ -50,7 +50,7 @@ impl Page {
     /// Returns the name of the first check that fails.
     fn failed(&mut self) -> Option<&str> {
         let passed = self.judge().passed;
-        self.script.front.lattice.as_ref().unwrap().checks.get(passed).map(Check::name)
+        self.scene.front.lattice.as_ref().unwrap().checks.get(passed).map(Check::name)
     }
 
     fn view(&mut self) -> View {
@@ -279,7 +279,7 @@ fn a_mistake_in_a_scene_is_named() {
     ] {
         let schedule = Schedule::parse(&text_of("merge/swap").replace(old, new), crate::library().catalog())
             .map_err(|error| error.to_string());
-        let bench = schedule.and_then(|schedule| Workbench::new(&Script::new(&schedule, crate::library()).unwrap()));
+        let bench = schedule.and_then(|schedule| Workbench::new(&Scene::new(&schedule, crate::library()).unwrap()));
         let problem = bench
             .and_then(|mut bench| Task::Judge(bench.begin_test()).execute(crate::library(), &mut drop))
             .expect_err(new);

@@ -1,7 +1,7 @@
 //! The LSM tree is right with all its rules and wrong without any one of them, and its pictures say what happens.
 
 use kvs_book::lsm::{Rule, server};
-use kvs_lesson::scene::{Moments, Script, Still};
+use kvs_lesson::scene::{Moments, Scene, Still};
 use kvs_process::options::SafetyRule;
 use kvs_sim::explore::{self, verify};
 use kvs_sim::schedule::Schedule;
@@ -17,8 +17,8 @@ fn scene(name: &str) -> String {
 
 /// Returns the description of a scene's last picture.
 fn picture(text: &str) -> String {
-    let script = Script::new(&parse(text), crate::library()).unwrap();
-    let svg = Still::new(&[script.main_picture()]).of_script(&script, &script.parts[0], Moments::End);
+    let scene = Scene::new(&parse(text), crate::library()).unwrap();
+    let svg = Still::new(&[scene.main_picture()]).of_scene(&scene, &scene.parts[0], Moments::End);
     svg.split("aria-label=\"").nth(1).unwrap().split('"').next().unwrap().into()
 }
 

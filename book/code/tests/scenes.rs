@@ -13,7 +13,7 @@ use std::{env, fs};
 use kvs_lesson::author::{Effort, Reader, Review, link};
 use kvs_lesson::puzzle::Turn;
 use kvs_lesson::reading::{Outcome, SceneStep, Trial, TrialStep};
-use kvs_lesson::scene::{Moments, Picture, Script, Still};
+use kvs_lesson::scene::{Moments, Picture, Scene, Still};
 use kvs_lesson::work::{RUNS, Search};
 use kvs_sim::schedule::Schedule;
 use kvs_web::model::embed::Start;
@@ -90,10 +90,9 @@ fn the_last_picture_of_a_scene_has_the_state_that_it_is_about() {
         ("shards/power_cut", "shard 4: cart", 2),
         ("shards/what_to_freeze", "shard 4: cart", 1),
     ] {
-        let script =
-            Script::new(&Schedule::parse(&text_of(name), crate::library().catalog()).unwrap(), crate::library())
-                .unwrap();
-        let svg = Still::new(&[Picture::Stage]).of_script(&script, &script.parts[0], Moments::End);
+        let scene = Scene::new(&Schedule::parse(&text_of(name), crate::library().catalog()).unwrap(), crate::library())
+            .unwrap();
+        let svg = Still::new(&[Picture::Stage]).of_scene(&scene, &scene.parts[0], Moments::End);
         assert_eq!(svg.matches(&format!(">{words}<")).count(), servers, "{name}");
     }
 }
@@ -134,7 +133,7 @@ fn without_structs(text: &str) -> String {
 }
 
 fn trial_of(reader: &Reader) -> &Trial {
-    reader.scene().trial().expect("a listing")
+    reader.reading().trial().expect("a listing")
 }
 
 /// Returns the outcome of a search with at most this many runs.
@@ -166,7 +165,7 @@ fn check_verdict(reader: &Reader, what: &str, should_pass: bool) -> Checked {
 /// Checks the functions of a listing, and the verdict on the store with which its scene begins.
 fn check_listing(name: &str, text: &str) -> Checked {
     let mut reader = open(&without_structs(&without_hole(text)));
-    let listing = reader.script().front.listing.clone().expect("a listing");
+    let listing = reader.scene().front.listing.clone().expect("a listing");
     // `kvs scenes` has only the texts that a reader can edit.
     let code = fs::read_to_string(Path::new(ROOT).join(&listing.file));
     let code = code.map_err(|error| format!("{}: {error}", listing.file))?;
@@ -228,12 +227,11 @@ fn the_check_of_listings_finds_false_claims() {
 fn workers_get_the_same_scene() {
     check_all(&scenes_with("hole"), &|_, text| {
         let parse = |text: &str| {
-            Script::new(&Schedule::parse(text, crate::library().catalog()).unwrap(), crate::library()).unwrap()
+            Scene::new(&Schedule::parse(text, crate::library().catalog()).unwrap(), crate::library()).unwrap()
         };
-        let script = parse(text);
-        let copy = parse(script.text.as_ref().unwrap());
-        let is_same =
-            copy.front == script.front && copy.puzzle == script.puzzle && copy.first_run() == script.first_run();
+        let scene = parse(text);
+        let copy = parse(scene.text.as_ref().unwrap());
+        let is_same = copy.front == scene.front && copy.puzzle == scene.puzzle && copy.first_run() == scene.first_run();
         if is_same { Ok(()) } else { Err("its printed schedule differs".into()) }
     });
 }
@@ -270,12 +268,12 @@ fn the_vote_that_elects_the_old_log_is_blamed_and_no_vote_of_the_set_up() {
 
 #[test]
 fn each_server_shows_both_siblings() {
-    let script = Script::new(
+    let scene = Scene::new(
         &Schedule::parse(include_str!("../../src/scenes/time/dots.kvs"), crate::library().catalog()).unwrap(),
         crate::library(),
     )
     .unwrap();
-    let stage = Still::new(&[Picture::Stage]).of_script(&script, &script.parts[0], Moments::End);
+    let stage = Still::new(&[Picture::Stage]).of_scene(&scene, &scene.parts[0], Moments::End);
     for cart in [">tea+milk<", ">tea+eggs<"] {
         assert_eq!(stage.matches(cart).count(), 2, "{cart}");
     }
@@ -285,8 +283,8 @@ fn each_server_shows_both_siblings() {
 fn only_the_second_value_that_is_chosen_in_a_slot_is_red() {
     let text = "zoo small-paxos ask-first=off clients=2\nfigure votes\nC1: put seat=Alice -> S1 expect ok\ncrash S1\n\
                 C2: put seat=Bob -> S2 expect ok";
-    let script = Script::new(&Schedule::parse(text, crate::library().catalog()).unwrap(), crate::library()).unwrap();
-    let votes = Still::new(&[script.main_picture()]).of_script(&script, &script.parts[0], Moments::End);
+    let scene = Scene::new(&Schedule::parse(text, crate::library().catalog()).unwrap(), crate::library()).unwrap();
+    let votes = Still::new(&[scene.main_picture()]).of_scene(&scene, &scene.parts[0], Moments::End);
     let tag_of = |words: &str| votes.split("<text").find(|tag| tag.contains(&format!(">{words}<"))).unwrap();
     assert!(tag_of("Alice chosen").contains("f-good"));
     assert!(tag_of("Bob chosen").contains("f-bad"));

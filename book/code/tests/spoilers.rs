@@ -3,7 +3,7 @@
 use std::fs;
 
 use kvs_interpreter::without_switches;
-use kvs_lesson::scene::Script;
+use kvs_lesson::scene::Scene;
 use kvs_lesson::workbench::Exercise;
 use kvs_sim::schedule::Schedule;
 
@@ -64,10 +64,10 @@ fn included_by(line: &str) -> Option<String> {
 }
 
 /// Returns the lines of a hole's answer that are neither in the rest of its file nor in a wrong idea.
-fn telling_lines(scene: &str) -> Result<Vec<String>, String> {
-    let script =
-        Script::new(&Schedule::parse(&text_of(scene), crate::library().catalog()).unwrap(), crate::library()).unwrap();
-    let Exercise { hole, start, solution, .. } = Exercise::new(&script)?;
+fn telling_lines(name: &str) -> Result<Vec<String>, String> {
+    let scene =
+        Scene::new(&Schedule::parse(&text_of(name), crate::library().catalog()).unwrap(), crate::library()).unwrap();
+    let Exercise { hole, start, solution, .. } = Exercise::new(&scene)?;
     let wrong = hole.ideas.iter().filter(|idea| !idea.answer.is_right).map(|idea| idea.code.concat());
     let known: String = wrong.chain([start.text()]).collect();
     let lines = hole.ideas[solution].code.iter().map(|line| line.trim().to_owned());

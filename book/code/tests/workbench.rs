@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use kvs_lesson::author::first_different_run;
-use kvs_lesson::scene::Script;
+use kvs_lesson::scene::Scene;
 use kvs_lesson::work::{Job, RUNS, Report, Search};
 use kvs_lesson::workbench::live::{Click, Mode, Order};
 use kvs_lesson::workbench::{
@@ -21,7 +21,7 @@ use crate::scenes::{Checked, attacks_on, check_all, scenes_with, server_scenes_w
 
 /// A workbench, and what the page and its workers do for it.
 struct Page {
-    script: Rc<Script>,
+    scene: Rc<Scene>,
     bench: Workbench,
     scenes: Vec<String>,
     attack: Vec<Move>,
@@ -29,14 +29,14 @@ struct Page {
 
 impl Page {
     fn open(name: &str) -> Self {
-        let script = Rc::new(
-            Script::new(
+        let scene = Rc::new(
+            Scene::new(
                 &Schedule::parse(&text_of(name.trim_end_matches(".kvs")), crate::library().catalog()).unwrap(),
                 crate::library(),
             )
             .unwrap(),
         );
-        Self { bench: Workbench::new(&script).unwrap(), script, scenes: attacks_on(name), attack: Vec::new() }
+        Self { bench: Workbench::new(&scene).unwrap(), scene, scenes: attacks_on(name), attack: Vec::new() }
     }
 
     fn write(&mut self, code: &str) -> &mut Self {
@@ -59,7 +59,7 @@ impl Page {
         let task = Task::Test { code: code.clone(), attack: self.attack.clone(), scenes: self.scenes.clone() };
         Job::Workbench(task).execute(crate::library(), &mut |report| self.receive(&report));
         if let Verdict::Differs(_) = self.verdict() {
-            let search = Search { runs, ..Search::of_scene(&self.script, &self.bench.exercise().config, Some(code)) };
+            let search = Search { runs, ..Search::of_scene(&self.scene, &self.bench.exercise().config, Some(code)) };
             search.execute(crate::library(), &mut |report| self.receive(&report));
         }
         self.verdict()
@@ -158,11 +158,11 @@ fn the_answer_of_a_hole_is_the_store_with_all_rules() {
 fn each_hole_is_plain_rust_and_has_a_name_of_its_own() {
     let mut names = Vec::new();
     for (name, _) in scenes_with("hole") {
-        let Page { script, bench, .. } = Page::open(&name);
+        let Page { scene, bench, .. } = Page::open(&name);
         let text = bench.draft().text();
         assert!(["cx.rule", "by_mistake", "ANCHOR"].iter().all(|word| !text.contains(word)), "{name}");
-        assert!(!names.contains(&name_of(&script)), "{name}");
-        names.push(name_of(&script));
+        assert!(!names.contains(&name_of(&scene)), "{name}");
+        names.push(name_of(&scene));
     }
 }
 
@@ -224,7 +224,7 @@ fn a_harmless_difference_fails_in_no_hole() {
 #[test]
 fn the_readers_attack_comes_first() {
     let mut page = Page::open("raft/two_votes");
-    page.attack = page.script.puzzle.as_ref().unwrap().solution.clone();
+    page.attack = page.scene.puzzle.as_ref().unwrap().solution.clone();
     page.test(0);
     assert_eq!(page.bench.test().unwrap().passed, []);
     page.write("if self.saved.voted_for.is_some() { return; }").test(1);
@@ -257,18 +257,18 @@ fn with_new_field(idea: &Idea) -> Idea {
 
 #[test]
 fn a_link_carries_only_the_changes() {
-    let Page { script, bench, .. } = Page::open("raft/two_votes");
+    let Page { scene, bench, .. } = Page::open("raft/two_votes");
     let exercise = bench.exercise();
     let right = &exercise.hole.ideas[exercise.solution];
     for (idea, most) in [(right, 200), (&with_new_field(right), 450)] {
         let shared = Shared { answer: exercise.answer(&exercise.with_idea(idea)), attack: Vec::new() };
-        let link = shared.link("raft.html#votes", &script);
+        let link = shared.link("raft.html#votes", &scene);
         assert!(link.len() < most, "{link}");
-        assert_eq!(shared.link(&link, &script), link);
-        let opened = Shared::from_link(&link, &script).unwrap().unwrap();
+        assert_eq!(shared.link(&link, &scene), link);
+        let opened = Shared::from_link(&link, &scene).unwrap().unwrap();
         assert_eq!(exercise.with_answer(&opened.answer), exercise.with_idea(idea));
-        assert!(Shared::from_link(&link[..link.len() - 4], &script).unwrap().is_err());
-        assert_eq!(Shared::from_link(&link, &Page::open("raft/long_log").script), None);
+        assert!(Shared::from_link(&link[..link.len() - 4], &scene).unwrap().is_err());
+        assert_eq!(Shared::from_link(&link, &Page::open("raft/long_log").scene), None);
     }
 }
 
@@ -290,12 +290,12 @@ fn changes_that_no_longer_fit_the_file_are_kept_as_a_comment() {
 
 /// Opens a scene for a reader who has these answers to the rules with these numbers.
 fn with_rules(name: &str, answers: &[(u32, Answer)]) -> Page {
-    let script = Rc::new(
-        Script::new(&Schedule::parse(&text_of(name), crate::library().catalog()).unwrap(), crate::library()).unwrap(),
+    let scene = Rc::new(
+        Scene::new(&Schedule::parse(&text_of(name), crate::library().catalog()).unwrap(), crate::library()).unwrap(),
     );
     let (scenes, answers) = (attacks_on(name), BTreeMap::from_iter(answers.to_vec()));
-    let chapter = Chapter::of(&script, &scenes).unwrap().with_answers(|rule| answers.get(&rule.number).cloned());
-    Page { bench: Workbench::in_chapter(&script, chapter).unwrap(), script, scenes, attack: Vec::new() }
+    let chapter = Chapter::of(&scene, &scenes).unwrap().with_answers(|rule| answers.get(&rule.number).cloned());
+    Page { bench: Workbench::in_chapter(&scene, chapter).unwrap(), scene, scenes, attack: Vec::new() }
 }
 
 fn typed(code: &str) -> Answer {
@@ -336,8 +336,7 @@ fn an_earlier_rule_that_fails_panics_or_has_an_error_is_named() {
         assert_eq!(page.bench.chapter().rules[open].number, 9);
 
         page.bench.keep(page.bench.answer_to_keep());
-        let mut earlier =
-            Workbench::in_chapter(&page.script, Chapter { open, ..page.bench.chapter().clone() }).unwrap();
+        let mut earlier = Workbench::in_chapter(&page.scene, Chapter { open, ..page.bench.chapter().clone() }).unwrap();
         earlier.adopt_test(page.bench);
         let line = earlier.draft().hole().start;
         let is_marked = earlier.error().is_some_and(|error| error.line == line);
@@ -389,10 +388,10 @@ fn the_cluster_of_an_ending_runs_the_readers_rules() {
 #[ignore = "slow: the second tier runs it"]
 fn an_ending_names_each_wrong_idea_among_rules_that_differ_harmlessly() {
     for name in ["raft/your_raft", "paxos/your_paxos"] {
-        let Page { script, bench, .. } = with_rules(name, &[]);
+        let Page { scene, bench, .. } = with_rules(name, &[]);
         let (mut harmless, mut wrong) = (Vec::new(), Vec::new());
         for (open, rule) in bench.chapter().rules.iter().enumerate() {
-            let bench = Workbench::in_chapter(&script, Chapter { open, ..bench.chapter().clone() }).unwrap();
+            let bench = Workbench::in_chapter(&scene, Chapter { open, ..bench.chapter().clone() }).unwrap();
             let (exercise, text) = (bench.exercise(), bench.draft().text());
             assert!(exercise.folds.iter().all(|(lines, _)| text.contains(lines)), "{}", rule.name);
             assert_eq!(first_different_run(&exercise.config, exercise, bench.draft(), 1), Ok(None));

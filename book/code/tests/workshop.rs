@@ -39,7 +39,7 @@ fn template(address: &str) -> File {
 fn execute(job: Job) -> Vec<Report> {
     let mut reports = Vec::new();
     job.execute(crate::library(), &mut |it| {
-        reports.push(postcard::from_bytes(&postcard::to_allocvec(&it).unwrap()).unwrap())
+        reports.push(postcard::from_bytes(&postcard::to_allocvec(&it).unwrap()).unwrap());
     });
     reports
 }

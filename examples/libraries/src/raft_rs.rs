@@ -3,6 +3,7 @@
 use std::fmt;
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Label, LogEntry, ServerRole, ServerStatus};
 use protobuf::Message as _;
 use raft::prelude::{ConfState, Config, Entry, HardState, Message, MessageType, RawNode};
 use raft::storage::{GetEntriesContext, MemStorage};

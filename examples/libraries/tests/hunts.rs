@@ -2,6 +2,7 @@
 
 use kvs_book::noraft::{v0_4, v0_5};
 use kvs_libraries::raft_rs;
+use kvs_zoo::Hunt;
 use kvs_zoo::prelude::*;
 
 #[track_caller]

@@ -2,7 +2,7 @@
 
 use kvs_lesson::author::check_opening;
 use kvs_lesson::library::Library;
-use kvs_lesson::scene::{Moments, Picture, Script, Still};
+use kvs_lesson::scene::{Moments, Picture, Scene, Still};
 use kvs_process::options::parse_span;
 use kvs_process::time::Time;
 use kvs_sim::schedule::{ParseError, Schedule};
@@ -58,25 +58,25 @@ impl Arguments {
         let name = &self.schedule;
         let text = schedules::linked(name, library)?;
         let schedule = parse(&text, library).map_err(|why| error(format!("{name}: {why}")))?;
-        let script = match Script::new(&schedule, library) {
-            Ok(script) => script,
+        let scene = match Scene::new(&schedule, library) {
+            Ok(scene) => scene,
             Err(failure) => {
                 report(format_args!("{name}: {failure}"));
                 return Ok(Status::Failure);
             }
         };
-        check_opening(&schedule, &script, &text)
+        check_opening(&schedule, &scene, &text)
             .map_err(|why| error(format!("{name}:{}:{}: {}", why.line, why.column, why.message)))?;
-        let part = script.parts.get(usize::from(self.part) - 1);
+        let part = scene.parts.get(usize::from(self.part) - 1);
         let part = part.ok_or_else(|| error(format!("{name}: there is no part 2, because there is no `fix`")))?;
-        let usual = [script.main_picture()];
+        let usual = [scene.main_picture()];
         let still = Still {
             pictures: if self.show.is_empty() { &usual } else { &self.show },
             width: self.width.into(),
             height: self.height.into(),
         };
         let moments = if self.steps { Moments::Steps } else { self.at.unwrap_or(Moments::Story) };
-        let svg = still.of_script(&script, part, moments);
+        let svg = still.of_scene(&scene, part, moments);
         match format {
             Format::Text => say!("{svg}")?,
             Format::Json => say!("{}", json!({ "file": name, "svg": svg }))?,

@@ -35,7 +35,7 @@ const CLOSED_PIPE: u8 = 141;
 
 const AFTER_HELP: &str = "\
 Examples:
-  kvs run raft                                 watch a simulated leader crash
+  kvs run raft                                 watch a simulated Raft at work
   kvs draw story.kvs >story.svg                draw a schedule
   kvs hunt gossip --guarantee linearizable     find a stale read, and learn its cause
   kvs hunt mine.rs                             search a store of your own, without a compiler

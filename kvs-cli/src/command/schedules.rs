@@ -50,7 +50,8 @@ fn without_clicks(opening: &str) -> String {
     let mut has_caption = false;
     for line in opening.split_inclusive('\n') {
         let is_caption = line.starts_with("say ");
-        if !line.starts_with("button ") && !(is_caption && has_caption) {
+        let is_for_page = line.starts_with("button ") || (is_caption && has_caption);
+        if !is_for_page {
             text += &line.replace("**", "");
         }
         has_caption |= is_caption;

@@ -26,7 +26,7 @@ impl Arguments {
         match (self.store, format) {
             (None, Format::Text) => list(library)?,
             (None, Format::Json) => {
-                library.catalog().stores().iter().try_for_each(|store| say!("{}", to_json(store)))?
+                library.catalog().stores().iter().try_for_each(|store| say!("{}", to_json(store)))?;
             }
             (Some(name), _) => {
                 let store = source::store(&name, library)?;

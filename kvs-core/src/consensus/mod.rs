@@ -1,6 +1,6 @@
 //! Agreement: protocols by which several servers execute the same requests in the same order.
 //!
-//! The servers agree on one sequence of [`LogCommand`]s. Each server applies it, slot by slot, to its
+//! The servers agree on one sequence of `LogCommand`s. Each server applies it, slot by slot, to its
 //! [`Machine`](crate::storage::Machine) through its [`ReplicaContext`], which also collects the [`Reply`]s for clients.
 //! The server sends them. The protocols are in [`stores`](crate::stores).
 

@@ -69,7 +69,7 @@ pub struct Machine {
 }
 
 /// A snapshot of a machine for totally ordered operations, to be sent to another server or written to disk.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct MachineSnapshot {
     /// The values; None in the snapshot of a server that has not taken one yet.
     pub state: Option<Snapshot>,
@@ -80,6 +80,14 @@ pub struct MachineSnapshot {
     /// The machine that it was taken of, in which checks and pictures look values up. It isn't encoded.
     #[serde(skip)]
     pub origin: Option<MachineState>,
+}
+
+/// Shows only what travels in a message.
+impl core::fmt::Debug for MachineSnapshot {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        let Self { state, served, group, origin: _ } = self;
+        f.debug_struct("MachineSnapshot").field("state", state).field("served", served).field("group", group).finish()
+    }
 }
 
 impl PartialEq for MachineSnapshot {

@@ -11,7 +11,7 @@ mod claims;
 mod keyframes;
 mod news;
 mod past;
-pub mod script;
+pub mod statements;
 mod story;
 mod timeline;
 

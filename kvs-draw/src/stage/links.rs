@@ -10,7 +10,7 @@ use super::shapes::{button, circle, group, line, path};
 use super::{Interaction, Stage};
 use crate::geometry::Segment;
 use crate::markup::{Element, element, number};
-use crate::player::script::Lit;
+use crate::player::statements::Lit;
 
 /// How many of the latest trace entries are searched for the server that answered a person.
 const ENTRIES_MAX: usize = 1_000;

@@ -20,7 +20,7 @@ use crate::Selection;
 use crate::geometry::{Area, Point, Segment};
 use crate::markup::{Element, number};
 use crate::player::LOSS_SHOWN;
-use crate::player::script::Lit;
+use crate::player::statements::Lit;
 
 /// With more messages in flight than this, only a sample of about this size is drawn.
 pub const MESSAGES_MAX: usize = 400;

@@ -34,7 +34,7 @@ use crate::Selection;
 use crate::geometry::Area;
 pub use crate::geometry::{Point, Segment};
 use crate::markup::{Element, element, number};
-use crate::player::script::Lit;
+use crate::player::statements::Lit;
 use crate::player::{News, Player};
 
 /// The styles of exported pictures, with plain colors. `tests/scripts/styles.test.mjs` generates them.

@@ -14,7 +14,7 @@ use crate::colors::{QUEUE_HUE, hue_of_term};
 use crate::figure::count;
 use crate::geometry::{Area, Point, Segment, point};
 use crate::markup::{Element, element, number};
-use crate::player::script::Lit;
+use crate::player::statements::Lit;
 use crate::player::{is_of_crowd, queue_length};
 use crate::text::shortened;
 use crate::{Selection, disk_view};

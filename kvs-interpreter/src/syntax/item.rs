@@ -125,7 +125,10 @@ impl Parser<'_> {
             if token.text.starts_with(char::is_uppercase) && self.eat("::") {
                 self.import_variants(root, &Segment::new(token.at, token.text))?;
             }
-            self.imports.push(token.text);
+            // The modules on the way to a name aren't imported.
+            if !self.is_at("::") {
+                self.imports.push(token.text);
+            }
             match token.text {
                 "as" => return Err(token.at.not_covered("`use` with `as`")),
                 "btree_map" => return Err(token.at.not_covered("`btree_map`: use `.entry(key).or_insert(…)`")),
@@ -284,6 +287,10 @@ impl Parser<'_> {
         let owner = Impl { generics, ty };
         self.expect("{")?;
         while !self.eat("}") {
+            // Skipping an item takes no token at the end of the text, so this loop would never end.
+            if self.peek().kind == Kind::End {
+                return Err(self.expected("`}`"));
+            }
             let is_public = self.attributes()?.is_public;
             let (start, method) = (self.index, self.ahead(1).text);
             if !of_trait.is_empty() && self.is_at("type") {

@@ -7,7 +7,7 @@ use kvs_sim::schedule::Schedule;
 use super::listing::mistake_in_draft;
 use super::{Mistake, line_of, lines_of};
 use crate::library::{File, Kind, Library};
-use crate::scene::Script;
+use crate::scene::Scene;
 use crate::workbench::Draft;
 
 /// Returns the text of the file with a path, or a sentence that says why it can't.
@@ -140,7 +140,7 @@ fn linked_attack(attack: Reference<'_>, scene: &str, read: Read<'_>, library: &L
         return Err(Mistake::new(attack.line, "an attack must run the same servers, with the same name after `zoo`"));
     }
     let played = with_store(&text, read, library).and_then(|linked| {
-        Script::new(&Schedule::parse(&linked, library.catalog())?, library)?;
+        Scene::new(&Schedule::parse(&linked, library.catalog())?, library)?;
         Ok(linked)
     });
     played.map_err(|mistake| Mistake { file: Some(attack.path.into()), ..mistake })

@@ -28,7 +28,7 @@ pub struct Effort<'a> {
 impl Review {
     /// Checks that each right idea passes, and that each wrong one fails, as the starting code of a store must.
     pub fn try_ideas(&self, effort: Effort<'_>) -> Vec<Mistake> {
-        let Ok(mut bench) = Workbench::new(&self.script) else { return Vec::new() };
+        let Ok(mut bench) = Workbench::new(&self.scene) else { return Vec::new() };
         let mut mistakes = Vec::from_iter(self.compare_start(bench.exercise()).err());
         for (line, draft, is_right) in self.drafts(bench.exercise()) {
             // A lattice may begin with right code, for the reader to play with.
@@ -61,10 +61,10 @@ impl Review {
 
     /// Checks the types of all code for the hole, and plays a lattice.
     pub(super) fn check_hole(&self) -> Result<(), Mistake> {
-        let (Ok(mut bench), Some(source)) = (Workbench::new(&self.script), Source::of(&self.script)) else {
+        let (Ok(mut bench), Some(source)) = (Workbench::new(&self.scene), Source::of(&self.scene)) else {
             return Ok(());
         };
-        if name_of(&self.script).is_empty() {
+        if name_of(&self.scene).is_empty() {
             let why =
                 "a reader's code is saved under the scene's `title`, so it needs one with a Latin letter or a digit";
             return Err(self.mistake_at("hole", why));
@@ -79,7 +79,7 @@ impl Review {
         for (line, draft, _) in self.drafts(bench.exercise()) {
             check(&draft.text()).map_err(|error| mistake_in_draft(&error, &draft, line, &self.text))?;
         }
-        let Some(lattice) = &self.script.front.lattice else { return Ok(()) };
+        let Some(lattice) = &self.scene.front.lattice else { return Ok(()) };
         view(&mut bench).map_err(|why| self.mistake_at("lattice", why))?;
         if lattice.goal.is_some() {
             win_by_hints(&mut bench).map_err(|why| self.mistake_at("break", why))?;
@@ -88,10 +88,10 @@ impl Review {
     }
 
     fn compare_start(&self, exercise: &Exercise) -> Result<(), Mistake> {
-        if self.script.front.lattice.is_some() {
+        if self.scene.front.lattice.is_some() {
             return Ok(());
         }
-        let why = match first_different_run(self.script.config(), exercise, &exercise.start, COMPARED_RUNS) {
+        let why = match first_different_run(self.scene.config(), exercise, &exercise.start, COMPARED_RUNS) {
             Ok(None) => return Ok(()),
             Ok(Some(_)) => {
                 "the starting code doesn't do what the store does with the rules that `zoo` switches off".into()
@@ -108,15 +108,15 @@ impl Review {
             execute(Task::Judge(code), bench)?;
             return failure_of(bench);
         }
-        let is_authors = self.script.library.file(self.script.config().name()).is_some();
+        let is_authors = self.scene.library.file(self.scene.config().name()).is_some();
         let scenes = if is_authors { Vec::new() } else { effort.scenes.into() };
         execute(Task::Test { code: code.clone(), attack: Vec::new(), scenes }, bench)?;
         // Code that acts like the answer is only as good as that. The stores of the book have tests of their own.
         if matches!(verdict(bench)?, Verdict::Differs(_)) || (is_right && is_authors && failure_of(bench)?.is_none()) {
-            let search = Search::of_scene(&self.script, &bench.exercise().config, Some(code));
+            let search = Search::of_scene(&self.scene, &bench.exercise().config, Some(code));
             let mut result = Ok(());
             Search { runs: if is_right { effort.runs } else { search.runs }, ..search }.execute(
-                &self.script.library,
+                &self.scene.library,
                 &mut |report| match report {
                     Report::Workbench(reply) => bench.receive(reply),
                     Report::Refused(why) => result = Err(why),

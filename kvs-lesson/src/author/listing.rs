@@ -6,20 +6,20 @@ use kvs_interpreter::Error;
 use kvs_sim::schedule::Hole;
 
 use super::{Mistake, Review, line_of, lines_of};
-use crate::scene::Script;
+use crate::scene::Scene;
 use crate::workbench::{Draft, Exercise, Source};
 
-/// Checks the listing of a scene, with its hole, its folds and the changes of its ideas. `scene` is its text.
-pub(super) fn check_listing(script: &Script, scene: &str) -> Result<(), Mistake> {
-    let Some(listing) = &script.front.listing else { return Ok(()) };
-    let at_listing = |why| Mistake::new(line_of("listing", scene), why);
-    let Some(source) = Source::of(script) else {
-        if let Some(store) = script.library.file(script.config().name()) {
+/// Checks the listing of a scene, with its hole, its folds and the changes of its ideas. `text` is its schedule.
+pub(super) fn check_listing(scene: &Scene, text: &str) -> Result<(), Mistake> {
+    let Some(listing) = &scene.front.listing else { return Ok(()) };
+    let at_listing = |why| Mistake::new(line_of("listing", text), why);
+    let Some(source) = Source::of(scene) else {
+        if let Some(store) = scene.library.file(scene.config().name()) {
             return Err(at_listing(format!("the listing must name the file of the store, \"{}\"", store.path)));
         }
-        return listing.hole.as_ref().map_or(Ok(()), |hole| check_hole(hole, script, scene));
+        return listing.hole.as_ref().map_or(Ok(()), |hole| check_hole(hole, scene, text));
     };
-    let (path, text) = source.path_and_text();
+    let (path, code) = source.path_and_text();
     for name in &listing.functions {
         let mut heads = vec![format!("fn {name}("), format!("fn {name}<")];
         if listing.hole.is_some() {
@@ -28,27 +28,27 @@ pub(super) fn check_listing(script: &Script, scene: &str) -> Result<(), Mistake>
         if listing.hole.as_ref().is_some_and(|hole| hole.lines.function == *name) {
             heads.push(format!("// ANCHOR: {name}\n"));
         }
-        if !heads.iter().any(|head| text.contains(head)) {
+        if !heads.iter().any(|head| code.contains(head)) {
             return Err(at_listing(format!("{path} has no function `{name}`")));
         }
     }
-    listing.hole.as_ref().map_or(Ok(()), |hole| check_hole(hole, script, scene))
+    listing.hole.as_ref().map_or(Ok(()), |hole| check_hole(hole, scene, text))
 }
 
-fn check_hole(hole: &Hole, script: &Script, scene: &str) -> Result<(), Mistake> {
+fn check_hole(hole: &Hole, scene: &Scene, text: &str) -> Result<(), Mistake> {
     let mut folded = Vec::new();
-    if let Some(source) = Source::of(script) {
-        for ((line, _), (lines, _)) in zip(lines_of("fold", scene), &hole.folds) {
+    if let Some(source) = Source::of(scene) {
+        for ((line, _), (lines, _)) in zip(lines_of("fold", text), &hole.folds) {
             folded.push((line, source.fold(lines).map_err(|why| Mistake::new(line, why))?));
         }
     }
-    let exercise = Exercise::new(script).map_err(|why| Mistake::new(line_of("hole", scene), why))?;
+    let exercise = Exercise::new(scene).map_err(|why| Mistake::new(line_of("hole", text), why))?;
     let Draft { before, after, .. } = &exercise.start;
     let count = |text: &str| before.matches(text).count() + after.matches(text).count();
     if let Some((line, _)) = folded.iter().find(|(_, text)| count(text) != 1) {
         return Err(Mistake::new(*line, "the lines of a fold must be outside of the hole, and only once in the file"));
     }
-    let mut changes = zip(lines_of("also", scene), hole.ideas.iter().flat_map(|idea| &idea.changes));
+    let mut changes = zip(lines_of("also", text), hole.ideas.iter().flat_map(|idea| &idea.changes));
     match changes.find(|(_, (old, _))| count(old) == 0) {
         Some(((line, _), (old, _))) => Err(Mistake::new(line, format!("the file has no `{old}` outside of the hole"))),
         None => Ok(()),
@@ -56,9 +56,9 @@ fn check_hole(hole: &Hole, script: &Script, scene: &str) -> Result<(), Mistake> 
 }
 
 /// Finds the place in a scene of an error in a draft, whose code belongs to the `hole` or `idea` in line `owner`.
-pub(super) fn mistake_in_draft(error: &Error, draft: &Draft, owner: u32, scene: &str) -> Mistake {
-    let end = lines_of("idea", scene).find(|(line, _)| *line > owner).map_or(u32::MAX, |(line, _)| line);
-    let code = lines_of("|", scene).filter(|(line, _)| (owner..end).contains(line));
+pub(super) fn mistake_in_draft(error: &Error, draft: &Draft, owner: u32, schedule: &str) -> Mistake {
+    let end = lines_of("idea", schedule).find(|(line, _)| *line > owner).map_or(u32::MAX, |(line, _)| line);
+    let code = lines_of("|", schedule).filter(|(line, _)| (owner..end).contains(line));
     if let Some((_, (line, _))) = zip(draft.hole(), code).find(|(in_draft, _)| *in_draft == error.line) {
         return Mistake::new(line, &error.message);
     }
@@ -70,11 +70,11 @@ pub(super) fn mistake_in_draft(error: &Error, draft: &Draft, owner: u32, scene: 
 impl Review {
     /// Returns a warning if the scene lists a file whose text only a page can have.
     pub fn unchecked_listing(&self) -> Option<Mistake> {
-        let file = &self.script.front.listing.as_ref()?.file;
+        let file = &self.scene.front.listing.as_ref()?.file;
         let why = format!(
             "this listing isn't checked: it shows only if the page was compiled from {file}. For a file of your own, \
              write `zoo \"{file}\"`"
         );
-        Source::of(&self.script).is_none().then(|| self.mistake_at("listing", why))
+        Source::of(&self.scene).is_none().then(|| self.mistake_at("listing", why))
     }
 }

@@ -3,6 +3,10 @@
 //! A scene names files by their paths. [`link`] loads them, and puts a name in place of each path that stands for that
 //! text in the whole program. From there on, the store of a file is one like any other.
 //!
+//! A [`Review`] checks a scene. A check is a function that returns a [`Mistake`]: `opening.rs` has those that only read
+//! the scene, which a page makes, too. `play.rs` plays it as a [`Reader`], and `ideas.rs` tests the answers of its
+//! hole.
+//!
 //! **An author's code runs on the main thread.** So a scene that comes from a link gets [no files](no_files).
 
 mod files;
@@ -22,7 +26,7 @@ pub use self::ideas::{Effort, first_different_run};
 pub use self::opening::check_opening;
 pub use self::reader::{FRAME_MS, Reader};
 use crate::library::Library;
-use crate::scene::Script;
+use crate::scene::Scene;
 
 /// A mistake of an author, with its place.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -75,7 +79,7 @@ impl From<LineError> for Mistake {
 pub struct Review {
     text: String,
     schedule: Schedule,
-    script: Rc<Script>,
+    scene: Rc<Scene>,
 }
 
 impl Review {
@@ -86,9 +90,9 @@ impl Review {
     /// Returns the first line that doesn't parse or hold, or that names code which isn't there.
     pub fn new(text: &str, library: &Library) -> Result<Self, Mistake> {
         let schedule = Schedule::parse(text, library.catalog())?;
-        let script = Script::new(&schedule, library)?;
-        check_opening(&schedule, &script, text)?;
-        Ok(Self { text: text.into(), schedule, script: script.into() })
+        let scene = Scene::new(&schedule, library)?;
+        check_opening(&schedule, &scene, text)?;
+        Ok(Self { text: text.into(), schedule, scene: scene.into() })
     }
 
     /// Returns a mistake at the first line that begins with this word.

@@ -7,57 +7,57 @@ use kvs_sim::schedule::{Front, Schedule, Statement, message_kinds, timer_names};
 use super::listing::check_listing;
 use super::{Mistake, line_of, lines_of};
 use crate::library::File;
-use crate::scene::Script;
+use crate::scene::Scene;
 
 /// Checks that a page can show all of a scene. `scene` is the text of its schedule.
 ///
 /// # Errors
 ///
 /// Returns the first line that would have no effect, or the place at which the author's code stops.
-pub fn check_opening(schedule: &Schedule, script: &Script, scene: &str) -> Result<(), Mistake> {
-    check_listing(script, scene)?;
-    check_frame(schedule, script, scene)?;
-    let Some(file) = script.library.file(script.config().name()) else { return Ok(()) };
-    check_names(schedule, file, scene)?;
-    if script.front.hole().is_some()
-        && script.config().claims().is_empty()
-        && !script.config().testability().has_invariants
+pub fn check_opening(schedule: &Schedule, scene: &Scene, text: &str) -> Result<(), Mistake> {
+    check_listing(scene, text)?;
+    check_frame(schedule, scene, text)?;
+    let Some(file) = scene.library.file(scene.config().name()) else { return Ok(()) };
+    check_names(schedule, file, text)?;
+    if scene.front.hole().is_some()
+        && scene.config().claims().is_empty()
+        && !scene.config().testability().has_invariants
     {
         let why = format!("a hole needs something to test: add `.claiming(…)` to `server` in {}", file.path);
-        return Err(Mistake::new(line_of("hole", scene), why));
+        return Err(Mistake::new(line_of("hole", text), why));
     }
-    for (half, part) in schedule.halves().zip(&script.parts) {
+    for (half, part) in schedule.halves().zip(&scene.parts) {
         let is_expected = half.lines.iter().any(|line| matches!(line.statement, Statement::ExpectViolation(_)));
         if !is_expected
             && let Some(found) = first_violation(&part.last().recording, part.last().to, true)
             && [ERROR, PANIC].contains(&found.violation.name())
         {
-            return Err(Mistake::new(line_of("zoo", scene), format!("in {}, {}", file.path, found.what())));
+            return Err(Mistake::new(line_of("zoo", text), format!("in {}, {}", file.path, found.what())));
         }
     }
     Ok(())
 }
 
 /// Refuses the lines for which the frame of a lattice, a puzzle or a listing has no room.
-fn check_frame(schedule: &Schedule, script: &Script, scene: &str) -> Result<(), Mistake> {
-    if let (Some(_), Some(line)) = (&script.front.lattice, schedule.lines.first()) {
+fn check_frame(schedule: &Schedule, scene: &Scene, text: &str) -> Result<(), Mistake> {
+    if let (Some(_), Some(line)) = (&scene.front.lattice, schedule.lines.first()) {
         return Err(Mistake::new(line.number, "a scene with a `lattice` has only a header"));
     }
-    for ((line, _), button) in lines_of("button", scene).zip(&script.front.buttons) {
-        if script.puzzle.is_some() && !matches!(button.statements[..], [Statement::Call { .. } | Statement::Act(_)]) {
+    for ((line, _), button) in lines_of("button", text).zip(&scene.front.buttons) {
+        if scene.puzzle.is_some() && !matches!(button.statements[..], [Statement::Call { .. } | Statement::Act(_)]) {
             return Err(Mistake::new(
                 line,
                 "in a puzzle, a button is one request or one fault; for a reboot, write `allow reboot`",
             ));
         }
     }
-    if script.front.listing.is_none() || script.puzzle.is_some() {
+    if scene.front.listing.is_none() || scene.puzzle.is_some() {
         return Ok(());
     }
-    let has = |word: &&str| lines_of(word, scene).next().is_some();
-    match ["task", "ask", "setting", "dial"].into_iter().find(has).or(script.has_stops().then_some("listing")) {
+    let has = |word: &&str| lines_of(word, text).next().is_some();
+    match ["task", "ask", "setting", "dial"].into_iter().find(has).or(scene.has_stops().then_some("listing")) {
         Some(word) => Err(Mistake::new(
-            line_of(word, scene),
+            line_of(word, text),
             "a `listing` goes with a `puzzle`, or with a run that has one part, at most one `say`, and no `task`, \
              `ask`, `setting` or `dial`",
         )),

@@ -30,7 +30,7 @@ impl Review {
 
     fn play_part(&self, index: usize, lines: &[Line]) -> Result<(), Mistake> {
         let first = lines.first().map_or(1, |line| line.number);
-        let read = || Reader::read(&self.script, index).map_err(|why| Mistake::new(first, why));
+        let read = || Reader::read(&self.scene, index).map_err(|why| Mistake::new(first, why));
         let mut idle = read()?;
         for (before, line) in lines.iter().enumerate() {
             let Statement::Task(task) = &line.statement else { continue };
@@ -51,7 +51,7 @@ impl Review {
 
     fn play_puzzle(&self) -> Result<(), Mistake> {
         let mut reader =
-            Reader::new(self.script.clone()).and_then(win_puzzle).map_err(|why| self.mistake_at("puzzle", why))?;
+            Reader::new(self.scene.clone()).and_then(win_puzzle).map_err(|why| self.mistake_at("puzzle", why))?;
         check_fix(&mut reader).map_err(|why| self.mistake_at("setting", why))
     }
 }
@@ -62,12 +62,12 @@ fn check_show_me(mut reader: Reader, task: &Task) -> Checked {
     let (mut referee, mut has_reached) = (Referee::default(), false);
     reader.watch(PATIENCE_MS, &mut |reader| {
         has_reached |= referee.missed(&task.goals, &reader.player).is_none();
-        reader.scene().phase() != Phase::Playing
+        reader.reading().phase() != Phase::Playing
     })?;
     if !has_reached {
         return Err(format!("the solution never meets all goals at once. {}", reader.missed_goal(task)));
     }
-    if reader.scene().foot().question.is_some() { reader.answer() } else { Ok(()) }
+    if reader.reading().foot().question.is_some() { reader.answer() } else { Ok(()) }
 }
 
 /// Follows a solution by clicks that are two seconds apart.
@@ -87,7 +87,7 @@ fn click_slowly(reader: &mut Reader, solution: &[Line]) -> Result<(), Mistake> {
 
 /// Wins a puzzle twice: by its hints, and by the author's moves, as far as they are offered.
 fn win_puzzle(mut reader: Reader) -> Checked<Reader> {
-    while reader.scene().phase() == Phase::Waiting {
+    while reader.reading().phase() == Phase::Waiting {
         reader.step(SceneStep::Turn(Turn::Next))?;
     }
     if reader.attempt()?.is_won() {
@@ -124,9 +124,9 @@ fn win_puzzle(mut reader: Reader) -> Checked<Reader> {
 
 /// Checks that the first setting of a puzzle that is won stops the attack, if it has two values.
 fn check_fix(reader: &mut Reader) -> Checked {
-    if let Some(Control::Setting(setting)) = reader.script().front.controls.first()
+    if let Some(Control::Setting(setting)) = reader.scene().front.controls.first()
         && setting.values.len() == 2
-        && let Some(position) = reader.scene().position(0, &reader.player)
+        && let Some(position) = reader.reading().position(0, &reader.player)
     {
         reader.step(SceneStep::Move { control: 0, position: 1 - position })?;
         if !reader.attempt()?.is_repelled() {

@@ -10,8 +10,8 @@ use kvs_sim::schedule::{Button, Control, Line, Statement, Task};
 use kvs_sim::{Input, Links};
 
 use crate::puzzle::Attempt;
-use crate::reading::{Phase, Referee, Scene, SceneStep, Sheet, Success};
-use crate::scene::Script;
+use crate::reading::{Phase, Reading, Referee, SceneStep, Sheet, Success};
+use crate::scene::Scene;
 use crate::work::Report;
 
 /// The real time between two frames.
@@ -27,54 +27,54 @@ pub struct Reader {
     pub player: Player,
     /// Whether the reader has asked the browser for less motion, so that each action takes one frame.
     pub wants_reduced_motion: bool,
-    scene: Scene,
+    reading: Reading,
 }
 
 impl Reader {
     /// Begins a scene.
-    pub fn new(script: Rc<Script>) -> Checked<Self> {
-        let (recording, end) = script.first_run();
+    pub fn new(scene: Rc<Scene>) -> Checked<Self> {
+        let (recording, end) = scene.first_run();
         let mut player = Player::at(recording.clone(), end);
         // In a scene, an anomaly is no reason to stop.
         player.set_stops(false);
-        let mut scene = Scene::new(script);
-        let _changes = scene.begin(&mut player).map_err(|error| error.to_string())?;
-        Ok(Self { player, wants_reduced_motion: false, scene })
+        let mut reading = Reading::new(scene);
+        let _changes = reading.begin(&mut player).map_err(|error| error.to_string())?;
+        Ok(Self { player, wants_reduced_motion: false, reading })
     }
 
     /// The reader's place in the scene.
-    pub fn scene(&self) -> &Scene {
-        &self.scene
+    pub fn reading(&self) -> &Reading {
+        &self.reading
     }
 
     /// Clicks on the stage.
     pub fn act(&mut self, input: Input) -> Checked {
-        self.scene.apply(Command::Input(input), &mut self.player).map(drop).map_err(|error| error.to_string())
+        self.reading.apply(Command::Input(input), &mut self.player).map(drop).map_err(|error| error.to_string())
     }
 
     /// Takes a report of the search that the scene has begun.
     pub fn report(&mut self, report: Report) {
-        self.scene.report(report);
+        self.reading.report(report);
     }
 
-    /// Returns the script.
-    pub fn script(&self) -> Rc<Script> {
-        self.scene().script().clone()
+    /// Returns the scene.
+    pub fn scene(&self) -> Rc<Scene> {
+        self.reading().scene().clone()
     }
 
     /// Returns the moves in the puzzle.
     pub fn attempt(&self) -> Checked<&Attempt> {
-        self.scene().sheet().and_then(Sheet::attempt).ok_or_else(|| "this scene has no puzzle".into())
+        self.reading().sheet().and_then(Sheet::attempt).ok_or_else(|| "this scene has no puzzle".into())
     }
 
     /// Whether the reader has done the task.
     pub fn has_won(&self) -> bool {
-        self.scene().success() == Some(Success::Reader)
+        self.reading().success() == Some(Success::Reader)
     }
 
     /// Acts in the frame.
     pub fn step(&mut self, step: SceneStep) -> Checked {
-        self.scene.step(step, &mut self.player).map(drop).map_err(|error| error.to_string())
+        self.reading.step(step, &mut self.player).map(drop).map_err(|error| error.to_string())
     }
 
     /// Watches until something is so, but at most for this real time. Returns whether it is so.
@@ -84,7 +84,7 @@ impl Reader {
                 return Ok(true);
             }
             let advanced =
-                self.scene.advance(FRAME_MS.into(), self.wants_reduced_motion, &mut self.player, &mut || true);
+                self.reading.advance(FRAME_MS.into(), self.wants_reduced_motion, &mut self.player, &mut || true);
             let _changes = advanced.map_err(|error| error.to_string())?;
         }
         Ok(is_so(self))
@@ -97,15 +97,15 @@ impl Reader {
 
     /// Watches the passages that play. Returns the phase in which the scene stops.
     pub fn watch_passages(&mut self) -> Checked<Phase> {
-        self.watch(PATIENCE_MS, &mut |reader| reader.scene().phase() != Phase::Playing)?;
-        Ok(self.scene().phase())
+        self.watch(PATIENCE_MS, &mut |reader| reader.reading().phase() != Phase::Playing)?;
+        Ok(self.reading().phase())
     }
 
     /// Gives an answer, and checks that its reason is shown in the end.
     pub(super) fn answer(&mut self) -> Checked {
         self.step(SceneStep::Answer(0))?;
         self.watch_passages()?;
-        let foot = self.scene().foot();
+        let foot = self.reading().foot();
         if foot.has_reasons {
             Ok(())
         } else {
@@ -114,9 +114,9 @@ impl Reader {
     }
 
     /// Reads a part up to its task or its end.
-    pub(super) fn read(script: &Rc<Script>, part: usize) -> Checked<Self> {
-        let mut reader = Self::new(script.clone())?;
-        while let Some((game, _)) = reader.scene().game() {
+    pub(super) fn read(scene: &Rc<Scene>, part: usize) -> Checked<Self> {
+        let mut reader = Self::new(scene.clone())?;
+        while let Some((game, _)) = reader.reading().game() {
             if game.is_legal() {
                 return Err(format!("doing nothing solves this puzzle: {}", game.task().text));
             }
@@ -126,7 +126,7 @@ impl Reader {
             match reader.watch_passages()? {
                 Phase::Playing => return Err("a passage plays for more than a minute of real time".into()),
                 Phase::Asking => reader.answer()?,
-                Phase::Turn | Phase::End if usize::from(reader.scene().head().is_fixed) == part => return Ok(reader),
+                Phase::Turn | Phase::End if usize::from(reader.reading().head().is_fixed) == part => return Ok(reader),
                 Phase::Waiting | Phase::Turn | Phase::End => reader.step(SceneStep::Next)?,
             }
         }
@@ -165,18 +165,19 @@ impl Reader {
 
     /// Does by one click what the first lines say. Returns how many lines that covers.
     pub(super) fn click(&mut self, lines: &[Line]) -> Checked<usize> {
-        let (script, statement) = (self.script(), &lines[0].statement);
+        let (scene, statement) = (self.scene(), &lines[0].statement);
         // A request by itself is a button on the stage, which may derive its value.
         let is_in_row = |button: &Button| !matches!(button.statements[..], [Statement::Call { .. }]);
-        let in_row = script.front.buttons.iter().position(|button| is_in_row(button) && is_offered(button, lines));
+        let in_row = scene.front.buttons.iter().position(|button| is_in_row(button) && is_offered(button, lines));
         let (count, done) = match statement {
             _ if let Some(index) = in_row => {
-                (script.front.buttons[index].statements.len(), self.step(SceneStep::Press(index)))
+                (scene.front.buttons[index].statements.len(), self.step(SceneStep::Press(index)))
             }
-            _ if let Some(step) = move_for(&script, statement) => (1, self.step(step)),
+            _ if let Some(step) = move_for(&scene, statement) => (1, self.step(step)),
             Statement::Call { client, call, .. } => {
                 let input = Input::Call { client: *client, call: call.clone() };
-                if self.scene.direction(&self.player).buttons.iter().all(|button| button.input(&self.player) != input) {
+                if self.reading.direction(&self.player).buttons.iter().all(|button| button.input(&self.player) != input)
+                {
                     return Err("a reader can't click this: no `button` sends this request now, with this value and \
                                 to this server"
                         .into());
@@ -233,8 +234,8 @@ fn is_offered(button: &Button, lines: &[Line]) -> bool {
 }
 
 /// Finds the move of a setting or a dial that has the effect of a statement.
-fn move_for(script: &Script, statement: &Statement) -> Option<SceneStep> {
-    script.front.controls.iter().enumerate().find_map(|(control, each)| {
+fn move_for(scene: &Scene, statement: &Statement) -> Option<SceneStep> {
+    scene.front.controls.iter().enumerate().find_map(|(control, each)| {
         let position = match (each, statement) {
             (Control::Setting(setting), Statement::Set { option, value }) if setting.option == option => {
                 setting.values.iter().position(|own| own == value)

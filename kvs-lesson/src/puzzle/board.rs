@@ -41,7 +41,8 @@ impl Turn {
     /// The attributes of the buttons on a board. The value of each is an index.
     pub const BUTTONS: [&str; 4] = ["data-deliver", "data-exchange", "data-offer", "data-more"];
 
-    /// Presses one of the [buttons](Self::BUTTONS), and returns its turn. That for more messages only changes the board.
+    /// Presses one of the [buttons](Self::BUTTONS), and returns its turn. That for more messages only changes the
+    /// board.
     pub fn press(board: &mut Board, attribute: &str, index: usize) -> Option<Self> {
         let Controls { inbox, offers, .. } = board.controls()?;
         match attribute {

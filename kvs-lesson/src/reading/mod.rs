@@ -1,6 +1,6 @@
 //! Scenes: a schedule that a reader watches, answers and acts in. The language is in [`kvs_sim::schedule`].
 //!
-//! A [`Script`] has the author's runs. A [`Scene`] is the reader's place in it, and moves the player.
+//! A [`Scene`] has the author's runs. A [`Reading`] is the reader's place in it, and moves the player.
 
 mod goals;
 mod miss;
@@ -15,7 +15,7 @@ use std::rc::Rc;
 pub use goals::Referee;
 use kvs_draw::command::{Command, Speed};
 use kvs_draw::order::{Game, Move};
-use kvs_draw::player::script::{Lit, command};
+use kvs_draw::player::statements::{Lit, command};
 use kvs_draw::player::{Changes, CommandError, Player};
 use kvs_draw::stage::Direction;
 use kvs_process::process::NodeId;
@@ -29,7 +29,7 @@ pub use texts::{Foot, Head, feet, heads};
 pub use trial::{Outcome, Trial, TrialStep};
 
 use crate::puzzle::{Attempt, Turn};
-use crate::scene::{Cue, Effect, Part, Passage, Script, Text};
+use crate::scene::{Cue, Effect, Part, Passage, Scene, Text};
 use crate::work::Report;
 
 /// With reduced motion, a jump waits this long for something to happen.
@@ -93,9 +93,9 @@ pub enum SceneStep {
     },
 }
 
-/// A reader's place in a script.
-pub struct Scene {
-    script: Rc<Script>,
+/// A reader's place in a scene.
+pub struct Reading {
+    scene: Rc<Scene>,
     part: usize,
     passage: usize,
     phase: Phase,
@@ -122,36 +122,36 @@ pub struct Scene {
     puzzle: Option<Sheet>,
 }
 
-impl Scene {
-    /// Returns a scene that has not begun. It stands at the end of [`Script::first_run`], as on paper.
-    pub fn new(script: Rc<Script>) -> Self {
-        let has_task = script.parts[0].task().is_some();
-        let puzzle = script.puzzle.clone().map(|puzzle| Sheet::Moves(Attempt::new(puzzle).into()));
+impl Reading {
+    /// Returns a scene that has not begun. It stands at the end of [`Scene::first_run`], as on paper.
+    pub fn new(scene: Rc<Scene>) -> Self {
+        let has_task = scene.parts[0].task().is_some();
+        let puzzle = scene.puzzle.clone().map(|puzzle| Sheet::Moves(Attempt::new(puzzle).into()));
         Self {
             part: 0,
-            passage: script.parts[0].passages.len() - 1,
+            passage: scene.parts[0].passages.len() - 1,
             phase: if has_task { Phase::Turn } else { Phase::End },
             has_begun: false,
             chosen: None,
             success: (has_task && puzzle.is_none()).then_some(Success::Author),
             miss: None,
             has_acted: false,
-            dials: vec![None; script.front.controls.len()],
+            dials: vec![None; scene.front.controls.len()],
             referee: Referee::default(),
             is_repeated: false,
-            trial: Trial::new(&script),
+            trial: Trial::new(&scene),
             attack: Vec::new(),
             puzzle,
-            game: script.games.first().cloned().map(|game| (0, game)),
-            script,
+            game: scene.games.first().cloned().map(|game| (0, game)),
+            scene,
         }
     }
 
     // ---- queries
 
-    /// The script.
-    pub fn script(&self) -> &Rc<Script> {
-        &self.script
+    /// The scene.
+    pub fn scene(&self) -> &Rc<Scene> {
+        &self.scene
     }
 
     /// The state of the current passage.
@@ -182,7 +182,7 @@ impl Scene {
 
     /// Returns the game that is shown in place of the stage, and whether it is the last one.
     pub fn game(&self) -> Option<(&Game, bool)> {
-        self.game.as_ref().map(|(index, game)| (game, index + 1 == self.script.games.len()))
+        self.game.as_ref().map(|(index, game)| (game, index + 1 == self.scene.games.len()))
     }
 
     /// Returns the puzzle, which is shown in place of the stage.
@@ -200,7 +200,7 @@ impl Scene {
         match self.phase {
             Phase::Playing | Phase::Waiting => true,
             Phase::Asking => false,
-            Phase::Turn | Phase::End => self.part + 1 < self.script.parts.len(),
+            Phase::Turn | Phase::End => self.part + 1 < self.scene.parts.len(),
         }
     }
 
@@ -249,7 +249,7 @@ impl Scene {
 
     /// Returns the index of the value that a control shows. None if a setting doesn't offer the store's value.
     pub fn position(&self, index: usize, player: &Player) -> Option<usize> {
-        let dial = match self.script.front.controls.get(index)? {
+        let dial = match self.scene.front.controls.get(index)? {
             Control::Setting(setting) => {
                 let attempt = self.sheet().and_then(Sheet::attempt);
                 let store = attempt.map_or(player.config(), |attempt| attempt.play().runner().config());
@@ -277,7 +277,7 @@ impl Scene {
     /// Returns the direction of the stage. It has the buttons that send one request.
     pub fn direction(&self, player: &Player) -> Direction {
         let mut cues = self.past_cues(player.now()).filter(|_| !self.has_acted);
-        Direction { is_locked: self.is_locked(), ..self.script.direction(player, &mut cues) }
+        Direction { is_locked: self.is_locked(), ..self.scene.direction(player, &mut cues) }
     }
 
     /// Returns the part of the picture that the author highlights.
@@ -302,7 +302,7 @@ impl Scene {
     }
 
     fn current_part(&self) -> &Part {
-        &self.script.parts[self.part]
+        &self.scene.parts[self.part]
     }
 
     fn current(&self) -> &Passage {
@@ -316,14 +316,14 @@ impl Scene {
         if std::mem::replace(&mut self.has_begun, true) {
             return Ok(Changes::default());
         }
-        let (recording, end) = self.script.first_run();
+        let (recording, end) = self.scene.first_run();
         if self.puzzle.is_some() { show(recording, end, player) } else { self.restart(0, 1, player) }
     }
 
     /// Carries out an action in the frame. Does nothing if it is not offered now.
     pub fn step(&mut self, step: SceneStep, player: &mut Player) -> Result<Changes, CommandError> {
-        let script = self.script.clone();
-        let last = script.parts[self.part].passages.len() - 1;
+        let scene = self.scene.clone();
+        let last = scene.parts[self.part].passages.len() - 1;
         match step {
             SceneStep::Trial(step) => self.try_out(step, player),
             step if self.sheet().is_some() => self.step_on_sheet(step, player),
@@ -341,15 +341,15 @@ impl Scene {
             SceneStep::Back => self.restart(0, 1, player),
             SceneStep::Again
                 if let Some(trial) = &self.trial
-                    && trial.config() != script.config() =>
+                    && trial.config() != scene.config() =>
             {
                 let changes = self.repeat_with(trial.config().clone(), player)?;
-                let rewound = player.apply(Command::Seek(script.parts[0].passages[1].from))?;
+                let rewound = player.apply(Command::Seek(scene.parts[0].passages[1].from))?;
                 Ok(changes.and(rewound).and(player.apply(Command::Play)?))
             }
             SceneStep::Again => {
                 let chosen = player.config().clone();
-                if self.phase != Phase::Turn || chosen == script.parts[self.part].passages[0].recording.config {
+                if self.phase != Phase::Turn || chosen == scene.parts[self.part].passages[0].recording.config {
                     return self.restart(self.part, 1, player);
                 }
                 // The captions before the task are about the author's options.
@@ -363,7 +363,7 @@ impl Scene {
                 Ok(changes.and(self.play(player)?))
             }
             SceneStep::Answer(choice) => self.answer(choice, player),
-            SceneStep::Press(index) if !self.is_locked() => match script.front.buttons.get(index) {
+            SceneStep::Press(index) if !self.is_locked() => match scene.front.buttons.get(index) {
                 Some(button) => self.execute(&button.statements, player),
                 None => Ok(Changes::default()),
             },
@@ -376,7 +376,7 @@ impl Scene {
 
     /// Carries out an action in a puzzle. A setting replays its moves.
     fn step_on_sheet(&mut self, step: SceneStep, player: &mut Player) -> Result<Changes, CommandError> {
-        let (script, success) = (self.script.clone(), self.success);
+        let (scene, success) = (self.scene.clone(), self.success);
         match (step, &mut self.puzzle) {
             (SceneStep::Turn(turn), Some(Sheet::Moves(attempt))) => {
                 let by = match turn {
@@ -393,7 +393,7 @@ impl Scene {
                 }
             }
             (SceneStep::Move { control, position }, Some(Sheet::Moves(attempt)))
-                if let Some(Control::Setting(setting)) = script.front.controls.get(control)
+                if let Some(Control::Setting(setting)) = scene.front.controls.get(control)
                     && let Some(value) = setting.values.get(position) =>
             {
                 let mut config = attempt.play().runner().config().clone();
@@ -412,7 +412,7 @@ impl Scene {
 
     /// Shows a game. After the last one, the stage plays the run that has produced their history.
     fn open_game(&mut self, index: usize, player: &mut Player) -> Result<Changes, CommandError> {
-        self.game = self.script.games.get(index).cloned().map(|game| (index, game));
+        self.game = self.scene.games.get(index).cloned().map(|game| (index, game));
         self.restart(0, 1, player)
     }
 
@@ -431,7 +431,7 @@ impl Scene {
             attempt.switch(&config);
             return Ok(Changes::PLAYBACK);
         }
-        let changes = self.restart(0, self.script.parts[0].passages.len() - 1, player)?.and(self.end_passage(player)?);
+        let changes = self.restart(0, self.scene.parts[0].passages.len() - 1, player)?.and(self.end_passage(player)?);
         // The author's notes are about the store with its original options.
         self.has_acted = config != *player.config();
         let repeated = player.apply(Command::Compose(Box::new(config)))?;
@@ -502,7 +502,7 @@ impl Scene {
     }
 
     fn move_control(&mut self, control: usize, position: usize, player: &mut Player) -> Result<Changes, CommandError> {
-        match self.script.clone().front.controls.get(control) {
+        match self.scene.clone().front.controls.get(control) {
             Some(Control::Setting(setting)) if let Some(value) = setting.values.get(position) => {
                 self.apply(Command::SetOption { name: setting.option, value: value.clone() }, player)
             }
@@ -543,7 +543,7 @@ impl Scene {
             has_begun: true,
             game: self.game.take(),
             trial: self.trial.take(),
-            ..Self::new(self.script.clone())
+            ..Self::new(self.scene.clone())
         };
         let recording = self.current_part().passages[index - 1].recording.clone();
         let changes = player.apply(Command::Load(Box::new(recording), Time::ZERO))?;
@@ -609,7 +609,7 @@ impl Scene {
             }
             Phase::Turn | Phase::End if is_still => self.jump(player)?,
             Phase::Turn | Phase::End => {
-                let fixed = Speed::all().find(|speed| speed.label().strip_suffix('×') == self.script.front.speed);
+                let fixed = Speed::all().find(|speed| speed.label().strip_suffix('×') == self.scene.front.speed);
                 let span = fixed.map_or_else(|| player.passes(elapsed_ms), |speed| speed.passes(elapsed_ms));
                 player.pass_while(span, has_time)
             }
@@ -640,7 +640,7 @@ impl Scene {
         if self.phase != Phase::Turn || player.is_seeking() || (self.success.is_some() && !self.is_repeated) {
             return Changes::default();
         }
-        let Text::Task(task) = &self.script.parts[self.part].passages[self.passage].text else {
+        let Text::Task(task) = &self.scene.parts[self.part].passages[self.passage].text else {
             return Changes::default();
         };
         let before = self.success;

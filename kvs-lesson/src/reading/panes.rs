@@ -3,7 +3,7 @@
 use kvs_process::store::Figure;
 use kvs_sim::schedule::Statement;
 
-use super::{Phase, Scene};
+use super::{Phase, Reading};
 
 /// A part of a frame that has a tab.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,12 +18,12 @@ pub enum Pane {
     Failure,
 }
 
-impl Scene {
+impl Reading {
     /// Returns the panes of the frame, in the order of their tabs.
     pub fn panes(&self, figure: Option<Figure>, shows_code: bool) -> Vec<Pane> {
         let panes = match self.trial() {
             Some(trial) => [Some(Pane::Code), Some(Pane::Stage), trial.failure().map(|_| Pane::Failure)],
-            None if self.script.front.listing.is_some() || self.sheet().is_some() || self.game.is_some() => [None; 3],
+            None if self.scene.front.listing.is_some() || self.sheet().is_some() || self.game.is_some() => [None; 3],
             None => [Some(Pane::Stage), figure.map(Pane::Figure), shows_code.then_some(Pane::Code)],
         };
         panes.into_iter().flatten().collect()
@@ -43,7 +43,7 @@ impl Scene {
     /// Whether a figure matters more than the stage at present.
     fn is_told_by(&self, figure: Figure) -> bool {
         let has_buttons =
-            self.script.front.buttons.iter().any(|it| matches!(it.statements[..], [Statement::Call { .. }]));
+            self.scene.front.buttons.iter().any(|it| matches!(it.statements[..], [Statement::Call { .. }]));
         match figure {
             // The controls below the picture drive these, unless people have buttons on the stage.
             Figure::Lanes | Figure::Load | Figure::Ring if !has_buttons => true,

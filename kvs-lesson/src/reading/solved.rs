@@ -2,16 +2,16 @@
 
 use kvs_draw::order::Outcome;
 
-use super::{Scene, Success};
+use super::{Reading, Success};
 use crate::scene::{Question, Text};
 
-impl Scene {
+impl Reading {
     /// Returns who has solved the scene's last game of orders, or else its task or puzzle, or else its last question.
     /// None whenever that solution isn't shown.
     pub fn solved_by(&self) -> Option<Success> {
-        if !self.script.games.is_empty() {
+        if !self.scene.games.is_empty() {
             self.last_game_solved_by()
-        } else if !self.script.has_task() {
+        } else if !self.scene.has_task() {
             self.last_question_solved_by()
         } else if self.has_begun {
             self.success
@@ -40,7 +40,7 @@ impl Scene {
     }
 
     fn last_question(&self) -> Option<&Question> {
-        let passages = self.script.parts.iter().flat_map(|part| &part.passages);
+        let passages = self.scene.parts.iter().flat_map(|part| &part.passages);
         passages.rev().find_map(|passage| match &passage.text {
             Text::Ask(question) => Some(question),
             _ => None,

@@ -1,8 +1,8 @@
 //! The texts above and below the stage: those of the present, and all that can appear, so that the frame can reserve
 //! their room.
 
-use super::{Phase, Scene, Success};
-use crate::scene::{Question, Script, Text};
+use super::{Phase, Reading, Success};
+use crate::scene::{Question, Scene, Text};
 
 /// The text above the stage.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -36,9 +36,9 @@ pub struct Foot<'a> {
     pub rule: Option<&'a str>,
 }
 
-fn head(script: &Script, part: usize, index: usize) -> Head<'_> {
-    let passages = &script.parts[part].passages;
-    let mut head = Head { is_fixed: part > 0, is_other_ending: script.has_other_ending(), ..Head::default() };
+fn head(scene: &Scene, part: usize, index: usize) -> Head<'_> {
+    let passages = &scene.parts[part].passages;
+    let mut head = Head { is_fixed: part > 0, is_other_ending: scene.has_other_ending(), ..Head::default() };
     if let Text::Say(caption) = &passages[index - 1].text {
         head.caption = Some(caption);
     }
@@ -51,42 +51,42 @@ fn head(script: &Script, part: usize, index: usize) -> Head<'_> {
     head
 }
 
-fn foot(script: &Script, (part, index): (usize, usize), is_over: bool, chosen: Option<usize>, by: Success) -> Foot<'_> {
-    let is_last = part + 1 == script.parts.len() && index + 1 == script.parts[part].passages.len();
+fn foot(scene: &Scene, (part, index): (usize, usize), is_over: bool, chosen: Option<usize>, by: Success) -> Foot<'_> {
+    let is_last = part + 1 == scene.parts.len() && index + 1 == scene.parts[part].passages.len();
     let mut foot = Foot { chosen, has_reasons: is_over && chosen.is_some(), ..Foot::default() };
-    match &script.parts[part].passages[index].text {
+    match &scene.parts[part].passages[index].text {
         Text::Ask(question) => foot.question = Some(question),
         Text::Task(task) if is_over => {
             foot.done = Some((by, task.done.as_deref().unwrap_or_default()));
-            foot.question = script.parts[part].last_question.as_ref();
+            foot.question = scene.parts[part].last_question.as_ref();
         }
         Text::None | Text::Say(_) | Text::Task(_) => {}
     }
     if is_last && is_over && (foot.question.is_none() || foot.has_reasons) {
-        foot.rule = script.front.rule.as_deref();
+        foot.rule = scene.front.rule.as_deref();
     }
     foot
 }
 
 /// Returns the part and the index of each passage that the reader sees.
-fn places(script: &Script) -> Vec<(usize, usize)> {
+fn places(scene: &Scene) -> Vec<(usize, usize)> {
     let mut places = Vec::new();
-    for (part, each) in script.parts.iter().enumerate() {
+    for (part, each) in scene.parts.iter().enumerate() {
         places.extend((1..each.passages.len()).map(|index| (part, index)));
     }
     places
 }
 
 /// Returns every head that the scene can show.
-pub fn heads(script: &Script) -> Vec<Head<'_>> {
-    places(script).into_iter().map(|(part, index)| head(script, part, index)).collect()
+pub fn heads(scene: &Scene) -> Vec<Head<'_>> {
+    places(scene).into_iter().map(|(part, index)| head(scene, part, index)).collect()
 }
 
 /// Returns the feet for which the frame keeps room. It grows for the reasons of an answer, and for a question after
 /// a task: both follow an action of the reader.
-pub fn feet(script: &Script) -> Vec<Foot<'_>> {
+pub fn feet(scene: &Scene) -> Vec<Foot<'_>> {
     let mut feet: Vec<Foot<'_>> =
-        places(script).into_iter().map(|place| foot(script, place, true, None, Success::Reader)).collect();
+        places(scene).into_iter().map(|place| foot(scene, place, true, None, Success::Reader)).collect();
     for foot in feet.iter_mut().filter(|foot| foot.done.is_some()) {
         foot.question = None;
     }
@@ -94,16 +94,16 @@ pub fn feet(script: &Script) -> Vec<Foot<'_>> {
     feet
 }
 
-impl Scene {
+impl Reading {
     /// Returns the text above the stage.
     pub fn head(&self) -> Head<'_> {
-        head(&self.script, self.part, self.passage)
+        head(&self.scene, self.part, self.passage)
     }
 
     /// Returns the texts below the stage.
     pub fn foot(&self) -> Foot<'_> {
         let is_over = matches!(self.phase, Phase::Waiting | Phase::End) || self.success.is_some();
         let by = self.success.unwrap_or(Success::Author);
-        Foot { miss: self.miss.as_deref(), ..foot(&self.script, (self.part, self.passage), is_over, self.chosen, by) }
+        Foot { miss: self.miss.as_deref(), ..foot(&self.scene, (self.part, self.passage), is_over, self.chosen, by) }
     }
 }

@@ -8,7 +8,7 @@ use kvs_process::store::{ClusterConfig, OptionError};
 
 use super::Sheet;
 use crate::puzzle::Turn;
-use crate::scene::Script;
+use crate::scene::Scene;
 use crate::work::{FoundRun, Report, Search};
 
 /// An action at a listing.
@@ -39,7 +39,7 @@ pub enum Outcome {
 
 /// The reader's work on a listing.
 pub struct Trial {
-    script: Rc<Script>,
+    scene: Rc<Scene>,
     /// The store with the reader's switches.
     config: ClusterConfig,
     job: Option<Rc<Search>>,
@@ -50,10 +50,10 @@ pub struct Trial {
 
 impl Trial {
     /// Returns None if the scene has no listing, or one with a hole.
-    pub(super) fn new(script: &Rc<Script>) -> Option<Self> {
-        script.front.listing.as_ref()?.hole.is_none().then(|| Self {
-            config: script.config().clone(),
-            script: script.clone(),
+    pub(super) fn new(scene: &Rc<Scene>) -> Option<Self> {
+        scene.front.listing.as_ref()?.hole.is_none().then(|| Self {
+            config: scene.config().clone(),
+            scene: scene.clone(),
             job: None,
             outcome: None,
             failure: None,
@@ -98,7 +98,7 @@ impl Trial {
         match step {
             TrialStep::Switch(rule, is_on) => self.switch(rule, is_on)?,
             TrialStep::Search => {
-                self.job = Some(Search::of_scene(&self.script, &self.config, None).into());
+                self.job = Some(Search::of_scene(&self.scene, &self.config, None).into());
                 (self.outcome, self.failure) = (Some(Outcome::Searching(0)), None);
             }
             TrialStep::Turn(turn) => {
@@ -134,12 +134,10 @@ impl Trial {
                 Outcome::Shrinking(runs + 1)
             }
             Report::Nothing(runs, tested) => Outcome::Nothing(runs, tested),
-            Report::Found(found) => {
-                match Sheet::of_failure(&found, &self.script.front, self.script.library.catalog()) {
-                    Ok(sheet) => Outcome::Found(self.failure.insert((found, sheet)).0.runs),
-                    Err(error) => Outcome::Refused(error.to_string()),
-                }
-            }
+            Report::Found(found) => match Sheet::of_failure(&found, &self.scene.front, self.scene.library.catalog()) {
+                Ok(sheet) => Outcome::Found(self.failure.insert((found, sheet)).0.runs),
+                Err(error) => Outcome::Refused(error.to_string()),
+            },
             Report::Refused(why) => Outcome::Refused(why),
             _ => return,
         };

@@ -1,4 +1,4 @@
-//! The script of a scene: the author's runs, divided at each text. The page plays it, and a [`Still`] prints it.
+//! A scene: the author's runs, divided at each text. The page plays it, and a [`Still`] prints it.
 
 mod pace;
 mod still;
@@ -8,7 +8,7 @@ use std::rc::Rc;
 use kvs_draw::figure::{self, Drawing};
 use kvs_draw::order::{self, Game, Move};
 use kvs_draw::player::Player;
-use kvs_draw::player::script::{Lit, lit};
+use kvs_draw::player::statements::{Lit, lit};
 use kvs_draw::stage::{Button, Direction};
 use kvs_process::model::{KVSOperation, Key};
 use kvs_process::process::NodeId;
@@ -25,7 +25,7 @@ use crate::puzzle::{Puzzle, requests_of};
 
 /// Everything about a scene that doesn't depend on the reader.
 #[derive(Debug, PartialEq)]
-pub struct Script {
+pub struct Scene {
     /// The title, the direction and the controls.
     pub front: Front,
     /// The only key that the author and the buttons use, if there is just one.
@@ -121,7 +121,7 @@ pub enum Effect {
     },
 }
 
-impl Script {
+impl Scene {
     /// Runs the parts of a schedule. Returns the first line that fails, if any.
     pub fn new(schedule: &Schedule, library: &Library) -> Result<Self, LineError> {
         let mut parts = Vec::new();

@@ -12,7 +12,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
 
-use super::{Effect, Part, Passage, Script, Text};
+use super::{Effect, Part, Passage, Scene, Text};
 use crate::puzzle::{Attempt, Turn};
 
 /// The least width of a step, in pixels. A wider file has several columns of them.
@@ -90,25 +90,25 @@ impl<'a> Still<'a> {
         Self { pictures, width: Self::SIZE.0.into(), height: Self::SIZE.1.into() }
     }
 
-    /// Draws moments of a part of a script as an SVG file with its styles.
-    pub fn of_script(&self, script: &Script, part: &Part, moments: Moments) -> String {
-        if script.front.lattice.is_some() {
+    /// Draws moments of a part of a scene as an SVG file with its styles.
+    pub fn of_scene(&self, scene: &Scene, part: &Part, moments: Moments) -> String {
+        if scene.front.lattice.is_some() {
             let words = Text::Say("This lattice is computed from its code, so only a page can draw it.".into());
-            return self.file(script.front.title.as_deref(), vec![Column::with_caption(&words, self.width)], 1);
+            return self.file(scene.front.title.as_deref(), vec![Column::with_caption(&words, self.width)], 1);
         }
-        let is_first = std::ptr::eq(part, &raw const script.parts[0]);
+        let is_first = std::ptr::eq(part, &raw const scene.parts[0]);
         let mut passages: Vec<&Passage> = part.passages[1..].iter().collect();
-        if is_first && script.has_other_ending() {
-            passages.extend(&script.parts[1].passages[1..]);
+        if is_first && scene.has_other_ending() {
+            passages.extend(&scene.parts[1].passages[1..]);
         }
         let has_past = self.pictures.iter().any(|picture| picture.has_past());
-        let needs_steps = moments == Moments::Story && passages.len() > 1 && !has_past && script.puzzle.is_none();
+        let needs_steps = moments == Moments::Story && passages.len() > 1 && !has_past && scene.puzzle.is_none();
         let mut columns = 1;
         let mut panels = Vec::new();
         match if needs_steps { Moments::Steps } else { moments } {
             Moments::End | Moments::Story => {
-                let mut panel = self.panel(script, &part.passages, part.last().to, Column::new(self.width));
-                if let Some(game) = script.solved_game(self.width)
+                let mut panel = self.panel(scene, &part.passages, part.last().to, Column::new(self.width));
+                if let Some(game) = scene.solved_game(self.width)
                     && is_first
                 {
                     panel.add(game.root, game.height, game.description);
@@ -117,7 +117,7 @@ impl<'a> Still<'a> {
             }
             Moments::At(time) => {
                 let begun = part.passages.partition_point(|passage| passage.from <= time).max(1);
-                panels.push(self.panel(script, &part.passages[..begun], time, Column::new(self.width)));
+                panels.push(self.panel(scene, &part.passages[..begun], time, Column::new(self.width)));
             }
             Moments::Steps => {
                 columns = figure::count((self.width + GAP) / (STEP_WIDTH_MIN + GAP)).clamp(1, passages.len());
@@ -128,14 +128,14 @@ impl<'a> Still<'a> {
                     for (passage, caption) in row.iter().zip(captions) {
                         let words = caption.description.clone();
                         let column = Column { height, ..caption };
-                        let panel = self.panel(script, slice::from_ref(passage), passage.to, column);
+                        let panel = self.panel(scene, slice::from_ref(passage), passage.to, column);
                         // The captions tell the story. With the details of each step, it would be too long to hear.
                         panels.push(if words.is_empty() { panel } else { Column { description: words, ..panel } });
                     }
                 }
             }
         }
-        self.file(script.front.title.as_deref(), panels, columns)
+        self.file(scene.front.title.as_deref(), panels, columns)
     }
 
     /// Draws the present of a player as an SVG file with its styles.
@@ -178,11 +178,11 @@ impl<'a> Still<'a> {
     }
 
     /// Adds one moment of the last of these passages to a column.
-    fn panel(&self, script: &Script, passages: &[Passage], at: Time, mut column: Column) -> Column {
+    fn panel(&self, scene: &Scene, passages: &[Passage], at: Time, mut column: Column) -> Column {
         let passage = &passages[passages.len() - 1];
         let mut player = Player::at(passage.recording.clone(), at);
         player.finish_seek();
-        let direction = script.direction(&player, &mut passage.cues.iter().filter(|cue| cue.at <= at));
+        let direction = scene.direction(&player, &mut passage.cues.iter().filter(|cue| cue.at <= at));
         // The stage shows the notes itself.
         let mut notes = Vec::new();
         for cue in passages.iter().flat_map(|passage| &passage.cues).filter(|cue| cue.at <= at) {
@@ -192,7 +192,7 @@ impl<'a> Still<'a> {
                 notes.push((cue.at, *node, text.as_str()));
             }
         }
-        let board = script.puzzle.clone().map(|puzzle| {
+        let board = scene.puzzle.clone().map(|puzzle| {
             let mut attempt = Attempt::solved(puzzle);
             attempt.take(Turn::Show(attempt.board().steps_by(at)));
             attempt.board()

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use super::Report;
 use crate::library::Library;
 use crate::puzzle::Puzzle;
-use crate::scene::Script;
+use crate::scene::Scene;
 use crate::share;
 use crate::share::ShareError;
 use crate::words::place_of;
@@ -52,15 +52,15 @@ pub struct Search {
 
 impl Search {
     /// Returns the search of a scene's listing.
-    pub fn of_scene(script: &Script, config: &ClusterConfig, code: Option<Submission>) -> Self {
+    pub fn of_scene(scene: &Scene, config: &ClusterConfig, code: Option<Submission>) -> Self {
         Self {
             run: share::encode(&Recording::new(config.clone(), 1), Time::ZERO),
-            seed: u32::try_from(script.first_run().0.seed).unwrap_or(u32::MAX),
+            seed: u32::try_from(scene.first_run().0.seed).unwrap_or(u32::MAX),
             runs: RUNS,
             goal: None,
             watches_inside: true,
             without: Vec::new(),
-            story: script.requests.clone(),
+            story: scene.requests.clone(),
             code,
             lab: None,
         }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Answer;
 use super::link::name_of_title;
-use crate::scene::Script;
+use crate::scene::Scene;
 
 /// The rules of a program, as one scene sees them. The default has none: its scene stands alone.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,12 +35,12 @@ pub struct Rule {
 
 impl Chapter {
     /// Finds the chapter of a scene among the schedules of the book. It has no answers yet.
-    pub fn of(script: &Script, scenes: &[String]) -> Option<Self> {
+    pub fn of(scene: &Scene, scenes: &[String]) -> Option<Self> {
         let mut rules = Vec::new();
         let mut own = None;
-        for schedule in schedules_of(script.config().name(), scenes, script.library.catalog()) {
+        for schedule in schedules_of(scene.config().name(), scenes, scene.library.catalog()) {
             let Some(Carry::Rule { number, topic }) = schedule.front.carry.clone() else { continue };
-            if schedule.front == script.front {
+            if schedule.front == scene.front {
                 own = Some(number);
             }
             let name = name_of_title(schedule.front.title.as_deref()?);
@@ -48,7 +48,7 @@ impl Chapter {
         }
         rules.sort_unstable_by_key(|rule| rule.number);
         let own = rules.iter().position(|rule| Some(rule.number) == own);
-        let is_ending = script.front.carry == Some(Carry::All) && !rules.is_empty();
+        let is_ending = scene.front.carry == Some(Carry::All) && !rules.is_empty();
         (own.is_some() || is_ending).then(|| Self { rules, open: own.unwrap_or(0), own })
     }
 

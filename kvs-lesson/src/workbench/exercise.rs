@@ -11,7 +11,7 @@ use kvs_sim::schedule::{self, Excerpt, Hole, Idea};
 use serde::{Deserialize, Serialize};
 
 use super::Chapter;
-use crate::scene::Script;
+use crate::scene::Scene;
 
 /// The line that stands for the hole in the rest of a file. A reader cannot type its NUL character.
 const PLACEHOLDER: &str = "//\0\n";
@@ -88,18 +88,18 @@ pub(crate) enum SourceKind {
 
 impl Source {
     /// Returns the file that a scene lists. None if that isn't the text of its store or of a lattice.
-    pub(crate) fn of(script: &Script) -> Option<Self> {
-        Self::named(&script.front.listing.as_ref()?.file, script)
+    pub(crate) fn of(scene: &Scene) -> Option<Self> {
+        Self::named(&scene.front.listing.as_ref()?.file, scene)
     }
 
-    fn named(file: &str, script: &Script) -> Option<Self> {
-        let library = &script.library;
-        if script.front.lattice.is_some() {
+    fn named(file: &str, scene: &Scene) -> Option<Self> {
+        let library = &scene.library;
+        if scene.front.lattice.is_some() {
             let own = || library.file(file).map(|file| LatticeListing { path: &file.path, text: &file.text });
             let listing = library.lattice(file).or_else(own)?;
             return Some(Self { kind: SourceKind::Lattice(listing), is_authors: library.file(listing.path).is_some() });
         }
-        let listing = kvs_interpreter::listing(script.config())?;
+        let listing = kvs_interpreter::listing(scene.config())?;
         let is_named = listing.path == file || listing.path.ends_with(&format!("/{file}"));
         is_named.then(|| Self { kind: SourceKind::Process(listing), is_authors: library.file(listing.path).is_some() })
     }
@@ -153,13 +153,13 @@ impl Source {
     }
 }
 
-fn why_no_source(script: &Script) -> String {
-    let (name, own) = (script.config().name(), "for a file of your own, write `zoo \"mine.rs\"`");
-    match kvs_interpreter::listing(script.config()) {
-        _ if script.front.lattice.is_some() => "the file of this lattice is missing".into(),
+fn why_no_source(scene: &Scene) -> String {
+    let (name, own) = (scene.config().name(), "for a file of your own, write `zoo \"mine.rs\"`");
+    match kvs_interpreter::listing(scene.config()) {
+        _ if scene.front.lattice.is_some() => "the file of this lattice is missing".into(),
         Some(listing) => format!("a hole of `{name}` must be in \"{}\"; {own}", listing.path),
         None => {
-            let editable = script
+            let editable = scene
                 .library
                 .catalog()
                 .stores()
@@ -193,24 +193,24 @@ pub struct Exercise {
 
 impl Exercise {
     /// Reads the hole of a scene. The error tells the author what is missing.
-    pub fn new(script: &Script) -> Result<Self, String> {
-        Self::in_chapter(script, &Chapter::default())
+    pub fn new(scene: &Scene) -> Result<Self, String> {
+        Self::in_chapter(scene, &Chapter::default())
     }
 
     /// Reads the hole of a chapter's open rule, or else that of the scene. The other holes get their answers.
-    pub(super) fn in_chapter(script: &Script, chapter: &Chapter) -> Result<Self, String> {
-        if script.text.as_ref().is_some_and(|text| text.len() > SCENE_MAX) {
+    pub(super) fn in_chapter(scene: &Scene, chapter: &Chapter) -> Result<Self, String> {
+        if scene.text.as_ref().is_some_and(|text| text.len() > SCENE_MAX) {
             return Err(format!("a scene with a hole may have at most {SCENE_MAX} bytes"));
         }
         let listing = chapter
             .open_rule()
-            .map_or_else(|| script.front.listing.clone(), |rule| rule.listing(script.library.catalog()));
+            .map_or_else(|| scene.front.listing.clone(), |rule| rule.listing(scene.library.catalog()));
         let Some(schedule::Listing { file, functions, hole: Some(hole) }) = listing else {
             return Err("this scene has no hole".into());
         };
-        let source = Source::named(&file, script).ok_or_else(|| why_no_source(script))?;
+        let source = Source::named(&file, scene).ok_or_else(|| why_no_source(scene))?;
         let (rest, rules) = match chapter.open_rule() {
-            Some(_) => around_open_rule(source, chapter, script.library.catalog())?,
+            Some(_) => around_open_rule(source, chapter, scene.library.catalog())?,
             None => (source.with_marks(slice::from_ref(&hole))?.replace(&mark(0), PLACEHOLDER), Vec::new()),
         };
         let indent = source.indent_of(&hole)?;
@@ -223,7 +223,7 @@ impl Exercise {
         for index in (0..rules.len()).filter(|index| *index != chapter.open) {
             folds.push((rules[index].trim().into(), chapter.label(index)));
         }
-        let (config, solution) = (with_all_rules(script.config()), solution_of(&hole)?);
+        let (config, solution) = (with_all_rules(scene.config()), solution_of(&hole)?);
         Ok(Self { source, functions, hole, config, start, folds, rules, solution, indent })
     }
 

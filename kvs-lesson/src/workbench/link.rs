@@ -6,7 +6,7 @@ use kvs_sim::moves::Move;
 use serde::{Deserialize, Serialize};
 
 use super::Answer;
-use crate::scene::Script;
+use crate::scene::Scene;
 use crate::share::{SCHEDULE, decode_data, encode_data};
 
 const PART: &str = "answer=";
@@ -26,16 +26,16 @@ pub struct Shared {
 
 impl Shared {
     /// Returns the link to a scene on the page with this address.
-    pub fn link(&self, address: &str, script: &Script) -> String {
+    pub fn link(&self, address: &str, scene: &Scene) -> String {
         let (page, fragment) = address.split_once('#').unwrap_or((address, ""));
         // A scene that has a page of its own is in the fragment.
-        let scene = fragment.split('&').find(|part| part.starts_with(SCHEDULE)).map(|part| format!("{part}&"));
-        format!("{page}#{}{PART}{}.{}", scene.unwrap_or_default(), name_of(script), encode_data(self))
+        let own_page = fragment.split('&').find(|part| part.starts_with(SCHEDULE)).map(|part| format!("{part}&"));
+        format!("{page}#{}{PART}{}.{}", own_page.unwrap_or_default(), name_of(scene), encode_data(self))
     }
 
     /// Reads an address. None if it has no answer for this scene. The error is a sentence for the reader.
-    pub fn from_link(address: &str, script: &Script) -> Option<Result<Self, &'static str>> {
-        let (_, data) = address.split_once('#')?.1.split_once(&format!("{PART}{}.", name_of(script)))?;
+    pub fn from_link(address: &str, scene: &Scene) -> Option<Result<Self, &'static str>> {
+        let (_, data) = address.split_once('#')?.1.split_once(&format!("{PART}{}.", name_of(scene)))?;
         let is_small = |Self { answer, attack }: &Self| {
             attack.len() <= MOVES_MAX && answer.code.lines().count() + answer.patch.lines().count() <= LINES_MAX
         };
@@ -44,8 +44,8 @@ impl Shared {
 }
 
 /// Returns the name of a scene in links and in the browser's storage: the words of its title, with hyphens.
-pub fn name_of(script: &Script) -> String {
-    name_of_title(script.front.title.as_deref().unwrap_or_default())
+pub fn name_of(scene: &Scene) -> String {
+    name_of_title(scene.front.title.as_deref().unwrap_or_default())
 }
 
 pub(super) fn name_of_title(title: &str) -> String {

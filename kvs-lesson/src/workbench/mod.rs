@@ -33,7 +33,7 @@ pub use self::replay::{Replay, Step};
 pub use self::task::{Reply, Stage, Submission, Task, Verdict};
 pub use self::tester::Tester;
 use crate::library::Library;
-use crate::scene::Script;
+use crate::scene::Scene;
 
 /// Returns a store whose three servers and people have the same names as those of a whole file.
 pub fn cast() -> ClusterConfig {
@@ -74,21 +74,21 @@ pub struct Workbench {
 
 impl Workbench {
     /// Opens the hole of a scene. The error tells the author what is missing.
-    pub fn new(script: &Script) -> Result<Self, String> {
-        Self::in_chapter(script, Chapter::default())
+    pub fn new(scene: &Scene) -> Result<Self, String> {
+        Self::in_chapter(scene, Chapter::default())
     }
 
     /// Opens a rule of a chapter, with its answer. The runs are those of the scene, whichever rule that is.
-    pub fn in_chapter(script: &Script, chapter: Chapter) -> Result<Self, String> {
-        let (exercise, scene) = (Exercise::in_chapter(script, &chapter)?, script.text.clone().unwrap_or_default());
+    pub fn in_chapter(scene: &Scene, chapter: Chapter) -> Result<Self, String> {
+        let (exercise, text) = (Exercise::in_chapter(scene, &chapter)?, scene.text.clone().unwrap_or_default());
         let (draft, origin) = match chapter.open_rule().and_then(|rule| rule.answer.as_ref()) {
             Some(answer) => (exercise.with_answer(answer), origin_of(answer, &exercise)),
             None if chapter.is_revisiting() => (exercise.with_solution(), Origin::Skipped),
             None => (exercise.start.clone(), Origin::Start),
         };
-        let mut bench = Bench::new(Some(scene), draft, script.front.lattice.is_some());
+        let mut bench = Bench::new(Some(text), draft, scene.front.lattice.is_some());
         bench.chapter = chapter;
-        Ok(Self { library: script.library.clone(), exercise, origin, bench })
+        Ok(Self { library: scene.library.clone(), exercise, origin, bench })
     }
 
     /// Takes over the test of another bench, if that has tested the same program.

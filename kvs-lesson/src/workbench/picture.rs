@@ -70,7 +70,7 @@ impl Run {
         let mut recording = Recording::new(config.ok_or("the store of this run is unknown")?, self.seed);
         recording.swap_tail(0, self.inputs.clone());
         let recording = running(&tester.program, &recording);
-        let front = tester.script.as_ref().map(|script| script.front.clone()).unwrap_or_default();
+        let front = tester.scene.as_ref().map(|scene| scene.front.clone()).unwrap_or_default();
         let (progress, chosen) = self.stops[step];
         let mut runner = Runner::new(recording.clone(), &mut ());
         while runner.replay().progress() < progress && runner.step(&mut ()) {}

@@ -127,7 +127,7 @@ impl Case {
             None => format!("at {}", duration(time.as_us())),
         };
         // Without the book's answer, any earlier step may be the cause.
-        let knows_cause = tester.script.is_some();
+        let knows_cause = tester.scene.is_some();
         let (since, until) = if knows_cause {
             self.window(mistake.map(|index| visits[index].stop.at), &story)
         } else {
@@ -203,7 +203,7 @@ impl Case {
         if let Some(index) = visits.iter().position(|visit| visit.record.trap.is_some()) {
             return Some(index);
         }
-        if tester.script.is_none() {
+        if tester.scene.is_none() {
             // No step stands out in a stall. Otherwise, the run ends where its check fails.
             return if self.waits_since().is_some() { None } else { visits.len().checked_sub(1) };
         }

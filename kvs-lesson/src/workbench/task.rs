@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::lattice::{self, Help, Judgment, Model, View};
 use super::{Bench, Chapter, Draft, LabTest, Picture, Replay, Run, Tester, live};
 use crate::library::Library;
-use crate::scene::Script;
+use crate::scene::Scene;
 
 /// A reader's code.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,10 +23,10 @@ pub struct Submission {
 }
 
 impl Submission {
-    pub(super) fn script(&self, library: &Library) -> Result<Script, String> {
+    pub(super) fn scene(&self, library: &Library) -> Result<Scene, String> {
         let schedule = Schedule::parse(self.scene.as_deref().ok_or("this file has no scene")?, library.catalog())
             .map_err(|error| error.to_string())?;
-        Script::new(&schedule, library).map_err(|error| error.to_string())
+        Scene::new(&schedule, library).map_err(|error| error.to_string())
     }
 }
 

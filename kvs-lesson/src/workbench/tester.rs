@@ -24,7 +24,7 @@ use super::exercise::with_all_rules;
 use super::replay::Case;
 use super::{Chapter, Draft, Exercise, Reply, Stage, Submission, Verdict, schedules_of};
 use crate::library::Library;
-use crate::scene::Script;
+use crate::scene::Scene;
 use crate::workbench::SourceKind;
 
 /// The [work](Program::take_work) for comparing steps: in variations of the scenes, and in random runs. Together they
@@ -50,7 +50,7 @@ thread_local! {
 pub struct Tester {
     library: Library,
     /// None for a whole file.
-    pub(super) script: Option<Rc<Script>>,
+    pub(super) scene: Option<Rc<Scene>>,
     pub(super) config: ClusterConfig,
     pub(super) program: Program,
     /// The same, with the book's answer beside it if there is one.
@@ -71,8 +71,8 @@ impl Tester {
         }
         let tester = match code.scene {
             Some(_) => {
-                let script = Rc::new(code.script(library)?);
-                Self::of_hole(&script, code.chapter.clone(), |_| code.draft.clone())?
+                let scene = Rc::new(code.scene(library)?);
+                Self::of_hole(&scene, code.chapter.clone(), |_| code.draft.clone())?
             }
             None => Self::of_file(&code.draft.text(), library),
         };
@@ -87,7 +87,7 @@ impl Tester {
         let program = Program::new(listing, text, &[Draft::whole(text).hole()])?;
         Ok(Self {
             library: library.clone(),
-            script: None,
+            scene: None,
             config,
             compared: program.clone(),
             program,
@@ -97,11 +97,11 @@ impl Tester {
     }
 
     fn of_hole(
-        script: &Rc<Script>,
+        scene: &Rc<Scene>,
         mut chapter: Chapter,
         draft_of: impl FnOnce(&Exercise) -> Draft,
     ) -> Result<Result<Self, Error>, String> {
-        let exercise = Exercise::in_chapter(script, &chapter)?;
+        let exercise = Exercise::in_chapter(scene, &chapter)?;
         let SourceKind::Process(listing) = exercise.source.kind else { return Err("this scene has no servers".into()) };
         let compile = |draft: &Draft| Program::new(listing, &draft.text(), &exercise.own_lines(draft));
         let draft = draft_of(&exercise);
@@ -116,8 +116,8 @@ impl Tester {
         let reference = reference.map_err(|error| format!("the book's answer has an error in {error}"))?;
         let compared = program.compared_with(&reference);
         Ok(Ok(Self {
-            library: script.library.clone(),
-            script: Some(script.clone()),
+            library: scene.library.clone(),
+            scene: Some(scene.clone()),
             config: exercise.config,
             program,
             compared,
@@ -130,7 +130,7 @@ impl Tester {
     pub(super) fn with_chapter(&self, chapter: Chapter) -> Option<Self> {
         let answer = chapter.open_rule()?.answer.clone();
         let draft_of = |it: &Exercise| answer.map_or_else(|| it.with_solution(), |answer| it.with_answer(&answer));
-        Self::of_hole(self.script.as_ref()?, chapter, draft_of).ok()?.ok()
+        Self::of_hole(self.scene.as_ref()?, chapter, draft_of).ok()?.ok()
     }
 
     /// Checks code that has had its first verdict.
@@ -154,17 +154,17 @@ impl Tester {
         scenes: &[String],
         reply: &mut dyn FnMut(Reply),
     ) -> Result<Verdict, String> {
-        let own = self.script.as_ref().ok_or("this file has no scene")?;
+        let own = self.scene.as_ref().ok_or("this file has no scene")?;
         if !attack.is_empty() {
-            if let Some(failure) = self.failure(&Known { script: own, moves: Some(attack) }) {
+            if let Some(failure) = self.failure(&Known { scene: own, moves: Some(attack) }) {
                 return Ok(self.verdict(failure, reply));
             }
             reply(Reply::Passed(Stage::Attack, 1));
         }
         let strict = self.compared.failing_at_difference();
         let (mut difference, mut passed) = (None, Vec::new());
-        for script in [own.clone()].into_iter().chain(self.others(own, scenes).map(Rc::new)) {
-            let known = Known { script: &script, moves: None };
+        for scene in [own.clone()].into_iter().chain(self.others(own, scenes).map(Rc::new)) {
+            let known = Known { scene: &scene, moves: None };
             // As long as the code acts like the book's, it needs no run of its own.
             let violation = difference.take().or_else(|| known.violation(Some(&strict)));
             if violation.is_some()
@@ -173,7 +173,7 @@ impl Tester {
                 return Ok(self.verdict(failure, reply));
             }
             difference = violation.filter(|case: &Case| is_about_code(&case.found));
-            passed.push(script);
+            passed.push(scene);
         }
         reply(Reply::Passed(Stage::Scenes, u32::try_from(passed.len()).unwrap_or(u32::MAX)));
         let Some(difference) = difference.or_else(|| difference_in_variations(&passed, &strict)) else {
@@ -215,7 +215,7 @@ impl Tester {
     }
 
     /// Returns the attacks of a hole and the other scenes of its store, each when its turn comes.
-    fn others(&self, own: &Script, scenes: &[String]) -> impl Iterator<Item = Script> {
+    fn others(&self, own: &Scene, scenes: &[String]) -> impl Iterator<Item = Scene> {
         let of_book =
             schedules_of(self.config.name(), scenes, self.library.catalog()).filter(|other| other.front != own.front);
         // Each of these has played when it was loaded.
@@ -224,7 +224,7 @@ impl Tester {
         attacks
             .flat_map(|file| Schedule::parse(&file.text, self.library.catalog()))
             .chain(of_book)
-            .flat_map(|other| Script::new(&other, &self.library))
+            .flat_map(|other| Scene::new(&other, &self.library))
     }
 
     fn failure(&self, known: &Known<'_>) -> Option<Case> {
@@ -254,10 +254,10 @@ impl Tester {
         }
         let shrunk = |found, budget| with_plain_data(&shrink(found, &mut |progress| progress.steps < budget));
         if found.violation.property == Property::Progress {
-            let budget = if self.script.is_some() { STALL_STEPS } else { FILE_STALL_STEPS };
+            let budget = if self.scene.is_some() { STALL_STEPS } else { FILE_STALL_STEPS };
             return Case { found: shrunk(&found, budget), play: None };
         }
-        let Some(script) = &self.script else { return self.smallest_of_file(found) };
+        let Some(scene) = &self.scene else { return self.smallest_of_file(found) };
         // Moves are removed much faster than events in real time, so a rough result is enough for them.
         let rough = shrunk(&found, ROUGH_STEPS);
         let reduced = match reduce(&rough) {
@@ -269,7 +269,7 @@ impl Tester {
             }
         };
         // After a difference, the run must not go on to a harm.
-        let story = if is_about_code(&found) { &[][..] } else { &script.requests };
+        let story = if is_about_code(&found) { &[][..] } else { &scene.requests };
         let (play, in_moves) = in_story(reduced, story);
         let case = Case { found: in_moves, play: Some(play) };
         // A move can fire a timer early. If the store relies on its timers, that would refute any code.
@@ -281,12 +281,12 @@ impl Tester {
 }
 
 /// Looks for a difference in variations of the puzzles. Other violations don't count: a store may rely on its timers.
-fn difference_in_variations(scenes: &[Rc<Script>], strict: &Program) -> Option<Case> {
-    let play_of = |script: &Script| {
-        let config = ClusterConfig { clients: script.config().clients.max(CLIENTS), ..with_all_rules(script.config()) };
-        Known { script, moves: None }.play(&strict.install(&config))
+fn difference_in_variations(scenes: &[Rc<Scene>], strict: &Program) -> Option<Case> {
+    let play_of = |scene: &Scene| {
+        let config = ClusterConfig { clients: scene.config().clients.max(CLIENTS), ..with_all_rules(scene.config()) };
+        Known { scene, moves: None }.play(&strict.install(&config))
     };
-    let attacks: Vec<_> = scenes.iter().filter_map(|script| Some((play_of(script)?, &script.requests))).collect();
+    let attacks: Vec<_> = scenes.iter().filter_map(|scene| Some((play_of(scene)?, &scene.requests))).collect();
     let (mut random, mut has_time) = (Stream::new(1, Purpose::Workload), budget(strict, VARIED_WORK));
     // The reader's scene is the first, and gets every third turn.
     let turns = attacks.chunks(2).flat_map(|two| attacks[..1].iter().chain(two));
@@ -323,28 +323,28 @@ pub(super) fn is_about_code(found: &Counterexample) -> bool {
 
 /// The run of a scene, which can be repeated with other code.
 struct Known<'a> {
-    script: &'a Script,
+    scene: &'a Scene,
     /// The moves that replace the author's solution.
     moves: Option<&'a [Move]>,
 }
 
 impl Known<'_> {
     fn play(&self, config: &ClusterConfig) -> Option<Play> {
-        let puzzle = self.script.puzzle.as_ref()?;
+        let puzzle = self.scene.puzzle.as_ref()?;
         Some(puzzle.start(config).after(&puzzle.set_up).after(self.moves.unwrap_or(&puzzle.solution)))
     }
 
     /// Repeats the run with a program, or with the compiled store and all its rules. Returns the harm that it does to a
     /// client, or else the invariant that it violates.
     fn violation(&self, program: Option<&Program>) -> Option<Case> {
-        let mut store = with_all_rules(self.script.config());
+        let mut store = with_all_rules(self.scene.config());
         if let Some(program) = program {
             store = program.install(&store);
         }
         let play = self.play(&store);
         let (recording, end) = match &play {
             Some(play) => (play.runner().recording().clone(), play.runner().now()),
-            None => with_options(self.script.first_run().0, self.script.first_run().1, &store),
+            None => with_options(self.scene.first_run().0, self.scene.first_run().1, &store),
         };
         let first = first_violation(&recording, end, true)?;
         let harm = if is_about_code(&first) { None } else { first_violation(&recording, end, false) };

@@ -115,7 +115,7 @@ fn a_file_cannot_pass_by_claiming_less() {
         assert_fails(&RAFT, test, &load(&replaced(INDEPENDENT, old, new)), words);
     }
     let modest = replaced(include_str!("solutions/paxos.rs"), ".claiming(linearizable)", "");
-    let modest = replaced(&modest, "Sticky)", "Sticky).replicas(1).option(\"clients\", 1)");
+    let modest = replaced(&modest, "Servers::new(3)", "Servers::new(1).option(\"clients\", 1)");
     let store = planted(&modest, &[solutions::paxos::Change::ReadsLocally]);
     for test in ["stale_read", "random_crashes"] {
         assert_fails(&PAXOS, test, &store, "not linearizable");

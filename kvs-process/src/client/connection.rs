@@ -1,4 +1,5 @@
-//! The steps of which all clients are made: number a request, send it to the right servers, retry it, and tell the user.
+//! The steps of which all clients are made: number a request, send it to the right servers, retry it, and tell the
+//! user.
 
 use alloc::collections::VecDeque;
 use alloc::sync::Arc;

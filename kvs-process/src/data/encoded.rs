@@ -25,9 +25,9 @@ impl fmt::Display for Encoded {
 }
 
 /// A user's part. Copies share it, and only they are equal.
-pub struct Part<T: ?Sized>(pub Arc<T>);
+pub struct CustomPart<T: ?Sized>(pub Arc<T>);
 
-impl<T: ?Sized> Part<T> {
+impl<T: ?Sized> CustomPart<T> {
     /// Returns the part for changes. If copies share it, replaces it with a duplicate first.
     #[expect(clippy::expect_used, reason = "the contract of `duplicate`")]
     pub fn make_mut(&mut self, duplicate: fn(&T) -> Arc<T>) -> &mut T {
@@ -38,7 +38,7 @@ impl<T: ?Sized> Part<T> {
     }
 }
 
-impl<T: ?Sized> Deref for Part<T> {
+impl<T: ?Sized> Deref for CustomPart<T> {
     type Target = T;
 
     fn deref(&self) -> &T {
@@ -46,28 +46,28 @@ impl<T: ?Sized> Deref for Part<T> {
     }
 }
 
-impl<T: ?Sized> Clone for Part<T> {
+impl<T: ?Sized> Clone for CustomPart<T> {
     fn clone(&self) -> Self {
         Self(self.0.clone())
     }
 }
 
-impl<T: ?Sized> PartialEq for Part<T> {
+impl<T: ?Sized> PartialEq for CustomPart<T> {
     fn eq(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
     }
 }
 
-impl<T: ?Sized> Eq for Part<T> {}
+impl<T: ?Sized> Eq for CustomPart<T> {}
 
-impl<T: ?Sized> fmt::Debug for Part<T> {
+impl<T: ?Sized> fmt::Debug for CustomPart<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Part")
     }
 }
 
 /// Shows nothing of the part.
-impl<T: ?Sized> Serialize for Part<T> {
+impl<T: ?Sized> Serialize for CustomPart<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_unit()
     }

@@ -1,7 +1,7 @@
 //! Plain data: the trait [`Data`] that a user's types need, its encoding, and values whose type is erased.
 //!
-//! [`SortedMap`], [`SortedSet`] and [`ChunkedMap`] are the collections of nodes. They are cheap to copy, and their order
-//! is the same in every run.
+//! [`SortedMap`], [`SortedSet`] and [`ChunkedMap`] are the collections of nodes. They are cheap to copy, and their
+//! order is the same in every run.
 
 mod boxed;
 mod chunked;
@@ -21,7 +21,7 @@ use serde::de::DeserializeOwned;
 
 pub use self::boxed::{Boxable, Boxed};
 pub use self::chunked::ChunkedMap;
-pub use self::encoded::{Encoded, Part};
+pub use self::encoded::{CustomPart, Encoded};
 pub use self::erased::{AnyData, Erased};
 pub use self::shared::Shared;
 pub use self::sorted::{Iter, MapEntry, SortedMap, SortedSet};

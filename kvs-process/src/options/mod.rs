@@ -169,8 +169,8 @@ impl OptionSpec {
         Self { mark: Some(mark), ..self }
     }
 
-    /// Sets what a node says where this [rule](crate::options!) acts, in a few words: `that term is over`. The space-time
-    /// diagram shows it at that step.
+    /// Sets what a node says where this [rule](crate::options!) acts, in a few words: `that term is over`. The
+    /// space-time diagram shows it at that step.
     #[must_use]
     pub const fn saying(self, reason: &'static str) -> Self {
         Self { reason: Some(Mark(reason)), ..self }
@@ -309,8 +309,8 @@ impl Options for () {}
 /// Declares a struct of options. Forms, links, schedules and `KVSServer::option` set them by name.
 ///
 /// A field with `#[option(…)]` is an option: a `u32`, a `bool`, a [`Span`], or an enum of
-/// [`choices!`](crate::options::choices). Its doc comment is the help that users see. A field with `#[options(Type)]` is another
-/// such struct, whose options count as this one's.
+/// [`choices!`](crate::options::choices). Its doc comment is the help that users see. A field with `#[options(Type)]`
+/// is another such struct, whose options count as this one's.
 ///
 /// ```
 /// use kvs_process::options::{option, options};

@@ -1,7 +1,7 @@
 //! Safety rules that can be switched off, to see what breaks without them.
 //!
-//! [`rules!`](crate::options!) declares them, a [`RuleSet`] makes them options of a store, and the protocol applies them
-//! with [`Context::rule`](crate::process::Context::rule).
+//! [`rules!`](crate::options!) declares them, a [`RuleSet`] makes them options of a store, and the protocol applies
+//! them with [`Context::rule`](crate::process::Context::rule).
 
 use alloc::vec::Vec;
 use core::marker::PhantomData;

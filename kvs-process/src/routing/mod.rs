@@ -16,7 +16,7 @@ use serde::Serialize;
 use self::hash::HashOf;
 use self::map::ShardMap;
 use self::view::{Shard, ShardName, View};
-use crate::data::{Part, SortedMap};
+use crate::data::{CustomPart, SortedMap};
 use crate::model::{KVSOperation, Key, Request, RequestId};
 use crate::node_id::NodeId;
 use crate::options::choices;
@@ -72,7 +72,7 @@ pub struct Router {
     heeds_answers: bool,
     /// A user's router, which chooses the server for the first attempt of each request.
     #[serde(skip)]
-    custom: Option<Part<dyn CustomRouter>>,
+    custom: Option<CustomPart<dyn CustomRouter>>,
     /// The node that routes the requests instead.
     #[serde(skip)]
     proxy: Option<NodeId>,
@@ -112,7 +112,7 @@ impl Router {
         self.proxy
     }
 
-    pub(crate) fn with_custom(self, custom: Option<Part<dyn CustomRouter>>) -> Self {
+    pub(crate) fn with_custom(self, custom: Option<CustomPart<dyn CustomRouter>>) -> Self {
         Self { custom, ..self }
     }
 

@@ -139,7 +139,8 @@ impl Catalog {
     }
 }
 
-/// Returns a store with as many of the options of a configuration as it takes. The caller checks whether that is enough.
+/// Returns a store with as many of the options of a configuration as it takes. The caller checks whether that is
+/// enough.
 fn nearest_variant(store: &Store, config: &ClusterConfig) -> ClusterConfig {
     let mut variant = store.config();
     if let Some(choice) = store.protocols {

@@ -88,8 +88,8 @@ impl ClusterConfig {
         self
     }
 
-    /// Returns a store without a name, in which each of so many shards is like this whole store. If keys can move, there
-    /// is a spare shard.
+    /// Returns a store without a name, in which each of so many shards is like this whole store. If keys can move,
+    /// there is a spare shard.
     #[must_use]
     pub fn in_shards(self, shards: u32) -> Self {
         let membership = self.membership();

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use core::any::Any;
 
 use super::Guarantee;
-use crate::data::Part;
+use crate::data::CustomPart;
 use crate::model::KVSOperation;
 use crate::process::{Event, NodeId};
 use crate::random::Random;
@@ -19,13 +19,13 @@ pub struct CustomParts {
     /// say all that it does.
     pub has_own_storage: bool,
     /// How clients choose a server.
-    pub router: Option<Part<dyn CustomRouter>>,
+    pub router: Option<CustomPart<dyn CustomRouter>>,
     /// The requests and checks of a user's values or state machine.
-    pub specification: Option<Part<Specification>>,
+    pub specification: Option<CustomPart<Specification>>,
     /// The options that the store's author has set. A search doesn't vary them.
     pub fixed_options: Vec<String>,
     /// Catches panics.
-    pub guard: Option<Part<dyn Guard>>,
+    pub guard: Option<CustomPart<dyn Guard>>,
 }
 
 /// How to test a store whose requests are not puts and gets.

@@ -85,8 +85,8 @@ impl EncodedConfig {
 }
 
 impl Catalog {
-    /// Restores a configuration. For one without a name, any store with the same protocol and values serves. None if the
-    /// catalog has no such store.
+    /// Restores a configuration. For one without a name, any store with the same protocol and values serves. None if
+    /// the catalog has no such store.
     pub fn decode(&self, encoded: &EncodedConfig) -> Option<ClusterConfig> {
         match &encoded.store {
             Some(name) => encoded.decode_as(&self.find(name)?),

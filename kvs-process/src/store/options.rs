@@ -41,12 +41,14 @@ macro_rules! component {
 #[expect(unreachable_patterns, reason = "each store has servers, clients, links, disks and processors")]
 const COMPONENTS: &[Component] = &[
     Component { get: |config| Some(config), get_mut: |config| Some(config) },
+    Component { get: |config| Some(&*config.values), get_mut: |config| Some(&mut *config.values) },
     component!(sharding: Some(options) => options),
     component!(sharding: Some(Shards { options, .. }) => options),
     component!(sharding: Some(Shards { moves, .. }) => moves),
-    component!(sharding: Some(Shards { options: ShardingOptions { placement: Placement::Ring(options), .. }, .. }) => options),
+    component!(
+        sharding: Some(Shards { options: ShardingOptions { placement: Placement::Ring(ring), .. }, .. }) => ring
+    ),
     Component { get: |config| Some(&*config.protocol), get_mut: |config| Some(&mut *config.protocol) },
-    Component { get: |config| Some(&*config.values), get_mut: |config| Some(&mut *config.values) },
     component!(server: options => options),
     component!(client: options => options),
     component!(links: options => options),

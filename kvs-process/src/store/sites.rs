@@ -8,8 +8,8 @@ use crate::process::NodeId;
 ///
 /// The servers of each role are assigned to sites round-robin. So "site 2 is cut off" applies to any number of servers,
 /// and different stores can get the same fault. If shards have replicas, each shard begins at the first site: site 2
-/// has `A2`, `B2` and so on. With [as many sites as replicas](ClusterConfig::sites), each site thus has every shard, and
-/// the n-th sticky client stays at the n-th site.
+/// has `A2`, `B2` and so on. With [as many sites as replicas](ClusterConfig::sites), each site thus has every shard,
+/// and the n-th sticky client stays at the n-th site.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sites(Vec<Vec<NodeId>>);
 

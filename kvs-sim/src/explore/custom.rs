@@ -4,7 +4,7 @@ use alloc::boxed::Box;
 use alloc::sync::Arc;
 
 use kvs_check::Verdict;
-use kvs_process::data::Part;
+use kvs_process::data::CustomPart;
 use kvs_process::model::KVSOperation;
 use kvs_process::random::{Choose, Random};
 use kvs_process::store::{ClusterConfig, Guarantee, Specification};
@@ -37,8 +37,8 @@ pub fn specification(
     request: fn(&mut Random<'_>) -> KVSOperation,
     guarantee: Guarantee,
     new_check: fn() -> Box<dyn CustomCheck>,
-) -> Part<Specification> {
-    Part(Arc::new(Specification { request, guarantee, checks: Box::new(new_check) }))
+) -> CustomPart<Specification> {
+    CustomPart(Arc::new(Specification { request, guarantee, checks: Box::new(new_check) }))
 }
 
 /// Creates the checks of a store's specification, if it has one.

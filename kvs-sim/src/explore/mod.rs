@@ -4,8 +4,8 @@
 //! it, the run is a [`Counterexample`], which [`shrink()`] makes smaller. A [`search`](crate::search) does that for
 //! many seeds. [`exhaustive`] tries every order of deliveries, and faults up to a bound.
 //!
-//! A [`ScenarioRun`] is one workload and one fault scenario for any configuration. [`Figures`] measure a run. Together
-//! they compare configurations: side by side on the page, or all of them in a [`survey`].
+//! A [`ScenarioInputs`] is one workload and one fault scenario for any configuration. [`Figures`] measure a run.
+//! Together they compare configurations: side by side on the page, or all of them in a [`survey`].
 
 mod counterexample;
 mod coverage;
@@ -37,7 +37,7 @@ pub use random::{Hunt, RandomRun, RequestMix, Style};
 pub use rename::with_plain_data;
 pub use run_check::{RunCheck, Target, first_found, first_violation, first_violation_of};
 pub use scenario::FaultScenario;
-pub use scenario_run::{FaultPeriod, PeriodFault, ScenarioRun};
+pub use scenario_run::{FaultPeriod, PeriodFault, ScenarioInputs};
 pub use served::{Share, served};
 pub use shrink::{Shrinking, shrink, shrink_anomaly};
 pub use stall::{has_long_timeouts, stall_after};

@@ -1,8 +1,8 @@
 //! Fault scenarios for any configuration: the same requests and the same faults at the same instants.
 //!
 //! Faults hit *sites*, not servers. The servers of each role, and the clients, are assigned to sites round-robin. So
-//! "site 2 is cut off" applies to any number of servers. [`ScenarioRun::recording`] translates them into the nodes of
-//! a configuration.
+//! "site 2 is cut off" applies to any number of servers. [`ScenarioInputs::recording`] translates them into the nodes
+//! of a configuration.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -68,14 +68,14 @@ impl FaultPeriod {
 
 /// Requests and faults with their times, for any configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ScenarioRun {
+pub struct ScenarioInputs {
     seed: u64,
     sites: usize,
     asks: Vec<PlannedRequest>,
     periods: Vec<FaultPeriod>,
 }
 
-impl ScenarioRun {
+impl ScenarioInputs {
     /// The number of clients. Each has a site of its own, if there are so many.
     pub const CLIENTS: u32 = 3;
     /// The length of a run.
@@ -151,17 +151,17 @@ impl ScenarioRun {
 fn draw_requests(random: &mut Stream) -> Vec<PlannedRequest> {
     let mut asks = Vec::new();
     let mut values = 0;
-    for client in 0..ScenarioRun::CLIENTS {
-        let mut at = ScenarioRun::BEGINS + Span::from_us(u64::from(random.choose(400_000)));
-        while at < ScenarioRun::ENDS {
-            let (key, is_put) = (format!("k{}", random.choose(ScenarioRun::KEYS) + 1), random.choose(2) == 0);
+    for client in 0..ScenarioInputs::CLIENTS {
+        let mut at = ScenarioInputs::BEGINS + Span::from_us(u64::from(random.choose(400_000)));
+        while at < ScenarioInputs::ENDS {
+            let (key, is_put) = (format!("k{}", random.choose(ScenarioInputs::KEYS) + 1), random.choose(2) == 0);
             values += u32::from(is_put);
             // Both are shorter than the limits, so neither is refused.
             if let (Ok(key), Ok(value)) = (Key::new(&key), Value::new(&format!("v{values}"))) {
                 let op = if is_put { KVSOperation::Put(key, value) } else { KVSOperation::Get(key) };
                 asks.push(PlannedRequest { at, client, op });
             }
-            at += Span::from_us(ScenarioRun::EVERY.as_us() / 2 + u64::from(random.choose(400_000)));
+            at += Span::from_us(ScenarioInputs::EVERY.as_us() / 2 + u64::from(random.choose(400_000)));
         }
     }
     asks.sort_by_key(|ask| (ask.at, ask.client));
@@ -172,7 +172,8 @@ fn draw_faults(scenario: FaultScenario, random: &mut Stream) -> Vec<FaultPeriod>
     let time = |ms: u32| Time::ZERO + Span::from_ms(u64::from(ms));
     let sites = scenario.sites();
     let site = random.choose(sites);
-    let long = |fault| vec![FaultPeriod { from: ScenarioRun::FAULTS_FROM, until: ScenarioRun::FAULTS_UNTIL, fault }];
+    let long =
+        |fault| vec![FaultPeriod { from: ScenarioInputs::FAULTS_FROM, until: ScenarioInputs::FAULTS_UNTIL, fault }];
     match scenario {
         FaultScenario::Calm => Vec::new(),
         FaultScenario::Cut => long(PeriodFault::Cut(site)),
@@ -276,7 +277,7 @@ impl SiteFaults {
                 servers.retain(|server| !self.down.contains(server) && self.still.insert(*server));
                 servers.into_iter().map(Input::Pause).collect()
             }
-            PeriodFault::Slow(site) => self.slowed(site, ScenarioRun::SLOWER_BY),
+            PeriodFault::Slow(site) => self.slowed(site, ScenarioInputs::SLOWER_BY),
             PeriodFault::Lossy => {
                 let loss = Probability::from_percent(15).max(self.links.loss);
                 let duplication = Probability::from_percent(5).max(self.links.duplication);

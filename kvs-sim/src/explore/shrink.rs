@@ -14,7 +14,7 @@ use crate::{Recording, Runner};
 pub struct Shrinking {
     /// The number of runs that were tried.
     pub tried: u64,
-    /// The number of their steps, times the [cost](kvs_process::store::Properties::step_cost) of one.
+    /// The number of their steps, times the [cost](kvs_process::store::Testability::step_cost) of one.
     pub steps: u64,
     /// The number of inputs of the smallest run so far.
     pub inputs: usize,

@@ -1,7 +1,7 @@
 //! Compares stores under the same faults: which guarantees held, and which clients were served. All results come from
 //! runs that can be replayed.
 //!
-//! A [`Trial`] is one run of a [`ScenarioRun`], but with random traffic. Clients only read for two seconds after the
+//! A [`Trial`] is one run of a [`ScenarioInputs`], but with random traffic. Clients only read for two seconds after the
 //! faults. Then the store settles, and the run is judged.
 //!
 //! A trial says nothing about cost, because random traffic differs between stores: with transactions, most of its
@@ -15,7 +15,7 @@ use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::{Span, Time};
 
 pub use super::{FaultScenario, Share};
-use super::{Figures, ScenarioRun};
+use super::{Figures, ScenarioInputs};
 use crate::check::{Judge, Judgement, Run, settling_time};
 use crate::{Input, Recording};
 
@@ -145,9 +145,9 @@ pub fn worst(config: &ClusterConfig, scenario: FaultScenario, seeds: impl IntoIt
 
 /// Runs a store under a fault scenario and judges it.
 pub fn trial(config: &ClusterConfig, scenario: FaultScenario, seed: u64) -> Trial {
-    let recording = ScenarioRun::new(scenario, seed).recording_with(config, traffic());
+    let recording = ScenarioInputs::new(scenario, seed).recording_with(config, traffic());
     let (Figures { served, .. }, mut runner) =
-        Figures::with_runner(recording.clone(), ScenarioRun::FAULTS_UNTIL, ScenarioRun::LENGTH);
+        Figures::with_runner(recording.clone(), ScenarioInputs::FAULTS_UNTIL, ScenarioInputs::LENGTH);
     // Open requests are answered or time out; then replicas get time to settle.
     runner.advance_to(READ_UNTIL + Span::from_secs(20) + settling_time(config), &mut ());
     let budget = Budget { steps: 2_000_000, ..Budget::LIVE };
@@ -162,16 +162,16 @@ pub fn trial(config: &ClusterConfig, scenario: FaultScenario, seed: u64) -> Tria
     Trial { level, is_sure, served, durable, recording }
 }
 
-/// Measures a store with the requests of a [`ScenarioRun`], as the page's comparison does.
+/// Measures a store with the requests of a [`ScenarioInputs`], as the page's comparison does.
 pub fn cost(config: &ClusterConfig, scenario: FaultScenario, seed: u64) -> Figures {
-    let recording = ScenarioRun::new(scenario, seed).recording(config);
-    Figures::of(&recording, Time::ZERO + ScenarioRun::LENGTH, ScenarioRun::LENGTH)
+    let recording = ScenarioInputs::new(scenario, seed).recording(config);
+    Figures::of(&recording, Time::ZERO + ScenarioInputs::LENGTH, ScenarioInputs::LENGTH)
 }
 
 /// Returns the requests of all clients: random ones until the faults end, then reads. A link to them is short.
 fn traffic() -> impl Iterator<Item = (Time, Input)> {
     let random = |reads_percent| Some(Traffic { every: Span::from_ms(100), keys: 12, reads_percent });
-    let changes = [(Time::ZERO, random(50)), (ScenarioRun::FAULTS_UNTIL, random(100)), (READ_UNTIL, None)];
+    let changes = [(Time::ZERO, random(50)), (ScenarioInputs::FAULTS_UNTIL, random(100)), (READ_UNTIL, None)];
     changes.into_iter().map(|(at, traffic)| (at, Input::Traffic(traffic)))
 }
 

@@ -20,7 +20,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use clock::Clock;
-use kvs_process::data::{Part, SortedSet};
+use kvs_process::data::{CustomPart, SortedSet};
 use kvs_process::disk::{Disk, WriteNumber};
 use kvs_process::message::{Message, Timer};
 use kvs_process::process::{Effect, Event, Mark, NodeId, SourceLine};
@@ -166,7 +166,7 @@ pub struct World {
     /// Those of them that only wait for an earlier message on their FIFO link.
     blocked: SortedSet<Sequence>,
     effects: Vec<Effect>,
-    guard: Option<Part<dyn Guard>>,
+    guard: Option<CustomPart<dyn Guard>>,
     first_panic: Option<(NodeId, String)>,
     pins: Option<Pins>,
 }
@@ -186,7 +186,7 @@ impl World {
     /// Like [`new`](Self::new). With a guard, a panic in a step crashes only its node, as it would a real process.
     #[expect(clippy::cast_possible_truncation, reason = "nodes are numbered by u32")]
     pub fn guarded(
-        guard: Option<Part<dyn Guard>>,
+        guard: Option<CustomPart<dyn Guard>>,
         nodes: impl IntoIterator<Item = Node>,
         seed: u64,
         links: LinkOptions,

@@ -322,7 +322,7 @@ fn rare_rules_leave_their_marks() {
         ("effect_crosses_before_the_cut", "check-dependencies"),
         ("raft_two_majorities", "change-after-own-entry"),
     ] {
-        let path = format!("{}/tests/scenarios/{scenario}.kvs", env!("CARGO_MANIFEST_DIR"));
+        let path = format!("{}/tests/schedules/{scenario}.kvs", env!("CARGO_MANIFEST_DIR"));
         let schedule = parse_schedule(&std::fs::read_to_string(path).expect("a file")).expect("a schedule");
         let ScheduleOutcome { recording, end, .. } = schedule.run(&mut ());
         assert!(rules_missed(recording, end).contains(&rule), "{scenario}");

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use kvs_draw::figure::is_plain;
 use kvs_draw::player::{Player, is_periodic};
-use kvs_lesson::reading::Scene;
+use kvs_lesson::reading::Reading;
 use kvs_process::options::OptionValue;
 use kvs_process::process::{NodeId, SourceLine};
 use kvs_process::store::invariant::Sequence;
@@ -59,7 +59,7 @@ pub fn of_message(player: &Player, id: Sequence) -> Option<Ran> {
 /// through the run on its own page gets the line of each step. A figure shows a reply when it arrives.
 pub fn latest(run: &GuidedPlayer) -> Option<Ran> {
     let (player, trace) = (&run.player, run.player.trace());
-    let is_stepping = !player.is_playing() && run.scene.is_none() && !run.shows_code;
+    let is_stepping = !player.is_playing() && run.reading.is_none() && !run.shows_code;
     let stepped = player.last_step().iter().filter(|entry| is_stepping && entry.time == player.now());
     let recent = &trace[trace.len().saturating_sub(ENTRIES_MAX)..];
     let mut present = recent.iter().rev().take_while(|entry| entry.time == player.now());
@@ -129,7 +129,7 @@ fn what_matters(step: &[TraceEntry], run: &GuidedPlayer) -> Option<Ran> {
 /// while finding the rule is the user's task.
 pub fn rules_off(run: &GuidedPlayer) -> String {
     let mut lines = String::new();
-    let is_secret = run.scene.as_ref().is_some_and(Scene::asks_later);
+    let is_secret = run.reading.as_ref().is_some_and(Reading::asks_later);
     for (option, value) in run.player.config().changes().filter(|_| !is_secret) {
         if option.group == "Safety" && value != OptionValue::Switch(true) {
             // Writing to a string does not fail.

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use kvs_draw::command::Speed;
 use kvs_lesson::author::{self, Mistake, Read};
 use kvs_lesson::library::Library;
-use kvs_lesson::scene::Script;
+use kvs_lesson::scene::Scene;
 use kvs_lesson::share::{self, Presentation, ShareError};
 use kvs_process::options::parse_span;
 use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, Figure, OptionError, Store};
@@ -30,7 +30,7 @@ pub struct Start {
     /// The run is shown this many events and inputs before the end of that instant.
     pub steps_back: u32,
     /// The scene. The run is then the author's own of its first part.
-    pub scene: Option<Rc<Script>>,
+    pub scene: Option<Rc<Scene>>,
     /// The playback speed.
     pub speed: Speed,
     /// Whether the run plays without a click.
@@ -251,15 +251,15 @@ impl Start {
             schedule.seed = seed;
             schedule.fixed.iter_mut().for_each(|fixed| fixed.seed = seed);
         }
-        let script = Script::new(&schedule, library).map_err(|failure| EmbedError::Failed(failure.to_string()))?;
-        author::check_opening(&schedule, &script, text)?;
-        Ok(Self::of_scene(script.into()))
+        let scene = Scene::new(&schedule, library).map_err(|failure| EmbedError::Failed(failure.to_string()))?;
+        author::check_opening(&schedule, &scene, text)?;
+        Ok(Self::of_scene(scene.into()))
     }
 
-    pub(super) fn of_scene(script: Rc<Script>) -> Self {
-        let (recording, end) = script.first_run();
+    pub(super) fn of_scene(scene: Rc<Scene>) -> Self {
+        let (recording, end) = scene.first_run();
         let start = Self::new(recording.clone(), end);
-        Self { figure: script.front.figure, hidden: script.front.hidden.clone(), scene: Some(script), ..start }
+        Self { figure: scene.front.figure, hidden: scene.front.hidden.clone(), scene: Some(scene), ..start }
     }
 }
 

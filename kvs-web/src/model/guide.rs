@@ -7,7 +7,7 @@ use kvs_core::catalog::parts::Composition;
 use kvs_draw::command::Command;
 use kvs_draw::player::{Changes, CommandError, Player, Standard};
 use kvs_draw::stage::Direction;
-use kvs_lesson::reading::{Scene, SceneStep};
+use kvs_lesson::reading::{Reading, SceneStep};
 use kvs_lesson::share::{self, Presentation};
 use kvs_lesson::work::{FoundRun, Report};
 use kvs_process::store::{Catalog, ClusterConfig, Figure};
@@ -50,7 +50,7 @@ pub struct GuidedPlayer {
     /// The player.
     pub player: Player,
     /// The scene that guides the user through the run.
-    pub scene: Option<Scene>,
+    pub reading: Option<Reading>,
     /// The opening of a store's page, if the run tells its story.
     opening: Option<Opening>,
     /// The run that a search has found last.
@@ -81,7 +81,7 @@ impl GuidedPlayer {
         Self {
             catalog: catalog.clone(),
             player,
-            scene: None,
+            reading: None,
             opening: None,
             example: None,
             before: None,
@@ -105,8 +105,8 @@ impl GuidedPlayer {
 
     /// Takes the scene and the direction of the pictures from a start.
     pub fn direct(&mut self, start: &Start) {
-        self.scene = start.scene.clone().map(Scene::new);
-        self.opening = if self.scene.is_none() { Opening::told_by(&start.recording, &self.catalog) } else { None };
+        self.reading = start.scene.clone().map(Reading::new);
+        self.opening = if self.reading.is_none() { Opening::told_by(&start.recording, &self.catalog) } else { None };
         self.hidden.clone_from(&start.hidden);
         (self.figure, self.shows_code) = (start.figure, start.shows_code);
     }
@@ -116,13 +116,13 @@ impl GuidedPlayer {
         let Start { recording, at, steps_back, speed, autoplay, .. } = start;
         let old = self.player.config().clone();
         self.direct(start);
-        self.player.set_standard(if self.scene.is_some() { Standard::SingleCopy } else { Standard::OwnGuarantees });
+        self.player.set_standard(if self.reading.is_some() { Standard::SingleCopy } else { Standard::OwnGuarantees });
         let load = Command::Load(Box::new(recording.clone()), *at);
         let commands = [load, Command::StepsBack(*steps_back), Command::SetSpeed(*speed)];
         let play = (*autoplay && !self.is_still).then_some(Command::Play);
         let changes = self.arrive(commands.into_iter().chain(play))?;
         self.compare_with(&old);
-        let is_new = *at == Time::ZERO && self.player.recording().inputs().is_empty() && self.scene.is_none();
+        let is_new = *at == Time::ZERO && self.player.recording().inputs().is_empty() && self.reading.is_none();
         Ok(if is_new { changes.and(self.warm_up()?) } else { changes })
     }
 
@@ -153,7 +153,7 @@ impl GuidedPlayer {
     /// author has yet to play.
     pub fn link(&self) -> String {
         let (player, hidden) = (&self.player, self.hidden.clone());
-        if self.scene.is_some() {
+        if self.reading.is_some() {
             let presentation = Presentation { steps_back: 0, figure: self.figure, hidden };
             return share::encode_presented(&self.past(), player.now(), &presentation);
         }
@@ -181,8 +181,8 @@ impl GuidedPlayer {
 
     /// Returns the direction of the stage.
     pub fn direction(&self) -> Direction {
-        if let Some(scene) = &self.scene {
-            return scene.direction(&self.player);
+        if let Some(reading) = &self.reading {
+            return reading.direction(&self.player);
         }
         let inputs = self.player.recording().inputs();
         let continues_example = self.example.as_ref().is_some_and(|it| inputs.starts_with(it.recording.inputs()));
@@ -195,10 +195,10 @@ impl GuidedPlayer {
 
     /// Opens the run of an address, and begins its scene. `commands` take the player to its moment.
     pub fn arrive(&mut self, commands: impl IntoIterator<Item = Command>) -> Result<Changes, CommandError> {
-        if let Some(scene) = &mut self.scene {
+        if let Some(reading) = &mut self.reading {
             self.explained = None;
             self.player.set_stops(false);
-            return scene.begin(&mut self.player);
+            return reading.begin(&mut self.player);
         }
         let changes = self.apply_all(commands)?;
         self.is_arriving = true;
@@ -226,8 +226,8 @@ impl GuidedPlayer {
     /// Executes a command. On an error, nothing changes.
     pub fn apply(&mut self, command: Command) -> Result<Changes, CommandError> {
         self.choose_stops();
-        if let Some(scene) = &mut self.scene {
-            return scene.apply(command, &mut self.player);
+        if let Some(reading) = &mut self.reading {
+            return reading.apply(command, &mut self.player);
         }
         let is_action = command.is_action();
         let (old, was_example) = (self.player.config().clone(), self.example().is_some());
@@ -298,7 +298,7 @@ impl GuidedPlayer {
 
     /// Tells the player whether to stop at anomalies. In a scene, an anomaly is no reason to stop.
     fn choose_stops(&mut self) {
-        self.player.set_stops(self.stops && self.scene.is_none());
+        self.player.set_stops(self.stops && self.reading.is_none());
     }
 
     /// Explains the anomaly at which the run has stopped, and drops the explanation when the run continues.
@@ -308,7 +308,7 @@ impl GuidedPlayer {
             self.is_arriving = false;
             self.choose_stops();
             // A link to a run that has stopped at an anomaly leads to that moment.
-            if self.stops && self.scene.is_none() {
+            if self.stops && self.reading.is_none() {
                 self.player.pause_at_anomaly();
             }
         }
@@ -321,8 +321,8 @@ impl GuidedPlayer {
 
     /// Advances the run by the time since the last frame, as far as `has_time` allows.
     pub fn advance(&mut self, elapsed_ms: f64, mut has_time: impl FnMut() -> bool) -> Result<Changes, CommandError> {
-        if let Some(scene) = &mut self.scene {
-            return scene.advance(elapsed_ms, self.is_still, &mut self.player, &mut has_time);
+        if let Some(reading) = &mut self.reading {
+            return reading.advance(elapsed_ms, self.is_still, &mut self.player, &mut has_time);
         }
         let span = self.player.passes(elapsed_ms);
         let now = self.player.now();
@@ -342,13 +342,13 @@ impl GuidedPlayer {
     pub fn step(&mut self, step: GuideStep) -> Result<Changes, CommandError> {
         match step {
             GuideStep::Scene(step) => {
-                if let Some(scene) = &mut self.scene {
-                    return scene.step(step, &mut self.player);
+                if let Some(reading) = &mut self.reading {
+                    return reading.step(step, &mut self.player);
                 }
             }
             GuideStep::Searched(report) => {
-                if let Some(scene) = &mut self.scene {
-                    scene.report(report);
+                if let Some(reading) = &mut self.reading {
+                    reading.report(report);
                 }
             }
             GuideStep::Stop(stops) => {

@@ -6,7 +6,7 @@
 //! | `zoo` | the default store, with its [`Opening`] |
 //! | `schedule/…` | a scene, as encoded by [`share::encode_schedule`] |
 //! | `compare`, `compare?store=raft&…` | several stores side by side, as encoded by [`ComparisonLink`] |
-//! | `workshop`, `workshop/raft` | the Workshop, with [that file](super::workshop::Shelf::open) |
+//! | `workshop`, `workshop/raft` | the Workshop, with [that file](kvs_lesson::workshop::Shelf::open) |
 //! | `search/raft` | a store with its options and the search for a counterexample |
 //! | `replicated` | a store, with its [`Opening`] |
 //! | `replicated?seed=42&…` | a run of a store, as encoded by [`share`] |

@@ -11,7 +11,7 @@ use std::rc::{Rc, Weak};
 use js_sys::{Function, Object, Reflect};
 use kvs_draw::command::{Command, Speed};
 use kvs_draw::figure::{View, to_svg};
-use kvs_draw::player::{Changes, CommandError, Player, script};
+use kvs_draw::player::{Changes, CommandError, Player, statements};
 use kvs_draw::stage;
 use kvs_lesson::author;
 use kvs_lesson::puzzle::Attempt;
@@ -92,7 +92,8 @@ impl Run {
 
     /// Executes statements of a schedule at the present, such as `put k=x -> R1; run 200ms`.
     pub fn input(&self, statements: &str) -> Result<(), JsError> {
-        let command = self.inner.read(|player| script::command(player, statements)).map_err(|error| wrong(&error))?;
+        let command =
+            self.inner.read(|player| statements::command(player, statements)).map_err(|error| wrong(&error))?;
         self.apply(command)
     }
 
@@ -102,7 +103,7 @@ impl Run {
     pub fn set_options(&self, options: &str) -> Result<(), JsError> {
         let changed = |player: &Player| with_options(player.config().clone(), options);
         let store = self.inner.read(changed).map_err(|error| wrong(&error.to_string()))?;
-        self.change(|run| match &mut run.scene {
+        self.change(|run| match &mut run.reading {
             Some(scene) => scene.skip_to_end(&mut run.player),
             None => Ok(Changes::default()),
         })?;
@@ -162,7 +163,7 @@ impl Run {
     /// Highlights a node (`R1`), a link (`R1-R2`) or messages (`Rumor R1->R2`) in the mounted picture. Without a name,
     /// ends the highlight.
     pub fn light(&self, name: Option<String>) -> Result<(), JsError> {
-        let lit = self.inner.read(|player| script::lit(player, name.as_deref().unwrap_or_default()));
+        let lit = self.inner.read(|player| statements::lit(player, name.as_deref().unwrap_or_default()));
         self.inner.send(Msg::Light(lit.map_err(|error| wrong(&error))?));
         Ok(())
     }
@@ -227,9 +228,9 @@ impl Run {
     /// drawn with its solution.
     pub fn svg(&self, width: f64, height: f64) -> Result<String, JsError> {
         check_size(width, height)?;
-        Ok(self.inner.store.borrow().guided(|run| match run.figure.filter(|_| run.scene.is_none()) {
+        Ok(self.inner.store.borrow().guided(|run| match run.figure.filter(|_| run.reading.is_none()) {
             Some(figure) => to_svg(figure, &run.player, &View { hidden: run.hidden(), ..View::new(width, height) }),
-            None if let Some(puzzle) = run.scene.as_ref().and_then(|scene| scene.script().puzzle.clone()) => {
+            None if let Some(puzzle) = run.reading.as_ref().and_then(|reading| reading.scene().puzzle.clone()) => {
                 Attempt::solved(puzzle).board().draw_still(width, height).into_svg()
             }
             None => stage::to_svg(&run.player, &run.direction(), width, height),
@@ -241,11 +242,11 @@ impl Run {
     pub fn figure_svg(&self, width: f64, height: f64) -> Result<Option<String>, JsError> {
         check_size(width, height)?;
         Ok(self.inner.store.borrow().guided(|run| {
-            let card = &run.scene.as_ref()?.script().front.card;
+            let card = &run.reading.as_ref()?.scene().front.card;
             let view = View { hidden: run.hidden(), card, ..View::new(width, height) };
-            match run.scene.as_ref()?.script().solved_game(width) {
+            match run.reading.as_ref()?.scene().solved_game(width) {
                 Some(game) => Some(game.into_svg()),
-                None if run.scene.as_ref()?.script().puzzle.is_some() => None,
+                None if run.reading.as_ref()?.scene().puzzle.is_some() => None,
                 None => run.figure.map(|figure| to_svg(figure, &run.player, &view)),
             }
         }))
@@ -256,9 +257,9 @@ impl Run {
     pub fn story_svg(&self, width: f64) -> Result<Option<String>, JsError> {
         check_size(width, width)?;
         Ok(self.inner.store.borrow().guided(|run| {
-            let script = run.scene.as_ref()?.script();
-            let pictures = [script.main_picture()];
-            Some(Still { width, ..Still::new(&pictures) }.of_script(script, &script.parts[0], Moments::Story))
+            let scene = run.reading.as_ref()?.scene();
+            let pictures = [scene.main_picture()];
+            Some(Still { width, ..Still::new(&pictures) }.of_scene(scene, &scene.parts[0], Moments::Story))
         }))
     }
 
@@ -338,8 +339,8 @@ impl Run {
             let changes = run.player.apply(command)?;
             // Scripts expect `seek` to be finished when it returns.
             run.player.finish_seek();
-            if let Some(scene) = &mut run.scene {
-                scene.follow(changes, &run.player);
+            if let Some(reading) = &mut run.reading {
+                reading.follow(changes, &run.player);
             }
             Ok(changes)
         })

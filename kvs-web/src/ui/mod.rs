@@ -37,8 +37,8 @@ pub(crate) fn library() -> &'static Library {
     LIBRARY.get_or_init(|| Library::from(kvs_core::catalog::built_in()).with_plain_names())
 }
 
-/// Starts the program with these stores, and shows the playground if this is its own page. In a chapter, in a worker and
-/// in Node.js, nothing more happens until JavaScript calls in.
+/// Starts the program with these stores, and shows the playground if this is its own page. In a chapter, in a worker
+/// and in Node.js, nothing more happens until JavaScript calls in.
 pub fn start(library: impl Into<Library>) {
     panic::report_panics();
     LIBRARY.get_or_init(|| library.into().with_plain_names());

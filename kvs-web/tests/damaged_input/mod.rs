@@ -57,7 +57,7 @@ fn check(folder: &str, property: fn(&[u8])) {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn schedules() {
-    for folder in ["tests/damaged_input/samples/schedule", "../kvs-sim/tests/scenarios", "../book/src/scenes"] {
+    for folder in ["tests/damaged_input/samples/schedule", "../kvs-sim/tests/schedules", "../book/src/scenes"] {
         check(folder, properties::schedule);
     }
 }

@@ -81,8 +81,9 @@ fn places_of<'a>(rule: &Rule, declared_in: &Path, sources: &'a [Source]) -> Vec<
     for Source { path, functions, .. } in sources {
         let closeness = closeness(path, declared_in);
         // The catalog reads options only to describe a store, or to set it up.
-        let is_catalog =
-            path.starts_with("kvs-process/src/zoo") || path.ends_with("server/build.rs") || path.ends_with("store.rs");
+        let is_catalog = path.parent().is_some_and(|folder| folder == Path::new("kvs-process/src/store"))
+            || path.ends_with("server/build.rs")
+            || path.ends_with("store.rs");
         for function in functions {
             for read in function.reads.iter().filter(|read| read.name == rule.ident) {
                 let rank = if is_catalog { 0 } else { closeness + 10 * usize::from(read.is_of_options) };
@@ -98,7 +99,7 @@ fn places_of<'a>(rule: &Rule, declared_in: &Path, sources: &'a [Source]) -> Vec<
 
 /// Returns how near a file is to the one that declares an option. Higher is nearer.
 fn closeness(path: &Path, declared_in: &Path) -> usize {
-    if declared_in.starts_with("kvs-process/src/component") {
+    if declared_in.starts_with("kvs-process/src/store/component") {
         // The code of a shared component is in another crate, in a module with the same name.
         return usize::from(path.iter().any(|name| Path::new(name).file_stem() == declared_in.file_stem()));
     }

@@ -75,26 +75,27 @@ fn the_search_gives_the_verdict_of_the_compiled_store() {
 #[test]
 fn each_mistake_in_a_file_gets_its_line() {
     for (old, new, words) in [
-        (".replicas(2)", ".replicas(99)", "`replicas` must be"),
-        (".replicas(2)", ".option(\"color\", 1)", "no option `color`"),
+        ("::new(2)", "::new(99)", "`replicas` must be"),
+        ("::new(2)", "::new(2).option(\"color\", 1)", "no option `color`"),
         (".with_deletes()", ".with_transactions()", "doesn't cover"),
         ("-> Vec<Timer> {", "-> Vec<u32> { return vec![]; }\nfn other(&self) {", "no method `other`"),
         ("const PRIMARY", "impl Default for Timer {} const PRIMARY", "plain method"),
         ("const PRIMARY", "mod other; const PRIMARY", "several files"),
         ("pub(crate) enum Timer", "enum Timer", "needs `pub`"),
+        ("applied: usize", "since: Time", "`Time` needs `use kvs_zoo::time::Time;`"),
         ("applied: usize", "queue: VecDeque<u8>", "use std::collections::VecDeque;"),
         ("let (is_primary,", "struct Mine; cx.save(&vec![Mine]); let (is_primary,", "`Serialize`"),
         ("self.confirmed.clear();", "match request.op { KVSOperation::Get(_) => {} }", "add `_ =>"),
         ("self.confirmed.clear();", "match Timer::Hurry { Timer::Hurry => {} }", "no arm for `Resend`"),
         ("PartialEq, Serialize, Deserialize)", "PartialEq, Serialize)", "`Message` doesn't implement `Deserialize`"),
         ("u32 = 1_000", "u32 = LIMIT", "a number"),
-        ("let servers =", "loop {} let servers =", "doesn't end"),
+        ("Servers::<Server>::new", "loop {} Servers::<Server>::new", "doesn't end"),
         ("self.data.iter().collect()", "self.date.iter().collect()", "did you mean `data`"),
     ] {
         let error = load("mistake", &BACKUP.replace(old, new)).unwrap_err();
         assert!(error.message.contains(words), "{error}");
         let place = match old {
-            ".replicas(2)" => "fn server()",
+            "::new(2)" => "fn server()",
             "-> Vec<Timer> {" => "if self.is_primary { vec!",
             "PartialEq, Serialize, Deserialize)" => "impl Process",
             _ => old,

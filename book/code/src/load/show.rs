@@ -30,7 +30,7 @@ pub(super) fn timer(timer: &Timer) -> Label<'_> {
 
 /// Sends each request to the last server: a web server if there is one, and otherwise the database.
 #[derive(Debug)]
-pub struct FrontDoor;
+struct FrontDoor;
 
 impl Router for FrontDoor {
     fn route(&self, request: &Route<'_>) -> NodeId {

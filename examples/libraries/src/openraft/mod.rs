@@ -6,7 +6,9 @@ mod storage;
 use std::collections::BTreeSet;
 use std::sync::{Arc, LazyLock};
 
+use kvs_zoo::asynchronous::{AsyncContext, AsyncProcess, Tokio};
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Label, LogEntry, ServerRole, ServerStatus};
 use openraft::{Config, EmptyNode, EntryPayload, ServerState};
 
 use self::network::{Call, Network, Reply};

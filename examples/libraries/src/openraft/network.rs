@@ -1,6 +1,7 @@
 //! The library's three calls, over the simulated network.
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::Label;
 use openraft::error::{Fatal, NetworkError, RPCError, RaftError, ReplicationClosed, StreamingError};
 use openraft::network::RPCOption;
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse};

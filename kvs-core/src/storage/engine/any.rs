@@ -1,7 +1,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::data::Part;
+use kvs_process::data::CustomPart;
 use kvs_process::model::Key;
 use serde::Serialize;
 
@@ -14,7 +14,8 @@ use crate::storage::engine::EngineOptions;
 /// A user's type of storage engines.
 pub trait CustomEngine: Send + Sync {
     /// Opens the store in these files, or an empty one.
-    fn open(&self, files: &mut dyn Files, incarnation: Incarnation) -> Result<Part<dyn OpenEngine>, StorageFault>;
+    fn open(&self, files: &mut dyn Files, incarnation: Incarnation)
+    -> Result<CustomPart<dyn OpenEngine>, StorageFault>;
 }
 
 /// A user's engine that is open.
@@ -33,7 +34,7 @@ pub enum Engine {
     /// In an embedded database.
     Embedded(EmbeddedDbStorage),
     /// A user's engine.
-    Custom(Part<dyn OpenEngine>),
+    Custom(CustomPart<dyn OpenEngine>),
 }
 
 impl Engine {

@@ -97,7 +97,7 @@ pub trait Files {
 }
 
 /// A sync does not block. The disk keeps the order that syncs require, and messages sent with
-/// [`when_synced`](kvs_process::process::Context::when_synced) wait until their writes are durable.
+/// [`when_synced`](kvs_process::process::SyncContext::when_synced) wait until their writes are durable.
 impl Files for Disk {
     fn list(&self) -> Result<Vec<String>, StorageFault> {
         Ok(self.files().map(ToOwned::to_owned).collect())

@@ -59,7 +59,7 @@ pub struct ConditionalPuts {
     /// How likely individual clerks drop a request, from the first one on. The others follow `clerk`.
     pub own_request_loss: Vec<Probability>,
     /// A user's engine, in place of the one that the options name.
-    pub engine: Option<data::Part<dyn CustomEngine>>,
+    pub engine: Option<data::CustomPart<dyn CustomEngine>>,
 }
 
 impl Options for ConditionalPuts {

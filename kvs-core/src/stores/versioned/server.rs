@@ -3,7 +3,7 @@
 use alloc::collections::VecDeque;
 use alloc::sync::Arc;
 
-use kvs_process::data::{Part, SortedMap};
+use kvs_process::data::{CustomPart, SortedMap};
 use kvs_process::message::{Label, Message};
 use kvs_process::model::{KVSOperation, KVSResponse, KVStoreError, Request, Response, Seen, Sender};
 use kvs_process::process::{Context, Inspect, Mark, NodeId, Process, StoreContext, SyncContext};
@@ -42,7 +42,7 @@ impl Process for VersionedServer {
     type Message = ();
     type Timer = ();
     /// The options, and a user's engine in place of the one that they name.
-    type Options = (VersionedOptions, Option<Part<dyn CustomEngine>>);
+    type Options = (VersionedOptions, Option<CustomPart<dyn CustomEngine>>);
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
         let ((options, custom), incarnation) = (cx.options(), cx.incarnation());

@@ -181,8 +181,8 @@ impl fmt::Debug for Protocol {
     }
 }
 
-/// Calls a check with the states of those servers that run, and returns what it complains of. The check is that of their
-/// own text, which has their types. Fails if the check itself stops.
+/// Calls a check with the states of those servers that run, and returns what it complains of. The check is that of
+/// their own text, which has their types. Fails if the check itself stops.
 fn complaint<T: DeserializeOwned>(
     entry: fn(&Description) -> &Entry,
     servers: impl Iterator<Item = NodeId>,

@@ -119,18 +119,20 @@ impl Model {
         if code.scene.is_none() {
             return Self::of_file(&code.draft.text());
         }
-        let script = code.script(library)?;
-        let (exercise, store) = (Exercise::new(&script)?, script.config());
-        let (SourceKind::Lattice(listing), Some(scene)) = (exercise.source.kind, script.front.lattice.clone()) else {
+        let scene = code.scene(library)?;
+        let (exercise, store) = (Exercise::new(&scene)?, scene.config());
+        let (SourceKind::Lattice(listing), Some(lattice_scene)) = (exercise.source.kind, scene.front.lattice.clone())
+        else {
             return Err("this scene has no lattice".into());
         };
-        let methods = scene.checks.iter().filter(|it| matches!(it, Check::Method { .. })).map(|it| it.name().into());
+        let methods =
+            lattice_scene.checks.iter().filter(|it| matches!(it, Check::Method { .. })).map(|it| it.name().into());
         let (text, own_lines) = (code.draft.text(), exercise.own_lines(&code.draft));
         let lattice = match Lattice::new(listing, &text, &own_lines, methods.collect()) {
             Ok(lattice) => lattice,
             Err(error) => return Ok(Err(error)),
         };
-        Self::new(lattice, scene, store).map(Ok)
+        Self::new(lattice, lattice_scene, store).map(Ok)
     }
 
     /// Gives each of three replicas a button for each of the first updates.

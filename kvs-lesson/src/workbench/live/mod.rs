@@ -42,7 +42,7 @@ pub enum Click {
     TogglePlay,
     /// Goes on with statements of a schedule.
     Statements(String),
-    /// Presses a [button](kvs_draw::board::Turn::BUTTONS) of the diagram.
+    /// Presses a [button](crate::puzzle::Turn::BUTTONS) of the diagram.
     Board(String, usize),
     /// Makes a move.
     Move(Action),

@@ -28,7 +28,7 @@ pub(super) struct Network {
 impl Network {
     /// Begins with those of the moves that are possible.
     pub(super) fn new(tester: &Tester, moves: &[Move]) -> Self {
-        let store = if tester.script.is_some() { tester.config.clone() } else { tester.search().hunt.config };
+        let store = if tester.scene.is_some() { tester.config.clone() } else { tester.search().hunt.config };
         Self::after(Play::new(&tester.program.install(&store), 1, ManualNetwork::default()).after(moves), tester)
     }
 
@@ -41,8 +41,8 @@ impl Network {
             // No invariant has this name, so the puzzle stays open.
             None => Statement::ExpectViolation(String::new()),
         };
-        let front = match &tester.script {
-            Some(script) => script.front.clone(),
+        let front = match &tester.scene {
+            Some(scene) => scene.front.clone(),
             None => Front { buttons: requests(&play).unwrap_or_default(), ..Front::default() },
         };
         let mut puzzle = Puzzle::of_attack(&play, goal, &front);

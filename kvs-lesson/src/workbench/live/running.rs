@@ -4,7 +4,7 @@ use std::iter;
 
 use kvs_draw::command::Command;
 use kvs_draw::markup::Element;
-use kvs_draw::player::{Player, Standard, script};
+use kvs_draw::player::{Player, Standard, statements};
 use kvs_draw::stage::{Direction, Interaction, Part, Stage};
 use kvs_process::time::{Span, Time};
 use kvs_sim::explore::{Counterexample, RunCheck};
@@ -37,7 +37,7 @@ impl Running {
         let checked = (Runner::new(recording, &mut check), check);
         let mut running = Self { player, checked, active: Time::ZERO, refusal: String::new(), failure: None };
         // A store without timers would stand still, so it gets a first request. In a scene, that is the reader's.
-        let is_still = running.player.next_instant().is_none() && tester.script.is_none();
+        let is_still = running.player.next_instant().is_none() && tester.scene.is_none();
         running.click(&if is_still { Click::Stage(Part::Button(0)) } else { Click::TogglePlay }, tester);
         running
     }
@@ -62,8 +62,8 @@ impl Running {
     }
 
     fn direction(&self, tester: &Tester) -> Direction {
-        match &tester.script {
-            Some(script) => script.direction(&self.player, &mut iter::empty()),
+        match &tester.scene {
+            Some(scene) => scene.direction(&self.player, &mut iter::empty()),
             None => Direction::for_play(&self.player),
         }
     }
@@ -94,7 +94,7 @@ impl Running {
                 }
             }
             Click::Statements(text) => {
-                match script::command(&self.player, text) {
+                match statements::command(&self.player, text) {
                     // The reader watches the statements happen.
                     Ok(Command::Continue(recording, _)) => self.act(Command::Continue(recording, self.player.now())),
                     Ok(command) => self.act(command),

@@ -1,14 +1,15 @@
 use super::Context;
 use crate::process::{Effect, Leaves, Protocol};
 
-/// Other ways to wait for the disk than [`Context::durably`], for code that syncs its files by itself, or that must know
-/// when they are durable.
+/// Other ways to wait for the disk than [`Context::durably`], for code that syncs its files by itself, or that must
+/// know when they are durable.
 pub trait SyncContext<P: Protocol<M>, M> {
     /// Like [`durably`](Context::durably) if `waits`; otherwise the context is unchanged.
     fn durably_if(&mut self, waits: bool) -> Context<'_, P, M>;
 
-    /// Returns a context whose messages wait only for writes that have been [synced](Disk::sync) so far. They do not
-    /// wait for a write that the node forgot to sync, so a crash can lose that write after the message was sent.
+    /// Returns a context whose messages wait only for writes that have been [synced](crate::disk::Disk::sync) so far.
+    /// They do not wait for a write that the node forgot to sync, so a crash can lose that write after the message was
+    /// sent.
     fn when_synced(&mut self) -> Context<'_, P, M>;
 
     /// Syncs the disk, and fires a timer when everything written by the end of this step is durable. It is for code

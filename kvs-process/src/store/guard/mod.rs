@@ -18,7 +18,7 @@ use std::panic::{self, AssertUnwindSafe};
 use std::sync::Once;
 
 use self::activity::{Activity, Call};
-use crate::data::{BROKEN_CONTRACT, Part};
+use crate::data::{BROKEN_CONTRACT, CustomPart};
 use crate::process::{Event, NodeId};
 use crate::store::{ClusterConfig, Guard, Names};
 
@@ -140,7 +140,7 @@ pub fn warn(line: &str) {
 
 /// Gives a store a guard, so that a panic in a step fails the run.
 pub fn protect(config: &mut ClusterConfig) {
-    config.custom.guard = Some(Part(Arc::new(CatchUnwind(Names::new(config).into()))));
+    config.custom.guard = Some(CustomPart(Arc::new(CatchUnwind(Names::new(config).into()))));
 }
 
 struct CatchUnwind(Arc<Names>);

@@ -11,7 +11,7 @@ use kvs_process::options::{Kind, OptionSpec, OptionValue, parse_span};
 use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, OptionError, Store};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
-use kvs_sim::explore::{FaultScenario, ScenarioRun};
+use kvs_sim::explore::{FaultScenario, ScenarioInputs};
 
 use super::lanes::ASIDE;
 
@@ -166,12 +166,12 @@ impl ComparisonLink {
 
     /// The time at which all runs end.
     pub fn horizon() -> Time {
-        Time::ZERO + ScenarioRun::LENGTH
+        Time::ZERO + ScenarioInputs::LENGTH
     }
 
     /// Returns the fault scenario.
-    pub fn scenario_run(&self) -> ScenarioRun {
-        ScenarioRun::new(self.scenario, self.seed)
+    pub fn scenario_run(&self) -> ScenarioInputs {
+        ScenarioInputs::new(self.scenario, self.seed)
     }
 
     /// Returns a title and a run for each store.

@@ -15,7 +15,7 @@ use crate::model::test_library;
 fn first_page() -> String {
     let mut run = GuidedPlayer::of(&dare(test_library()), test_library().catalog());
     let _changes = run.arrive([]).expect("it begins");
-    let caption = run.scene.as_ref().and_then(|scene| scene.head().caption).expect("a caption");
+    let caption = run.reading.as_ref().and_then(|reading| reading.head().caption).expect("a caption");
     let picture = to_bare_svg(&run.player, &run.direction(), 780.0, 348.0).replace("><", ">\n<");
     let links = LINKS.map(|(title, href, _)| format!("<a href=\"{}\">{title}</a>", href.replace('&', "&amp;")));
     let links = links.join("\n");

@@ -9,7 +9,7 @@ use super::{App, Drawer, Msg};
 use crate::model::code;
 use crate::ui::fetch::CODE;
 use crate::ui::library;
-use crate::ui::panels::transport::clock;
+use crate::ui::panels::time_controls::clock;
 use crate::ui::panels::with_element::WithElement;
 
 impl App {

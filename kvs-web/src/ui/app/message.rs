@@ -5,7 +5,7 @@ use std::rc::Rc;
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
 use kvs_draw::player::Changes;
-use kvs_draw::player::script::Lit;
+use kvs_draw::player::statements::Lit;
 use kvs_lesson::reading::{Pane, Success};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;

@@ -254,7 +254,7 @@ impl Component for App {
 
 impl App {
     fn has_scene(&self) -> bool {
-        self.store.guided(|run| run.scene.is_some())
+        self.store.guided(|run| run.reading.is_some())
     }
 
     fn render_all(&mut self) {

@@ -3,7 +3,7 @@
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_lesson::puzzle::Turn;
-use kvs_lesson::reading::{Pane, Phase, Scene, SceneStep, Success, Trial, clock_reading};
+use kvs_lesson::reading::{Pane, Phase, Reading, SceneStep, Success, Trial, clock_reading};
 use kvs_lesson::words::place_of;
 use kvs_process::options::Kind;
 use kvs_sim::schedule::{Button, Control, Setting, Statement};
@@ -22,49 +22,51 @@ use crate::ui::panels::{listing, notice, order, puzzle, trial, value_of};
 impl App {
     /// Returns the frame of the scene. Empty if the run has none.
     pub(super) fn scene(&self, ctx: &Context<Self>) -> Html {
-        self.store.guided(|run| run.scene.as_ref().map(|scene| self.scene_frame(ctx, run, scene))).unwrap_or_default()
+        self.store
+            .guided(|run| run.reading.as_ref().map(|reading| self.scene_frame(ctx, run, reading)))
+            .unwrap_or_default()
     }
 
-    fn scene_frame(&self, ctx: &Context<Self>, run: &GuidedPlayer, scene: &Scene) -> Html {
-        let (player, script) = (&run.player, scene.script());
+    fn scene_frame(&self, ctx: &Context<Self>, run: &GuidedPlayer, reading: &Reading) -> Html {
+        let (player, scene) = (&run.player, reading.scene());
         let on_step = ctx.link().callback(|step| Msg::Step(GuideStep::Scene(step)));
         let clients: Vec<String> = player.config().client_ids().map(|id| player.names().name(id).into()).collect();
-        let reserved = |is_head| html! { <Reserved script={script.clone()} clients={clients.clone()} {is_head} /> };
-        let phase = match scene.phase() {
+        let reserved = |is_head| html! { <Reserved scene={scene.clone()} clients={clients.clone()} {is_head} /> };
+        let phase = match reading.phase() {
             Phase::Playing => "playing",
             Phase::Asking => "asking",
             Phase::Waiting => "waiting",
             Phase::Turn => "turn",
             Phase::End => "end",
         };
-        let success = scene.success().map(|by| if by == Success::Reader { "reader" } else { "author" });
-        let time = match scene.phase() {
+        let success = reading.success().map(|by| if by == Success::Reader { "reader" } else { "author" });
+        let time = match reading.phase() {
             Phase::Asking => "Time stands still until you answer.",
-            _ if scene.waits_for_action(player) => "Time stands still until you act.",
+            _ if reading.waits_for_action(player) => "Time stands still until you act.",
             _ => "",
         };
-        let panes = scene.panes(run.figure, run.shows_code);
-        let front = scene.front_pane(&panes, self.pane);
-        let tabs = || panes::tabs(ctx, scene, &panes, front);
+        let panes = reading.panes(run.figure, run.shows_code);
+        let front = reading.front_pane(&panes, self.pane);
+        let tabs = || panes::tabs(ctx, reading, &panes, front);
         let body = html! {
-            if script.front.lattice.is_some() {
+            if scene.front.lattice.is_some() {
                 // The workbench draws it.
-            } else if let Some((game, is_last)) = scene.game() {
+            } else if let Some((game, is_last)) = reading.game() {
                 { order::frame(game, is_last, &clients, &on_step) }
-            } else if let Some(sheet) = scene.sheet() {
+            } else if let Some(sheet) = reading.sheet() {
                 <div class="scene-box scene-board">{ puzzle::frame(
-                    sheet, None, scene.success(), settings(scene, player, false, &on_step), &clients,
+                    sheet, None, reading.success(), settings(reading, player, false, &on_step), &clients,
                     &on_step.reform(SceneStep::Turn),
                 ) }</div>
-            } else if script.front.listing.is_some() {
+            } else if scene.front.listing.is_some() {
                 <div class="scene-box">
                     <header>
-                        <div class="scene-texts"><div>{ head(scene.head(), &clients) }</div></div>
+                        <div class="scene-texts"><div>{ head(reading.head(), &clients) }</div></div>
                         <div class="scene-verbs">
                             <button data-testid="scene-again" onclick={on_step.reform(|_| SceneStep::Again)}>
                                 { "Again" }
                             </button>
-                            { pause(ctx, run, scene) }
+                            { pause(ctx, run, reading) }
                         </div>
                     </header>
                     { self.stage(ctx) }
@@ -72,10 +74,10 @@ impl App {
             } else { <div class="scene-box">
                 <header>
                     <div class="scene-texts">
-                        <div aria-live="polite" data-testid="scene-head">{ head(scene.head(), &clients) }</div>
+                        <div aria-live="polite" data-testid="scene-head">{ head(reading.head(), &clients) }</div>
                         { reserved(true) }
                     </div>
-                    { verbs(ctx, run, scene, &on_step) }
+                    { verbs(ctx, run, reading, &on_step) }
                 </header>
                 <div class="scene-panes" data-front={panes::name(front)}>
                     { self.stage(ctx) }
@@ -84,44 +86,44 @@ impl App {
                     { tabs() }
                     <p class="scene-time" role="status" data-testid="scene-time">{ time }</p>
                 </div>
-                { controls(scene, player, &clients, &on_step) }
+                { controls(reading, player, &clients, &on_step) }
                 <div class="scene-texts">
                     <div class="scene-foot" aria-live="polite" tabindex="-1" data-testid="scene-foot">
-                        { foot(scene.foot(), &clients, Some(&on_step.reform(SceneStep::Answer))) }
+                        { foot(reading.foot(), &clients, Some(&on_step.reform(SceneStep::Answer))) }
                     </div>
                     { reserved(false) }
                 </div>
             </div> }
         };
         html! {
-            <section class="scene" aria-label={script.front.title.clone().unwrap_or_else(|| "Scene".into())}
+            <section class="scene" aria-label={scene.front.title.clone().unwrap_or_else(|| "Scene".into())}
                 data-testid="scene" data-phase={phase} data-success={success}
-                data-captioned={scene.fits_caption().then_some("")}
-                data-stroke={scene.awaits_stroke(player).then_some("")}>
+                data-captioned={reading.fits_caption().then_some("")}
+                data-stroke={reading.awaits_stroke(player).then_some("")}>
                 { notice::notice(self.notice.as_ref(), ctx.link().callback(|()| Msg::Notice(None))) }
-                if script.front.has_workbench() {
-                    <WorkbenchView script={script.clone()} clients={clients.clone()} attack={scene.attack().to_vec()}
+                if scene.front.has_workbench() {
+                    <WorkbenchView scene={scene.clone()} clients={clients.clone()} attack={reading.attack().to_vec()}
                         page={ctx.props().embedded().map(|embedded| embedded.page.to_string()).unwrap_or_default()}
-                        is_finished={scene.is_finished()} on_reveal={ctx.link().callback(|()| Msg::Redraw)}
+                        is_finished={reading.is_finished()} on_reveal={ctx.link().callback(|()| Msg::Redraw)}
                         on_solved={ctx.link().callback(Msg::Solved)}
                         on_restore={on_step.reform(|moves| SceneStep::Turn(Turn::Restore(moves)))}>
                         { body }
                     </WorkbenchView>
-                } else if let Some(trial) = scene.trial() {
+                } else if let Some(trial) = reading.trial() {
                     <div class="scene-trial" data-front={panes::name(front)}>
-                        { tabs() }{ body }{ code_and_search(ctx, run, (scene, trial), &clients) }
+                        { tabs() }{ body }{ code_and_search(ctx, run, (reading, trial), &clients) }
                     </div>
                 } else {
                     { body }
                 }
                 if !panes.contains(&Pane::Code) { { self.code(ctx) } }
-                { self.scene_links(ctx, scene, &on_step) }
+                { self.scene_links(ctx, reading, &on_step) }
             </section>
         }
     }
 
     /// Returns the ways out of the scene: to its first part, to the store's page, and from the front page to the book.
-    fn scene_links(&self, ctx: &Context<Self>, scene: &Scene, on_step: &Callback<SceneStep>) -> Html {
+    fn scene_links(&self, ctx: &Context<Self>, reading: &Reading, on_step: &Callback<SceneStep>) -> Html {
         let embedded = ctx.props().embedded();
         let take_over = self.turns.show(PanelGroup::Origin, || {
             let page = embedded.map_or("", |embedded| &embedded.page);
@@ -134,21 +136,22 @@ impl App {
         });
         html! {
             <p class="scene-links">
-                if scene.head().is_fixed {
+                if reading.head().is_fixed {
                     <button class="quiet" data-testid="scene-back" onclick={on_step.reform(|_| SceneStep::Back)}>
-                        { if scene.head().is_other_ending { "◀ From the start" } else { "◀ Without the fix" } }
+                        { if reading.head().is_other_ending { "◀ From the start" } else { "◀ Without the fix" } }
                     </button>
                 }
-                if scene.game().is_none() && !scene.script().games.is_empty() {
+                if reading.game().is_none() && !reading.scene().games.is_empty() {
                     <button class="quiet" data-testid="scene-games" onclick={on_step.reform(|_| SceneStep::Games)}>
                         { "◀ The history" }
                     </button>
                 }
                 if ctx.props().place == Place::Front {
-                    <a class={classes!("button", "primary", (!scene.is_finished()).then_some("reserved"))}
+                    <a class={classes!("button", "primary", (!reading.is_finished()).then_some("reserved"))}
                         href={FIRST_CHAPTER} data-testid="first-chapter">{ "Begin with chapter 1" }</a>
                 }
-                if scene.sheet().is_none() && !scene.script().front.has_workbench() && self.authors_file().is_none() {
+                if reading.sheet().is_none() && !reading.scene().front.has_workbench()
+                    && self.authors_file().is_none() {
                     { take_over }
                 }
             </p>
@@ -160,24 +163,24 @@ impl App {
 fn code_and_search(
     ctx: &Context<App>,
     run: &GuidedPlayer,
-    (scene, trial): (&Scene, &Trial),
+    (reading, trial): (&Reading, &Trial),
     clients: &[String],
 ) -> Html {
     let on_step = ctx.link().callback(|step| Msg::Step(GuideStep::Scene(SceneStep::Trial(step))));
     let on_report = ctx.link().callback(|report| Msg::Step(GuideStep::Searched(report)));
-    let place = match trial.failure().map(|(_, sheet)| sheet).or(scene.sheet()) {
+    let place = match trial.failure().map(|(_, sheet)| sheet).or(reading.sheet()) {
         Some(sheet) => sheet.missing_rule(),
         None => latest(run).and_then(|latest| place_of(latest.line)),
     };
     html! { <>
-        { listing::listing(scene.script(), trial, place.as_deref(), &on_step) }
+        { listing::listing(reading.scene(), trial, place.as_deref(), &on_step) }
         { trial::trial(trial, clients, &on_step) }
         if let Some(job) = trial.job().cloned() { <trial::Searcher {job} {on_report} /> }
     </> }
 }
 
 /// Returns Next, Show me, Again and Pause. A scene always shows the same ones, so that none of them moves.
-fn verbs(ctx: &Context<App>, run: &GuidedPlayer, scene: &Scene, on_step: &Callback<SceneStep>) -> Html {
+fn verbs(ctx: &Context<App>, run: &GuidedPlayer, reading: &Reading, on_step: &Callback<SceneStep>) -> Html {
     let button = |step: SceneStep, testid: &'static str, label: &'static str, is_enabled: bool, is_primary: bool| {
         let onclick = on_step.reform(move |_: MouseEvent| step.clone());
         html! {
@@ -186,22 +189,22 @@ fn verbs(ctx: &Context<App>, run: &GuidedPlayer, scene: &Scene, on_step: &Callba
             </button>
         }
     };
-    let is_due = matches!(scene.phase(), Phase::Waiting | Phase::End) || scene.success().is_some();
+    let is_due = matches!(reading.phase(), Phase::Waiting | Phase::End) || reading.success().is_some();
     html! {
         <div class="scene-verbs">
-            if scene.script().has_stops() {
-                { button(SceneStep::Next, "scene-next", "Next", scene.has_next(), scene.has_next() && is_due) }
+            if reading.scene().has_stops() {
+                { button(SceneStep::Next, "scene-next", "Next", reading.has_next(), reading.has_next() && is_due) }
             }
-            if scene.script().has_task() {
-                { button(SceneStep::ShowMe, "scene-show", "Show me", scene.has_task(), false) }
+            if reading.scene().has_task() {
+                { button(SceneStep::ShowMe, "scene-show", "Show me", reading.has_task(), false) }
             }
             { button(SceneStep::Again, "scene-again", "Again", true, false) }
-            { pause(ctx, run, scene) }
+            { pause(ctx, run, reading) }
         </div>
     }
 }
 
-fn pause(ctx: &Context<App>, run: &GuidedPlayer, scene: &Scene) -> Html {
+fn pause(ctx: &Context<App>, run: &GuidedPlayer, reading: &Reading) -> Html {
     let label = match (run.is_still, run.player.is_playing()) {
         (true, _) => "Step",
         (false, true) => "Pause",
@@ -209,17 +212,17 @@ fn pause(ctx: &Context<App>, run: &GuidedPlayer, scene: &Scene) -> Html {
     };
     html! {
         <button class="scene-pause" data-testid="scene-pause"
-            disabled={matches!(scene.phase(), Phase::Asking | Phase::Waiting)}
+            disabled={matches!(reading.phase(), Phase::Asking | Phase::Waiting)}
             onclick={ctx.link().callback(|_: MouseEvent| Msg::Command(Command::TogglePlay))}>{ label }</button>
     }
 }
 
 /// Returns the settings and the dials.
-fn settings(scene: &Scene, player: &Player, disabled: bool, on_step: &Callback<SceneStep>) -> Vec<Html> {
+fn settings(reading: &Reading, player: &Player, disabled: bool, on_step: &Callback<SceneStep>) -> Vec<Html> {
     let mut all = Vec::new();
-    for (control, each) in scene.script().front.controls.iter().enumerate() {
+    for (control, each) in reading.scene().front.controls.iter().enumerate() {
         let on_move = on_step.reform(move |position| SceneStep::Move { control, position });
-        let state = ControlState { position: scene.position(control, player), disabled, on_move };
+        let state = ControlState { position: reading.position(control, player), disabled, on_move };
         all.push(match each {
             Control::Setting(setting) if setting.is_range => {
                 state.slider(setting.option, &setting.label, &setting.values)
@@ -238,9 +241,9 @@ fn settings(scene: &Scene, player: &Player, disabled: bool, on_step: &Callback<S
 }
 
 /// Returns the settings, the dials, and the buttons that are not on the stage.
-fn controls(scene: &Scene, player: &Player, clients: &[String], on_step: &Callback<SceneStep>) -> Html {
-    let (front, disabled) = (&scene.script().front, scene.is_locked());
-    let mut all = settings(scene, player, disabled, on_step);
+fn controls(reading: &Reading, player: &Player, clients: &[String], on_step: &Callback<SceneStep>) -> Html {
+    let (front, disabled) = (&reading.scene().front, reading.is_locked());
+    let mut all = settings(reading, player, disabled, on_step);
     for (index, Button { label, statements }) in front.buttons.iter().enumerate() {
         if !matches!(statements[..], [Statement::Call { .. }]) {
             let onclick = on_step.reform(move |_: MouseEvent| SceneStep::Press(index));

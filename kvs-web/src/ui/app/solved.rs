@@ -12,8 +12,8 @@ const EVENT: &str = "kvs-zoo:solved";
 impl App {
     /// Reports on the scene, unless its workbench does.
     pub(super) fn report_scene(&mut self, ctx: &Context<Self>) {
-        let report = self.store.guided(|run| match &run.scene {
-            Some(scene) if !scene.script().front.has_workbench() => Some(scene.solved_by()),
+        let report = self.store.guided(|run| match &run.reading {
+            Some(reading) if !reading.scene().front.has_workbench() => Some(reading.solved_by()),
             _ => None,
         });
         if let Some(solved_by) = report {

@@ -3,7 +3,7 @@
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
-use kvs_draw::player::script::Lit;
+use kvs_draw::player::statements::Lit;
 use kvs_draw::stage::{Interaction, Part, Point, Segment, Stage};
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::Sequence;
@@ -20,7 +20,7 @@ use crate::ui::focus::{InputDevice, focus_on};
 use crate::ui::panels::anomaly::AnomalyCard;
 use crate::ui::panels::popover;
 use crate::ui::panels::strip::strip;
-use crate::ui::panels::transport::clock;
+use crate::ui::panels::time_controls::clock;
 
 /// How many pixels a pointer may move during a click. If it moves further, it drags.
 const SLIP: f64 = 9.0;
@@ -85,7 +85,7 @@ impl StageState {
     }
 
     fn paint(&mut self, run: &GuidedPlayer, selection: Selection, inspects: bool) -> Result<(), JsValue> {
-        let of_author = run.scene.as_ref().and_then(|scene| scene.highlight(run.player.now()));
+        let of_author = run.reading.as_ref().and_then(|reading| reading.highlight(run.player.now()));
         let interaction = Interaction {
             selection,
             lit: of_author.filter(|_| self.lit == Lit::Nothing).unwrap_or(&self.lit).clone(),

@@ -5,7 +5,6 @@ use std::rc::Rc;
 
 use gloo_events::{EventListener, EventListenerOptions};
 use gloo_timers::callback::Timeout;
-use kvs_draw::command::Speed;
 use kvs_lesson::share;
 use kvs_process::time::Time;
 use kvs_sim::explore::{FaultPeriod, Measure};
@@ -19,8 +18,7 @@ use crate::model::compare::Comparison;
 use crate::model::keymap;
 use crate::model::keymap::KeyAction;
 use crate::ui::frame::FrameLoop;
-use crate::ui::panels::transport::{STEP, STEP_BACK, clock, slider_key};
-use crate::ui::panels::value_of;
+use crate::ui::panels::time_controls::{TimeAction, TimeControls, clock};
 
 /// Minimum time between two updates of figures and charts while the runs play. The pictures are redrawn in every frame.
 const PANELS_EVERY_MS: f64 = 120.0;
@@ -80,14 +78,8 @@ pub enum Msg {
     Live,
     /// A frame of the animation, at the page's time in milliseconds.
     Frame(f64),
-    /// Play or pause.
-    Toggle,
-    /// Step to the next event, or (false) back to the previous one.
-    Step(bool),
-    /// Seek to a time.
-    Seek(Time),
-    /// Set the speed.
-    Speed(Speed),
+    /// Move through time in all runs.
+    Time(TimeAction),
     /// Highlight an interval in the charts, or none.
     Point(Option<usize>),
     /// Open a lane's run on its own page.
@@ -139,19 +131,16 @@ impl Component for Compare {
                 }
             }
             Msg::Frame(now_ms) => return self.frame(ctx, now_ms),
-            Msg::Toggle => {
-                comparison.write(Comparison::toggle);
+            Msg::Time(action) => {
+                comparison.write(|comparison| match action {
+                    TimeAction::TogglePlay => comparison.toggle(),
+                    TimeAction::StepBack => comparison.step(false),
+                    TimeAction::StepForward => comparison.step(true),
+                    TimeAction::Seek(time) => comparison.seek(time),
+                    TimeAction::SetSpeed(speed) => comparison.set_speed(speed),
+                });
                 self.follow(ctx);
             }
-            Msg::Step(is_forward) => {
-                comparison.write(|comparison| comparison.step(is_forward));
-                self.follow(ctx);
-            }
-            Msg::Seek(time) => {
-                comparison.write(|comparison| comparison.seek(time));
-                self.follow(ctx);
-            }
-            Msg::Speed(speed) => comparison.write(|comparison| comparison.set_speed(speed)),
             Msg::Point(pointed) => {
                 let is_new = self.pointed != pointed;
                 self.pointed = pointed;
@@ -171,7 +160,7 @@ impl Component for Compare {
                 comparison,
                 pointed: self.pointed,
                 on_point: ctx.link().callback(Msg::Point),
-                on_seek: ctx.link().callback(Msg::Seek),
+                on_seek: ctx.link().callback(|time| Msg::Time(TimeAction::Seek(time))),
             };
             let lanes = comparison.lanes().iter().zip(&self.pictures).enumerate().map(|(index, (lane, picture))| {
                 let on_open = props.may_open.then(|| ctx.link().callback(move |_: MouseEvent| Msg::Open(index)));
@@ -187,7 +176,9 @@ impl Component for Compare {
                         { scenario(&props.periods, comparison) }
                         { for Measure::ALL.into_iter().map(|measure| chart.view(measure)) }
                     </section>
-                    { transport(ctx, comparison, props.divergence) }
+                    <TimeControls now={comparison.now()} end={comparison.horizon()} speed={comparison.speed()}
+                        is_playing={comparison.is_playing()} can_step_back={comparison.now() > Time::ZERO}
+                        failure={props.divergence} id_prefix="all-" on_action={ctx.link().callback(Msg::Time)} />
                 </div>
             }
         })
@@ -257,19 +248,19 @@ fn on_key(ctx: &Context<Compare>) -> Callback<KeyboardEvent> {
             return None;
         }
         let (horizon, speed) = comparison.read(|comparison| (comparison.horizon(), comparison.speed()));
-        let msg = match keymap::lookup(&event.key())? {
-            KeyAction::TogglePlay => Msg::Toggle,
-            KeyAction::StepForward => Msg::Step(true),
-            KeyAction::StepBack => Msg::Step(false),
-            KeyAction::ToStart => Msg::Seek(Time::ZERO),
-            KeyAction::ToHorizon => Msg::Seek(horizon),
-            KeyAction::Faster => Msg::Speed(speed.faster()),
-            KeyAction::Slower => Msg::Speed(speed.slower()),
+        let action = match keymap::lookup(&event.key())? {
+            KeyAction::TogglePlay => TimeAction::TogglePlay,
+            KeyAction::StepForward => TimeAction::StepForward,
+            KeyAction::StepBack => TimeAction::StepBack,
+            KeyAction::ToStart => TimeAction::Seek(Time::ZERO),
+            KeyAction::ToHorizon => TimeAction::Seek(horizon),
+            KeyAction::Faster => TimeAction::SetSpeed(speed.faster()),
+            KeyAction::Slower => TimeAction::SetSpeed(speed.slower()),
             _ => return None,
         };
         event.prevent_default();
         event.stop_propagation();
-        Some(msg)
+        Some(Msg::Time(action))
     })
 }
 
@@ -353,63 +344,5 @@ fn scenario(periods: &[FaultPeriod], comparison: &Comparison) -> Html {
             </div>
             <span class="says"></span>
         </div>
-    }
-}
-
-/// The time controls for all runs: play, step, speed and seek.
-fn transport(ctx: &Context<Compare>, comparison: &Comparison, divergence: Option<Time>) -> Html {
-    let click = |msg: fn() -> Msg| ctx.link().callback(move |_: MouseEvent| msg());
-    let (now, horizon) = (comparison.now(), comparison.horizon());
-    let (icon, word) = if comparison.is_playing() { ("❚❚", " Pause") } else { ("▶︎", " Play") };
-    let seek =
-        ctx.link().callback(|event: InputEvent| Msg::Seek(Time::from_us(value_of(&event).parse().unwrap_or_default())));
-    let on_key = ctx.link().batch_callback(move |event: KeyboardEvent| slider_key(&event, now, horizon).map(Msg::Seek));
-    let speed = ctx.link().callback(|event: Event| {
-        let chosen = value_of(&event);
-        Msg::Speed(Speed::all().find(|speed| speed.label() == chosen).unwrap_or_default())
-    });
-    let part = divergence.map(|time| time.as_us() as f64 / horizon.as_us().max(1) as f64 * 100.0);
-    html! {
-        <section class="transport" aria-label="Time">
-            <div class="row">
-                <button class="primary play" data-testid="all-play" onclick={click(|| Msg::Toggle)}>
-                    { icon }<span class="word">{ word }</span>
-                </button>
-                <button data-testid="all-back" aria-label="Step back to the last event in any run"
-                    onclick={click(|| Msg::Step(false))}>
-                    { STEP_BACK }<span class="word">{ " Back" }</span>
-                </button>
-                <button data-testid="all-step" aria-label="Step to the next event in any run"
-                    onclick={click(|| Msg::Step(true))}>
-                    { STEP }<span class="word">{ " Step" }</span>
-                </button>
-                <label class="speed">
-                    <select data-testid="all-speed" aria-label="Speed" onchange={speed}>
-                        { for Speed::all().rev().map(|speed| html! {
-                            <option value={speed.label()} selected={speed == comparison.speed()}>
-                                { speed.label() }
-                            </option>
-                        }) }
-                    </select>
-                </label>
-            </div>
-            <div class="lane-strip seek">
-                <output class="of time" aria-live="off" data-testid="all-now" data-us={now.as_us().to_string()}>
-                    { clock(now) }
-                </output>
-                <div class="bar">
-                    <input type="range" data-testid="all-seek" aria-label="Time in all runs"
-                        aria-valuetext={clock(now)} min="0"
-                        max={horizon.as_us().to_string()} step="1" value={now.as_us().to_string()} oninput={seek}
-                        onkeydown={on_key} />
-                    <svg class="ticks" aria-hidden="true">
-                        if let Some(part) = part {
-                            <rect class="fault" x={format!("{part:.2}%")} width="3" height="9" />
-                        }
-                    </svg>
-                </div>
-                <span class="says time">{ clock(horizon) }</span>
-            </div>
-        </section>
     }
 }

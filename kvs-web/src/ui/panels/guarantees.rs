@@ -7,7 +7,7 @@ use kvs_process::store::Fault;
 use yew::prelude::*;
 
 use super::term::term;
-use super::transport::clock;
+use super::time_controls::clock;
 use crate::model::work::{Beginning, Checked, GuaranteeResult, Verdicts};
 use crate::ui::shared_player::SharedPlayer;
 

@@ -37,6 +37,7 @@ pub mod share;
 pub mod store_type;
 pub mod strip;
 pub mod term;
+pub mod time_controls;
 pub mod transport;
 pub mod trial;
 pub mod verdict;

@@ -48,7 +48,7 @@ pub fn Popover(props: &PopoverProps) -> Html {
     let Some((title, actions)) = body else { return html! {} };
     // The texts of a scene use the names of its author.
     let renamed = match props.selected {
-        Selection::Node(node) if props.store.guided(|run| run.scene.is_none()) => Some(node),
+        Selection::Node(node) if props.store.guided(|run| run.reading.is_none()) => Some(node),
         _ => None,
     };
     let class = classes!("popover", if y > 55 { "above" } else { "below" });

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use kvs_lesson::reading::{Foot, Head, Success, feet, heads};
-use kvs_lesson::scene::{Question, Script};
+use kvs_lesson::scene::{Question, Scene};
 use kvs_sim::schedule::QuizAnswer;
 use yew::prelude::*;
 
@@ -96,7 +96,7 @@ fn reasons(question: &Question, chosen: Option<usize>, clients: &[String]) -> Ht
 
 #[derive(Properties)]
 pub struct ReservedProps {
-    pub script: Rc<Script>,
+    pub scene: Rc<Scene>,
     pub clients: Vec<String>,
     /// Whether it reserves the room of the texts above the stage, or of those below it.
     pub is_head: bool,
@@ -104,18 +104,18 @@ pub struct ReservedProps {
 
 impl PartialEq for ReservedProps {
     fn eq(&self, other: &Self) -> bool {
-        // The names and the place belong to the script.
-        Rc::ptr_eq(&self.script, &other.script)
+        // The names and the place belong to the scene.
+        Rc::ptr_eq(&self.scene, &other.scene)
     }
 }
 
 /// Renders all texts of a scene invisibly, each in the grid cell of the present one. So the frame keeps its height.
 #[component]
-pub fn Reserved(ReservedProps { script, clients, is_head }: &ReservedProps) -> Html {
+pub fn Reserved(ReservedProps { scene, clients, is_head }: &ReservedProps) -> Html {
     let texts: Vec<Html> = if *is_head {
-        heads(script).into_iter().map(|each| head(each, clients)).collect()
+        heads(scene).into_iter().map(|each| head(each, clients)).collect()
     } else {
-        feet(script).into_iter().map(|each| foot(each, clients, None)).collect()
+        feet(scene).into_iter().map(|each| foot(each, clients, None)).collect()
     };
     texts.into_iter().map(|text| html! { <div class="reserved" aria-hidden="true">{ text }</div> }).collect()
 }

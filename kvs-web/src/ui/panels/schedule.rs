@@ -1,6 +1,6 @@
 use gloo_timers::callback::Timeout;
 use kvs_draw::command::Command;
-use kvs_lesson::scene::{Moments, Script, Still};
+use kvs_lesson::scene::{Moments, Scene, Still};
 use kvs_lesson::share::encode_schedule;
 use kvs_sim::check::play_within;
 use kvs_sim::schedule::{RunLimits, Schedule};
@@ -120,8 +120,8 @@ pub fn ScheduleDialog(props: &ScheduleDialogProps) -> Html {
 /// Returns the stage and the figure at the end of a schedule as SVG, or else why it fails.
 fn draw(text: &str) -> Result<String, String> {
     let schedule = Schedule::parse(text, library().catalog()).map_err(|error| error.to_string())?;
-    let script = Script::new(&schedule, library()).map_err(|failure| failure.to_string())?;
-    Ok(Still::new(&script.pictures()).of_script(&script, &script.parts[0], Moments::End))
+    let scene = Scene::new(&schedule, library()).map_err(|failure| failure.to_string())?;
+    Ok(Still::new(&scene.pictures()).of_scene(&scene, &scene.parts[0], Moments::End))
 }
 
 /// Opens a schedule as a scene. If it fails, loads the run up to there, unless it exceeds a limit. Returns whether all
@@ -131,7 +131,7 @@ fn run(text: &str, send: &Callback<Command>) -> (bool, String) {
         Ok(schedule) => schedule,
         Err(error) => return (false, error.to_string()),
     };
-    let failure = Script::new(&schedule, library()).err();
+    let failure = Scene::new(&schedule, library()).err();
     if let Some(refused) = failure.as_ref().filter(|failure| failure.problem.is_limit()) {
         return (false, refused.to_string());
     }

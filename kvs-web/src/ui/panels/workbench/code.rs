@@ -111,7 +111,7 @@ impl Frame {
 
     fn more(&self) -> Html {
         let versions = self.versions.latest_first();
-        let link = Shared { answer: self.bench.answer(), attack: self.attack.clone() }.link(&address(), &self.script);
+        let link = Shared { answer: self.bench.answer(), attack: self.attack.clone() }.link(&address(), &self.scene);
         let version = |answer: &Answer| {
             let words = answer.code.split_whitespace().flat_map(|word| word.chars().chain([' ']));
             let more = if answer.patch.is_empty() { "" } else { "// and other lines" };

@@ -13,7 +13,7 @@ use super::{Activity, Frame, Msg, Tab};
 
 impl Frame {
     pub(super) fn is_ending(&self) -> bool {
-        self.script.front.carry == Some(Carry::All)
+        self.scene.front.carry == Some(Carry::All)
     }
 
     pub(super) fn ending_tabs(&self) -> [Html; 3] {

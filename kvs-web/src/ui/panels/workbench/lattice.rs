@@ -49,7 +49,7 @@ impl Frame {
     }
 
     pub(super) fn demands(&self) -> Option<Html> {
-        let scene = self.script.front.lattice.as_ref()?;
+        let scene = self.scene.front.lattice.as_ref()?;
         (self.tab != Tab::Scene).then(|| demands(&scene.checks, &self.bench))
     }
 }

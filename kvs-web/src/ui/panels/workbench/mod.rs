@@ -18,7 +18,7 @@ use std::rc::Rc;
 use gloo_events::EventListener;
 use gloo_timers::callback::Timeout;
 use kvs_lesson::reading::Success;
-use kvs_lesson::scene::Script;
+use kvs_lesson::scene::Scene;
 use kvs_lesson::words::sentence;
 use kvs_lesson::work::{Job, Report, Search};
 use kvs_lesson::workbench::lattice::Help;
@@ -44,7 +44,7 @@ const SUSPENSE_MS: u32 = 2_400;
 
 #[derive(Clone, PartialEq, Properties)]
 pub struct WorkbenchProps {
-    pub script: Rc<Script>,
+    pub scene: Rc<Scene>,
     /// The address of the playground's page.
     pub page: String,
     /// The names of the people.
@@ -131,7 +131,7 @@ type Link = html::Scope<WorkbenchView>;
 
 struct Frame {
     link: Link,
-    script: Rc<Script>,
+    scene: Rc<Scene>,
     bench: Workbench,
     versions: Versions,
     replaced: Option<Replaced>,
@@ -159,17 +159,17 @@ impl Component for WorkbenchView {
     type Properties = WorkbenchProps;
 
     fn create(ctx: &Context<Self>) -> Self {
-        let script = &ctx.props().script;
-        if script.front.carry.is_some() {
+        let scene = &ctx.props().scene;
+        if scene.front.carry.is_some() {
             ctx.link().send_future(async { Msg::Loaded(fetch::attacks().await) });
         }
-        let has_hole = script.front.carry != Some(Carry::All);
-        Self(has_hole.then(|| Workbench::new(script).map(|bench| Frame::new(bench, ctx))))
+        let has_hole = scene.front.carry != Some(Carry::All);
+        Self(has_hole.then(|| Workbench::new(scene).map(|bench| Frame::new(bench, ctx))))
     }
 
     fn changed(&mut self, ctx: &Context<Self>, old: &WorkbenchProps) -> bool {
-        let WorkbenchProps { script, attack, .. } = ctx.props();
-        if !Rc::ptr_eq(script, &old.script) {
+        let WorkbenchProps { scene, attack, .. } = ctx.props();
+        if !Rc::ptr_eq(scene, &old.scene) {
             let revision = self.frame().map_or(0, |frame| frame.tools.revision + 1);
             *self = <Self as Component>::create(ctx);
             if let Some(frame) = self.frame() {
@@ -223,19 +223,19 @@ impl WorkbenchView {
 
 impl Frame {
     fn of_ending(scenes: &[String], ctx: &Context<WorkbenchView>) -> Result<Self, String> {
-        let script = &ctx.props().script;
-        let chapter = Chapter::of(script, scenes).ok_or("the rules of this chapter can't be loaded")?;
-        let versions = Versions::new(script.config().name(), &chapter.rules[chapter.open].name);
-        let attacks = schedules_of(script.config().name(), scenes, library().catalog())
+        let scene = &ctx.props().scene;
+        let chapter = Chapter::of(scene, scenes).ok_or("the rules of this chapter can't be loaded")?;
+        let versions = Versions::new(scene.config().name(), &chapter.rules[chapter.open].name);
+        let attacks = schedules_of(scene.config().name(), scenes, library().catalog())
             .filter_map(|scene| scene.front.title)
             .collect();
-        let bench = Workbench::in_chapter(script, with_kept_rules(chapter, script))?;
+        let bench = Workbench::in_chapter(scene, with_kept_rules(chapter, scene))?;
         Ok(Self { versions, attacks, is_loading: false, tab: Tab::Run, ..Self::new(bench, ctx) })
     }
 
     fn new(mut bench: Workbench, ctx: &Context<WorkbenchView>) -> Self {
-        let (link, script) = (ctx.link().clone(), ctx.props().script.clone());
-        let versions = Versions::new(library().written_name(script.config()), &name_of(&script));
+        let (link, scene) = (ctx.link().clone(), ctx.props().scene.clone());
+        let versions = Versions::new(library().written_name(scene.config()), &name_of(&scene));
         if let Some(answer) = versions.latest_first().first() {
             bench.replace(bench.exercise().with_answer(answer), Origin::Reader);
         }
@@ -253,15 +253,15 @@ impl Frame {
                 listen("storage", || Msg::RulesChanged),
                 listen(RULE_EVENT, || Msg::RulesChanged),
             ],
-            is_loading: script.front.carry.is_some(),
+            is_loading: scene.front.carry.is_some(),
             tab: if bench.origin() == Origin::Start { Tab::Scene } else { Tab::Code },
             tools: Tools::new(
-                bench.session().is_none().then(|| script.config().name().into()),
+                bench.session().is_none().then(|| scene.config().name().into()),
                 link.callback(Msg::Tool),
             ),
             attack: ctx.props().attack.clone(),
             link,
-            script,
+            scene,
             bench,
             versions,
             replaced: None,
@@ -309,7 +309,7 @@ impl Frame {
             Msg::RulesChanged => self.load_rules(self.bench.chapter().clone()),
             Msg::Loaded(scenes) => {
                 self.is_loading = false;
-                self.load_rules(Chapter::of(&self.script, &scenes).unwrap_or_default());
+                self.load_rules(Chapter::of(&self.scene, &scenes).unwrap_or_default());
                 if scenes.is_empty() {
                     self.tools.notice = Some("The chapter can't be loaded, so this rule won't carry over.".into());
                 }
@@ -379,7 +379,7 @@ impl Frame {
     }
 
     fn follow_link(&mut self) {
-        match Shared::from_link(&address(), &self.script) {
+        match Shared::from_link(&address(), &self.scene) {
             Some(Ok(Shared { answer, attack })) => {
                 self.replace(self.bench.exercise().with_answer(&answer), Origin::Link);
                 self.attack = attack;
@@ -421,7 +421,7 @@ impl Frame {
 
     fn search(&mut self) {
         let (Some(test), link) = (self.bench.test(), self.link.clone()) else { return };
-        let search = Search::of_scene(&self.script, &self.bench.exercise().config, Some(test.code.clone()));
+        let search = Search::of_scene(&self.scene, &self.bench.exercise().config, Some(test.code.clone()));
         let shrinker = if let Activity::Testing(worker) = mem::replace(&mut self.activity, Activity::None) {
             Some(worker)
         } else {
@@ -492,7 +492,7 @@ impl Frame {
     }
 
     fn view(&self, props: &WorkbenchProps) -> Html {
-        let lattice = self.script.front.lattice.as_ref().zip(self.bench.session());
+        let lattice = self.scene.front.lattice.as_ref().zip(self.bench.session());
         let tab = match self.tab {
             Tab::Scene if lattice.is_some() => "run",
             Tab::Scene => "scene",
@@ -502,7 +502,7 @@ impl Frame {
         let is_mending = self.tab != Tab::Scene;
         let (first, second) = match lattice {
             Some((scene, _)) if scene.goal.is_none() => ("Play it", "Change it"),
-            None if self.script.puzzle.is_none() => ("Watch it", "Mend it"),
+            None if self.scene.puzzle.is_none() => ("Watch it", "Mend it"),
             _ => ("Break it", "Mend it"),
         };
         let run = match (lattice, self.tab) {
@@ -517,7 +517,7 @@ impl Frame {
         html! {
             <div {class} data-tab={tab} data-testid="workbench">
                 <header>
-                    <b>{ self.script.front.title.clone() }</b>
+                    <b>{ self.scene.front.title.clone() }</b>
                     if self.is_ending() {
                         { for self.ending_tabs() }
                     } else if let Some(way_back) = self.way_back() {

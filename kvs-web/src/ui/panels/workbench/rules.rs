@@ -2,7 +2,7 @@
 
 use std::mem;
 
-use kvs_lesson::scene::Script;
+use kvs_lesson::scene::Scene;
 use kvs_lesson::workbench::{Answer, Chapter, Origin, Verdict, Workbench};
 use yew::prelude::*;
 
@@ -17,14 +17,14 @@ pub(super) const RULE_EVENT: &str = "kvs-zoo:rule";
 pub(super) struct Replaced(Option<Answer>);
 
 /// Returns a chapter with the reader's answers.
-pub(super) fn with_kept_rules(chapter: Chapter, script: &Script) -> Chapter {
-    chapter.with_answers(|rule| kept_rule(script.config().name(), &rule.name))
+pub(super) fn with_kept_rules(chapter: Chapter, scene: &Scene) -> Chapter {
+    chapter.with_answers(|rule| kept_rule(scene.config().name(), &rule.name))
 }
 
 impl Frame {
     /// Puts the rules of other frames and tabs around the text in the editor.
     pub(super) fn load_rules(&mut self, chapter: Chapter) {
-        let chapter = with_kept_rules(chapter, &self.script);
+        let chapter = with_kept_rules(chapter, &self.scene);
         if chapter == *self.bench.chapter() {
             return;
         }
@@ -58,7 +58,7 @@ impl Frame {
         }
         let activity = mem::replace(&mut self.activity, Activity::None);
         let Some(old) = self.exchange(Chapter { open, ..self.bench.chapter().clone() }) else { return };
-        self.versions = Versions::new(self.script.config().name(), &self.bench.chapter().rules[open].name);
+        self.versions = Versions::new(self.scene.config().name(), &self.bench.chapter().rules[open].name);
         self.tab = Tab::Code;
         if is_culprit || self.is_ending() {
             self.bench.adopt_test(old);
@@ -72,7 +72,7 @@ impl Frame {
 
     /// Replaces the bench, and returns the old one.
     fn exchange(&mut self, chapter: Chapter) -> Option<Workbench> {
-        let bench = Workbench::in_chapter(&self.script, chapter).inspect_err(|why| self.give_up(why)).ok()?;
+        let bench = Workbench::in_chapter(&self.scene, chapter).inspect_err(|why| self.give_up(why)).ok()?;
         self.tools.replace_text();
         (self.activity, self.drawer, self.replaced) = (Activity::None, None, None);
         Some(mem::replace(&mut self.bench, bench))

@@ -61,7 +61,7 @@ fn measure(peer: &str) -> Result<Vec<Row>> {
     let leader = their_cluster.leader()?;
 
     let no_history: Witness = Arc::new(|_, _| {});
-    let mut ours = connect(&our_cluster.addresses(), None, CLIENTS, &no_history)?;
+    let mut ours = connect(&our_cluster.addresses(), None, CLIENTS, &no_history, &kvs_core::catalog::built_in())?;
     let mut theirs = (0..CLIENTS).map(|_| etcd::Client::connect(leader)).collect::<Result<Vec<_>>>()?;
     // Our clients find the leader with their first request.
     ours.iter_mut().try_for_each(|client| client.put("first", "1"))?;

@@ -7,7 +7,7 @@ use kvs_core::stores::paxos::{Acceptor, Cluster, Message, P2a, PaxosConfig, Prop
 use kvs_process::disk::{CrashFate, Disk, Honesty};
 use kvs_process::message;
 use kvs_process::message::PeerMessage;
-use kvs_process::process::{self, Clocks, Effect, Event, Host, NodeId, Process, Server};
+use kvs_process::process::{Clocks, Effect, Event, Host, NodeId, Process, Server};
 use kvs_process::random::Choose;
 use kvs_process::status::Ballot;
 use kvs_process::store::{ClusterConfig, Node};
@@ -161,7 +161,7 @@ impl Steps {
                 message: message::Message::Peer(PeerMessage::new(message.clone(), Proposer::describe)),
             },
             StepEvent::ElectionTimeout => {
-                Event::Timer(process::Timer::new(Timer::CheckIAmLeader, Proposer::describe_timer))
+                Event::Timer(message::Timer::new(Timer::CheckIAmLeader, Proposer::describe_timer))
             }
             StepEvent::Restarts => Event::Boot,
         };
