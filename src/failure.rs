@@ -13,11 +13,12 @@ use crate::Seed;
 ///
 /// | ending | content |
 /// |---|---|
-/// | `.html` | a page with the steps, and the diagram after each, unless the run is very long |
+/// | `.html` | a page with the steps, and the diagram after each; with the feature `html`, unless the run is very long |
 /// | `.run` | a run that a hunt has found, for [`Hunt::replay`](crate::Hunt::replay) |
 /// | `.kvs` | a schedule for the [page](crate#further), if all parts of the store are built in |
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
+    pub(crate) name: &'static str,
     pub(crate) reason: String,
     pub(crate) seed: Seed,
     pub(crate) inputs: usize,
@@ -35,6 +36,12 @@ pub struct Failure {
 }
 
 impl Failure {
+    /// Returns the name of what is broken: that of your [invariant](crate::Servers::invariant), of a guarantee such as
+    /// `Linearizable`, or `Progress`.
+    pub fn name(&self) -> &'static str {
+        self.name
+    }
+
     /// Returns what is wrong, in one or a few lines.
     pub fn reason(&self) -> &str {
         &self.reason

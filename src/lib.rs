@@ -9,8 +9,12 @@
 //! kvs-zoo = "0.1"
 //! serde = { version = "1", features = ["derive"] } # For types of your own.
 //!
+//! [profile.dev]
+//! debug = false # These two lines shorten the first build a lot.
+//! lto = "off"
+//!
 //! [profile.dev.package."*"]
-//! opt-level = 1 # Searches get several times faster. The first build then takes a few minutes.
+//! opt-level = 1 # Searches get several times faster.
 //! ```
 //!
 //! **To test a protocol of your own,** implement [`Process`], and give it to [`Servers`], whose page has a whole test
@@ -135,7 +139,8 @@
 //! | `html` (default) | an HTML file with a diagram for each run that fails |
 //! | `tokio` | the module `asynchronous`, for servers that are written for tokio |
 //!
-//! A test of your own [`Process`] compiles sooner with `default-features = false`.
+//! A test of your own [`Process`] compiles sooner with `default-features = false`. Add `features = ["html"]` if you
+//! want the diagrams.
 //!
 //! # Further
 //!
@@ -143,7 +148,8 @@
 //! The *page* is the playground that shows runs in a browser: `scripts/serve` in the repository serves it, with its
 //! book, at `http://127.0.0.1:8080`. `cargo install --path kvs-cli` there installs the command `kvs`.
 //!
-//! The protocols are in the crate `kvs-core`, the simulator in `kvs-sim`, and the checkers in `kvs-check`.
+//! The protocols are in the crate `kvs-core`, the simulator in `kvs-sim`, and the checkers in `kvs-check`. `Process`
+//! and its macros come from `kvs-process`, so their examples import from there; you get them from the [`prelude`].
 
 // `wasm-pack test` in the top folder would build the examples in these docs for WebAssembly, where no panic is caught.
 #![cfg(not(all(doctest, target_arch = "wasm32")))]

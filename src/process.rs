@@ -30,7 +30,7 @@
 /// leader, and [four standard invariants](kvs_process::store::invariant::ConsensusInvariants) are checked after each
 /// step. An [invariant](Servers::invariant) of your own, such as "servers that have decided a key agree", shows other
 /// mistakes at once. To learn how many [runs](crate::Hunt::runs) your protocol needs, declare its safety
-/// [`rules!`](crate::options::rules), switch one off with [`Servers::option`], and see when that is found.
+/// [`rules!`](crate::options::rules), switch one off with [`Servers::without_rule`], and see when that is found.
 ///
 /// # Example
 ///
@@ -67,6 +67,7 @@
 ///
 /// let store = Servers::<Eager>::new(3);
 /// let error = hunt(&store).without(Fault::Crash).check(Guarantee::Linearizability).unwrap_err();
+/// assert_eq!(error.failure().unwrap().name(), "Linearizable");
 /// println!("{error}"); // A get overtakes `Replicate`.
 /// ```
 #[doc(inline)]

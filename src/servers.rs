@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kvs_process::model::{KeyValue, OperationKind};
+use kvs_process::options::SafetyRule;
 use kvs_process::store::{
     AnyProtocol, ClusterConfig, NamedInvariant, ProcessOptions, ProcessProtocol, Store, StoreInfo,
 };
@@ -72,7 +73,7 @@ use crate::{Claim, Data, Error, Process, StateMachine, Survives, machine};
 ///
 /// // A duplicated message or a restart makes a second token.
 /// let error = hunt(&store).check_invariants().unwrap_err();
-/// assert!(error.to_string().contains("one token"));
+/// assert_eq!(error.failure().unwrap().name(), "one token");
 ///
 /// let mut cluster = Cluster::new(&store, Seed(1))?;
 /// cluster.crash(NodeId(2))?;
@@ -231,8 +232,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     /// Adds an invariant, such as "a shard has at most one owner". It is checked after each step of each run.
     ///
     /// `check` gets the servers that are up, in the order of their IDs; with [shards](Self::shards), those of one shard
-    /// at a time. If it returns an error, which says what is wrong, the run fails. A closure that uses a local variable
-    /// needs `move`.
+    /// at a time. So a position is no ID: keep [`me`](crate::Context::me) in your state if you need it. If `check`
+    /// returns an error, which says what is wrong, the run fails. A closure that uses a local variable needs `move`.
     pub fn invariant(
         mut self,
         name: &'static str,
@@ -272,6 +273,12 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     ) -> Self {
         self.protocol.survives = Arc::new(survives);
         self
+    }
+
+    /// Switches off a safety rule of your [`rules!`](crate::options::rules), to see whether a search notices. That is
+    /// short for `option("vote-once", "off")`, with the rule's name.
+    pub fn without_rule<R: SafetyRule>(self, rule: R) -> Self {
+        self.option(R::OPTIONS[rule.index()].name, "off")
     }
 
     /// Lets searches fire timers before they are due. Use it unless safety depends on a timer, as with a lease.

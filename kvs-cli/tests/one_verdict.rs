@@ -108,7 +108,7 @@ fn main() -> ExitCode {
     );
     compare(&kvs_book::raft::server(), "small-raft", None, None);
     compare(
-        &kvs_book::raft::server().option("vote-once", "off"),
+        &kvs_book::raft::server().without_rule(kvs_book::raft::Rule::VoteOnce),
         "small-raft vote-once=off",
         None,
         Some("election safety"),

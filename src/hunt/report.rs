@@ -40,6 +40,7 @@ impl Failure {
 
     fn without_steps(found: &Counterexample, seed: Seed, why: &str) -> Self {
         Self {
+            name: found.violation.name(),
             reason: reason(found),
             seed,
             inputs: found.recording.inputs().len(),
@@ -86,6 +87,7 @@ impl Failure {
         let files = files.filter_map(|(ending, text)| Some(write(&name, ending, &text?)));
         Self {
             files: files.collect::<Result<_, _>>().map_err(|why| format!("can't write to {FOLDER}: {why}")),
+            name: counterexample.violation.name(),
             reason: report.verdict,
             seed,
             inputs: counterexample.recording.inputs().len(),

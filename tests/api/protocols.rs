@@ -155,6 +155,20 @@ fn the_search_of_the_command_and_the_page_finds_a_stall_that_is_no_list_of_moves
 }
 
 #[test]
+fn invariants_add_up_and_a_failure_names_the_one_that_breaks() {
+    let broken = |first: usize, second: usize| {
+        let at_least = |least| move |up: &[&_]| if up.len() >= least { Ok(()) } else { Err("too few are up".into()) };
+        let store = Servers::<Central<KeyValue, RIGHT>>::new(3)
+            .invariant("first", at_least(first))
+            .invariant("second", at_least(second));
+        let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
+        let result = cluster.crash(NodeId(2)).and_then(|()| cluster.run_for(Duration::from_secs(1)));
+        result.err().map(|error| error.failure().unwrap().name())
+    };
+    assert_eq!([broken(3, 0), broken(0, 3), broken(2, 2)], [Some("first"), Some("second"), None]);
+}
+
+#[test]
 fn the_search_of_the_command_and_the_page_checks_the_invariant_of_a_process() {
     fn violation<const BUG: u8>() -> Option<&'static str> {
         let servers = Servers::<Central<KeyValue, BUG>>::new(3).invariant("one leader", Central::invariant);
