@@ -13,7 +13,7 @@ use crate::Seed;
 ///
 /// | ending | content |
 /// |---|---|
-/// | `.html` | a page with the steps, and the diagram after each; with the feature `html`, unless the run is very long |
+/// | `.html` | a page with each step and its diagram; with the feature `html`, unless the run is very long |
 /// | `.run` | a run that a hunt has found, for [`Hunt::replay`](crate::Hunt::replay) |
 /// | `.kvs` | a schedule for the [page](crate#further), if all parts of the store are built in |
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -100,14 +100,14 @@ fn click(place: &Element, selector: &str) {
 async fn a_click_cuts_a_link_and_another_one_heals_it() {
     let place = place();
     let app = yew::Renderer::<kvs_web::ui::app::App>::with_root(place.clone()).render();
-    until(&place, "[data-link=R1-R2][aria-pressed=false]", true).await;
+    until(&place, "[data-link=Berlin-Tokyo][aria-pressed=false]", true).await;
     assert!(place.query_selector("[data-testid=play]").expect("a selector").is_some());
 
-    click(&place, "[data-link=R1-R2]");
-    until(&place, "[data-link=R1-R2].cut", true).await;
-    until(&place, ".link.cut:not([data-link=R1-R2])", false).await;
+    click(&place, "[data-link=Berlin-Tokyo]");
+    until(&place, "[data-link=Berlin-Tokyo].cut", true).await;
+    until(&place, ".link.cut:not([data-link=Berlin-Tokyo])", false).await;
 
-    click(&place, "[data-link=R1-R2]");
+    click(&place, "[data-link=Berlin-Tokyo]");
     until(&place, ".link.cut", false).await;
 
     app.destroy();

@@ -74,9 +74,9 @@ fn transfers_keep_the_sum_under_real_faults() -> Result<()> {
 fn start(store: &[&str], folder: &Path, load: &Load) -> Result<(Cluster, Vec<Client>, Client)> {
     let words: Vec<String> = store.iter().map(|word| (*word).to_owned()).collect();
     let program = Path::new(env!("CARGO_BIN_EXE_kvs"));
-    let cluster =
-        Cluster::start(program, &words, PROCESSES_MAX, folder, Settings::default(), &kvs_core::catalog::built_in())?;
-    let mut clients = connect(&cluster.addresses(), None, CLIENTS + 1, &load.witness())?;
+    let catalog = kvs_core::catalog::built_in();
+    let cluster = Cluster::start(program, &words, PROCESSES_MAX, folder, Settings::default(), &catalog)?;
+    let mut clients = connect(&cluster.addresses(), None, CLIENTS + 1, &load.witness(), &catalog)?;
     let probe = clients.pop().ok_or("there is no client")?;
     Ok((cluster, clients, probe))
 }

@@ -178,6 +178,35 @@ fn the_built_in_counter_goes_through_the_same_door() {
     assert_eq!(cluster.client("Bob").at(NodeId(2)).value("likes").unwrap().unwrap().sum(), 3);
 }
 
+#[test]
+fn a_users_value_may_return_to_an_earlier_reading() {
+    #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+    struct Switch(Max<u32>);
+
+    impl Merge for Switch {
+        fn merge(&mut self, other: &Self) -> bool {
+            self.0.merge(&other.0)
+        }
+    }
+
+    impl Crdt for Switch {
+        type Update = ();
+
+        fn update(&mut self, (): &(), _: Replica) {
+            self.0.0 += 1;
+        }
+
+        fn random_update(_: &mut Random<'_>) {}
+
+        fn strings(&self) -> Option<Vec<Value>> {
+            let position = if self.0.0.is_multiple_of(2) { "off" } else { "on" };
+            Some(vec![Value::abridged(position)])
+        }
+    }
+    let store = KVSServer::<Switch, _, _>::new(Gossip::default(), RoundRobin);
+    passes(hunt(&store).runs(10).check(Guarantee::Convergence));
+}
+
 /// The built-in registers use only what a user's type can use, too.
 #[test]
 fn users_register_gets_timestamps_of_the_hybrid_clock() {

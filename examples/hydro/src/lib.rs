@@ -5,6 +5,7 @@ mod dataflow;
 use std::fmt;
 
 use kvs_zoo::prelude::*;
+use kvs_zoo::status::{Color, Label, MessageKind, ServerValues};
 use send_wrapper::SendWrapper;
 use store::Entry;
 

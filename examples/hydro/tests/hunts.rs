@@ -4,6 +4,7 @@ use std::thread;
 
 use kvs_hydro::store;
 use kvs_zoo::prelude::*;
+use kvs_zoo::{Failure, Hunt};
 
 #[track_caller]
 fn counterexample(hunt: &Hunt) -> Failure {

@@ -2,7 +2,10 @@
 //!
 //! To add one, implement [`Crdt`] in a file here, and give it an entry in [`CRDTS`]. The option, the zoo's menu, the
 //! page's buttons, schedules and the search all follow from that entry. `set.rs` is an example with an operation of its
-//! own, and `registers.rs` has those that take puts and deletes.
+//! own, and `registers.rs` has those that take puts and deletes. For Rust programs, export the type in `src/values.rs`.
+//!
+//! An object's verbs are for the page and for schedules. A `KVSServer` keeps one value of the type under each key, and
+//! takes its [`Crdt::Update`], so export that, too. Of the verbs, `kvs` can send only `add` to real processes.
 
 mod counter;
 mod registers;
@@ -26,6 +29,7 @@ pub const CRDTS: &[CrdtType] = &[
         name: "mv-register",
         label: "Conflicting versions (siblings)",
         menu: MenuEntry { type_name: "Siblings", about: "Keeps all concurrent writes." },
+        module: "values",
         is_lattice: true,
         initial: || Stored::new(Siblings::default()),
         merging: Merging { resolution: Some(ConflictResolution::Siblings), causality: Some(CausalityTracking::Dots) },
@@ -35,6 +39,7 @@ pub const CRDTS: &[CrdtType] = &[
         name: "lww",
         label: "Last write wins",
         menu: MenuEntry { type_name: "LastWriteWins", about: "Keeps the write with the latest timestamp." },
+        module: "values",
         is_lattice: true,
         initial: || Stored::new(LastWriteWins::default()),
         merging: Merging { resolution: Some(ConflictResolution::Timestamp), causality: None },
@@ -44,6 +49,7 @@ pub const CRDTS: &[CrdtType] = &[
         name: "lww-wrapper",
         label: "Last arrival wins",
         menu: MenuEntry { type_name: "LwwWrapper", about: "Keeps the write that arrives last." },
+        module: "lattice",
         is_lattice: false,
         initial: || Stored::new(LwwWrapper::<Option<Value>>::default()),
         merging: Merging::UNSTATED,
@@ -53,6 +59,7 @@ pub const CRDTS: &[CrdtType] = &[
         name: "dom-pair",
         label: "Broken merge: clock and value",
         menu: MenuEntry { type_name: "DomPair", about: "Keeps the values with the greater clock." },
+        module: "lattice",
         is_lattice: false,
         initial: || Stored::new(DomPair::<VectorClock, SetUnion<Value>>::default()),
         merging: Merging { resolution: Some(ConflictResolution::Siblings), causality: None },
@@ -62,6 +69,7 @@ pub const CRDTS: &[CrdtType] = &[
         name: "causal",
         label: "Versions with dependencies",
         menu: MenuEntry { type_name: "Causal", about: "A value names the writes that it depends on." },
+        module: "values",
         is_lattice: true,
         initial: || Stored::new(Causal::default()),
         merging: Merging {
@@ -74,6 +82,7 @@ pub const CRDTS: &[CrdtType] = &[
         name: "joined-clock",
         label: "Broken merge: joined clocks",
         menu: MenuEntry { type_name: "JoinedClock", about: "Keeps one value, and joins the clocks." },
+        module: "lattice",
         is_lattice: false,
         initial: || Stored::new(JoinedClock::<Option<Value>>::default()),
         merging: Merging { resolution: Some(ConflictResolution::LogicalOrder), causality: None },
@@ -83,6 +92,7 @@ pub const CRDTS: &[CrdtType] = &[
         name: "set",
         label: "A set that merges",
         menu: MenuEntry { type_name: "SetUnion<Value>", about: "A set that only grows." },
+        module: "lattice",
         is_lattice: true,
         initial: || Stored::new(SetUnion::<Value>::default()),
         merging: Merging::UNSTATED,
@@ -92,6 +102,7 @@ pub const CRDTS: &[CrdtType] = &[
         name: "counter",
         label: "A counter that merges",
         menu: MenuEntry { type_name: "UpDownCounter", about: "A sum of what each replica has added." },
+        module: "lattice",
         is_lattice: true,
         initial: || Stored::new(UpDownCounter::default()),
         merging: Merging::UNSTATED,
@@ -108,6 +119,8 @@ pub struct CrdtType {
     pub label: &'static str,
     /// Its name in Rust, and a sentence about it.
     pub menu: MenuEntry,
+    /// The module of `kvs_zoo` that exports it, from which "Copy as Rust" imports it.
+    pub module: &'static str,
     /// Whether its merge obeys the laws of lattices. The zoo's menu offers only such types.
     pub is_lattice: bool,
     /// Returns the value before the first write.

@@ -5,7 +5,8 @@
 //!
 //! A [`Review`] checks a scene. A check is a function that returns a [`Mistake`]: `opening.rs` has those that only read
 //! the scene, which a page makes, too. `play.rs` plays it as a [`Reader`], and `ideas.rs` tests the answers of its
-//! hole.
+//! hole. A new check that only `kvs scenes` makes is called in [`Review::play`]. What the text alone shows, such as a
+//! caption that is too long, is the business of the parser in `kvs-sim/src/schedule`.
 //!
 //! **An author's code runs on the main thread.** So a scene that comes from a link gets [no files](no_files).
 

@@ -1,22 +1,20 @@
-/// A choice for a component.
+/// The names of a protocol, or of another part that a store is made of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Part {
-    /// The name in links, tests and scripts.
+    /// The name in links, tests and schedules, such as `multi-paxos`.
     pub name: &'static str,
     /// The label on the page.
     pub label: &'static str,
 }
 
 impl Part {
-    /// Creates a choice with its name and its label.
+    /// The protocol whose servers all run one [`Process`](crate::process::Process).
+    pub const PROCESS: Self = Self::new("process", "Its own protocol");
+
+    /// Creates a part with its name and its label.
     pub const fn new(name: &'static str, label: &'static str) -> Self {
         Self { name, label }
     }
-}
-
-impl Part {
-    /// The protocol whose servers all run one [`Process`](crate::process::Process).
-    pub const PROCESS: Self = Self { name: "process", label: "Its own protocol" };
 }
 
 /// How the zoo's menu shows a part of a store.

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kvs_check::{Budget, Verdict, foreign};
+use kvs_core::crdt::CRDTS;
 use kvs_process::message::{Message, Return};
 use kvs_process::model::{
     BatchData, BatchOperation, BatchResult, ClientId, Generation, KVSOperation, KVSResponse, KVStoreError, Key,
@@ -444,8 +445,7 @@ fn the_export_of_every_store_is_read_back() {
         "add pear",
         "read",
     ];
-    let kinds = ["mv-register", "lww", "lww-wrapper", "dom-pair", "causal", "joined-clock", "set", "counter"];
-    let kinds = kinds.map(|kind| format!("values={kind}"));
+    let kinds: Vec<String> = CRDTS.iter().map(|crdt| format!("values={}", crdt.name)).collect();
     let mut seen = BTreeSet::new();
     for store in catalog().stores() {
         for values in kinds.iter().map(String::as_str).chain(["", "eviction=lru max-entries=1"]) {

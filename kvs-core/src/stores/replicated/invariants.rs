@@ -37,7 +37,7 @@ use kvs_process::model::{
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::view::Shard;
 use kvs_process::status::{MergedValues as _, StorageRef};
-use kvs_process::store::component::server::ServerOptions;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{
     Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
 };
@@ -45,7 +45,7 @@ use kvs_process::time::Time;
 
 use crate::crdt::{Causal, DeathCertificate, LastWriteWins, Siblings, certificate_of};
 use crate::gossip::{Certificates, Delivery, Dormant, EpidemicGossip, GossipConfig, Rumors};
-use crate::lattice::{SetUnion, UpDownCounter};
+use crate::lattice::SetUnion;
 use crate::server::DirectServer;
 use crate::sharding::Ownership;
 use crate::storage::LatticeKVSCore;
@@ -124,6 +124,9 @@ pub(super) struct GossipInvariants {
     /// Whether a request takes effect only once per incarnation.
     has_dedupe: bool,
     has_causal_delivery: bool,
+    /// Whether the values are registers, in which each put makes a version. Other values can return to an earlier
+    /// reading, as the sum of a counter does.
+    has_versions: bool,
     /// The dependencies of each version, if versions have dependencies.
     causes: SortedMap<(Key, CausalVersion), Arc<Dependencies>>,
     /// The answers of the present step: to reads, if they leave at once, and to writes, if versions have dependencies.
@@ -232,14 +235,15 @@ impl Invariant for GossipInvariants {
 }
 
 impl GossipInvariants {
-    pub(super) fn new(gossip: &GossipConfig, server: &ServerOptions) -> Self {
+    pub(super) fn new(gossip: &GossipConfig, config: &ClusterConfig) -> Self {
         // Without anti-entropy, replicas may never notice that a deleted value has reappeared.
         let has_certificates = gossip.anti_entropy && gossip.certificates.is_limited();
         Self {
             certificates: has_certificates.then(|| gossip.certificates.clone()),
-            has_dedupe: server.dedupe,
+            has_dedupe: config.server.dedupe,
             has_causal_delivery: gossip.delivery == Delivery::Causal,
-            has_journal: server.journal,
+            has_versions: config.workload().has_keys() && !config.has_custom_crdt(),
+            has_journal: config.server.journal,
             ..Self::default()
         }
     }
@@ -423,6 +427,11 @@ impl GossipInvariants {
             let known = self.deleted.entry(key.clone()).or_insert(latest);
             *known = latest.max(*known);
         }
+        if self.has_versions { self.check_versions(node, key, old, new) } else { Ok(()) }
+    }
+
+    /// A version means one value, and doesn't return to a replica that has replaced it.
+    fn check_versions(&mut self, node: NodeId, key: &Key, old: Option<&Stored>, new: &Stored) -> Checked {
         let versions = versions(new);
         for (version, value) in &versions {
             let name = (key.clone(), version.clone());
@@ -607,10 +616,6 @@ fn returns_what_is_stored(key: &Key, response: &Response, server: &Server) -> Ch
 fn versions(stored: &Stored) -> SortedMap<VersionId, Value> {
     if let Some(register) = stored.get::<Siblings>() {
         return register.versions().map(|(dot, value)| (VersionId::Dot(dot), value.clone())).collect();
-    }
-    // The sum of a counter can return to an earlier one.
-    if stored.get::<UpDownCounter>().is_some() {
-        return SortedMap::new();
     }
     let id = |value: &Value| match (stored.get::<LastWriteWins>(), stored.version()) {
         (Some(lww), _) => VersionId::Stamp(lww.time, lww.replica),

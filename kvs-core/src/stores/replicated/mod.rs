@@ -78,7 +78,7 @@ impl StoreProtocol for GossipConfig {
 
     fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
         list.add(ClientTableInvariants::new(None));
-        list.add(GossipInvariants::new(self, &config.server));
+        list.add(GossipInvariants::new(self, config));
         if checks_dependencies(config) {
             list.add(SiteInvariants::new(config));
         }

@@ -15,12 +15,19 @@ use super::super::tokens::Token;
 use super::cursor::{Cursor, Parsed};
 
 /// The first words of the operations that all schedules know. An object can have more.
-pub(super) const OPERATIONS: [&str; 18] = [
+const OPERATIONS: [&str; 18] = [
     "put", "get", "delete", "exists", "mget", "getall", "keys", "size", "clear", "batch", "cas", "add", "read",
     "begin", "commit", "abort", "transfer", "txn",
 ];
 
 impl Cursor<'_> {
+    /// Returns the first words of all operations, with those of the store's object.
+    pub(super) fn operations(&self) -> Vec<&'static str> {
+        let updates = self.schedule.config.workload().object().into_iter().flat_map(|object| object.updates);
+        let own = updates.map(|update| update.verb).filter(|verb| !OPERATIONS.contains(verb));
+        OPERATIONS.into_iter().chain(own).collect()
+    }
+
     pub(super) fn call(&mut self, client: NodeId, verb: &str) -> Parsed<Statement> {
         if verb == "transfer" {
             // It stands for several operations, so it has no server and no outcome of its own.

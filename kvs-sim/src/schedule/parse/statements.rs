@@ -20,7 +20,6 @@ use super::super::vocabulary::{PATTERN_WORDS, kind_names, timer_names};
 use super::super::{Statement, Task};
 use super::cursor::{Cursor, Parsed};
 use super::front::HEAD;
-use super::operations::OPERATIONS;
 use super::{ParseError, ParseProblem};
 use crate::input::FILL_MAX;
 use crate::{Fate, Input, Links, Pattern, SLOWEST, SPEEDS};
@@ -45,11 +44,10 @@ impl Cursor<'_> {
         let first_client = NodeId(self.schedule.config.servers);
         let client = if is_prefixed { self.client_prefix()? } else { first_client };
         let Some(word) = self.word().map(str::to_owned) else { return self.expected_statement() };
-        let is_operation =
-            OPERATIONS.contains(&word.as_str()) || self.schedule.config.workload().update(&word).is_some();
+        let is_operation = self.operations().contains(&word.as_str());
         let is_watch = matches!(word.as_str(), "subscribe" | "unsubscribe");
         if is_prefixed && !is_operation && !is_watch {
-            return self.expected(format!("an operation: {}", OPERATIONS.join(", ")));
+            return self.expected(format!("an operation: {}", self.operations().join(", ")));
         }
         self.index += 1;
         Ok(match word.as_str() {

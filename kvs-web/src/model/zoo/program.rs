@@ -17,15 +17,22 @@ impl StoreType<'_> {
         let mut storage = self.name(Slot::Storage);
         let mut backend =
             if matches!(values, Values::Crdt(_)) { format!("{storage}::default()") } else { storage.clone() };
+        let mut backends = storage.clone();
         if let Some(shards) = self.parts.shards {
+            backends = format!("{{{storage}, Sharded}}");
             storage = format!("Sharded<{storage}>");
             backend = format!("Sharded::new({shards}, {backend})");
         }
         let options = option_calls(self.without_options(values), self.config);
+        let module = if let Values::Crdt(crdt) = values { crdt.module } else { "values" };
         let values = values.menu().type_name;
+        let without_parameters = values.split_once('<').map_or(values, |(name, _)| name);
         let router = self.name(Slot::Router);
         format!(
-            r#"use kvs_zoo::{{backend::*, lattice::*, prelude::*, routing::*, values::*}};
+            r#"use kvs_zoo::backend::{backends};
+use kvs_zoo::prelude::*;
+use kvs_zoo::routing::{router};
+use kvs_zoo::{module}::{without_parameters};
 
 pub fn store() -> KVSServer<{values}, {storage}, {router}> {{
     KVSServer::new({backend}, {router}){options}

@@ -99,6 +99,8 @@ pub(super) fn request(op: &KVSOperation, client: NodeId, from: &ClusterConfig, t
     let written = match op {
         _ if from.workload() == to.workload() => return op.clone(),
         KVSOperation::Get(_) | KVSOperation::Keyless(Keyless::Read) => None,
+        // Only an object's first update stands for a write. Another one, such as a removal, would change its meaning.
+        _ if is_further_update(op, from) => return op.clone(),
         _ if from.workload().model() == Some(ObjectModel::Counter) => {
             Some(Value::abridged(ITEMS[person % ITEMS.len()]))
         }
@@ -121,4 +123,9 @@ pub(super) fn request(op: &KVSOperation, client: NodeId, from: &ClusterConfig, t
             })
         }
     }
+}
+
+fn is_further_update(op: &KVSOperation, config: &ClusterConfig) -> bool {
+    let first = config.workload().object().map(|object| object.updates[0].verb);
+    op.as_update().is_some_and(|(verb, _)| Some(verb) != first)
 }

@@ -261,7 +261,8 @@ fn keyless(
     let update_button = |update: &UpdateType| {
         let onclick = parsed.clone().map_or_else(Callback::noop, |value| send(update.request(value), to));
         let label = sentence(update.verb).trim_end_matches('.').to_owned();
-        html! { <button class="primary" data-testid="send-value" disabled={parsed.is_none()} {onclick}>{ label }</button> }
+        let disabled = parsed.is_none();
+        html! { <button class="primary" data-testid="send-value" {disabled} {onclick}>{ label }</button> }
     };
     let read = |from| send(KVSOperation::Keyless(Keyless::Read), from);
     let servers: Vec<NodeId> = config.asked_ids().collect();
