@@ -22,10 +22,10 @@ const OPERATIONS: [&str; 18] = [
 
 impl Cursor<'_> {
     /// Returns the first words of all operations, with those of the store's object.
-    pub(super) fn operations(&self) -> Vec<&'static str> {
+    pub(super) fn operations(&self) -> impl Iterator<Item = &'static str> {
         let updates = self.schedule.config.workload().object().into_iter().flat_map(|object| object.updates);
         let own = updates.map(|update| update.verb).filter(|verb| !OPERATIONS.contains(verb));
-        OPERATIONS.into_iter().chain(own).collect()
+        OPERATIONS.into_iter().chain(own)
     }
 
     pub(super) fn call(&mut self, client: NodeId, verb: &str) -> Parsed<Statement> {

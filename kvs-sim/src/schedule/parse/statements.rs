@@ -44,10 +44,11 @@ impl Cursor<'_> {
         let first_client = NodeId(self.schedule.config.servers);
         let client = if is_prefixed { self.client_prefix()? } else { first_client };
         let Some(word) = self.word().map(str::to_owned) else { return self.expected_statement() };
-        let is_operation = self.operations().contains(&word.as_str());
+        let is_operation = self.operations().any(|verb| verb == word);
         let is_watch = matches!(word.as_str(), "subscribe" | "unsubscribe");
         if is_prefixed && !is_operation && !is_watch {
-            return self.expected(format!("an operation: {}", self.operations().join(", ")));
+            let verbs: Vec<&str> = self.operations().collect();
+            return self.expected(format!("an operation: {}", verbs.join(", ")));
         }
         self.index += 1;
         Ok(match word.as_str() {
