@@ -230,7 +230,7 @@ pub mod time {
     pub use kvs_process::time::{Instant, Span, Time};
 }
 
-/// What nearly every protocol, value and test needs, with `BTreeMap`, `Duration` and serde's two derives.
+/// The names that nearly every protocol and test needs, including `BTreeMap`, `Duration` and serde's two derives.
 ///
 /// The built-in parts of a `KVSServer` aren't here. They are in the modules `backend` and [`values`].
 pub mod prelude {

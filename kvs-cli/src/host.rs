@@ -84,7 +84,8 @@ impl Host {
         let name = Names::new(config).name(me).to_owned();
         let Opened { directory, disk, warnings } = files::open(path, &name, config)?;
         let (incarnation, disk, directory) = (directory.incarnation(), disk.into(), Some(directory));
-        let (is_alone, damage_marks) = (is_alone(me, config), config.protocol.vocabulary().damage_marks);
+        let is_alone = is_alone(me, config);
+        let damage_marks = config.protocol.vocabulary().damage_marks;
         Ok(Self {
             incarnation,
             disk,

@@ -203,7 +203,8 @@ fn write_event(
         Some(Outcome::Ok(response)) => Some(response),
         _ => None,
     };
-    let (op, counts) = (operation.op(), workload.model() == Some(ObjectModel::Counter));
+    let op = operation.op();
+    let counts = workload.model() == Some(ObjectModel::Counter);
     let value = match op {
         KVSOperation::Keyless(Keyless::Update { argument: amount, .. }) if counts => {
             whole(amount).unwrap_or(Datum::Nil)

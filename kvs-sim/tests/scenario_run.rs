@@ -148,7 +148,8 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
     #[test]
     fn equal_seeds_give_equal_runs(seed: u64, scenario in 0..5_usize, kind in 0..catalog().stores().len()) {
-        let (scenario, config) = (FaultScenario::ALL[scenario], catalog().stores()[kind].config());
+        let scenario = FaultScenario::ALL[scenario];
+        let config = catalog().stores()[kind].config();
         let recording = ScenarioInputs::new(scenario, seed).recording(&config);
         prop_assert_eq!(&recording, &ScenarioInputs::new(scenario, seed).recording(&config));
         prop_assert!(recording.inputs().is_sorted_by_key(|(at, _)| *at));

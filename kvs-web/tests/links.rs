@@ -99,7 +99,8 @@ fn a_link_to_a_run_that_has_stopped_at_a_violation_stops_there() {
         let _changes = player.advance(16.0);
     }
     let run = GuidedPlayer::new(player, crate::library().catalog());
-    let (player, link) = (&run.player, run.link());
+    let player = &run.player;
+    let link = run.link();
     let (recording, at) = share::decode(&link, crate::library().catalog()).expect("it is one of ours");
     let mut again = Player::new(recording);
     again.set_stops(true);

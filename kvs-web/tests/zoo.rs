@@ -82,7 +82,8 @@ fn offered(config: &ClusterConfig, part: &str) -> Result<ClusterConfig, String> 
 
 /// Returns a store of each type that the menus lead to, by name. Other sizes don't count as other types.
 fn all_types() -> BTreeMap<String, ClusterConfig> {
-    let (mut found, mut open) = (BTreeMap::new(), vec![crate::library().catalog().default_store().config()]);
+    let mut found = BTreeMap::new();
+    let mut open = vec![crate::library().catalog().default_store().config()];
     while let Some(store) = open.pop() {
         let own = StoreType::of(&store, crate::library().catalog()).unwrap();
         for slot in SLOTS {

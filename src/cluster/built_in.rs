@@ -1,4 +1,4 @@
-//! What a [`Cluster`] and its clients can do with the values of the built-in stores.
+//! The methods of a [`Cluster`] and its clients for the values of the built-in stores.
 
 use std::time::Duration;
 

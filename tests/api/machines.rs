@@ -94,7 +94,8 @@ fn machines_move_with_their_keys_and_survive_snapshots() -> Result<(), Error> {
     }
     cluster.join(cluster.node("B1")?)?;
     cluster.settle()?;
-    let (kept, moved) = (cluster.contents(cluster.node("A1")?)?.len(), cluster.contents(cluster.node("B1")?)?.len());
+    let kept = cluster.contents(cluster.node("A1")?)?.len();
+    let moved = cluster.contents(cluster.node("B1")?)?.len();
     assert!(moved > 0 && kept + moved == 12, "{kept} and {moved}");
     for server in cluster.servers() {
         cluster.crash(server)?;

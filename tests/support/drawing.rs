@@ -48,7 +48,8 @@ pub(crate) fn extent(text: &Element) -> [f64; 3] {
 }
 
 pub(crate) fn misfits_in(drawing: &Drawing, width: f64) -> Vec<String> {
-    let texts: Vec<_> = parts(drawing).filter(|part| part.tag == "text").map(|it| (&it.text, extent(it))).collect();
+    let texts: Vec<_> =
+        parts(drawing).filter(|part| part.tag == "text").map(|part| (&part.text, extent(part))).collect();
     let mut found = Vec::new();
     for (index, (text, [left, right, y])) in texts.iter().enumerate() {
         if *left < 0.0 || *right > width || *y < 9.0 || *y > drawing.height {

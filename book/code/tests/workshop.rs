@@ -38,8 +38,8 @@ fn template(address: &str) -> File {
 /// Executes a job. Its reports are encoded and decoded, as on their way from a worker.
 fn execute(job: Job) -> Vec<Report> {
     let mut reports = Vec::new();
-    job.execute(crate::library(), &mut |it| {
-        reports.push(postcard::from_bytes(&postcard::to_allocvec(&it).unwrap()).unwrap());
+    job.execute(crate::library(), &mut |report| {
+        reports.push(postcard::from_bytes(&postcard::to_allocvec(&report).unwrap()).unwrap());
     });
     reports
 }

@@ -109,7 +109,8 @@ impl Arguments {
         drop(spinner);
         let store = store_words(&schedule.config, library);
         if format == Format::Json {
-            let (findings, failure) = (findings(&outcome, library), outcome.failure.as_ref().map(ToString::to_string));
+            let findings = findings(&outcome, library);
+            let failure = outcome.failure.as_ref().map(ToString::to_string);
             let object = json!({
                 "schedule": name, "store": store, "steps": steps, "findings": findings, "failure": failure,
                 "end_us": outcome.end.as_us(),

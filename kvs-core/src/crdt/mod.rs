@@ -125,7 +125,7 @@ pub struct CrdtType {
     pub is_lattice: bool,
     /// Returns the value before the first write.
     pub initial: fn() -> Stored,
-    /// What the checks may assume about its merge.
+    /// The properties of its merge on which the checks may rely.
     pub merging: Merging,
     /// A map if there is a value under each key, which takes puts and deletes. Otherwise the one object of the store.
     pub workload: Workload,

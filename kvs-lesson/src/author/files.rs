@@ -91,7 +91,7 @@ impl<'a> Reference<'a> {
 /// Returns the paths of the files that [`link`] will read.
 pub fn named_files(scene: &str, library: &Library) -> Vec<String> {
     let code = Reference::of_store(scene).into_iter().chain(Reference::of_lattice(scene, library));
-    code.chain(Reference::all("attack", scene)).map(|it| it.path.into()).collect()
+    code.chain(Reference::all("attack", scene)).map(|reference| reference.path.into()).collect()
 }
 
 /// Loads the files of a scene. Returns its text with their names, in which each line keeps its number.

@@ -165,7 +165,8 @@ impl Reader {
 
     /// Does by one click what the first lines say. Returns how many lines that covers.
     pub(super) fn click(&mut self, lines: &[Line]) -> Checked<usize> {
-        let (scene, statement) = (self.scene(), &lines[0].statement);
+        let scene = self.scene();
+        let statement = &lines[0].statement;
         // A request by itself is a button on the stage, which may derive its value.
         let is_in_row = |button: &Button| !matches!(button.statements[..], [Statement::Call { .. }]);
         let in_row = scene.front.buttons.iter().position(|button| is_in_row(button) && is_offered(button, lines));

@@ -376,7 +376,8 @@ impl Reading {
 
     /// Carries out an action in a puzzle. A setting replays its moves.
     fn step_on_sheet(&mut self, step: SceneStep, player: &mut Player) -> Result<Changes, CommandError> {
-        let (scene, success) = (self.scene.clone(), self.success);
+        let scene = self.scene.clone();
+        let success = self.success;
         match (step, &mut self.puzzle) {
             (SceneStep::Turn(turn), Some(Sheet::Moves(attempt))) => {
                 let by = match turn {

@@ -43,7 +43,7 @@ impl Reading {
     /// Whether a figure matters more than the stage at present.
     fn is_told_by(&self, figure: Figure) -> bool {
         let has_buttons =
-            self.scene.front.buttons.iter().any(|it| matches!(it.statements[..], [Statement::Call { .. }]));
+            self.scene.front.buttons.iter().any(|button| matches!(button.statements[..], [Statement::Call { .. }]));
         match figure {
             // The controls below the picture drive these, unless people have buttons on the stage.
             Figure::Lanes | Figure::Load | Figure::Ring if !has_buttons => true,

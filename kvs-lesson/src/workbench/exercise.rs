@@ -154,7 +154,8 @@ impl Source {
 }
 
 fn why_no_source(scene: &Scene) -> String {
-    let (name, own) = (scene.config().name(), "for a file of your own, write `zoo \"mine.rs\"`");
+    let name = scene.config().name();
+    let own = "for a file of your own, write `zoo \"mine.rs\"`";
     match kvs_interpreter::listing(scene.config()) {
         _ if scene.front.lattice.is_some() => "the file of this lattice is missing".into(),
         Some(listing) => format!("a hole of `{name}` must be in \"{}\"; {own}", listing.path),
@@ -223,7 +224,8 @@ impl Exercise {
         for index in (0..rules.len()).filter(|index| *index != chapter.open) {
             folds.push((rules[index].trim().into(), chapter.label(index)));
         }
-        let (config, solution) = (with_all_rules(scene.config()), solution_of(&hole)?);
+        let config = with_all_rules(scene.config());
+        let solution = solution_of(&hole)?;
         Ok(Self { source, functions, hole, config, start, folds, rules, solution, indent })
     }
 

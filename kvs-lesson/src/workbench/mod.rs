@@ -80,7 +80,8 @@ impl Workbench {
 
     /// Opens a rule of a chapter, with its answer. The runs are those of the scene, whichever rule that is.
     pub fn in_chapter(scene: &Scene, chapter: Chapter) -> Result<Self, String> {
-        let (exercise, text) = (Exercise::in_chapter(scene, &chapter)?, scene.text.clone().unwrap_or_default());
+        let exercise = Exercise::in_chapter(scene, &chapter)?;
+        let text = scene.text.clone().unwrap_or_default();
         let (draft, origin) = match chapter.open_rule().and_then(|rule| rule.answer.as_ref()) {
             Some(answer) => (exercise.with_answer(answer), origin_of(answer, &exercise)),
             None if chapter.is_revisiting() => (exercise.with_solution(), Origin::Skipped),

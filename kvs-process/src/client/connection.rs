@@ -37,7 +37,7 @@ pub const SECOND_ROUND: Mark = Mark("the values depend on newer versions: reads 
 const REDIRECTS_MAX: u32 = 4;
 
 /// The maximum number of refusals by wrong shards that a client acts on before it waits for the retry timer. Without
-/// it, a network that duplicates messages lets requests and refusals multiply for ever while the servers disagree about
+/// it, a network that duplicates messages lets requests and refusals multiply forever while the servers disagree about
 /// the owner.
 const REROUTES_MAX: u32 = 10;
 
@@ -110,7 +110,7 @@ pub struct Connection {
     contexts: SortedMap<Key, VectorClock>,
     /// The versions and updates, of all keys, that the session has seen.
     seen: Seen,
-    /// What random requests ask for.
+    /// The kind of data that random requests read and write.
     #[serde(skip)]
     pub(super) workload: Workload,
     values_invented: u32,
@@ -314,7 +314,8 @@ impl Connection {
             pending.answered.remove(key);
         }
         cx.mark(SECOND_ROUND, stale.len() as u64);
-        let (op, seen) = (KVSOperation::MGet(stale.into()), self.seen.clone());
+        let op = KVSOperation::MGet(stale.into());
+        let seen = self.seen.clone();
         pending.asked = self.route(&Request { op, seen, ..(*pending.request).clone() }.into());
         for SentRequest { server, request, .. } in &pending.asked {
             cx.send(*server, Message::Request(request.clone()));

@@ -43,7 +43,7 @@ pub enum ClientTimer {
     Library {
         /// Its name in schedules.
         name: &'static str,
-        /// What the client does when it fires.
+        /// Says what the client does when the timer fires.
         words: &'static str,
     },
 }

@@ -7,7 +7,7 @@ use core::ops::{Deref, DerefMut};
 
 use dyn_clone::DynClone;
 
-/// What a part of a store needs to be a trait object. A type has it after `#[derive(Clone, Debug, PartialEq)]`.
+/// Lets a part of a store be a trait object. Types with `#[derive(Clone, Debug, PartialEq)]` implement it.
 pub trait Boxable: Any + Debug + DynClone + Send + Sync {
     #[doc(hidden)]
     fn to_any(&self) -> &dyn Any;

@@ -12,7 +12,7 @@ use crate::process::{Event, NodeId};
 use crate::random::Random;
 use crate::routing::CustomRouter;
 
-/// What a user's Rust adds to a store, besides its protocol and its values.
+/// The parts of a store that a user has written, other than its protocol and its values.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CustomParts {
     /// Whether a user has written the values, the state machine or the storage engine. The store's options then don't

@@ -61,13 +61,13 @@ pub struct ProcessProtocol<P: Process<M>, M: StateMachine = KeyValue> {
     pub claims: Vec<Claim>,
     /// How many servers it can lose, given its options. None promises no progress.
     pub survives: SurvivesWith<P::Options>,
-    /// What must hold after each step, besides the [standard invariants](ConsensusInvariants).
+    /// The invariants that are checked after each step, besides the [standard ones](ConsensusInvariants).
     pub invariants: Vec<NamedInvariant<P>>,
-    /// What must become true once the faults of a run have ended.
+    /// The liveness conditions, which must become true once the faults of a run have ended.
     pub eventually: Vec<Condition<P>>,
     /// The requests that it takes.
     pub operations: OperationKinds,
-    /// What searches may do to it. Whether it can be cloned or encoded, and has invariants, follows from the rest.
+    /// The limits for searches. `can_clone`, `can_encode` and `has_invariants` are derived from the other fields.
     pub testability: Testability,
     options: P::Options,
     can: Capabilities<P>,

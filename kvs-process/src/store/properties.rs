@@ -1,4 +1,4 @@
-//! What a protocol tells about itself, grouped by who reads it.
+//! The properties of a protocol, grouped by who reads it.
 
 use super::Figure;
 use crate::message::MessageKind;
@@ -88,7 +88,7 @@ pub struct Membership {
     pub spares: Option<u32>,
     /// Whether an administrator announces the members or their roles.
     pub takes_views: bool,
-    /// What happens to keys if the store has shards.
+    /// Whether keys can move between shards.
     pub resharding: Resharding,
 }
 
@@ -119,7 +119,7 @@ pub struct Vocabulary {
     pub figure: Figure,
 }
 
-/// What a search can do with the servers of a protocol.
+/// Says which techniques a search can use on the servers of a protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Testability {
     /// Whether a server can be cloned, as the exhaustive search must.

@@ -73,7 +73,7 @@ impl AnyValueType {
     }
 }
 
-/// What a server stores before the first write.
+/// The state of a server before the first write.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InitialState {
     /// The state of the machine that executes all requests.

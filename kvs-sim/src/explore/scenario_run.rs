@@ -154,7 +154,8 @@ fn draw_requests(random: &mut Stream) -> Vec<PlannedRequest> {
     for client in 0..ScenarioInputs::CLIENTS {
         let mut at = ScenarioInputs::BEGINS + Span::from_us(u64::from(random.choose(400_000)));
         while at < ScenarioInputs::ENDS {
-            let (key, is_put) = (format!("k{}", random.choose(ScenarioInputs::KEYS) + 1), random.choose(2) == 0);
+            let key = format!("k{}", random.choose(ScenarioInputs::KEYS) + 1);
+            let is_put = random.choose(2) == 0;
             values += u32::from(is_put);
             // Both are shorter than the limits, so neither is refused.
             if let (Ok(key), Ok(value)) = (Key::new(&key), Value::new(&format!("v{values}"))) {

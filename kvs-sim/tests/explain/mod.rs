@@ -297,7 +297,7 @@ fn a_rule_leaves_its_mark_only_if_it_is_off() {
         let config = parse_schedule(&format!("zoo {store}")).expect("a store").config;
         let option = store
             .split([' ', '='])
-            .find(|word| catalog().options().into_iter().any(|it| it.name == *word && it.mark.is_some()))
+            .find(|word| catalog().options().into_iter().any(|option| option.name == *word && option.mark.is_some()))
             .expect("an option");
         let has_mark = |seed| {
             let (recording, until) = runs::run_of(config.clone(), seed);

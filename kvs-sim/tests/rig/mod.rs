@@ -116,7 +116,8 @@ fn config<'a>(
     luck: &mut Luck,
     fixed: &[(&'a str, &str)],
 ) -> (ClusterConfig, Vec<&'a str>) {
-    let (mut config, mut chosen) = (catalog().get(kind).config(), Vec::new());
+    let mut config = catalog().get(kind).config();
+    let mut chosen = Vec::new();
     let mut set = |name: &'a str, value: &str| {
         chosen.push(name);
         config.set(name, value).unwrap_or_else(|error| panic!("{error}"));

@@ -35,7 +35,7 @@ pub fn server() -> Servers<Database> {
     // Locks never expire here, so a client that has timed out can block the others for ever.
     Servers::<Database>::new(1)
         .with_transactions()
-        .surviving_with(|it| (!it.locks).then_some(Survives::TransientFaults))
+        .surviving_with(|options| (!options.locks).then_some(Survives::TransientFaults))
         .claiming(serializable)
 }
 

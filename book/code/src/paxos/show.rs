@@ -133,7 +133,7 @@ pub fn server() -> Servers<SmallPaxos> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
     // Without backoff, two proposers can duel for ever.
     Servers::<SmallPaxos>::new(3)
-        .surviving_with(|it| it.backoff.then_some(Survives::AnyMinority))
+        .surviving_with(|options| options.backoff.then_some(Survives::AnyMinority))
         .claiming(linearizable)
 }
 

@@ -73,7 +73,7 @@ pub fn server() -> Servers<SmallQuorums> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
     Servers::<SmallQuorums>::new(3)
         .routing(RoundRobin)
-        .surviving_with(|it| Some(Survives::AllBut(it.r.max(it.w))))
+        .surviving_with(|options| Some(Survives::AllBut(options.r.max(options.w))))
         .claiming(linearizable)
 }
 

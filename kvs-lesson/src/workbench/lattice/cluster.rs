@@ -120,13 +120,17 @@ impl Model {
             return Self::of_file(&code.draft.text());
         }
         let scene = code.scene(library)?;
-        let (exercise, store) = (Exercise::new(&scene)?, scene.config());
+        let exercise = Exercise::new(&scene)?;
+        let store = scene.config();
         let (SourceKind::Lattice(listing), Some(lattice_scene)) = (exercise.source.kind, scene.front.lattice.clone())
         else {
             return Err("this scene has no lattice".into());
         };
-        let methods =
-            lattice_scene.checks.iter().filter(|it| matches!(it, Check::Method { .. })).map(|it| it.name().into());
+        let methods = lattice_scene
+            .checks
+            .iter()
+            .filter(|check| matches!(check, Check::Method { .. }))
+            .map(|check| check.name().into());
         let (text, own_lines) = (code.draft.text(), exercise.own_lines(&code.draft));
         let lattice = match Lattice::new(listing, &text, &own_lines, methods.collect()) {
             Ok(lattice) => lattice,

@@ -4,7 +4,7 @@ use crate::message::Message;
 use crate::options::OptionSpec;
 use crate::process::{Effect, Leaves, Mark, NodeId, Protocol, SourceLine};
 
-/// What the built-in stores and the interpreter do with a [`Context`], besides what a user's process can.
+/// The methods of a [`Context`] that only the built-in stores and the interpreter need.
 pub trait StoreContext<P: Protocol<M>, M> {
     /// Sends one of the messages that all stores have in common, to any node.
     #[track_caller]

@@ -61,7 +61,8 @@ pub(super) fn shrink(counterexample: &Counterexample, may_go_on: &mut dyn FnMut(
     /// The most events of all attempts. They take a few seconds.
     const BUDGET: u64 = 1_000_000;
     let mut shrinker = Shrinker::new(counterexample.recording.clone(), counterexample.at);
-    let (mut events, step_cost) = (0, counterexample.recording.config.testability().step_cost);
+    let mut events = 0;
+    let step_cost = counterexample.recording.config.testability().step_cost;
     while !shrinker.is_done() && events * step_cost < BUDGET {
         shrinker.attempt(&mut |recording, _| {
             let Some((runner, victims)) = replay_inputs(recording) else {

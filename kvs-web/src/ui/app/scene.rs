@@ -28,7 +28,8 @@ impl App {
     }
 
     fn scene_frame(&self, ctx: &Context<Self>, run: &GuidedPlayer, reading: &Reading) -> Html {
-        let (player, scene) = (&run.player, reading.scene());
+        let player = &run.player;
+        let scene = reading.scene();
         let on_step = ctx.link().callback(|step| Msg::Step(GuideStep::Scene(step)));
         let clients: Vec<String> = player.config().client_ids().map(|id| player.names().name(id).into()).collect();
         let reserved = |is_head| html! { <Reserved scene={scene.clone()} clients={clients.clone()} {is_head} /> };
@@ -242,7 +243,8 @@ fn settings(reading: &Reading, player: &Player, disabled: bool, on_step: &Callba
 
 /// Returns the settings, the dials, and the buttons that are not on the stage.
 fn controls(reading: &Reading, player: &Player, clients: &[String], on_step: &Callback<SceneStep>) -> Html {
-    let (front, disabled) = (&reading.scene().front, reading.is_locked());
+    let front = &reading.scene().front;
+    let disabled = reading.is_locked();
     let mut all = settings(reading, player, disabled, on_step);
     for (index, Button { label, statements }) in front.buttons.iter().enumerate() {
         if !matches!(statements[..], [Statement::Call { .. }]) {

@@ -6,7 +6,7 @@ use yew::prelude::*;
 
 use super::value_of;
 
-/// What the reader asks of the clock.
+/// An action of the reader on the time controls.
 #[derive(Clone, Copy, PartialEq)]
 pub enum TimeAction {
     TogglePlay,

@@ -234,7 +234,8 @@ impl Frame {
     }
 
     fn new(mut bench: Workbench, ctx: &Context<WorkbenchView>) -> Self {
-        let (link, scene) = (ctx.link().clone(), ctx.props().scene.clone());
+        let link = ctx.link().clone();
+        let scene = ctx.props().scene.clone();
         let versions = Versions::new(library().written_name(scene.config()), &name_of(&scene));
         if let Some(answer) = versions.latest_first().first() {
             bench.replace(bench.exercise().with_answer(answer), Origin::Reader);
