@@ -46,11 +46,16 @@ pub enum Purpose {
 pub struct Stream(Xoshiro256PlusPlus);
 
 impl Stream {
+    /// In a world with this seed, all nodes draw the same numbers, also after a restart. That is possible, however
+    /// unlikely, so it refutes code whose safety relies on luck.
+    pub const UNLUCKY_SEED: u64 = 0x0BAD_10CC_0BAD_10CC;
+
     /// Creates the stream for a purpose in a world with this seed.
     pub fn new(world_seed: u64, purpose: Purpose) -> Self {
         let (tag, node, incarnation) = match purpose {
             Purpose::Network => (1, 0, 0),
             Purpose::Disk => (2, 0, 0),
+            Purpose::Node { .. } if world_seed == Self::UNLUCKY_SEED => (3, 0, 0),
             Purpose::Node { node, incarnation } => (3, node, incarnation),
             Purpose::Workload => (4, 0, 0),
             Purpose::Requests { client } => (5, client, 0),

@@ -164,6 +164,12 @@ impl Faults {
         Self(self.0 & !Self::of(faults).0)
     }
 
+    /// Returns the kinds that another set doesn't have.
+    #[must_use]
+    pub const fn difference(self, other: Self) -> Self {
+        Self(self.0 & !other.0)
+    }
+
     /// Whether the set has this kind.
     pub const fn contains(self, fault: Fault) -> bool {
         self.0 & (1 << fault as u32) != 0

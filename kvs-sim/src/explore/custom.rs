@@ -34,11 +34,11 @@ pub trait CustomCheck {
 
 /// Returns the specification of a store whose clients draw their requests with this function.
 pub fn specification(
-    request: fn(&mut Random<'_>) -> KVSOperation,
+    request: impl Fn(&mut Random<'_>) -> KVSOperation + Send + Sync + 'static,
     guarantee: Guarantee,
     new_check: fn() -> Box<dyn CustomCheck>,
 ) -> CustomPart<Specification> {
-    CustomPart(Arc::new(Specification { request, guarantee, checks: Box::new(new_check) }))
+    CustomPart(Arc::new(Specification { request: Box::new(request), guarantee, checks: Box::new(new_check) }))
 }
 
 /// Creates the checks of a store's specification, if it has one.

@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Stream};
+use kvs_process::store::{ClusterConfig, Guarantee};
 
 use super::harm::{Request, pick, send};
 use super::{Action, MessageName, Play};
@@ -40,7 +41,9 @@ pub fn variation(attack: &Play, story: &[Request], random: &mut Stream) -> Play 
 fn first_move(play: &Play, node: NodeId, story: &[Request], random: &mut Stream) -> Option<Action> {
     let (world, store) = (play.runner().world(), play.runner().config());
     let timers = world.timers(node);
-    if (timers.is_empty() || (world.node(node).status().leads && random.choose(2) == 0))
+    // Without a single copy, there is no leader to wait for.
+    let serves = world.node(node).status().leads || !claims_linearizability(store);
+    if (timers.is_empty() || (serves && random.choose(2) == 0))
         && let Some(client) = store.client_ids().find(|client| play.is_idle(*client))
     {
         let (_, op) = pick(story.iter().collect(), random)?;
@@ -48,6 +51,10 @@ fn first_move(play: &Play, node: NodeId, story: &[Request], random: &mut Stream)
     }
     let (timer, _) = pick(timers, random)?;
     Some(Action::Input(Input::Fire { node, timer: timer.name().into() }))
+}
+
+fn claims_linearizability(store: &ClusterConfig) -> bool {
+    store.claims().iter().any(|claim| claim.guarantee == Guarantee::Linearizability)
 }
 
 /// Draws one of the latest messages of the round that has begun with this move, or else any that waits.

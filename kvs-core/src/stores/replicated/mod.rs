@@ -65,6 +65,10 @@ impl StoreProtocol for GossipConfig {
         let parted_by = if checks_dependencies(config) { crashes } else { &[] };
         let mut claims =
             vec![Claim::new(Guarantee::Convergence, parted_by), Claim::new(Guarantee::Durability, &lost_by)];
+        if config.workload().model().is_some() {
+            // The other guarantees are about keys, and a set or a counter has none.
+            return vec![Claim::new(Guarantee::Replies, &[crashes, &[Fault::DamagedDisk]].concat())];
+        }
         if let Some(guarantee) = causal_guarantee(config) {
             claims.push(Claim::new(guarantee, crashes));
         } else if config.routing != RoutingOptions::RoundRobin && config.custom.router.is_none() {

@@ -8,7 +8,7 @@ use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{BatchOperation, KVSOperation, Key, OperationKind, Value, Version, numbered_key};
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Probability, Purpose, Stream};
-use kvs_process::store::{Claim, Fault, Guarantee, LinkOptions};
+use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee, LinkOptions};
 use kvs_process::time::Span;
 
 use super::{RandomRun, RequestMix, Style};
@@ -19,7 +19,7 @@ use crate::{Fate, Input, Links, Pattern};
 const QUEUED_MAX: usize = 8;
 
 /// The random choices of a run.
-pub(crate) struct Random(pub(super) Stream);
+pub(crate) struct Random(Stream);
 
 impl Random {
     pub(crate) fn new(seed: u64) -> Self {
@@ -58,13 +58,17 @@ impl Random {
 }
 
 impl RandomRun<'_> {
+    pub(super) fn any_client(&mut self) -> NodeId {
+        self.random.pick(&self.clients, NodeId(self.hunt.config.servers))
+    }
+
     pub(super) fn draw_links(&mut self) -> LinkOptions {
         let usual = self.hunt.config.links;
         let loss = Probability::from_percent(self.random.pick(&[0, 0, 5, 25], 0)).max(usual.loss);
         let duplication = Probability::from_percent(self.random.pick(&[0, 0, 5, 25], 0)).max(usual.duplication);
         LinkOptions {
-            loss: if self.allowed.contains(Fault::Loss) { loss } else { usual.loss },
-            duplication: if self.allowed.contains(Fault::Duplicate) { duplication } else { usual.duplication },
+            loss: if self.swarm.allowed.contains(Fault::Loss) { loss } else { usual.loss },
+            duplication: if self.swarm.allowed.contains(Fault::Duplicate) { duplication } else { usual.duplication },
             latency_min: usual.latency_min.min(Span::from_ms(5)),
             latency_max: usual.latency_max.max(Span::from_ms(u64::from(self.random.pick(&[5_u32, 60, 500], 5)))),
             fifo: usual.fifo,
@@ -109,23 +113,23 @@ impl RandomRun<'_> {
             }
         }
         let key = numbered_key(self.random.below(keys.max(1)) + 1);
-        let is_sharded = self.hunt.config.sharding.is_some()
-            && !self.hunt.config.has_fixed_shards()
-            && !self.hunt.config.clients_run_transactions();
-        if is_sharded && self.random.one_in(8) {
+        if self.swarm.has_commands && reads_several_keys(&self.hunt.config) && self.random.one_in(6) {
             let all = (1..=keys.clamp(1, 8)).filter_map(|number| Key::new(&format!("k{number}")).ok());
             return Some(if self.random.one_in(2) { KVSOperation::MGet(all.collect()) } else { KVSOperation::GetAll });
         }
-        if self.hunt.config.takes(OperationKind::Command) && self.random.one_in(3) {
+        if self.swarm.has_commands && self.hunt.config.takes(OperationKind::Command) && self.random.one_in(3) {
             return self.draw_command(key);
         }
         if self.random.percent(reads_percent) {
             return Some(KVSOperation::Get(key));
         }
-        if self.random.percent(deletes_percent) {
+        if self.swarm.has_deletes && self.random.percent(deletes_percent) {
             return Some(KVSOperation::Delete(key));
         }
         let value = self.new_value()?;
+        if !self.swarm.has_conditional_writes {
+            return Some(KVSOperation::Put(key, value));
+        }
         if self.hunt.config.takes(OperationKind::CompareAndSet) && self.random.one_in(2) {
             // Mostly the value that the key has.
             let last = written_value(self.values.saturating_sub(1))?;
@@ -138,9 +142,22 @@ impl RandomRun<'_> {
         Some(KVSOperation::Put(key, value))
     }
 
+    /// Draws a write, or else a read, as far as the workload has them.
+    pub(super) fn draw_read_or_write(&mut self, writes: bool) -> Option<KVSOperation> {
+        const DRAWS: u32 = 6;
+        for _ in 1..DRAWS {
+            let op = self.draw_operation()?;
+            if op.is_write() == writes {
+                return Some(op);
+            }
+        }
+        self.draw_operation()
+    }
+
     /// Returns a request of the store's specification, if it has one.
     pub(super) fn custom_request(&mut self) -> Option<KVSOperation> {
-        let request = custom::request(&self.hunt.config, self.values + 1, &mut self.random.0)?;
+        let mut choices = self.swarm.choices.apply(self.values, &mut self.random);
+        let request = custom::request(&self.hunt.config, self.values + 1, &mut choices)?;
         self.values += 1;
         Some(request)
     }
@@ -201,8 +218,8 @@ impl RandomRun<'_> {
     pub fn draw(&mut self) -> Option<Input> {
         let server = self.random.pick(&self.servers, NodeId(0));
         let other = self.random.pick(&self.servers, NodeId(0));
-        let client = self.random.pick(&self.clients, NodeId(self.hunt.config.servers));
-        let has = self.has;
+        let client = self.any_client();
+        let has = self.swarm.faults;
         if has.contains(Fault::Resharding) && self.random.one_in(10) {
             let joins = self.random.one_in(2);
             return self.draw_view(server, joins);
@@ -212,7 +229,8 @@ impl RandomRun<'_> {
             let watch = Subscription { server, prefix, is_on: !self.random.one_in(4) };
             return Some(Input::Watch { client, watch: watch.into() });
         }
-        let loses_packets = self.allowed.contains(Fault::Loss) && self.hunt.config.protocol.packet_loss().is_some();
+        let loses_packets =
+            self.swarm.allowed.contains(Fault::Loss) && self.hunt.config.protocol.packet_loss().is_some();
         if has.contains(Fault::BadLinks) && loses_packets && self.random.one_in(16) {
             let [requests, replies] = [(); 2].map(|()| Probability::from_percent(self.random.pick(&[0, 10, 50], 0)));
             return Some(Input::PacketLoss(PacketLoss { requests, replies }));
@@ -321,7 +339,7 @@ impl RandomRun<'_> {
     fn draw_view(&mut self, server: NodeId, joins: bool) -> Option<Input> {
         let Ok(Input::View { view, .. }) = self.runner.sim().change_of_members(&[server], joins) else { return None };
         let mut to = Vec::new();
-        if self.has.contains(Fault::PartialView) && self.random.one_in(2) {
+        if self.swarm.faults.contains(Fault::PartialView) && self.random.one_in(2) {
             let first = self.random.pick(&self.servers, server);
             let others = self.servers.iter().copied();
             to.extend(others.filter(|other| *other == first || self.random.one_in(4)));
@@ -359,6 +377,11 @@ impl RandomRun<'_> {
     pub(super) fn queued(&self, client: NodeId) -> usize {
         self.runner.world().node(client).as_client().map_or(0, Client::waiting)
     }
+}
+
+/// Whether the requests of a store include `mget` and `getall`.
+pub(crate) fn reads_several_keys(config: &ClusterConfig) -> bool {
+    config.sharding.is_some() && !config.has_fixed_shards() && !config.clients_run_transactions()
 }
 
 /// Returns the value of the write with this index.

@@ -70,7 +70,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
             _ => self.any_server(),
         };
         if !self.run.random.one_in(6) {
-            self.repair()?;
+            self.run.repair()?;
         }
         if self.run.random.one_in(8) {
             self.change_network()?;
@@ -81,7 +81,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
             self.strike(other)?;
         }
         self.ask(Some(victim))?;
-        if self.run.has.contains(Fault::Pause) && self.run.random.one_in(3) {
+        if self.run.swarm.faults.contains(Fault::Pause) && self.run.random.one_in(3) {
             self.run.act(Input::Pause(victim))?;
         }
         self.release_some()?;
@@ -143,7 +143,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
     }
 
     fn draw_strike(&mut self, victim: NodeId) -> Option<Vec<Input>> {
-        let has = self.run.has;
+        let has = self.run.swarm.faults;
         let others: Vec<NodeId> = self.servers.iter().copied().filter(|server| *server != victim).collect();
         let other = self.run.random.pick(&others, victim);
         let rest: Vec<NodeId> = others.iter().copied().filter(|server| *server != other).collect();
@@ -185,7 +185,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
 
     /// Hits a message that has just been sent, or one of its two servers.
     fn spring(&mut self, target: Target) -> Result<(), Violation> {
-        let (has, Target { id, from, to }) = (self.run.has, target);
+        let (has, Target { id, from, to }) = (self.run.swarm.faults, target);
         match self.run.random.below(10) {
             0..=3 if has.contains(Fault::Crash) => {
                 self.run.act(Input::Crash(from))?;
@@ -224,40 +224,25 @@ impl<'r, 'a> Epochs<'r, 'a> {
     /// Adds what other runs have, such as a wrong clock, a change of members or a user's action.
     fn add_other_fault(&mut self) -> Result<(), Violation> {
         let aimed = Faults::of(&[Fault::Partition, Fault::CutLink, Fault::Crash, Fault::Pause, Fault::Delay]);
-        let all = self.run.has;
-        self.run.has = all.iter().filter(|fault| !aimed.contains(*fault)).collect();
+        let all = self.run.swarm.faults;
+        self.run.swarm.faults = all.iter().filter(|fault| !aimed.contains(*fault)).collect();
         let inputs = self
             .run
             .draw_sequence()
             .unwrap_or_else(|| [self.run.draw(), self.run.draw()].into_iter().flatten().collect());
-        self.run.has = all;
+        self.run.swarm.faults = all;
         inputs.into_iter().try_for_each(|input| self.run.act(input))
-    }
-
-    /// Ends the cuts, crashes, pauses and delays of earlier epochs.
-    fn repair(&mut self) -> Result<(), Violation> {
-        if self.run.runner().world().cuts().next().is_some() {
-            self.run.act(Input::HealAll)?;
-        }
-        for server in self.run.servers.clone() {
-            // The simulator refuses these if the server is running.
-            self.run.act(Input::Restart(server))?;
-            self.run.act(Input::Resume(server))?;
-        }
-        for pattern in core::mem::take(&mut self.run.delayed) {
-            self.run.act(Input::Release(pattern))?;
-        }
-        Ok(())
     }
 
     /// Draws a network between the usual one and one on which hardly an election succeeds.
     fn change_network(&mut self) -> Result<(), Violation> {
-        if !self.run.has.contains(Fault::BadLinks) {
+        if !self.run.swarm.faults.contains(Fault::BadLinks) {
             return Ok(());
         }
         let mut links = self.run.draw_links();
         if self.run.random.one_in(4) {
-            let loss = if self.run.allowed.contains(Fault::Loss) { Probability::from_percent(40) } else { links.loss };
+            let loss =
+                if self.run.swarm.allowed.contains(Fault::Loss) { Probability::from_percent(40) } else { links.loss };
             let latency_max = links.latency_max.max(Span::from_ms(self.run.random.pick(&[200, 1_000], 200)));
             links = LinkOptions { loss: loss.max(links.loss), latency_max, ..links };
         }

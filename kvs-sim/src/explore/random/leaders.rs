@@ -55,7 +55,7 @@ impl RandomRun<'_> {
 
     /// Returns this server if a request may be sent to it past the router.
     pub(super) fn addressable(&self, server: NodeId) -> Option<NodeId> {
-        (self.hunt.faults.contains(Fault::Roaming) && self.hunt.config.takes_requests(server)).then_some(server)
+        (self.swarm.allowed.contains(Fault::Roaming) && self.hunt.config.takes_requests(server)).then_some(server)
     }
 
     /// Returns the servers that take themselves for the leader.

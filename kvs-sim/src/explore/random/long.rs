@@ -1,8 +1,6 @@
 //! Long runs. Faults make requests time out, so other runs end before a log is compacted or a table is full.
 
 use kvs_process::message::Call;
-use kvs_process::model::{KVSOperation, numbered_key};
-use kvs_process::process::NodeId;
 use kvs_process::store::Fault;
 use kvs_process::time::Span;
 
@@ -19,11 +17,11 @@ const KEYS: u32 = 8;
 /// Runs the fault phase. Servers restart only near its end: a restart could empty what the run is meant to fill.
 pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     let usual = run.workload.moves.saturating_mul(REQUESTS_PER_MOVE).min(REQUESTS_MAX);
-    let requests = u64::from(usual) / run.hunt.config.testability().step_cost;
+    let requests = u64::from(usual) / run.hunt.config.protocol.testability().step_cost;
     send(run, requests / 10, KEYS)?;
     send(run, requests - requests / 10, KEYS / 2)?;
     read_all_keys(run)?;
-    if run.allowed.contains(Fault::Crash) {
+    if run.swarm.allowed.contains(Fault::Crash) {
         for server in run.servers.clone() {
             run.act(Input::Crash(server))?;
             run.act(Input::Restart(server))?;
@@ -43,7 +41,7 @@ fn send(run: &mut RandomRun<'_>, requests: u64, keys: u32) -> Result<(), Violati
             let writes = [run.random.one_in(2), true];
             run.draw_transaction(writes)
         } else {
-            let client = any_client(run);
+            let client = run.any_client();
             run.draw_operation().map(|op| vec![Input::Call { client, call: Call { op, to: None }.into() }])
         };
         sent += calls.as_ref().map_or(1, |calls| calls.len() as u64);
@@ -58,15 +56,6 @@ fn send(run: &mut RandomRun<'_>, requests: u64, keys: u32) -> Result<(), Violati
 }
 
 fn read_all_keys(run: &mut RandomRun<'_>) -> Result<(), Violation> {
-    if run.hunt.may_have_traffic() {
-        for key in 1..=KEYS {
-            let client = any_client(run);
-            run.call(client, KVSOperation::Get(numbered_key(key)), None)?;
-        }
-    }
-    Ok(())
-}
-
-fn any_client(run: &mut RandomRun<'_>) -> NodeId {
-    run.random.pick(&run.clients, NodeId(run.hunt.config.servers))
+    let client = run.any_client();
+    run.read_keys(client, KEYS)
 }

@@ -1,19 +1,24 @@
 //! Random runs in two phases. During the first, faults occur and no guarantee may break. Then all faults end, and the
 //! store must recover. Some seeds also have a batch of [`tiny`] runs.
 //!
-//! Seeds take turns among a few styles (`style`). Most styles make one move after the other, often after restarts that
-//! are aimed at a protocol's rounds (`opening`). `epochs` follows the servers' statuses, and strikes one leader after
-//! the other. `varied` changes the options that a store has marked. All that a seed does follows from that seed alone.
+//! Seeds take turns among a few styles (`style`). Most styles make one move after the other. `epochs` follows the
+//! servers' statuses, and strikes one leader after the other. `rounds` needs no status, and decides which servers each
+//! broadcast reaches. `outage` lets a fault outlast the timers. In any style, a run has only some kinds of fault and of
+//! request (`swarm`), and may have other options (`varied`). All that a seed does follows from that seed alone.
 
 mod ambush;
 mod draw;
 mod epochs;
+mod last_step;
 mod leaders;
 mod long;
 mod opening;
+mod outage;
 mod recovery;
+mod rounds;
 mod sequences;
 mod style;
+mod swarm;
 mod tiny;
 mod varied;
 
@@ -26,10 +31,11 @@ use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Fault, Faults, Guarantee};
 use kvs_process::time::{Span, Time};
 
-pub(super) use self::draw::Random;
+pub(super) use self::draw::{Random, reads_several_keys};
 pub(super) use self::leaders::Leader;
 pub(super) use self::recovery::{releases, reliable_links, repairs_of};
 pub use self::style::Style;
+use self::swarm::Swarm;
 use super::{Counterexample, RunCheck, Tally, Target};
 use crate::check::{Violation, can_judge};
 use crate::world::Observer;
@@ -88,6 +94,8 @@ pub struct Hunt {
     pub checks_progress: bool,
     /// The options that have other values in some runs: see [`Self::varying_all_but`].
     pub varied: Vec<&'static OptionSpec>,
+    /// Other numbers of servers. Together, they get half of the runs.
+    pub sizes: Vec<u32>,
 }
 
 impl Hunt {
@@ -124,6 +132,7 @@ impl Hunt {
             watches_inside: true,
             checks_progress: true,
             varied: Vec::new(),
+            sizes: Vec::new(),
         }
     }
 
@@ -143,7 +152,10 @@ impl Hunt {
     /// Returns the guarantees that are checked, without those that follow from them.
     pub fn guarantees(&self) -> Vec<Guarantee> {
         match self.target {
-            Target::Claims => self.config.own_claims().iter().map(|claim| claim.guarantee).collect(),
+            Target::Claims => {
+                let claimed = self.config.own_claims().into_iter().map(|claim| claim.guarantee);
+                claimed.filter(|guarantee| can_judge(*guarantee, &self.config)).collect()
+            }
             Target::Goal(goal) => vec![goal],
             Target::Invariants | Target::Assertions => Vec::new(),
         }
@@ -214,38 +226,12 @@ impl Hunt {
         let mut run = RandomRun::new(self, seed, observer);
         match run.play(checks_progress && self.demanded_progress().is_ok()) {
             Ok(after_faults) => {
-                tally.add(&run.runner, &run.watch);
+                tally.add(&run.runner, &run.watch, &self.guarantees());
                 Some((Phase::Liveness, self.find_stall(after_faults?, tally)?))
             }
             Err(violation) => Some((Phase::Safety, Counterexample::new(violation, &run.runner))),
         }
     }
-}
-
-/// Draws the kinds of fault of one run (swarm testing).
-fn draw_faults(hunt: &Hunt, allowed: Faults, random: &mut Random, own: &mut Random) -> Faults {
-    let mut has = allowed;
-    let mut keep_one_in = |runs, faults: &[Fault], random: &mut Random| {
-        if !random.one_in(runs) {
-            has = has.without(faults);
-        }
-    };
-    keep_one_in(2, &[Fault::Crash], random);
-    keep_one_in(4, &[Fault::Wipe], random);
-    keep_one_in(4, &[Fault::FlippedBit], own);
-    // With gossip, such a run takes three times as long, and no server has a timeout to miss.
-    keep_one_in(if hunt.config.replication().gossips() { 16 } else { 4 }, &[Fault::Overload], own);
-    keep_one_in(2, &[Fault::CutLink], random);
-    keep_one_in(3, &[Fault::Pause], random);
-    keep_one_in(3, &[Fault::Skew, Fault::Drift], random);
-    keep_one_in(2, &[Fault::Loss, Fault::Duplicate], random);
-    keep_one_in(2, &[Fault::BadLinks], random);
-    for fault in [Fault::Resharding, Fault::Delay, Fault::Partition, Fault::EarlyTimer] {
-        if allowed.contains(fault) {
-            keep_one_in(2, &[fault], random);
-        }
-    }
-    has
 }
 
 /// One random run.
@@ -254,11 +240,8 @@ pub struct RandomRun<'a> {
     hunt: &'a Hunt,
     /// The source of the run's choices.
     random: Random,
-    /// The kinds of fault in this run.
-    has: Faults,
     style: Style,
-    /// The kinds of fault of the search that fit the style. [`Self::has`] is drawn from them.
-    allowed: Faults,
+    swarm: Swarm,
     workload: RequestMix,
     runner: Runner,
     watch: RunCheck,
@@ -278,44 +261,26 @@ impl<'a> RandomRun<'a> {
     /// Starts the run of a seed.
     pub fn new(hunt: &'a Hunt, seed: u64, observer: &'a mut dyn Observer) -> Self {
         let mut random = Random::new(seed);
-        // Faults from a stream of their own leave the runs without them as they were.
-        let mut own = Random::new(!seed);
         let recording = Recording::new(hunt.config.clone(), seed);
         let mut watch = hunt.checks();
         let runner = Runner::new(recording, &mut (&mut watch, &mut *observer));
         let style = Style::of(hunt, seed, &runner);
-        let (allowed, workload) = (style.faults(hunt.faults), style.workload(hunt.workload, &mut random));
-        let mut has = draw_faults(hunt, allowed, &mut random, &mut own);
-        // No other fault replaces a leader and also lets it go on.
-        if style == Style::Epochs && allowed.contains(Fault::Partition) && !random.one_in(4) {
-            has = has.with(&[Fault::Partition]);
-        }
-        if style == Style::Crashes && allowed.contains(Fault::Crash) {
-            has = has.with(&[Fault::Crash]);
-        }
         let servers: Vec<_> = hunt.config.server_ids().collect();
-        let damaged = own.pick(&servers, NodeId(0));
-        if !own.one_in(4) {
-            has = has.without(&[Fault::DamagedFile]);
-        }
-        let clients = hunt.config.client_ids().collect();
-        let (values, delayed, is_partly_announced) = (0, Vec::new(), false);
         Self {
             hunt,
-            random,
-            has,
             style,
-            allowed,
-            workload,
+            swarm: Swarm::draw(hunt, style, &mut random),
+            workload: style.workload(hunt.workload, &mut random),
+            damaged: random.pick(&servers, NodeId(0)),
+            random,
             runner,
             watch,
             observer,
             servers,
-            clients,
-            values,
-            damaged,
-            delayed,
-            is_partly_announced,
+            clients: hunt.config.client_ids().collect(),
+            values: 0,
+            delayed: Vec::new(),
+            is_partly_announced: false,
         }
     }
 
@@ -335,16 +300,25 @@ impl<'a> RandomRun<'a> {
 
     /// Executes the next event, and checks the run. Returns false if there is none.
     pub fn step(&mut self) -> Result<bool, Violation> {
-        let stepped = self.runner.step(&mut (&mut self.watch, &mut *self.observer));
+        self.step_seen_by(&mut ())
+    }
+
+    fn step_seen_by(&mut self, observer: &mut dyn Observer) -> Result<bool, Violation> {
+        let mut usual = (&mut self.watch, &mut *self.observer);
+        let stepped = self.runner.step(&mut (&mut usual, observer));
         self.watch.after_step(&self.runner)?;
         Ok(stepped)
     }
 
     /// Applies an input, and checks the run.
     pub fn act(&mut self, input: Input) -> Result<(), Violation> {
-        let mut observers = (&mut self.watch, &mut *self.observer);
+        self.act_seen_by(input, &mut ())
+    }
+
+    fn act_seen_by(&mut self, input: Input, observer: &mut dyn Observer) -> Result<(), Violation> {
+        let mut usual = (&mut self.watch, &mut *self.observer);
         // An input that does not apply now, such as a crash of a server that is down, is refused.
-        let _refused = self.runner.act(input, &mut observers);
+        let _refused = self.runner.act(input, &mut (&mut usual, observer));
         self.watch.after_step(&self.runner)
     }
 
@@ -357,20 +331,18 @@ impl<'a> RandomRun<'a> {
     ) -> Result<(), Violation> {
         let until = self.now() + limit;
         while !is_done(&self.runner, observer) {
-            let mut usual = (&mut self.watch, &mut *self.observer);
             if !self.runner.has_step_by(until) {
-                self.runner.advance_to(until, &mut usual);
+                self.runner.advance_to(until, &mut (&mut self.watch, &mut *self.observer));
                 break;
             }
-            self.runner.step(&mut (&mut usual, &mut *observer));
-            self.watch.after_step(&self.runner)?;
+            self.step_seen_by(observer)?;
         }
         Ok(())
     }
 
     /// Draws worse options for all links, if this run has that kind of fault.
     fn disturb_links(&mut self) -> Result<(), Violation> {
-        if !self.has.contains(Fault::BadLinks) {
+        if !self.swarm.faults.contains(Fault::BadLinks) {
             return Ok(());
         }
         let links = self.draw_links();
@@ -393,10 +365,13 @@ impl<'a> RandomRun<'a> {
         if self.style != Style::Steady && self.shows_terms() && !self.random.one_in(4) {
             self.await_leader()?;
         }
-        if self.style == Style::Long {
-            return long::play(self);
+        match self.style {
+            Style::Long => return long::play(self),
+            Style::Outage => return outage::play(self),
+            Style::Rounds => return rounds::play(self),
+            _ => {}
         }
-        if self.style.has_opening() && self.allowed.contains(Fault::Crash) {
+        if self.style.has_opening() && self.swarm.allowed.contains(Fault::Crash) {
             opening::play(self)?;
         }
         self.disturb_links()?;

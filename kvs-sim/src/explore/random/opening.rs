@@ -24,7 +24,7 @@ const EVENTS_MAX: u32 = 200;
 
 /// Plays a few rounds. In each, clients ask for one key, and a server restarts right after it has sent something.
 pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
-    let (faults, seed) = (run.allowed, run.runner().world().seed());
+    let (faults, seed) = (run.swarm.allowed, run.runner().world().seed());
     let mut opening = Opening { run, faults, random: Stream::new(seed.rotate_left(32), Purpose::Workload), calls: 0 };
     for _ in 0..ROUNDS {
         match opening.random.choose(2) {

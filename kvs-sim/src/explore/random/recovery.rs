@@ -67,7 +67,7 @@ impl RandomRun<'_> {
     /// Ends all faults, and waits until every client is idle. Returns false if the store has stopped by design.
     pub fn end_faults(&mut self) -> Result<bool, Violation> {
         self.act(Input::Traffic(None))?;
-        if self.has.contains(Fault::Overload) {
+        if self.swarm.faults.contains(Fault::Overload) {
             self.act(Input::OpenTraffic(None))?;
         }
         for pattern in core::mem::take(&mut self.delayed) {
@@ -81,7 +81,9 @@ impl RandomRun<'_> {
         }
         let links = reliable_links(&self.hunt.config);
         self.act(Input::LinksEverywhere(links))?;
-        if let Some(usual) = self.hunt.config.protocol.packet_loss().filter(|_| self.has.contains(Fault::BadLinks)) {
+        if let Some(usual) =
+            self.hunt.config.protocol.packet_loss().filter(|_| self.swarm.faults.contains(Fault::BadLinks))
+        {
             self.act(Input::PacketLoss(usual))?;
         }
         for release in releases(self.runner.world()) {
@@ -101,6 +103,22 @@ impl RandomRun<'_> {
             self.announce_all_servers()?;
         }
         Ok(true)
+    }
+
+    /// Ends the cuts, crashes, pauses and delays so far.
+    pub(super) fn repair(&mut self) -> Result<(), Violation> {
+        if self.runner.world().cuts().next().is_some() {
+            self.act(Input::HealAll)?;
+        }
+        for server in self.servers.clone() {
+            // The simulator refuses these if the server is running.
+            self.act(Input::Restart(server))?;
+            self.act(Input::Resume(server))?;
+        }
+        for pattern in core::mem::take(&mut self.delayed) {
+            self.act(Input::Release(pattern))?;
+        }
+        Ok(())
     }
 
     /// Gives replicas the time to catch up, and checks the guarantees.
@@ -131,7 +149,11 @@ impl RandomRun<'_> {
         }
         let quiet = self.now().since(Run::so_far(&self.runner).quiet_since);
         self.let_pass(RECOVERY - quiet.min(RECOVERY))?;
-        let may_roam = must_converge || (self.hunt.faults.contains(Fault::Roaming) && config.sharding.is_none());
+        // Without reads at each server, convergence isn't tested. That is all right if this run is for another claim.
+        let is_meant_to_stay =
+            self.hunt.faults.contains(Fault::Roaming) && !self.swarm.allowed.contains(Fault::Roaming);
+        let may_roam = (must_converge && !is_meant_to_stay)
+            || (self.swarm.allowed.contains(Fault::Roaming) && config.sharding.is_none());
         let routes: Vec<(NodeId, Option<NodeId>)> = match self.clients.first() {
             _ if !config.has_clients() => Vec::new(),
             Some(client) if may_roam => config.asked_ids().map(|server| (*client, Some(server))).collect(),
@@ -150,6 +172,14 @@ impl RandomRun<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Reads the first keys, if the store has keys that clients can get.
+    pub(super) fn read_keys(&mut self, client: NodeId, count: u32) -> Result<(), Violation> {
+        if !self.hunt.may_have_traffic() || !self.hunt.config.workload().has_keys() {
+            return Ok(());
+        }
+        (1..=count).try_for_each(|key| self.call(client, KVSOperation::Get(numbered_key(key)), None))
     }
 
     /// Sends a request, in a transaction if the servers need one, and waits for its end.
@@ -180,11 +210,13 @@ impl RandomRun<'_> {
             let next = (self.now() + pause).min(until);
             while self.now() < next {
                 if !self.step()? {
+                    self.watch.has_caught_up = self.watch.have_caught_up(&self.runner);
                     return Ok(());
                 }
             }
             let are_equal = self.watch.have_caught_up(&self.runner);
             if are_equal && were_equal {
+                self.watch.has_caught_up = true;
                 return Ok(());
             }
             were_equal = are_equal;

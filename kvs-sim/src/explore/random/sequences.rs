@@ -6,7 +6,6 @@ use kvs_process::disk::FileDamage;
 use kvs_process::message::Call;
 use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, numbered_key};
-use kvs_process::process::NodeId;
 use kvs_process::store::Fault;
 
 use super::RandomRun;
@@ -16,10 +15,10 @@ impl RandomRun<'_> {
     /// Sometimes returns inputs for one instant, in place of a single one.
     pub(super) fn draw_sequence(&mut self) -> Option<Vec<Input>> {
         if !self.runner.world().disk(self.damaged).has_rotted() {
-            if self.has.contains(Fault::FlippedBit) && self.random.one_in(16) {
+            if self.swarm.faults.contains(Fault::FlippedBit) && self.random.one_in(16) {
                 return self.draw_flips();
             }
-            if self.has.contains(Fault::DamagedFile) && self.random.one_in(16) {
+            if self.swarm.faults.contains(Fault::DamagedFile) && self.random.one_in(16) {
                 let (node, how) = (self.damaged, self.random.pick(&FileDamage::ALL, FileDamage::Cut));
                 let damage = Input::DamageFile { node, how, byte: self.random.below(1 << 20) };
                 return Some([Input::Crash(node), damage, Input::Restart(node)].into());
@@ -52,7 +51,7 @@ impl RandomRun<'_> {
         let distances = self.random.pick(&choices, &[]);
         let bytes: Vec<u32> = distances.iter().map(|most| end - 1 - self.random.below(length.min(*most))).collect();
         let mut inputs: Vec<Input> = bytes.into_iter().map(|byte| Input::FlipBit { node, byte }).collect();
-        if self.allowed.contains(Fault::Crash) && !self.random.one_in(4) {
+        if self.swarm.allowed.contains(Fault::Crash) && !self.random.one_in(4) {
             inputs.extend([Input::Crash(node), Input::Restart(node)]);
         }
         Some(inputs)
@@ -61,7 +60,7 @@ impl RandomRun<'_> {
     /// Returns a transaction that uses two keys, and `writes` or reads each. Two that read one key and write the other
     /// can be a write skew. One that reads both and one that writes both can be a read skew.
     pub(super) fn draw_transaction(&mut self, writes: [bool; 2]) -> Option<Vec<Input>> {
-        let client = self.random.pick(&self.clients, NodeId(self.hunt.config.servers));
+        let client = self.any_client();
         if self.queued(client) > 0 {
             return None;
         }

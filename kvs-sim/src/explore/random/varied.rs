@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 use kvs_process::options::OptionSpec;
 
 use super::{Counterexample, Hunt, Random};
-use crate::explore::{RunCheck, first_found};
+use crate::explore::{RunCheck, first_found, without_needless_inputs};
 
 /// From seed 1 on, this many seeds use the store as it is, then as many vary it, and so on. So a mistake that is easy
 /// to find is reported with the options that the user knows.
@@ -29,13 +29,19 @@ impl Hunt {
 
     /// Returns the search with the options that the runs of this seed have.
     pub fn with_options_of(&self, seed: u64) -> Cow<'_, Self> {
-        if self.varied.is_empty() || (seed.saturating_sub(1) / SEEDS_PER_TURN).is_multiple_of(2) {
+        let varies_options = !self.varied.is_empty() && !(seed.saturating_sub(1) / SEEDS_PER_TURN).is_multiple_of(2);
+        if !varies_options && self.sizes.is_empty() {
             return Cow::Borrowed(self);
         }
         // The run itself draws from the stream of `seed`.
         let mut random = Random::new(seed.reverse_bits());
         let mut hunt = self.clone();
-        for option in &self.varied {
+        if let Some(&servers) = random.choose(&self.sizes)
+            && random.one_in(2)
+        {
+            hunt.config = self.config.with_servers(servers).unwrap_or(hunt.config);
+        }
+        for option in self.varied.iter().filter(|_| varies_options) {
             if random.one_in(4) {
                 continue;
             }
@@ -50,6 +56,7 @@ impl Hunt {
 
     /// Gives a run the store's own value of each varied option that its violation of safety doesn't depend on.
     pub(crate) fn with_own_options(&self, mut found: Counterexample) -> Counterexample {
+        let varied = found.recording.config.clone();
         for option in &self.varied {
             let Some(own) = self.config.option(option.name) else { continue };
             let mut run = found.recording.clone();
@@ -61,7 +68,7 @@ impl Hunt {
             let again = first_found(&mut check, &run, found.at);
             found = again.filter(|it| it.violation == found.violation && it.at == found.at).unwrap_or(found);
         }
-        found
+        if found.recording.config == varied { found } else { without_needless_inputs(&found) }
     }
 
     /// Says which options the search has changed in a run that it has found. None if it has changed none.

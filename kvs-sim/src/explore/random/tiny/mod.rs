@@ -20,9 +20,10 @@ use kvs_process::process::NodeId;
 use kvs_process::store::Fault;
 
 use self::archive::{Archive, Cost};
-use self::network::{Delays, HeldMessages, LastStep};
+use self::network::{Delays, HeldMessages};
 use self::shape::Outline;
-use super::{Counterexample, Hunt, Leader, RandomRun, RequestMix, RunCheck, Style};
+use super::last_step::LastStep;
+use super::{Counterexample, Hunt, Leader, Random, RandomRun, RequestMix, RunCheck, Style};
 use crate::check::Violation;
 use crate::{Fate, Input, Links, Recording, Runner};
 
@@ -37,6 +38,8 @@ const STEPS_PER_LEG: u32 = 90;
 const NEW_RUNS_PERCENT: u32 = 15;
 /// The length of a run if no states are kept.
 const LEGS_PER_RUN: u32 = 3;
+/// The number of runs in a batch that keeps no states, and has the style [`Style::Rounds`].
+const RUNS_OF_ROUNDS: u32 = 40;
 
 /// The bounds of a batch.
 #[derive(Clone, Copy)]
@@ -73,8 +76,33 @@ impl Hunt {
         if batch.shows_terms && seed % 1_000 < HEAD_START_OF_EPOCHS {
             return None;
         }
+        let may_aim_at_rounds = Style::all_for(self, &batch.run.runner).contains(&Style::Rounds);
+        let has_logs = batch.notes.outline.has_logs();
+        // With logs and without a leader, either kind of batch can win, and both would take too long.
+        if may_aim_at_rounds && has_logs && !batch.shows_terms && (seed / SEEDS_PER_BATCH) % 2 == 1 {
+            return self.batch_of_rounds(seed);
+        }
+        // Without logs, states look too much alike to guide the runs to a mistake in a round.
+        if may_aim_at_rounds
+            && !has_logs
+            && let Some(found) = self.batch_of_rounds(seed)
+        {
+            return Some(found);
+        }
         let violation = batch.play().err()?;
         Some(Counterexample::new(violation, &batch.run.runner))
+    }
+
+    /// Simulates the fault phases of some runs that aim at [rounds](Style::Rounds).
+    fn batch_of_rounds(&self, seed: u64) -> Option<Counterexample> {
+        let hunt = Self { style: Some(Style::Rounds), ..self.clone() };
+        let mut seeds = Random::new(seed);
+        (0..RUNS_OF_ROUNDS).find_map(|_| {
+            let mut observer = ();
+            let mut run = RandomRun::new(&hunt, seeds.below(u32::MAX).into(), &mut observer);
+            let violation = run.faults().err()?;
+            Some(Counterexample::new(violation, &run.runner))
+        })
     }
 }
 
@@ -170,7 +198,7 @@ impl<'a> Batch<'a> {
 
     fn play_leg(&mut self) -> Result<(), Violation> {
         self.heal()?;
-        let delays = Delays::draw(self.run.allowed, self.shows_terms, &mut self.run.random);
+        let delays = Delays::draw(self.run.swarm.allowed, self.shows_terms, &mut self.run.random);
         let moves = self.draw_moves();
         let pace = self.run.random.pick(&[4, 8, 16], 8);
         // A leader stays until it is cut off. Without one, requests that overlap cause the conflicts.
@@ -198,7 +226,7 @@ impl<'a> Batch<'a> {
 
     /// Draws the kinds of move of a leg. Each occurs in the list as often as its weight says.
     fn draw_moves(&mut self) -> Vec<Move> {
-        let reboots = usize::from(self.run.allowed.contains(Fault::Crash));
+        let reboots = usize::from(self.run.swarm.allowed.contains(Fault::Crash));
         let mut moves = vec![Move::Request; 4];
         for (kind, weight) in [(Move::DeliverLate, 4), (Move::Action, 2), (Move::Reboot, reboots), (Move::Isolate, 1)] {
             if self.run.random.one_in(2) {
@@ -210,8 +238,7 @@ impl<'a> Batch<'a> {
 
     /// Executes the next event. A server that sends in it may then reboot, and forget what it has just said.
     fn step(&mut self, delays: &Delays, may_reboot: bool) -> Result<(), Violation> {
-        self.run.runner.step(&mut (&mut self.run.watch, &mut self.last_step));
-        self.run.watch.after_step(&self.run.runner)?;
+        self.run.step_seen_by(&mut self.last_step)?;
         let sender = self.last_step.sender();
         self.finish_step(delays)?;
         match sender {
@@ -248,9 +275,7 @@ impl<'a> Batch<'a> {
     }
 
     fn act(&mut self, input: Input) -> Result<(), Violation> {
-        // A message that was held can be gone, because a crash has ended its connection.
-        let _refused = self.run.runner.act(input, &mut (&mut self.run.watch, &mut self.last_step));
-        self.run.watch.after_step(&self.run.runner)
+        self.run.act_seen_by(input, &mut self.last_step)
     }
 
     fn heal(&mut self) -> Result<(), Violation> {
@@ -259,7 +284,7 @@ impl<'a> Batch<'a> {
 
     /// Cuts a minority off from the other servers, in place of the last one.
     fn isolate(&mut self) -> Result<(), Violation> {
-        if !self.run.allowed.contains(Fault::Partition) || self.run.servers.len() < 2 {
+        if !self.run.swarm.allowed.contains(Fault::Partition) || self.run.servers.len() < 2 {
             return Ok(());
         }
         let mut drawn = vec![self.draw_server()];
@@ -333,15 +358,8 @@ impl<'a> Batch<'a> {
 
     /// Draws a write at first, and then mostly reads, as far as the workload has them.
     fn draw_operation(&mut self) -> Option<KVSOperation> {
-        const DRAWS: u32 = 6;
         let writes = self.notes.cost.requests == 0 || self.run.random.percent(40);
-        for _ in 1..DRAWS {
-            let op = self.run.draw_operation()?;
-            if op.is_write() == writes {
-                return Some(op);
-            }
-        }
-        self.run.draw_operation()
+        self.run.draw_read_or_write(writes)
     }
 
     /// Delays some of the messages that were just sent, and offers the state to the archive if it has changed.

@@ -1,60 +1,15 @@
 //! The network of tiny runs. It holds messages back in place of losing them, so that they can still arrive later.
 
-use alloc::borrow::Cow;
 use alloc::vec::Vec;
 
 use kvs_process::process::NodeId;
-use kvs_process::store::invariant::{Sequence, WorldEvent};
+use kvs_process::store::invariant::Sequence;
 use kvs_process::store::{ClusterConfig, Fault, Faults};
-use kvs_process::time::Time;
 
 use crate::check::Violation;
+use crate::explore::random::last_step::Sent;
 use crate::explore::{Random, RandomRun};
-use crate::world::Observer;
 use crate::{Fate, Input};
-
-/// A message that was sent.
-#[derive(Clone)]
-pub(super) struct Sent {
-    id: Sequence,
-    from: NodeId,
-    to: NodeId,
-    kind: Cow<'static, str>,
-}
-
-impl Sent {
-    fn is_between_servers(&self, config: &ClusterConfig) -> bool {
-        self.from != self.to && config.is_server(self.from) && config.is_server(self.to)
-    }
-}
-
-/// Observes which node takes a step, and what it sends.
-#[derive(Default)]
-pub(super) struct LastStep {
-    pub(super) node: Option<NodeId>,
-    pub(super) sent: Vec<Sent>,
-}
-
-impl LastStep {
-    /// Returns the node that has sent something. It has taken no step if the messages have waited for its disk.
-    pub(super) fn sender(&self) -> Option<NodeId> {
-        self.sent.last().map(|message| message.from)
-    }
-}
-
-impl Observer for LastStep {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
-        match event {
-            WorldEvent::Sent { id, from, to, message, .. } => {
-                self.sent.push(Sent { id, from, to, kind: message.kind() });
-            }
-            WorldEvent::Delivered { to: node, .. } | WorldEvent::Fired { node, .. } | WorldEvent::Booted { node } => {
-                self.node = Some(node);
-            }
-            _ => {}
-        }
-    }
-}
 
 /// The messages that are held back, oldest first.
 #[derive(Clone, Default)]
