@@ -291,7 +291,7 @@ impl<V, P> Cluster<V, P> {
 
     /// Returns an [`Error::Failed`] that tells the run so far, for a check of your own that has failed.
     pub fn fail(&self, reason: impl Into<String>) -> Error {
-        watched(self.seed(), || self.failure(Violation::of_invariant("expectation", reason.into())))
+        watched(self.seed(), || self.failure(Violation::in_users_words("expectation", reason.into())))
     }
 
     /// Returns the simulated time since the start.

@@ -47,15 +47,17 @@ pub fn hunt(store: &impl Testable) -> Hunt {
 /// A search through random runs of a store; see [`hunt`].
 ///
 /// In each run, three clients send random requests while faults happen. Then all faults end, and the store gets time
-/// to recover. If servers have a leader, half of the runs aim at it. Some runs are followed by a batch of tiny
-/// ones, with a few requests and very late messages, which the [`Summary`] doesn't count. One run in 250 has
+/// to recover. If servers have a leader, about half of the runs aim at it. Otherwise, many runs aim at broadcasts, and
+/// let them reach only some servers. In a few, a fault outlasts the store's timers. Some runs are followed by a batch
+/// of tiny ones, with a few requests and very late messages, which the [`Summary`] doesn't count. One run in 250 has
 /// some hundred writes.
 ///
 /// In every second hundred of seeds, the search also varies some options that you haven't set, such as `crash-fate`.
 ///
 /// If the store says what it [survives](crate::Servers::surviving), each run also gets a second ending. That many
-/// servers stay down or cut off, mostly with the leader among them. The others must serve a read and a write, for each
-/// of which a client tries for a minute. What must [eventually](crate::Servers::eventually) hold is checked there, too.
+/// servers stay down or cut off, mostly with the leader among them. The others must serve each kind of request, for
+/// which a client tries for a minute, and the messages that it causes must come to an end. What must
+/// [eventually](crate::Servers::eventually) hold is checked there, too.
 /// After a stall, the search tries 100 more runs, because a wrong reply would say more.
 ///
 /// A search is deterministic: it finds the same run with any number of threads, and the same as `kvs hunt` and the

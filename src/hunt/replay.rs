@@ -122,6 +122,6 @@ fn check_run(
     {
         return Err(Failure::happened(&stall, store));
     }
-    tally.add(&Runner::until(recording.clone(), until), &checks);
+    tally.add(&Runner::until(recording.clone(), until), &checks, &search.hunt.guarantees());
     Ok(())
 }

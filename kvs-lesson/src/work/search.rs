@@ -125,8 +125,7 @@ impl Search {
             true
         });
         let result = match verdict {
-            // A run whose check has run out of budget has not passed.
-            Verdict::Passed(summary) => Report::Nothing(summary.runs - summary.undecided, tested(&summary)),
+            Verdict::Passed(summary) => Report::Nothing(summary.runs, tested(&summary)),
             Verdict::Failed { counterexample, runs, nondeterminism: Some(why), .. } => Report::Refused(format!(
                 "run {runs} fails: {}. It can't be shown, because {why}",
                 counterexample.describe()
@@ -155,9 +154,15 @@ impl Search {
 
 /// Says what a search without a failure has tested.
 fn tested(summary: &Summary) -> String {
-    let tested = format!("{} random runs ({}). Checked: {}.", summary.runs, summary.setting(), summary.checked());
+    let mut tested = format!("{} random runs ({}). Checked: {}.", summary.runs, summary.setting(), summary.checked());
     let untested: Vec<&str> = summary.untested.iter().map(|untested| untested.what).collect();
-    if untested.is_empty() { tested } else { format!("{tested} Not tested: {}.", untested.join(", ")) }
+    if !untested.is_empty() {
+        tested = format!("{tested} Not tested: {}.", untested.join(", "));
+    }
+    match summary.warning() {
+        Some(warning) => format!("{tested} But {warning}."),
+        None => tested,
+    }
 }
 
 /// A run that breaks a guarantee or an invariant.

@@ -62,6 +62,8 @@ pub struct Judge {
     mistake: Option<Mistake>,
     /// See [`Judge::out_of_budget`].
     out_of_budget: Vec<Guarantee>,
+    /// See [`Judge::undecided`].
+    undecided: Vec<(Guarantee, Undecided)>,
 }
 
 impl Judge {
@@ -79,6 +81,7 @@ impl Judge {
             first,
             mistake: None,
             out_of_budget: Vec::new(),
+            undecided: Vec::new(),
         }
     }
 
@@ -153,6 +156,7 @@ impl Judge {
             .map(|claim| claim.guarantee)
             .collect();
         self.out_of_budget.clear();
+        self.undecided.clear();
         // Guarantees implied by one that holds.
         let mut known: SortedSet<Guarantee> = SortedSet::new();
         for guarantee in standing {
@@ -162,8 +166,12 @@ impl Judge {
             match self.verdict(guarantee, run, budget) {
                 Verdict::Broken(proof) => return Some(Violation::proven(Property::Claim(guarantee), proof)),
                 Verdict::Holds => known.extend(guarantee.implied().iter().copied()),
-                Verdict::Undecided(why) if why.is_for_lack_of_budget() => self.out_of_budget.push(guarantee),
-                Verdict::Undecided(_) => {}
+                Verdict::Undecided(why) => {
+                    self.undecided.push((guarantee, why));
+                    if why.is_for_lack_of_budget() {
+                        self.out_of_budget.push(guarantee);
+                    }
+                }
             }
         }
         None
@@ -172,6 +180,12 @@ impl Judge {
     /// Returns the claimed guarantees that the last call of [`Self::violation`] could not judge within its budget.
     pub fn out_of_budget(&self) -> &[Guarantee] {
         &self.out_of_budget
+    }
+
+    /// Returns all claimed guarantees that the last call of [`Self::violation`] has left undecided, each with the
+    /// reason.
+    pub(crate) fn undecided(&self) -> &[(Guarantee, Undecided)] {
+        &self.undecided
     }
 
     /// Judges one guarantee. The judge must have [followed](Self::follow) the run.

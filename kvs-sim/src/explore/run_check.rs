@@ -2,7 +2,7 @@
 
 use alloc::boxed::Box;
 
-use kvs_check::{Budget, Verdict};
+use kvs_check::{Budget, Undecided, Verdict};
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Time;
@@ -54,7 +54,17 @@ pub struct RunCheck {
     due: usize,
     /// The number of events and inputs.
     pub(super) steps: u64,
-    is_undecided: bool,
+    /// Why the last check has not decided the goal, or the guarantee of the store's specification.
+    undecided: Option<Undecided>,
+    /// Whether the replicas have become equal after the faults, with all acknowledged writes.
+    pub(super) has_caught_up: bool,
+}
+
+/// The reason why a run that has not failed says nothing about a guarantee.
+pub(super) enum Gap {
+    /// A fault has ended the claim.
+    Ended,
+    Undecided(Undecided),
 }
 
 impl RunCheck {
@@ -75,7 +85,8 @@ impl RunCheck {
             judged: 0,
             due: 0,
             steps: 0,
-            is_undecided: false,
+            undecided: None,
+            has_caught_up: false,
         }
     }
 
@@ -110,7 +121,23 @@ impl RunCheck {
 
     /// Whether the last check could not decide the goal, or ran out of budget for a claim.
     pub fn is_undecided(&self) -> bool {
-        self.is_undecided
+        self.undecided.is_some() || !self.out_of_budget().is_empty()
+    }
+
+    /// Checks whether a run that has ended with [`judge`](Self::judge) has tested a guarantee.
+    pub(super) fn has_tested(&self, guarantee: Guarantee, runner: &Runner) -> Result<(), Gap> {
+        if self.target == Target::Claims && !self.judge.is_claimed(guarantee, &Run::so_far(runner)) {
+            return Err(Gap::Ended);
+        }
+        let is_about_states = guarantee == Guarantee::Durability
+            || (guarantee == Guarantee::Convergence && runner.config().has_comparable_replicas());
+        let of_claim = self.judge.undecided().iter().find(|(claimed, _)| *claimed == guarantee);
+        match self.undecided.or(of_claim.map(|(_, why)| *why)) {
+            // The replicas only lack the writes that have come after their comparison.
+            Some(Undecided::NotYet(_)) if is_about_states && self.has_caught_up => Ok(()),
+            Some(why) => Err(Gap::Undecided(why)),
+            None => Ok(()),
+        }
     }
 
     /// Checks the invariants, and the guarantees if an operation has ended. Must be called after every event and input.
@@ -153,8 +180,7 @@ impl RunCheck {
             }
             (Target::Claims, None) => {
                 self.judge.violation(&run, Budget::LIVE).map_or(Ok(()), Err)?;
-                self.is_undecided = !self.out_of_budget().is_empty();
-                self.is_undecided
+                !self.out_of_budget().is_empty()
             }
             (Target::Claims | Target::Invariants | Target::Assertions, _) => return Ok(()),
         };
@@ -182,12 +208,13 @@ impl RunCheck {
         }
         let verdict =
             verdict.or_else(|| Some(self.judge.judge_only(guarantee, &Run::so_far(runner), Budget::LIVE)?.verdict));
-        self.is_undecided = verdict != Some(Verdict::Holds);
-        match verdict {
-            Some(Verdict::Broken(proof)) => Err(Violation::proven(property(guarantee), proof)),
-            Some(Verdict::Undecided(why)) => Ok(why.is_for_lack_of_budget()),
-            Some(Verdict::Holds) | None => Ok(false),
-        }
+        self.undecided = match verdict {
+            Some(Verdict::Broken(proof)) => return Err(Violation::proven(property(guarantee), proof)),
+            Some(Verdict::Undecided(why)) => Some(why),
+            Some(Verdict::Holds) => None,
+            None => Some(Undecided::NothingTested),
+        };
+        Ok(self.undecided.is_some_and(Undecided::is_for_lack_of_budget))
     }
 }
 
@@ -201,14 +228,14 @@ impl Observer for RunCheck {
 
 pub(super) fn check_for_panic(runner: &Runner) -> Result<(), Violation> {
     let Some((node, what)) = runner.world().first_panic() else { return Ok(()) };
-    Err(Violation { node: Some(*node), ..Violation::of_invariant(PANIC, what.clone()) })
+    Err(Violation { node: Some(*node), ..Violation::in_users_words(PANIC, what.clone()) })
 }
 
 /// Makes a check that calls the store's code, which may panic as its steps may.
 pub(super) fn guarded(runner: &Runner, mut check: impl FnMut() -> Result<(), Violation>) -> Result<(), Violation> {
     let Some(guard) = &runner.config().custom.guard else { return check() };
     let mut checked = Ok(());
-    guard.catch(None, &mut || checked = check()).map_err(|what| Violation::of_invariant(PANIC, what))?;
+    guard.catch(None, &mut || checked = check()).map_err(|what| Violation::in_users_words(PANIC, what))?;
     checked
 }
 

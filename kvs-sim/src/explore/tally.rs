@@ -1,28 +1,44 @@
 //! Counts what the runs of a search have tested. A search that has tested nothing must not pass.
 
-use alloc::string::String;
+use alloc::collections::BTreeMap;
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
 
 use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::random::Probability;
 use kvs_process::status::EntryState;
-use kvs_process::store::{Fault, Faults};
+use kvs_process::store::{Fault, Faults, Guarantee};
+use kvs_process::time::Span;
 use serde::{Deserialize, Serialize};
 
 use super::random::reliable_links;
+use super::run_check::Gap;
 use super::{Coverage, Hunt, RunCheck, Target};
 use crate::{Input, Operation, Runner};
+
+/// The reason why a run is undecided if a check has run out of its budget, with the remedy.
+const TOO_HARD: &str = "so many writes got no reply that the check gave up; fewer requests in a run help, and so does \
+                        a store that refuses a request which it knows to have had no effect";
 
 /// The counts that show what the runs of a search have tested.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tally {
-    /// The number of runs.
+    /// The number of runs, whatever they have tested.
     pub runs: u32,
-    /// The number of runs in which the check could not decide.
-    pub undecided: u32,
+    /// The number of runs in which faults have ended all claims.
+    pub unclaimed: u32,
+    /// The number of runs in which a check could not decide, by the reason.
+    pub undecided: BTreeMap<String, u32>,
+    /// The number of the other runs that have tested each guarantee.
+    pub tested: BTreeMap<Guarantee, u32>,
     /// The number of requests in all runs.
     pub requests: u64,
     /// The number of those that got a reply that was no refusal.
     pub answered: u64,
+    /// The number of requests in the runs without any fault.
+    pub calm_requests: u64,
+    /// The number of those that got no reply.
+    pub calm_timeouts: u64,
     /// The most servers without which the store has shown progress. None if no run has checked that.
     pub served_without: Option<usize>,
     /// The number of runs in which the store has shown progress.
@@ -51,10 +67,10 @@ pub struct Tally {
 
 impl Tally {
     /// Counts a run that has ended.
-    pub fn add(&mut self, runner: &Runner, checks: &RunCheck) {
+    pub fn add(&mut self, runner: &Runner, checks: &RunCheck, guarantees: &[Guarantee]) {
         let config = runner.config();
         self.runs = self.runs.saturating_add(1);
-        self.undecided = self.undecided.saturating_add(checks.is_undecided().into());
+        self.count_guarantees(runner, checks, guarantees);
         self.coverage.add(runner, checks);
         self.count_statuses(runner);
         // A user's requests need not be of both kinds.
@@ -62,8 +78,6 @@ impl Tally {
             self.has_answer = self.has_answer.map(|known| known.or(Some(false)));
         }
         self.messages += runner.world().delivered();
-        // Inside a transaction, a client confirms puts by itself.
-        let has_messages = runner.world().delivered() > 0;
         let repair = Input::LinksEverywhere(reliable_links(config));
         let repaired = runner.inputs().iter().rfind(|(_, input)| *input == repair);
         let lossless_since = repaired.filter(|_| config.links.loss != Probability::NEVER).map(|(at, _)| at.time);
@@ -71,27 +85,54 @@ impl Tally {
         self.most_writes = self.most_writes.max(operations.iter().filter(|it| it.op().is_write()).count());
         for operation in operations {
             self.has_deletes |= matches!(operation.op(), KVSOperation::Delete(_));
-            let is_answered = has_messages && operation.is_answered();
+            let is_answered = operation.is_answered();
             self.requests += 1;
             self.answered += u64::from(is_answered);
             // An answer on better links than the store's own says nothing about that store.
             let is_late = operation.ended.as_ref().zip(lossless_since).is_some_and(|(end, since)| end.at > since);
-            *self.has_answer[usize::from(operation.op().is_write())].get_or_insert(false) |= is_answered && !is_late;
+            // Inside a transaction, a client confirms puts by itself.
+            let is_instant = operation.ended.as_ref().is_some_and(|end| end.at == operation.called);
+            let is_by_client = is_instant && config.links.latency_min > Span::ZERO;
+            let is_by_store = is_answered && !is_late && !is_by_client;
+            *self.has_answer[usize::from(operation.op().is_write())].get_or_insert(false) |= is_by_store;
         }
         if !self.has_read_value {
             self.count_reads(operations);
         }
-        for (_, input) in runner.inputs() {
-            self.faults = match input {
-                Input::View { to, .. } if to.is_empty() => self.faults.with(&[Fault::Resharding]),
-                Input::View { .. } => self.faults.with(&[Fault::Resharding, Fault::PartialView]),
-                Input::Call { call, .. } if call.to.is_some() => self.faults.with(&[Fault::Roaming]),
-                // The phase without faults sets the links, too.
-                _ if *input == repair => continue,
-                // With two servers, a partition is one link.
-                Input::Cut(_) if config.servers == 2 => self.faults.with(&[Fault::CutLink, Fault::Partition]),
-                _ => self.faults.with(input.fault().as_slice()),
-            };
+        let faults = faults_of(runner, &repair);
+        self.faults = self.faults.iter().chain(faults.iter()).collect();
+        if faults.without(&[Fault::Roaming]) == Faults::NONE && config.links.loss == Probability::NEVER {
+            self.calm_requests += operations.len() as u64;
+            self.calm_timeouts += operations.iter().filter(|operation| !has_reply(operation)).count() as u64;
+        }
+    }
+
+    /// Returns the number of runs that have tested a guarantee, and left none undecided.
+    pub fn counted(&self) -> u32 {
+        self.runs - self.unclaimed - self.undecided.values().sum::<u32>()
+    }
+
+    fn count_guarantees(&mut self, runner: &Runner, checks: &RunCheck, guarantees: &[Guarantee]) {
+        let mut tested = Vec::new();
+        let mut reason = None;
+        for &guarantee in guarantees {
+            match checks.has_tested(guarantee, runner) {
+                Ok(()) => tested.push(guarantee),
+                Err(Gap::Ended) => {}
+                // A check that gives up may hide a failure, so the run is no pass.
+                Err(Gap::Undecided(why)) if why.is_for_lack_of_budget() => {
+                    return *self.undecided.entry(TOO_HARD.into()).or_default() += 1;
+                }
+                Err(Gap::Undecided(why)) => reason = Some(why),
+            }
+        }
+        match reason {
+            _ if !tested.is_empty() || guarantees.is_empty() => {}
+            Some(why) => *self.undecided.entry(why.to_string()).or_default() += 1,
+            None => self.unclaimed += 1,
+        }
+        for guarantee in tested {
+            *self.tested.entry(guarantee).or_default() += 1;
         }
     }
 
@@ -126,7 +167,15 @@ impl Tally {
     /// Adds the runs of another tally.
     pub fn merge(&mut self, other: &Self) {
         self.runs = self.runs.saturating_add(other.runs);
-        self.undecided = self.undecided.saturating_add(other.undecided);
+        self.unclaimed += other.unclaimed;
+        for (reason, runs) in &other.undecided {
+            *self.undecided.entry(reason.clone()).or_default() += runs;
+        }
+        for (guarantee, runs) in &other.tested {
+            *self.tested.entry(*guarantee).or_default() += runs;
+        }
+        self.calm_requests += other.calm_requests;
+        self.calm_timeouts += other.calm_timeouts;
         self.messages += other.messages;
         self.requests += other.requests;
         self.answered += other.answered;
@@ -186,9 +235,32 @@ impl Tally {
             [_, Some(false)] => "no write was answered in any run",
             _ if self.answered == 0 => "no request was answered in any run",
             _ if !self.has_read_value && self.empty_reads > EMPTY_READS_MAX => "no read returned a value in any run",
-            _ if self.undecided == self.runs => "the guarantee could not be decided in any run",
+            _ if self.unclaimed == self.runs => "a fault has ended the guarantee in each run",
+            _ if self.counted() == 0 => "the guarantee could not be decided in any run",
             _ => return Ok(()),
         };
         Err(format!("{why}, so nothing was tested"))
     }
+}
+
+/// Returns the kinds of fault in a run. `repair` is the input with which the phase without faults sets the links.
+fn faults_of(runner: &Runner, repair: &Input) -> Faults {
+    let mut faults = Faults::NONE;
+    for (_, input) in runner.inputs() {
+        faults = match input {
+            Input::View { to, .. } if to.is_empty() => faults.with(&[Fault::Resharding]),
+            Input::View { .. } => faults.with(&[Fault::Resharding, Fault::PartialView]),
+            Input::Call { call, .. } if call.to.is_some() => faults.with(&[Fault::Roaming]),
+            _ if input == repair => continue,
+            // With two servers, a partition is one link.
+            Input::Cut(_) if runner.config().servers == 2 => faults.with(&[Fault::CutLink, Fault::Partition]),
+            _ => faults.with(input.fault().as_slice()),
+        };
+    }
+    faults
+}
+
+/// Whether a request got any reply. A refusal is one, too: a follower rightly declines what only its leader can do.
+fn has_reply(operation: &Operation) -> bool {
+    operation.ended.as_ref().is_some_and(|ended| matches!(ended.outcome, Outcome::Ok(_)))
 }

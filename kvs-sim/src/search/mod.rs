@@ -208,7 +208,7 @@ impl Search {
     }
 
     /// Shrinks the failure of a run. If that was quick and the result is long, also shrinks the next few runs that
-    /// violate the same property. Returns the shortest one, with the seed that has led to it.
+    /// fail in the same way. Returns the shortest one, with the seed that has led to it.
     fn smallest(
         &self,
         index: u32,
@@ -236,7 +236,7 @@ impl Search {
         let seeds = (index + 1..self.runs).zip(0..more_runs).map(|(index, _)| self.seed(index));
         let mut others = seeds
             .filter_map(|seed| Some((seed, self.hunt.run_for_safety(seed)?)))
-            .filter(|(_, other)| other.violation.property == property)
+            .filter(|(_, other)| other.violation.is_like(&first.violation))
             .take(if property == Property::Progress { 0 } else { MORE_FAILURES });
         let (mut best, mut goes_on) = shrink_one(self.seed(index), first);
         while goes_on

@@ -1,5 +1,6 @@
 //! Says what a search without a failure has tested, and what it has not.
 
+use alloc::collections::BTreeMap;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::fmt;
@@ -15,23 +16,29 @@ use crate::{Recording, Runner};
 #[derive(Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Summary {
-    /// The guarantees that were checked, each with the faults after which it was not.
-    pub guarantees: Vec<Claim>,
+    /// The guarantees that were tested, each with the number of runs that have tested it.
+    pub guarantees: Vec<(Claim, u32)>,
     /// Whether invariants of the servers' states were checked.
     pub has_invariants: bool,
     /// The number of servers, whatever their role.
     pub servers: u32,
     /// The kinds of fault that have happened.
     pub faults: Vec<Fault>,
-    /// The number of runs.
+    /// The number of runs that count: each has tested a guarantee, if the search has any.
     pub runs: u32,
-    /// The number of runs in which the check could not decide, mostly because too many outcomes were unknown.
-    /// They have passed only up to that point. If they are many, use fewer requests.
-    pub undecided: u32,
+    /// The number of further runs, in which faults have ended all claims. They have tested only invariants, progress,
+    /// and that no code panics.
+    pub unclaimed: u32,
+    /// The number of further runs in which a check could not decide, by the reason.
+    pub undecided: BTreeMap<String, u32>,
     /// The number of requests in all runs.
     pub requests: u64,
     /// The number of those that got a reply that was no refusal.
     pub answered: u64,
+    /// The number of requests in the runs without any fault.
+    pub calm_requests: u64,
+    /// The number of those that got no reply.
+    pub calm_timeouts: u64,
     /// The number of messages that have arrived, at servers and at clients.
     pub messages: u64,
     /// The most writes in one run.
@@ -71,23 +78,31 @@ impl Summary {
     /// Sums up the runs of a hunt.
     pub fn new(hunt: &Hunt, tally: &Tally) -> Self {
         let config = &hunt.config;
-        let mut guarantees = match hunt.target {
-            Target::Claims => config.own_claims(),
-            Target::Goal(goal) => vec![Claim::new(goal, &[])],
-            Target::Invariants | Target::Assertions => Vec::new(),
-        };
+        let claims = if hunt.target == Target::Claims { config.own_claims() } else { Vec::new() };
+        let mut guarantees = Vec::new();
         let mut untested = untested(hunt, tally);
-        if guarantees.iter().any(|claim| claim.guarantee == Guarantee::Durability) && hides_values(config) {
-            guarantees.retain(|claim| claim.guarantee != Guarantee::Durability);
-            untested.push(Untested { what: "durability", hint: "it needs `Process::values`" });
+        for guarantee in hunt.guarantees() {
+            let claim = claims.iter().find(|claim| claim.guarantee == guarantee).cloned();
+            match tally.tested.get(&guarantee) {
+                _ if guarantee == Guarantee::Durability && hides_values(config) => {
+                    untested.push(Untested { what: "durability", hint: "it needs `Process::values`" });
+                }
+                Some(&runs) => guarantees.push((claim.unwrap_or_else(|| Claim::new(guarantee, &[])), runs)),
+                None => {
+                    untested.push(Untested { what: guarantee.title(), hint: "it was ended or undecided in each run" });
+                }
+            }
         }
         Self {
             guarantees,
             has_invariants: tally.has_invariants(hunt),
             servers: config.servers,
             faults: tally.faults.iter().filter(|fault| hunt.faults.contains(*fault)).collect(),
-            runs: tally.runs,
-            undecided: tally.undecided,
+            runs: tally.counted(),
+            unclaimed: tally.unclaimed,
+            undecided: tally.undecided.clone(),
+            calm_requests: tally.calm_requests,
+            calm_timeouts: tally.calm_timeouts,
             requests: tally.requests,
             answered: tally.answered,
             messages: tally.messages,
@@ -103,11 +118,16 @@ impl Summary {
     /// Lists what was checked, as in `Linearizable, invariants, progress with 1 server lost`.
     pub fn checked(&self) -> String {
         let mut checked = Vec::new();
-        for Claim { guarantee, ended_by } in &self.guarantees {
+        for (Claim { guarantee, ended_by }, runs) in &self.guarantees {
             // A search keeps the drift of clocks within what a claim allows.
             let ends = ended_by.iter().filter(|fault| self.faults.contains(fault) && **fault != Fault::Drift);
-            let (title, ends) = (guarantee.title(), ends.map(|fault| fault.name()).collect::<Vec<_>>());
-            checked.push(if ends.is_empty() { title.into() } else { format!("{title} (until {})", ends.join(" or ")) });
+            let ends: Vec<&str> = ends.map(|fault| fault.name()).collect();
+            let title = guarantee.title();
+            checked.push(match ends.is_empty() {
+                false => format!("{title} (in {} without {})", count(runs, "run"), ends.join(" or ")),
+                true if *runs < self.runs => format!("{title} (in {})", count(runs, "run")),
+                true => title.into(),
+            });
         }
         checked.extend(self.has_invariants.then(|| "invariants".into()));
         if let Some(victims) = self.served_without {
@@ -121,6 +141,17 @@ impl Summary {
             checked.push(format!("progress with {lost}{share}"));
         }
         if checked.is_empty() { "only that no code panics".into() } else { checked.join(", ") }
+    }
+
+    /// Says that many requests have got no reply in the runs without a fault, if that is so. No guarantee forbids it.
+    pub fn warning(&self) -> Option<String> {
+        /// Some requests time out during the first election.
+        const PERCENT_MAX: u64 = 20;
+        let Self { calm_requests, calm_timeouts, .. } = *self;
+        (calm_timeouts * 100 > calm_requests * PERCENT_MAX).then(|| {
+            let percent = calm_timeouts * 100 / calm_requests;
+            format!("{percent} % of the requests got no reply in the runs without any fault")
+        })
     }
 
     /// Says which servers and faults the runs had.
@@ -145,6 +176,9 @@ fn untested(hunt: &Hunt, tally: &Tally) -> Vec<Untested> {
     let config = &hunt.config;
     let mut untested = Vec::new();
     let mut add = |what, hint| untested.push(Untested { what, hint });
+    if config.custom.has_skipped_tests {
+        add("the `#[test]` functions of the file", "only `cargo test` runs them");
+    }
     if tally.served_without.is_none() {
         let hint = match hunt.demanded_progress() {
             _ if !config.has_clients() && hunt.checks_progress => "see `Servers::eventually`",
@@ -201,12 +235,18 @@ impl fmt::Display for Summary {
         } else {
             write!(f, ", in which {} arrived", count(self.messages, "message"))?;
         }
+        if let Some(warning) = self.warning() {
+            write!(f, "\n  but {warning}")?;
+        }
         write!(f, "\n  checked: {}\n  {}", self.checked(), self.setting())?;
         for clause in self.coverage.clauses() {
             write!(f, "\n  {clause}")?;
         }
-        if self.undecided > 0 {
-            write!(f, "\n  {} could not be decided", count(self.undecided, "run"))?;
+        if self.unclaimed > 0 {
+            write!(f, "\n  not counted: {} in which a fault ended the guarantee", count(self.unclaimed, "run"))?;
+        }
+        for (reason, runs) in &self.undecided {
+            write!(f, "\n  not counted: {} ({reason})", count(runs, "undecided run"))?;
         }
         self.untested.iter().try_for_each(|Untested { what, hint }| write!(f, "\n  not tested: {what} ({hint})"))
     }
