@@ -1,9 +1,11 @@
 //! Finds stalls: runs after which a store serves no client, although it has as many servers as it needs.
 //!
 //! A [trial](trial::Trial) continues a copy of a run. It ends all faults, except that some [victims](Victims) stay down
-//! or cut off, and then demands a read, a write, and the protocol's own conditions. So the run itself is the same with
-//! and without this check.
+//! or cut off. Then it demands the protocol's own conditions and [each kind of request](demands), and that the
+//! [messages of each request](aftermath) come to an end. So the run itself is the same with and without this check.
 
+mod aftermath;
+mod demands;
 mod report;
 mod site;
 mod trial;
@@ -58,12 +60,17 @@ pub fn stall_after(recording: &Recording, tally: &mut Tally) -> Option<Counterex
 /// Shrinks the inputs that lead to a stall. Each attempt ends with a whole trial, so that shrinking can't turn a stall
 /// into a request that merely had bad luck.
 pub(super) fn shrink(counterexample: &Counterexample, may_go_on: &mut dyn FnMut(&Shrinking) -> bool) -> Counterexample {
-    /// The most events of all attempts. They take a few seconds.
+    /// The most events of all attempts. They take a few seconds. Removing single inputs at the end gets as many again.
     const BUDGET: u64 = 1_000_000;
     let mut shrinker = Shrinker::new(counterexample.recording.clone(), counterexample.at);
     let mut events = 0;
     let step_cost = counterexample.recording.config.testability().step_cost;
-    while !shrinker.is_done() && events * step_cost < BUDGET {
+    let mut is_finishing = false;
+    while !shrinker.is_done() && events * step_cost < 2 * BUDGET {
+        if events * step_cost >= BUDGET && !is_finishing {
+            is_finishing = true;
+            shrinker = shrinker.removing_only();
+        }
         shrinker.attempt(&mut |recording, _| {
             let Some((runner, victims)) = replay_inputs(recording) else {
                 events += EVENTS_MAX;
@@ -83,7 +90,21 @@ pub(super) fn shrink(counterexample: &Counterexample, may_go_on: &mut dyn FnMut(
             break;
         }
     }
-    stall_after(&shrinker.best, &mut Tally::default()).unwrap_or_else(|| counterexample.clone())
+    shortest_stall(&shrinker.best).unwrap_or_else(|| counterexample.clone())
+}
+
+/// Like [`stall_after`], but leaves out the requests that are served before the stall, unless it needs them.
+fn shortest_stall(recording: &Recording) -> Option<Counterexample> {
+    let trial_with = |only_demand| {
+        let (runner, victims) = replay_inputs(recording)?;
+        let mut trial = Trial::new(runner, victims);
+        trial.only_demand = only_demand;
+        let Err(End::Stall(stall)) = trial.run() else { return None };
+        Some((trial, stall))
+    };
+    let whole = trial_with(None)?;
+    let (trial, stall) = trial_with(Some(whole.0.demand)).unwrap_or(whole);
+    Some(report::counterexample(&trial, &stall))
 }
 
 /// Returns what a store survives, if a trial can hold it to that.

@@ -9,7 +9,8 @@ use kvs_process::store::Names;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::{Span, Time};
 
-use super::trial::{FirstReply, STABLE, Stall, Trial};
+use super::demands::FirstReply;
+use super::trial::{STABLE, Stall, Trial};
 use crate::check::{Property, Violation};
 use crate::explore::Counterexample;
 use crate::words::list;
@@ -18,6 +19,8 @@ use crate::{Operation, Runner};
 
 /// The last part of a stall, which the report describes. What servers do only once is over by then.
 const WATCHED: Span = Span::from_secs(30);
+/// How much a run shows of messages that never end.
+const SHOWN_NOISE: Span = Span::from_ms(200);
 
 /// Returns the run of a stall. It ends when each server has been asked once: the rest would repeat that.
 pub(super) fn counterexample(trial: &Trial, stall: &Stall) -> Counterexample {
@@ -28,6 +31,13 @@ pub(super) fn counterexample(trial: &Trial, stall: &Stall) -> Counterexample {
             let waits = format!("{} waits in vain for `{}` to succeed", names.name(failed[0].client()), failed[0].op());
             let at = failed[asked.len() - 1].ended.as_ref().map_or(runner.now(), |ended| ended.at);
             (waits, requests(&failed, asked, *first_reply, runner.now(), &names), at)
+        }
+        Stall::Noise(index) => {
+            let request = &runner.history().operations()[*index];
+            let ended = request.ended.as_ref().map_or(request.called, |ended| ended.at);
+            let waits = format!("the network never goes quiet after `{}`", request.op());
+            let length = seconds(runner.now().since(ended));
+            (waits, format!("For {length} after the reply, each message causes another one."), ended + SHOWN_NOISE)
         }
         Stall::Condition { since, at, why, has_held } => {
             let how = if *has_held { format!("never stays true for {STABLE}") } else { "doesn't become true".into() };
@@ -70,8 +80,10 @@ pub(super) fn counterexample(trial: &Trial, stall: &Stall) -> Counterexample {
     let mut recording = runner.recording().clone();
     recording.truncate(at.into());
     let mut violation = Violation::new(Property::Progress, lines.join("\n  "));
-    if let Stall::Requests { failed, .. } = stall {
-        violation.operations.push(failed[0]);
+    match stall {
+        Stall::Requests { failed, .. } => violation.operations.push(failed[0]),
+        Stall::Noise(index) => violation.operations.push(*index),
+        Stall::Condition { .. } => violation.has_users_words = true,
     }
     Counterexample::with_history(violation, recording, at, runner.history())
 }

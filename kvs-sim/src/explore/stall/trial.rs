@@ -1,4 +1,4 @@
-//! Demands a read, a write and the protocol's own conditions of the servers that are left.
+//! Demands the protocol's own conditions, each kind of request, and then a quiet network, of the servers that are left.
 //!
 //! A trial asks only for what every protocol owes. One client sends one request at a time, so proposers need not duel.
 //! It tries again after a refusal or a timeout, with growing pauses, so servers can elect a leader and work off old
@@ -11,18 +11,16 @@ use core::ops::Range;
 use kvs_process::client::Client;
 use kvs_process::message::Call;
 use kvs_process::model::transaction::TransactionOp;
-use kvs_process::model::{KVSOperation, KVStoreError, Key, Outcome, Value};
+use kvs_process::model::{KVSOperation, KVStoreError, Outcome};
 use kvs_process::process::NodeId;
-use kvs_process::random::{Purpose, Stream};
-use kvs_process::routing::RoutingOptions;
 use kvs_process::store::{Fault, Guarantee};
 use kvs_process::time::{Span, Time};
 
 use super::EVENTS_MAX;
-use super::site::HealthySite;
+use super::aftermath::Aftermath;
+use super::demands::{self, Demand, FirstReply};
 use super::victims::Victims;
 use crate::check::{Violation, is_stuck, settling_time};
-use crate::explore::custom;
 use crate::explore::endless::EventRate;
 use crate::explore::random::Leader;
 use crate::explore::run_check::{check_for_panic, guarded};
@@ -38,6 +36,8 @@ const FIRST_PAUSE: Span = Span::from_ms(250);
 const LONGEST_PAUSE: Span = Span::from_secs(4);
 /// How long the client waits for a leader before its first request.
 const ELECTION_TIME: Span = Span::from_secs(3);
+/// How long a message may wait for a write to the disk, after the step that has sent it.
+const SYNC_TIME: Span = Span::from_ms(20);
 /// The number of a trial's first request. It is greater than those of all other requests.
 const FIRST_NUMBER: u32 = 2_000_000;
 
@@ -53,6 +53,11 @@ pub(super) struct Trial {
     rate: EventRate,
     /// How long requests may fail, or a condition be false.
     patience: Span,
+    aftermath: Aftermath,
+    /// If set, the trial makes only the demand with this index.
+    pub(super) only_demand: Option<usize>,
+    /// The index of the demand that is being made.
+    pub(super) demand: usize,
 }
 
 /// Why a trial ends without service.
@@ -74,6 +79,8 @@ pub(super) enum Stall {
         failed: Vec<usize>,
         first_reply: FirstReply,
     },
+    /// The request with this index in the history was served, but the messages that it has caused never end.
+    Noise(usize),
     /// A condition of the protocol has not become true for good.
     Condition {
         /// When the wait began.
@@ -86,14 +93,6 @@ pub(super) enum Stall {
     },
 }
 
-/// Whether the network delivers the first reply to each request.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum FirstReply {
-    Arrives,
-    /// So only a retry can succeed.
-    IsLost,
-}
-
 impl Trial {
     pub(super) fn new(runner: Runner, victims: Victims) -> Self {
         let healthy = runner.config().server_ids().filter(|server| !victims.contains(*server)).collect();
@@ -101,14 +100,25 @@ impl Trial {
         // A server that lags may have to agree on each earlier request again, one after the other.
         let catching_up = Span::from_secs(runner.history().operations().len() as u64);
         let patience = PATIENCE.max(settling_time(runner.config())).max(catching_up);
-        Self { runner, victims, healthy, patience, events_max, number: FIRST_NUMBER, rate: EventRate::default() }
+        Self {
+            aftermath: Aftermath::new(runner.config().servers),
+            runner,
+            victims,
+            healthy,
+            patience,
+            events_max,
+            number: FIRST_NUMBER,
+            rate: EventRate::default(),
+            only_demand: None,
+            demand: 0,
+        }
     }
 
     pub(super) fn run(&mut self) -> Result<(), End> {
         let has_victims = self.victims.count() > 0;
         // A server that has lost its memory can need the victims to recover. Then all servers stay.
         if has_victims && self.is_stuck() {
-            *self = Self::new(self.runner.clone(), Victims::default());
+            *self = Self { only_demand: self.only_demand, ..Self::new(self.runner.clone(), Victims::default()) };
         }
         for input in self.victims.inputs(&self.runner) {
             // A message that the end of a hold has released can't be released again.
@@ -173,20 +183,26 @@ impl Trial {
 
     fn demand_service(&mut self) -> Result<(), End> {
         self.await_idle_clients()?;
-        if let Some(site) = self.victims.site.clone() {
-            return self.demand_service_at(&site);
+        let demands = match &self.victims.site {
+            Some(site) => demands::of_site(site, &self.runner).ok_or(End::Undecided)?,
+            None => self.prepare_demands()?,
+        };
+        for (index, demand) in demands.iter().enumerate() {
+            if self.only_demand.is_none_or(|only| only == index) {
+                self.demand = index;
+                self.insist(demand)?;
+                self.await_quiet()?;
+            }
         }
+        Ok(())
+    }
+
+    fn prepare_demands(&mut self) -> Result<Vec<Demand>, End> {
         let config = self.runner.config();
-        let clients = config.client_ids();
-        let (first, key) = (config.client_ids().next().ok_or(End::Undecided)?, self.recent_keys().remove(0));
         let mut servers: Vec<NodeId> = config.asked_ids().filter(|server| self.healthy.contains(server)).collect();
-        // Other clients stay with their server, or ask all in turn. So each server must serve them.
-        let one_is_enough =
-            config.routing == RoutingOptions::Leader || config.custom.router.is_some() || config.has_views();
-        let retries = config.client.retries > 0 && !config.has_transactions();
         if config.has_transactions() {
             // An open transaction may hold locks.
-            for client in clients {
+            for client in config.client_ids() {
                 self.call(client, KVSOperation::Transaction(TransactionOp::Abort), None)?;
             }
         }
@@ -194,45 +210,19 @@ impl Trial {
         if let Some(index) = servers.iter().position(|server| Some(*server) == leader) {
             servers.rotate_left(index);
         }
-        for asked in servers.chunks(if one_is_enough { usize::MAX } else { 1 }) {
-            // The read comes first, because it must not depend on a write that happens to follow.
-            for reads in [true, false] {
-                self.insist(first, &key, reads, asked, FirstReply::Arrives)?;
-            }
-        }
-        if retries {
-            for reads in [true, false] {
-                self.insist(first, &key, reads, &servers, FirstReply::IsLost)?;
-            }
-        }
-        Ok(())
+        Ok(demands::of_cluster(&servers, &self.runner))
     }
 
-    /// Lets each client of a site read and write the recent keys there.
-    fn demand_service_at(&mut self, site: &HealthySite) -> Result<(), End> {
-        let (keys, map) = (self.recent_keys(), self.runner.config().first_map());
-        // A read can make its client depend on a key that it has read before, so it reads each key twice.
-        for reads in [true, true, false] {
-            for key in &keys {
-                let owner = site.servers.iter().find(|server| map.owns(**server, key)).ok_or(End::Undecided)?;
-                for client in &site.clients {
-                    self.insist(*client, key, reads, &[*owner], FirstReply::Arrives)?;
-                }
+    /// Waits until the messages that requests have caused come to an end.
+    fn await_quiet(&mut self) -> Result<(), End> {
+        let deadline = self.runner.now() + self.patience;
+        while self.aftermath.is_in_flight() || self.runner.has_step_by(self.aftermath.last_arrival + SYNC_TIME) {
+            if self.runner.now() >= deadline {
+                return Err(End::Stall(Stall::Noise(self.runner.history().operations().len() - 1)));
             }
+            self.step()?;
         }
         Ok(())
-    }
-
-    /// Returns the keys that were used last, the latest first. There is at least one.
-    fn recent_keys(&self) -> Vec<Key> {
-        const KEYS_MAX: usize = 4;
-        let mut keys = Vec::new();
-        for key in self.runner.history().operations().iter().rev().filter_map(|operation| operation.op().key()) {
-            if keys.len() < KEYS_MAX && !keys.contains(key) {
-                keys.push(key.clone());
-            }
-        }
-        if keys.is_empty() { vec![Key::abridged("k1")] } else { keys }
     }
 
     /// Whether the store has lost more than the victims: a disk, a server that refuses to start, or needed memory.
@@ -259,20 +249,16 @@ impl Trial {
         is_stuck(self.runner.config(), &world)
     }
 
-    /// Sends reads or writes to these servers in turn, until one succeeds.
-    fn insist(
-        &mut self,
-        client: NodeId,
-        key: &Key,
-        reads: bool,
-        asked: &[NodeId],
-        first_reply: FirstReply,
-    ) -> Result<(), End> {
+    /// Sends a request to its servers in turn, until it succeeds.
+    fn insist(&mut self, demand: &Demand) -> Result<(), End> {
+        let Demand { client, ref request, ref asked, first_reply } = *demand;
         let deadline = self.runner.now() + self.patience;
-        let (mut failed, mut pause) = (Vec::new(), FIRST_PAUSE);
+        let mut failed = Vec::new();
+        let mut pause = FIRST_PAUSE;
         loop {
             for server in asked {
-                let op = self.next_request(key.clone(), reads);
+                self.number += 1;
+                let op = request.operation(self.number, &self.runner).ok_or(End::Undecided)?;
                 if self.ask(client, op, *server, first_reply)? {
                     return Ok(());
                 }
@@ -287,24 +273,8 @@ impl Trial {
         Err(if self.is_excused() {
             End::Undecided
         } else {
-            End::Stall(Stall::Requests { asked: asked.to_vec(), failed, first_reply })
+            End::Stall(Stall::Requests { asked: asked.clone(), failed, first_reply })
         })
-    }
-
-    /// Returns a read or a write of a key, or else any command of a user's type.
-    fn next_request(&mut self, key: Key, reads: bool) -> KVSOperation {
-        self.number += 1;
-        let (store, random) = (self.runner.config(), &mut Stream::new(self.number.into(), Purpose::Workload));
-        if let Some(op) =
-            custom::request(store, self.number, random).or_else(|| store.workload().request(reads, self.number))
-        {
-            return op;
-        }
-        let operations = self.runner.history().operations();
-        if reads {
-            return KVSOperation::Get(key);
-        }
-        KVSOperation::Put(key, Value::abridged(&format!("last{}", operations.len())))
     }
 
     /// Lets a client send a request, in a transaction if the store needs one. Returns whether it is served.
@@ -323,11 +293,14 @@ impl Trial {
     }
 
     fn call(&mut self, client: NodeId, op: KVSOperation, to: Option<NodeId>) -> Result<bool, End> {
-        self.runner.act(Input::Call { client, call: Call { op, to }.into() }, &mut ()).map_err(|_| End::Undecided)?;
+        // A server may decline a write whose condition is false, without saying why.
+        let is_conditional = matches!(op, KVSOperation::Cas(..) | KVSOperation::PutIf(..));
+        let call = Input::Call { client, call: Call { op, to }.into() };
+        self.runner.act(call, &mut self.aftermath).map_err(|_| End::Undecided)?;
         self.await_idle_clients()?;
         let ended = self.runner.history().last_of(client).and_then(|last| last.ended.as_ref());
         Ok(match &ended.ok_or(End::Undecided)?.outcome {
-            Outcome::Ok(response) => response.refusal().is_none_or(depends_on_data),
+            Outcome::Ok(response) => is_conditional || response.refusal().is_none_or(depends_on_data),
             // The retry of a conditional put has got its reply, which leaves open what the first copy did.
             Outcome::MaybeClosed => true,
             Outcome::Maybe | Outcome::Unavailable => false,
@@ -366,7 +339,7 @@ impl Trial {
     }
 
     fn step(&mut self) -> Result<(), End> {
-        if self.runner.world().events() > self.events_max || !self.runner.step(&mut ()) {
+        if self.runner.world().events() > self.events_max || !self.runner.step(&mut self.aftermath) {
             return Err(End::Undecided);
         }
         check_for_panic(&self.runner).and_then(|()| self.rate.check(&self.runner)).map_err(End::Violation)
