@@ -109,7 +109,7 @@ impl<R: Router> CustomRouter for Erased<R> {
         let route = Route { client: id.client.node, number: id.sequence, key, is_write: op.is_write(), servers };
         let server = self.0.route(&route);
         if !servers.contains(&server) {
-            fail(format!("the router chose {server}, which is not one of {servers:?}"));
+            fail(format!("the router chose {server:?}, which is not one of {servers:?}"));
         }
         server
     }

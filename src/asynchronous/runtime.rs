@@ -136,5 +136,5 @@ async fn run_ready_tasks() {
             return;
         }
     }
-    fail("a task polls without ever waiting, which stops the simulated clock: put a `sleep` into its loop".into());
+    fail("a task never waits, which stops the simulated clock: its loop needs a `sleep` longer than zero".into());
 }

@@ -79,7 +79,8 @@ impl Failure {
         };
         if !is_explained {
             let reason = reason(&report.counterexample);
-            report.verdict = report.story.as_ref().map(|story| story.with_names(&reason)).unwrap_or(reason);
+            let story = report.story.as_ref().filter(|_| !report.counterexample.violation.has_users_words);
+            report.verdict = story.map(|story| story.with_names(&reason)).unwrap_or(reason);
         }
         let schedule = is_listed.then(|| counterexample.schedule().to_string());
         let name = format!("{}{}-{}", test_name().unwrap_or_default(), store.name, seed.0);

@@ -15,7 +15,7 @@ use kvs_process::options::{OptionSpec, OptionValue, Options};
 use kvs_process::process::{Context, NodeId, Process, Server};
 use kvs_process::status::{ServerStatus, ServerValues};
 use kvs_process::store::AnyProtocol;
-use kvs_process::store::invariant::{self, Checked, ClusterView, Facts, Invariant, violated_at};
+use kvs_process::store::invariant::{self, Checked, ClusterView, Facts, Invariant, Violated, violated_at};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::compiled::{Compiled, State};
@@ -330,7 +330,8 @@ impl Invariant for StepInvariant {
             Some(Interpreted { code: Err(Trap { is_panic, error, .. }), .. }) => {
                 let has_line = error.line != Position::HIDDEN.line;
                 let what = if has_line { format!("it stops in {error}") } else { error.message.clone() };
-                violated_at(if *is_panic { PANIC } else { ERROR }, step.node, what)
+                let name = if *is_panic { PANIC } else { ERROR };
+                Err(Violated { name, node: Some(step.node), what, has_users_words: true })
             }
             Some(Interpreted { has_differed: true, .. }) => {
                 violated_at(DIFFERENCE, step.node, "its step differs from that of the reference".into())

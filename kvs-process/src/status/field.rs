@@ -29,7 +29,8 @@ pub enum FieldValue {
 }
 
 impl Field {
-    /// Creates a field with a number or a few words.
+    /// Creates a field with a number or a few words. A word such as `n2` is how a [`NodeId`] is displayed, and becomes
+    /// that node's name unless it stands between double quotes.
     pub fn text(name: &'static str, value: Option<impl Display>) -> Self {
         Self { name, value: value.map(|value| FieldValue::Text(value.to_string())) }
     }

@@ -203,9 +203,16 @@ impl Names {
         Some(if *self.is_plain.get(index)? { &self.plain[index] } else { &self.standard[index] })
     }
 
-    /// Replaces the IDs of nodes in a text, such as `n2`, by their names. A key or value of this form is replaced, too.
+    /// Replaces the IDs of nodes in a text, such as `n2`, by their names. A key or value of this form is replaced, too,
+    /// unless it stands between double quotes.
     pub fn replace_ids(&self, text: &str) -> String {
-        self.replace_words(text, &|word| word.strip_prefix('n')?.parse().ok())
+        outside_of_quotes(text, |part| self.replace_words(part, &|word| word.strip_prefix('n')?.parse().ok()))
+    }
+
+    /// Replaces the IDs of nodes as `Debug` prints them, such as `NodeId(0)`, except between double quotes.
+    pub fn replace_debug_ids(&self, text: &str) -> String {
+        let replace = |text: String, (index, name)| text.replace(&format!("NodeId({index})"), name);
+        outside_of_quotes(text, |part| self.iter().enumerate().fold(part.into(), replace))
     }
 
     /// Replaces the standard names in a text, such as `S1`, by the names that are shown.
@@ -235,6 +242,25 @@ impl Names {
     pub fn iter(&self) -> impl Iterator<Item = &str> {
         (0..self.standard.len()).filter_map(|index| self.shown(index))
     }
+}
+
+/// Changes the parts of a text that aren't between double quotes. A quote ends with its line at the latest.
+pub fn outside_of_quotes(text: &str, change: impl Fn(&str) -> String) -> String {
+    let mut changed = String::new();
+    let mut is_quoted = false;
+    let mut is_escaped = false;
+    for part in text.split_inclusive(['"', '\\', '\n']) {
+        if is_quoted {
+            changed += part;
+        } else {
+            changed += &change(part);
+        }
+        // Only a sign right after a backslash is escaped.
+        let ends_escaped = is_escaped && part.len() == 1;
+        is_quoted = !part.ends_with('\n') && is_quoted != (part.ends_with('"') && !ends_escaped);
+        is_escaped = part.ends_with('\\') && !ends_escaped;
+    }
+    changed
 }
 
 impl ClusterConfig {

@@ -15,7 +15,7 @@ use crate::message::Codec;
 use crate::model::{KeyValue, OperationKinds, StateMachine};
 use crate::options::{OptionSpec, OptionValue, Options};
 use crate::process::{Capabilities, NodeId, Process, Server};
-use crate::store::invariant::{Checked, ClusterView, ConsensusInvariants, Facts, Invariant, InvariantList, violated};
+use crate::store::invariant::{Checked, ClusterView, ConsensusInvariants, Facts, Invariant, InvariantList, Violated};
 use crate::store::{AnyProtocol, Testability};
 use crate::time::Span;
 
@@ -52,7 +52,12 @@ impl<P> Clone for NamedInvariant<P> {
 
 /// Reports that an invariant of a user's process doesn't hold.
 pub fn broken_invariant(name: &'static str, why: &str) -> Checked {
-    violated(name, format!("the invariant \"{name}\" is broken: {why}"))
+    Err(Violated {
+        name,
+        node: None,
+        what: format!("the invariant \"{name}\" is broken: {why}"),
+        has_users_words: true,
+    })
 }
 
 /// The protocol whose servers all run the [`Process`] `P`. Users build it with `kvs_zoo::Servers`.

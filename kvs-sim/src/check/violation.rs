@@ -55,12 +55,14 @@ pub struct Violation {
     pub operations: Vec<usize>,
     /// A description, with the keys, values and requests involved. Nodes can have their IDs in it, such as `n2`.
     pub what: String,
+    /// Whether a user's code has written the description. Then a word such as `n2` may be data, and stays as it is.
+    pub has_users_words: bool,
 }
 
 impl Violation {
     /// Creates a violation that belongs to no single node, and needs no operation as evidence.
     pub fn new(property: Property, what: String) -> Self {
-        Self { property, node: None, operations: Vec::new(), what }
+        Self { property, node: None, operations: Vec::new(), what, has_users_words: false }
     }
 
     /// Like [`Self::new`], for the invariant with this name.
@@ -68,14 +70,31 @@ impl Violation {
         Self::new(Property::Invariant(name), what)
     }
 
+    /// Like [`Self::of_invariant`], with a description that a user's code has written.
+    pub fn in_users_words(name: &'static str, what: String) -> Self {
+        Self { has_users_words: true, ..Self::of_invariant(name, what) }
+    }
+
     /// Creates the violation of a guarantee.
     pub fn proven(property: Property, Proof { operations, what }: Proof) -> Self {
-        Self { property, node: None, operations, what }
+        Self { property, node: None, operations, what, has_users_words: false }
     }
 
     /// Returns the [name](Property::name) of the property.
     pub fn name(&self) -> &'static str {
         self.property.name()
+    }
+
+    /// Whether both are the same failure, though maybe of other runs: they have the same name, and if code has
+    /// panicked, then at the same place.
+    pub fn is_like(&self, other: &Self) -> bool {
+        self.name() == other.name() && self.place() == other.place()
+    }
+
+    /// Returns the place of a panic, which compiled and interpreted code name before its message.
+    fn place(&self) -> Option<&str> {
+        let rest = ["panicked at ", "it stops in "].iter().find_map(|start| self.what.strip_prefix(start))?;
+        rest.split(": ").next()
     }
 }
 

@@ -10,7 +10,7 @@ use kvs_process::time::Time;
 
 use super::{RunCheck, first_found};
 use crate::check::explain::Explanation;
-use crate::check::{Anomaly, AnomalyKind, PANIC, Proof, Property, Violation, last_answer};
+use crate::check::{Anomaly, AnomalyKind, Proof, Property, Violation, last_answer};
 use crate::schedule::{Line, Schedule, Statement};
 use crate::{History, Operation, Recording, Runner};
 
@@ -116,11 +116,13 @@ impl Counterexample {
 
     /// Describes the violation, mostly in one sentence.
     pub fn what(&self) -> String {
-        let Some(node) = self.violation.node else { return self.violation.what.clone() };
         let names = Names::new(&self.recording.config);
-        let Violation { property, what, .. } = &self.violation;
-        // The message of a panic may have data that looks like the ID of a node.
-        let what = if property.name() == PANIC { what.clone() } else { names.replace_ids(what) };
+        let what = match &self.violation {
+            Violation { has_users_words: true, what, .. } => names.replace_debug_ids(what),
+            Violation { node: Some(_), what, .. } => names.replace_ids(what),
+            Violation { what, .. } => what.clone(),
+        };
+        let Some(node) = self.violation.node else { return what };
         match what.strip_prefix("it ") {
             Some(predicate) => format!("{} {predicate}", names.name(node)),
             None => format!("{}: {what}", names.name(node)),

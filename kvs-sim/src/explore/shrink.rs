@@ -20,10 +20,15 @@ pub struct Shrinking {
     pub inputs: usize,
 }
 
-/// Shrinks a run while it still breaks the same guarantee or invariant. Calls `may_go_on` after every attempt; false
-/// stops and returns the smallest run so far.
+/// Shrinks a run while it still fails [in the same way](crate::check::Violation::is_like), until it needs each of its
+/// inputs. Calls `may_go_on` after every attempt; false stops and returns the smallest run so far.
 pub fn shrink(counterexample: &Counterexample, may_go_on: &mut dyn FnMut(&Shrinking) -> bool) -> Counterexample {
     shrink_with(counterexample, Goal::Shortest, may_go_on)
+}
+
+/// Removes inputs of a run, until it needs each one to fail in the same way.
+pub(crate) fn without_needless_inputs(counterexample: &Counterexample) -> Counterexample {
+    shrink_with(counterexample, Goal::NeededInputs, &mut |_| true)
 }
 
 /// Returns a [small](is_small) run that is made of a long one's requests and faults, and that breaks the same guarantee
@@ -39,6 +44,8 @@ pub fn shrink_anomaly(recording: &Recording, anomaly: &Anomaly) -> Option<Counte
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Goal {
+    /// No input can be removed.
+    NeededInputs,
     FewInputs,
     /// Few inputs and few events.
     Shortest,
@@ -49,8 +56,10 @@ fn shrink_with(
     goal: Goal,
     may_go_on: &mut dyn FnMut(&Shrinking) -> bool,
 ) -> Counterexample {
-    /// The budget for the steps of all replays. They take a few seconds.
-    const STEPS_MAX: u64 = 2_000_000;
+    /// The budget for the steps of all replays. They take a few seconds. After them, only inputs are removed.
+    const STEPS_MAX: u64 = 1_500_000;
+    /// The most steps with that removal. Only a run with hundreds of inputs needs them.
+    const STEPS_LIMIT: u64 = 6_000_000;
     /// The number of seeds with which calls are tried in place of random traffic.
     const SEEDS_FOR_CALLS: u64 = 8;
     if counterexample.violation.property == Property::Progress {
@@ -58,15 +67,24 @@ fn shrink_with(
     }
     let step_cost = counterexample.recording.config.testability().step_cost;
     let start = |recording, at| match goal {
+        Goal::NeededInputs => Shrinker::new(recording, at).removing_only(),
         Goal::Shortest => Shrinker::new(recording, at),
         Goal::FewInputs => Shrinker::new(recording, at).without_tightening(),
     };
     let mut shrinker = start(counterexample.recording.clone(), counterexample.at);
     let (mut best, mut steps) = (counterexample.clone(), 0);
     let mut seeds = 0..SEEDS_FOR_CALLS;
-    while steps <= STEPS_MAX {
+    let mut is_finishing = goal == Goal::NeededInputs;
+    while steps <= STEPS_LIMIT {
+        if steps > STEPS_MAX && !is_finishing {
+            is_finishing = true;
+            shrinker = shrinker.removing_only();
+        }
         if shrinker.is_done() {
-            let Some(calls) = seeds.next().and_then(|nth| with_calls_for_traffic(&best, nth)) else { break };
+            let Some(calls) = seeds.next().filter(|_| !is_finishing).and_then(|nth| with_calls_for_traffic(&best, nth))
+            else {
+                break;
+            };
             let replays = shrinker.replays;
             shrinker = start(calls, best.at + Span::from_secs(1));
             shrinker.replays = replays;
@@ -76,7 +94,7 @@ fn shrink_with(
             let mut check = RunCheck::for_property(counterexample.violation.property, &recording.config);
             let found = first_found(&mut check, recording, until);
             steps += check.steps * step_cost;
-            let found = latest.insert(found.filter(|found| found.violation.name() == counterexample.violation.name())?);
+            let found = latest.insert(found.filter(|found| found.violation.is_like(&counterexample.violation))?);
             found.recording.truncate(found.at.into());
             Some(found.at)
         });

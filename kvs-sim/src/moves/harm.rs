@@ -33,7 +33,7 @@ pub fn in_story(attack: (Play, Counterexample), story: &[Request]) -> (Play, Cou
         return attack;
     }
     let property = attack.1.violation.property;
-    let mut reducer = Reducer::new(property);
+    let mut reducer = Reducer::new(&attack.1.violation);
     let retold = retold(&attack.0, story, &mut reducer);
     let Some((play, found)) = retold.first().and_then(|first| reducer.with_violation(first.clone())) else {
         return attack;
@@ -96,7 +96,7 @@ fn with_harm(attacks: &[Play], story: &[Request]) -> Option<(Play, Counterexampl
     let walks = attacks.iter().cycle().take(WALKS).filter_map(|attack| walk(attack.clone(), story, &mut random));
     let harmful = walks.take(HARMFUL_MAX).min_by_key(|play| play.moves.len())?;
     let counterexample = first_violation(harmful.runner().recording(), harmful.runner().now(), false)?;
-    needed_moves(&harmful, counterexample.violation.property)
+    needed_moves(&harmful, &counterexample.violation)
 }
 
 /// Plays random rounds. In each, a timer fires or a person asks, and the messages that follow arrive, except at one

@@ -8,7 +8,7 @@ use kvs_process::store::{ClusterConfig, Fault, Guarantee};
 
 use super::convert::Converted;
 use super::{Action, Fit, Move, Play};
-use crate::check::Property;
+use crate::check::{Property, Violation};
 use crate::explore::{Counterexample, ENDLESS, RunCheck, first_found};
 use crate::{Fate, Input, ManualNetwork, Pattern};
 
@@ -19,9 +19,9 @@ const PAIRS_MAX: usize = 20;
 /// Each request may need a client of its own, because none gives up while time stands still.
 const CLIENTS: u32 = 5;
 
-/// Returns those moves of a run that a violation of this property needs, and the violation. None if the run has none.
-pub fn needed_moves(play: &Play, property: Property) -> Option<(Play, Counterexample)> {
-    let mut reducer = Reducer::new(property);
+/// Returns those moves of a run that a violation like this one needs, and that violation. None if it has none.
+pub fn needed_moves(play: &Play, violation: &Violation) -> Option<(Play, Counterexample)> {
+    let mut reducer = Reducer::new(violation);
     let failing = reducer.attempt(&play.restarted(), &play.moves().cloned().collect::<Vec<_>>())?;
     let minimal = reducer.minimize(failing);
     reducer.with_violation(minimal)
@@ -42,7 +42,7 @@ pub fn reduce(counterexample: &Counterexample) -> Option<(Play, Counterexample)>
     }
     let config = ClusterConfig { clients: config.clients.max(CLIENTS), ..config.clone() };
     let start = |network| Play::new(&config, counterexample.recording.seed, network);
-    let mut reducer = Reducer::new(property);
+    let mut reducer = Reducer::new(&counterexample.violation);
     let by_hand = start(ManualNetwork { automatic: Vec::new(), manual: [Pattern::default()].into() });
     let converted = Converted::new(counterexample)?.variants().find_map(|moves| reducer.attempt(&by_hand, &moves))?;
     let exact = reducer.minimize(converted);
@@ -115,23 +115,23 @@ fn with_timers_first(moves: &[Move]) -> Vec<Move> {
 
 /// Tries moves, within a budget.
 pub(super) struct Reducer {
-    property: Property,
+    violation: Violation,
     /// The number of moves that were replayed.
     spent: usize,
 }
 
 impl Reducer {
-    /// Looks for violations of this property.
-    pub(super) fn new(property: Property) -> Self {
-        Self { property, spent: 0 }
+    /// Looks for violations that are [like](Violation::is_like) this one.
+    pub(super) fn new(violation: &Violation) -> Self {
+        Self { violation: violation.clone(), spent: 0 }
     }
 
-    /// Returns the moves with their first violation, if it is one of the property.
+    /// Returns the moves with their first violation, if it is of the right kind.
     pub(super) fn with_violation(&self, play: Play) -> Option<(Play, Counterexample)> {
         let runner = play.runner();
-        let mut check = RunCheck::for_property(self.property, runner.config());
+        let mut check = RunCheck::for_property(self.violation.property, runner.config());
         let found = first_found(&mut check, runner.recording(), runner.now())?;
-        (found.violation.property == self.property).then_some((play, found))
+        found.violation.is_like(&self.violation).then_some((play, found))
     }
 
     pub(super) fn is_exhausted(&self) -> bool {

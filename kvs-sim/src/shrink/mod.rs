@@ -154,6 +154,11 @@ impl Shrinker {
         Self { tightening: None, ..self }
     }
 
+    /// Leaves out all changes but the removal of inputs.
+    pub(crate) fn removing_only(self) -> Self {
+        Self { phase: Phase::RemoveAgain, candidates: Vec::new(), has_shrunk: true, inputs_before: 0, ..self }
+    }
+
     pub(crate) fn is_done(&self) -> bool {
         self.phase == Phase::Done
     }

@@ -14,9 +14,11 @@ use crate::edit::{Cue, PacedStep, events, paced_script, play_paced};
 use crate::{Input, Recording};
 
 /// The budget, in events of all attempts. They take a few seconds.
-const EVENTS_MAX: u64 = 1_500_000;
+const EVENTS_MAX: u64 = 1_000_000;
 /// The search ends after so many attempts without success, for each step of the script.
 const PATIENCE: u64 = 150;
+/// A run with one input and at most so many events can't get shorter in a way that matters.
+const TINY_EVENTS: u64 = 10;
 
 pub(super) struct Tightening {
     random: Stream,
@@ -61,8 +63,9 @@ impl Tightening {
     }
 
     pub(super) fn is_over(&self) -> bool {
-        self.events_spent >= EVENTS_MAX
-            || self.failures_in_a_row >= PATIENCE * self.script.len() as u64 && self.size.is_some()
+        let Some(size) = self.size else { return false };
+        let is_tiny = size.inputs <= 1 && size.events <= TINY_EVENTS;
+        is_tiny || self.events_spent >= EVENTS_MAX || self.failures_in_a_row >= PATIENCE * self.script.len() as u64
     }
 
     /// Tries one change of the smallest run. Returns the new run and when it fails, if it is smaller.

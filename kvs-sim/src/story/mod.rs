@@ -24,7 +24,7 @@ use core::fmt;
 
 use kvs_process::process::{NodeId, SourceLine};
 use kvs_process::store::Names;
-use kvs_process::time::Time;
+use kvs_process::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 
 use self::facts::{Collected, Fact, Kind};
@@ -43,6 +43,8 @@ use crate::world::Moment;
 
 /// A step ends before an event that would make its text longer than this.
 const STEP_LENGTH: usize = 105;
+/// The longest time between two facts of one step.
+const PAUSE_MAX: Span = Span::from_secs(2);
 /// Of a story with more numbered lines, only the beginning and the end are printed.
 const PASSAGES_MAX: usize = 64;
 /// The most steps of a short story.
@@ -90,6 +92,8 @@ impl Culprit {
 pub struct Step {
     /// A few short sentences. Requests and the names of rules stand between backticks.
     pub text: String,
+    /// The time of its first event.
+    pub since: Time,
     /// The moment at which it ends. Inputs of the next step can have the same one, but not the same `progress`.
     pub at: Moment,
     /// The number of events and inputs up to its end: see [`Replay::progress`](crate::Replay::progress).
@@ -169,7 +173,7 @@ impl fmt::Display for Story {
                 text += &format!(" ({file}:{line})");
                 lines_of_rules.push((file, line));
             }
-            let time = if self.outlines.is_some() { String::new() } else { format!(" {:>8} ", time(step.at.time)) };
+            let time = if self.outlines.is_some() { String::new() } else { format!(" {:>8} ", time(step.since)) };
             lines.push(wrapped(&format!("{:>width$}.{time}", passage.numbers()), &text));
         }
         // The failure is at the end, and a report must fit on a screen.
@@ -216,13 +220,13 @@ fn steps(facts: &[Fact], names: &Names) -> Vec<Step> {
         }
         let rule = facts[start..end].iter().find_map(Fact::rule);
         let last = &facts[end - 1];
-        let step = Step { text, at: last.at, progress: last.progress, rule };
+        let step = Step { text, since: first.at.time, at: last.at, progress: last.progress, rule };
         match steps.last_mut() {
             // A step ends where a rule is missing, so that a picture of its end shows that moment.
             Some(open) if open.rule.is_none() && previous.is_some_and(|previous| may_follow(previous, first)) => {
                 let text = joined(&open.text, &step.text, names);
                 if text.len() <= STEP_LENGTH {
-                    *open = Step { text, ..step };
+                    *open = Step { text, since: open.since, ..step };
                 } else {
                     steps.push(step);
                 }
@@ -242,6 +246,8 @@ fn is_of_same_event(one: &Fact, next: &Fact) -> bool {
 /// Whether a fact may be in the step of the previous one. Faults, calls and elections mostly begin a step.
 fn may_follow(previous: &Fact, fact: &Fact) -> bool {
     match fact.kind {
+        // A step shows only the time at which it begins.
+        _ if fact.at.time.since(previous.at.time) > PAUSE_MAX => false,
         Kind::Fault => {
             matches!(previous.kind, Kind::Fault | Kind::Leader | Kind::Call(..) | Kind::Append { .. })
         }

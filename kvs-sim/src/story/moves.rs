@@ -19,7 +19,7 @@ use super::servers::{abridged, data};
 use super::{Culprit, Step};
 use crate::moves::{Action, MessageName, Play};
 use crate::words::list;
-use crate::world::World;
+use crate::world::{Moment, World};
 use crate::{Fate, Input, Trace, TraceEntry, TraceEvent, describe_input};
 
 /// The beginning of the sentence that names a rule that is off.
@@ -80,12 +80,12 @@ pub(super) fn tell(play: &Play, set_up: usize, failing: Option<Time>, names: &Na
                 missed.push(MissedRule { step, node, rule, mark, line: entry.line, fields, is_undone: false });
             }
         }
-        let (at, progress) = (before.runner().now().into(), present.runner().replay().progress());
+        let (at, progress): (Moment, u64) = (before.runner().now().into(), present.runner().replay().progress());
         messages.extend(caption.unusual_message().map(|content| format!("In step {}: {content}", step + 1)));
         actors.push(caption.actor());
         let text = caption.text();
         outlines.push(caption.outline(&text));
-        steps.push(Step { text, at, progress, rule: None });
+        steps.push(Step { text, since: at.time, at, progress, rule: None });
     }
 
     let failing = failing.and_then(|at| steps.iter().rposition(|step| step.at.time <= at));

@@ -5,7 +5,7 @@ use alloc::collections::BTreeSet;
 use alloc::string::String;
 
 use kvs_process::model::Key;
-use kvs_process::store::Names;
+use kvs_process::store::{Names, outside_of_quotes};
 
 use crate::{Input, Recording};
 
@@ -37,16 +37,7 @@ impl Naming {
 
     /// Replaces the IDs in a text, except between quotes.
     pub(super) fn apply(&self, text: &str) -> String {
-        let (mut is_quoted, mut is_escaped, mut named) = (false, false, String::new());
-        for part in text.split_inclusive(['"', '\\', '\n']) {
-            let replaced = (!is_quoted).then(|| self.apply_to_all(part));
-            named += replaced.as_deref().unwrap_or(part);
-            // Only a sign right after a backslash is escaped.
-            let ends_escaped = is_escaped && part.len() == 1;
-            is_quoted = !part.ends_with('\n') && is_quoted != (part.ends_with('"') && !ends_escaped);
-            is_escaped = part.ends_with('\\') && !ends_escaped;
-        }
-        named
+        outside_of_quotes(text, |part| self.apply_to_all(part))
     }
 
     fn apply_to_all(&self, text: &str) -> String {
@@ -54,7 +45,7 @@ impl Naming {
             true => part.to_owned(),
             false => self.names.replace_ids(part),
         };
-        let replace = |text: String, (index, name)| text.replace(&format!("NodeId({index})"), name);
-        self.names.iter().enumerate().fold(text.split_inclusive(is_separator).map(word).collect(), replace)
+        let named: String = text.split_inclusive(is_separator).map(word).collect();
+        self.names.replace_debug_ids(&named)
     }
 }

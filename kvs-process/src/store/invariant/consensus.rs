@@ -4,7 +4,7 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::ops::Add;
 
-use super::{Checked, ClusterView, Facts, Invariant, PreviousStates, Step, Violated, WorldEvent, check};
+use super::{Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated_at};
 use crate::data::SortedMap;
 use crate::disk::WriteNumber;
 use crate::process::NodeId;
@@ -222,7 +222,7 @@ impl ConsensusInvariants {
             if since.is_some_and(|since| since < term) && !open.iter().any(|own| own.is_copy_of(entry)) {
                 let what =
                     format!("it leads {term} without entry {index} ({}), which {by} has committed", describe(entry));
-                return Err(Violated { name: "leader completeness", node: Some(node), what });
+                return violated_at("leader completeness", node, what);
             }
         }
         Ok(())

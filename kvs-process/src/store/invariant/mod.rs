@@ -95,6 +95,8 @@ pub struct Violated {
     pub node: Option<NodeId>,
     /// A description, with the keys, values and requests involved.
     pub what: String,
+    /// Whether a user's code has written the description.
+    pub has_users_words: bool,
 }
 
 impl Violated {
@@ -107,12 +109,12 @@ impl Violated {
 
 /// Reports a violation of the invariant with this name.
 pub fn violated(name: &'static str, what: String) -> Checked {
-    Err(Violated { name, node: None, what })
+    Err(Violated { name, node: None, what, has_users_words: false })
 }
 
 /// Reports a violation at a certain node.
 pub fn violated_at(name: &'static str, node: NodeId, what: String) -> Checked {
-    Err(Violated { name, node: Some(node), what })
+    violated(name, what).map_err(|violated| violated.at(node))
 }
 
 /// Reports a violation unless the condition holds. Formats the description only then.

@@ -47,6 +47,8 @@ pub struct Explanation {
     pub is_small: bool,
     /// If the store claims the guarantee: the faults of the run that end the claim.
     claim: Option<SortedSet<Fault>>,
+    /// Whether these faults don't excuse a lost write, because it came after them.
+    is_after_faults: bool,
     recording: Recording,
     names: Names,
     /// The operations of the run up to the anomaly.
@@ -155,7 +157,12 @@ impl Explanation {
         let anomaly = Anomaly { at: anomaly.at, ..same.unwrap_or_else(|| anomaly.clone()) };
         let contradiction = Contradiction::of(&run, &anomaly);
         let is_small = is_small(recording, anomaly.at);
+        let is_after_faults = anomaly.guarantee == Guarantee::Durability
+            && Judge::new(config)
+                .judge_only(anomaly.guarantee, &run, Budget::LIVE)
+                .is_some_and(|found| found.is_breach());
         Some(Self {
+            is_after_faults,
             path: path::find(record, &anomaly, &contradiction, is_small),
             remedy: None,
             is_small,

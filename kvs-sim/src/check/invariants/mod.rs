@@ -39,8 +39,12 @@ fn lacks_damaged_server(config: &ClusterConfig, world: &World) -> bool {
 }
 
 /// `node`: where the check was made, unless the invariant names another node.
-fn violation(Violated { name, node: named, what }: Violated, node: Option<NodeId>) -> Violation {
-    Violation { node: named.or(node).filter(|node| *node != NodeId::OUTSIDE), ..Violation::of_invariant(name, what) }
+fn violation(violated: Violated, node: Option<NodeId>) -> Violation {
+    Violation {
+        node: violated.node.or(node).filter(|node| *node != NodeId::OUTSIDE),
+        has_users_words: violated.has_users_words,
+        ..Violation::of_invariant(violated.name, violated.what)
+    }
 }
 
 /// Watches a world and reports violated invariants.

@@ -4,7 +4,7 @@ mod outcome;
 mod remedy;
 mod rules;
 
-use alloc::string::String;
+use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedSet;
@@ -31,6 +31,10 @@ impl Explanation {
             }
             None => "This store doesn't guarantee it.".into(),
             Some(ended_by) if ended_by.is_empty() => "This store should guarantee it.".into(),
+            Some(ended_by) if self.is_after_faults => {
+                let faults = list(ended_by.iter().map(Fault::to_string).collect());
+                format!("This store should guarantee it, because the write came after {faults}, not before.")
+            }
             Some(ended_by) => format!("This store guarantees it only as long as {}.", conditions(ended_by)),
         };
         let what = match &self.contradiction {
