@@ -101,8 +101,15 @@ impl KeyHistory {
         let contradiction = match verdict {
             Verdict::Broken(found) => {
                 let client = self.operations[at].client;
-                let proof: Vec<&KeyOperation> =
+                let mut proof: Vec<&KeyOperation> =
                     found.operations.iter().map(|number| &self.operations[*number as usize]).collect();
+                // The put of a deleted value is forgotten, so a read of that value seems to be wrong by itself.
+                if proof.len() == 1 {
+                    let is_deletion = |known: &&KeyOperation| {
+                        known.access.change == Modification::Delete && known.end == ClientOutcome::Done
+                    };
+                    proof.splice(0..0, self.operations[..at].iter().filter(is_deletion));
+                }
                 let own = || proof.iter().filter(move |known| known.index != index && known.client == client);
                 Some(KeyContradiction {
                     operations: proof.iter().map(|known| known.index).collect(),
