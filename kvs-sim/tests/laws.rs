@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use kvs_core::lattice::{DomPair, LwwWrapper, SetUnion};
 use kvs_process::message::Traffic;
-use kvs_process::model::{BrokenLaw, Key, Merge, ReplicaId, Stored, VectorClock, check_laws};
+use kvs_process::model::{Key, Law, Merge, ReplicaId, Stored, VectorClock, check_laws};
 use kvs_process::process::NodeId;
 use kvs_process::status::StorageRef;
 use kvs_process::time::{Span, Time};
@@ -62,14 +62,15 @@ fn lattices_satisfy_the_laws_on_reached_states() {
 #[test]
 fn broken_merges_violate_the_laws_on_reached_states() {
     let broken = |values: &str| reached(values).iter().filter_map(|states| check_laws(states).err()).next();
-    assert!(matches!(broken("lww-wrapper"), Some(BrokenLaw::Commutativity(..))));
-    assert!(matches!(broken("dom-pair"), Some(BrokenLaw::Associativity(..))));
+    assert_eq!(broken("lww-wrapper").unwrap().law, Law::Commutativity);
+    assert_eq!(broken("dom-pair").unwrap().law, Law::Associativity);
 }
 
 #[test]
 fn last_arrival_wins_is_not_commutative() {
     let states = [LwwWrapper(1), LwwWrapper(2)];
-    assert_eq!(check_laws(&states), Err(BrokenLaw::Commutativity(LwwWrapper(1), LwwWrapper(2))));
+    let broken = check_laws(&states).unwrap_err();
+    assert_eq!((broken.law, broken.operands), (Law::Commutativity, vec![LwwWrapper(1), LwwWrapper(2)]));
 }
 
 /// Three writes, each of which increments its own clock entry correctly: x at a; y at b, concurrent with x; z at a,
@@ -95,5 +96,5 @@ fn dom_pair_brings_back_a_replaced_value() {
     assert_eq!(one.clock, other.clock);
     assert_eq!(one.value.0, ['x', 'y', 'z'].into());
     assert_eq!(other.value.0, ['y', 'z'].into());
-    assert!(matches!(check_laws(&[x, y, z]), Err(BrokenLaw::Associativity(..))));
+    assert_eq!(check_laws(&[x, y, z]).unwrap_err().law, Law::Associativity);
 }

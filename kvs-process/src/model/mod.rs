@@ -10,6 +10,7 @@ mod clock;
 mod command;
 mod crdt;
 mod key;
+mod laws;
 mod machine;
 mod merge;
 mod notification;
@@ -23,13 +24,14 @@ mod workload;
 pub use self::clock::{CausalVersion, Dependencies, Dot, HybridTimestamp, ReplicaId, VectorClock};
 pub(crate) use self::command::write_list;
 pub use self::command::{BatchData, BatchResult, KVStoreError};
-pub use self::crdt::{AnyCrdt, Change, Clocks, Compared, Crdt, Replica, Stored};
+pub use self::crdt::{AnyCrdt, Change, Clocks, Compared, Crdt, Flaw, Replica, Stored};
 pub use self::key::{ClientId, Key, RequestId, Sender, TooLong, Value};
+pub use self::laws::{BrokenLaw, Join, Law, check_laws};
 pub use self::machine::{
     AnyMachine, KeyValue, MachineState, Snapshot, StateMachine, from_answer, from_op, takes_operations, to_op,
 };
 pub(crate) use self::machine::{from_request, to_answer};
-pub use self::merge::{BrokenLaw, Merge, check_laws, is_at_most};
+pub use self::merge::{Merge, is_at_most};
 pub use self::notification::{Cause, ChangeNotification, ChangePosition, PublishedChange, Queued, SubscriptionId};
 pub use self::operation::{
     BatchOperation, Commands, CustomOp, KVSOperation, KVSResponse, Kept, KeyMove, Keyless, MoveStep, NoBatch,

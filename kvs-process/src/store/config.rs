@@ -123,9 +123,18 @@ impl ClusterConfig {
         self.protocol.membership()
     }
 
+    /// Returns the same store with another number of replicas. None if it can't have that many.
+    pub fn with_servers(&self, replicas: u32) -> Option<Self> {
+        let mut config = self.clone();
+        config.set("replicas", &format!("{replicas}")).ok()?;
+        config.validate().is_ok().then_some(config)
+    }
+
     /// Returns what a search can do with the servers.
     pub fn testability(&self) -> Testability {
-        self.protocol.testability()
+        const INTERPRETED_STEP_COST: u64 = 20;
+        let own = self.protocol.testability();
+        if self.custom.has_interpreted_values { Testability { step_cost: INTERPRETED_STEP_COST, ..own } } else { own }
     }
 
     /// Returns the kinds of operation that the store takes.

@@ -24,14 +24,21 @@ pub struct CustomParts {
     pub specification: Option<CustomPart<Specification>>,
     /// The options that the store's author has set. A search doesn't vary them.
     pub fixed_options: Vec<String>,
+    /// Whether its values are interpreted, so that each merge costs as much as many steps.
+    pub has_interpreted_values: bool,
+    /// Whether the store comes from a file with `#[test]` functions, which only cargo runs.
+    pub has_skipped_tests: bool,
     /// Catches panics.
     pub guard: Option<CustomPart<dyn Guard>>,
 }
 
+/// Draws a request of a user's type.
+pub type DrawRequest = dyn Fn(&mut Random<'_>) -> KVSOperation + Send + Sync;
+
 /// How to test a store whose requests are not puts and gets.
 pub struct Specification {
     /// Draws a request.
-    pub request: fn(&mut Random<'_>) -> KVSOperation,
+    pub request: Box<DrawRequest>,
     /// The only guarantee that means something for these requests.
     pub guarantee: Guarantee,
     /// Creates the checks of a run. Only the simulator knows their type.

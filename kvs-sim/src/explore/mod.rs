@@ -9,6 +9,7 @@
 
 mod counterexample;
 mod coverage;
+mod crdt;
 mod custom;
 mod endless;
 pub mod exhaustive;
@@ -28,6 +29,7 @@ mod verify;
 
 pub use counterexample::Counterexample;
 pub use coverage::Coverage;
+pub use crdt::use_crdt;
 pub use custom::{CustomCheck, specification};
 pub(crate) use endless::ENDLESS;
 pub use figures::{Figures, Measure, Percentiles, Sample};
@@ -39,6 +41,7 @@ pub use run_check::{RunCheck, Target, first_found, first_violation, first_violat
 pub use scenario::FaultScenario;
 pub use scenario_run::{FaultPeriod, PeriodFault, ScenarioInputs};
 pub use served::{Share, served};
+pub(crate) use shrink::without_needless_inputs;
 pub use shrink::{Shrinking, shrink, shrink_anomaly};
 pub use stall::{has_long_timeouts, stall_after};
 pub use tally::Tally;

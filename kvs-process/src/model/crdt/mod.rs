@@ -7,7 +7,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::time::Duration;
 
-pub use stored::{AnyCrdt, Change, Compared, Stored};
+pub use stored::{AnyCrdt, Change, Compared, Flaw, Stored};
 
 use crate::data::Data;
 use crate::model::{

@@ -1,6 +1,6 @@
 //! A value of any [`Crdt`], as stores and messages hold it.
 
-use alloc::string::String;
+use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
@@ -9,10 +9,11 @@ use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh64::xxh64;
 
 use super::{Crdt, Replica};
-use crate::data::{AnyData, Encoded, Erased, encode, fail};
+use crate::data::{AnyData, Encoded, Erased, decode, encode, fail};
+use crate::model::laws::join;
 use crate::model::{
-    CausalVersion, CustomOp, Dependencies, HybridTimestamp, KVSOperation, KVSResponse, KVStoreError, Key, Merge, Value,
-    VectorClock, check_laws,
+    CausalVersion, CustomOp, Dependencies, HybridTimestamp, KVSOperation, KVSResponse, KVStoreError, Key, Law, Merge,
+    Value, VectorClock, check_laws,
 };
 
 /// The replicated state of one key. A deleted key keeps its tombstone.
@@ -27,11 +28,36 @@ pub trait AnyCrdt: AnyData {
     fn updated(&self, op: &KVSOperation, replica: Replica<'_>) -> Result<Stored, KVStoreError>;
     /// Returns the merge with another value of this type. Also returns the result of [`Merge::merge`].
     fn merged(&self, other: &Stored) -> Option<(Stored, bool)>;
+    /// Returns why the code that has made the value has stopped. Compiled code panics instead.
+    fn panic(&self) -> Option<String> {
+        None
+    }
+    /// Returns why the value must not exist, such as that its [`Crdt::invariant`] is broken.
+    fn flaw(&self) -> Option<Flaw>;
+    /// Fails the run, because this value breaks the contract of [`Crdt`]. Where code can't panic, returns the value
+    /// with that flaw.
+    fn failing(&self, flaw: Flaw) -> Stored;
+    /// Calls [`Crdt::check_updates`], unless one of these writes is no update.
+    fn check_updates(&self, writes: &[&CustomOp]) -> Result<(), String>;
     fn reading(&self) -> Option<String>;
     fn strings(&self) -> Option<Vec<Value>>;
     fn context(&self) -> VectorClock;
     fn timestamp(&self) -> Option<HybridTimestamp>;
     fn version(&self) -> Option<(CausalVersion, &Dependencies)>;
+}
+
+/// What is wrong with a value.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Flaw {
+    /// The name of the invariant or law.
+    pub name: &'static str,
+    /// A description, which may have the words of a user's code.
+    pub what: String,
+}
+
+impl Flaw {
+    /// The name of a broken [`Crdt::invariant`].
+    pub const INVARIANT: &str = "Invariant";
 }
 
 /// A client's write of a value `V` with updates `U`.
@@ -79,6 +105,24 @@ impl<V: Crdt> AnyCrdt for V {
         let mut merged = self.clone();
         let has_changed = merged.merge(other?);
         Some((Stored::new(merged), has_changed))
+    }
+
+    fn flaw(&self) -> Option<Flaw> {
+        let why = self.invariant().err()?;
+        Some(Flaw { name: Flaw::INVARIANT, what: format!("the invariant is broken: {why}") })
+    }
+
+    fn failing(&self, flaw: Flaw) -> Stored {
+        fail(flaw.what)
+    }
+
+    fn check_updates(&self, writes: &[&CustomOp]) -> Result<(), String> {
+        let mut updates = Vec::new();
+        for write in writes {
+            let Change::<V, V::Update>::Update(update) = decode(&write.data.bytes) else { return Ok(()) };
+            updates.push(update);
+        }
+        Crdt::check_updates(self, &updates)
     }
 
     fn reading(&self) -> Option<String> {
@@ -181,37 +225,54 @@ impl Stored {
     /// Returns the value after a client's write. Fails the run if a user's update breaks the contract of [`Crdt`].
     pub fn updated(&self, op: &KVSOperation, replica: Replica<'_>) -> Result<Self, KVStoreError> {
         let new = self.typed().ok_or(KVStoreError::Unsupported)?.updated(op, replica)?;
-        if let KVSOperation::Custom(op) = op
-            && let Err(why) = self.check_update(&op.data, &new)
-        {
-            fail(why);
-        }
-        Ok(new)
+        let (KVSOperation::Custom(_), Some(value)) = (op, new.typed()) else { return Ok(new) };
+        Ok(match self.check_growth(&new).and_then(|()| self.check_encoding(&new)) {
+            Ok(()) => new,
+            Err(flaw) => value.failing(flaw),
+        })
     }
 
-    /// Checks that an update only adds to this value, and that the new one survives its encoding.
-    fn check_update(&self, update: &Encoded, new: &Self) -> Result<(), String> {
-        let mut both = self.clone();
-        both.merge(new);
-        if !both.is_equivalent(new) {
-            check_laws(&[Compared(self.clone()), Compared(new.clone())]).map_err(|law| law.explain())?;
-            let [old, new, both] = [self, new, &both].map(Self::text);
-            let states = format!("  old       = {old}\n  new       = {new}\n  old ⊔ new = {both}");
-            return Err(format!("the update {update} is undone by a merge with the old value\n{states}"));
-        }
+    /// Returns the [panic](AnyCrdt::panic) that has led to the value, if there was one.
+    pub fn panic(&self) -> Option<String> {
+        self.typed()?.panic()
+    }
+
+    /// Returns the [flaw](AnyCrdt::flaw) of the value, if it has one.
+    pub fn flaw(&self) -> Option<Flaw> {
+        self.typed()?.flaw()
+    }
+
+    /// Checks the value against all writes of its key: see [`Crdt::check_updates`].
+    pub fn check_updates(&self, writes: &[&CustomOp]) -> Result<(), String> {
+        self.typed().map_or(Ok(()), |value| value.check_updates(writes))
+    }
+
+    /// Checks that an update has only added to this value.
+    fn check_growth(&self, new: &Self) -> Result<(), Flaw> {
+        let states = [Compared(self.clone()), Compared(new.clone())];
+        let Ok(Some(undone)) = Law::Inflation.check([&states[0], &states[1], &states[1]], &mut join) else {
+            return Ok(());
+        };
+        // If the merge itself is at fault, that says more.
+        let broken = check_laws(&states).err().unwrap_or(undone);
+        Err(Flaw { name: broken.law.name(), what: broken.to_string() })
+    }
+
+    /// Checks that a new value survives its encoding.
+    fn check_encoding(&self, new: &Self) -> Result<(), Flaw> {
         let bytes = new.to_bytes();
-        match self.decoded(&Self::Encoded(bytes.clone().into())) {
-            None => Err(format!("the state can't be decoded: {new:?}")),
+        let what = match self.decoded(&Self::Encoded(bytes.clone().into())) {
+            None => format!("the state can't be decoded: {new:?}"),
             Some(restored) if !restored.is_equivalent(new) => {
-                Err(format!("the state doesn't survive serialization:\n  before: {new:?}\n  after:  {restored:?}"))
+                format!("the state doesn't survive serialization:\n  before: {new:?}\n  after:  {restored:?}")
             }
             // Replicas compare digests of these bytes. With a reading, other bytes only cause more messages.
             Some(restored) if new.reading().is_none() && restored.to_bytes() != bytes => {
-                Err("equal values have different encodings: use `BTreeMap` and `BTreeSet`, not their hashed forms"
-                    .into())
+                "equal values have different encodings: use `BTreeMap` and `BTreeSet`, not their hashed forms".into()
             }
-            Some(_) => Ok(()),
-        }
+            Some(_) => return Ok(()),
+        };
+        Err(Flaw { name: "encoding", what })
     }
 }
 
