@@ -169,12 +169,12 @@ fn a_lattice_of_her_own_has_a_scene_and_is_judged_by_the_laws() {
     let scene = include_str!("../../book/src/scenes/merge/swap.kvs").replace("book/code/src/lattices/", "");
     let book = Book::new().with("amount.rs", LATTICE).with("a.kvs", &scene);
     book.expect("scenes a.kvs", 0, "no mistake");
-    book.expect("hunt amount.rs", 0, "no violation");
+    book.expect("hunt amount.rs replicas=4 --runs 20", 0, "4 servers");
     let book = book.with("a.kvs", &scene.replace("| theirs", "| mine.max(theirs)"));
     book.expect("scenes a.kvs", 1, "a.kvs:19:1: the search finds no run");
     book.with("amount.rs", &LATTICE.replace("mine.max(theirs)", "mine + theirs")).expect(
         "hunt amount.rs",
         1,
-        "1 ⊔ 1 = 2",
+        "merge is not idempotent",
     );
 }

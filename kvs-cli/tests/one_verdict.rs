@@ -122,7 +122,7 @@ fn main() -> ExitCode {
     );
     compare(&kvs_book::lock::server(), "fencing", None, None);
     compare(&records::<true>(), "records", None, None);
-    compare(&records::<false>(), "wrong-records", None, Some("Laws"));
+    compare(&records::<false>(), "wrong-records", None, Some("commutativity"));
     ExitCode::SUCCESS
 }
 

@@ -1,12 +1,14 @@
 //! Runs a text with `impl Merge` and `impl Crdt` as pure functions, without a server around them.
 
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::fmt::Debug;
 use core::ops::Range;
+use core::sync::atomic::{AtomicUsize, Ordering};
 
+use kvs_process::model::ReplicaId;
 use kvs_process::store::Names;
 use once_cell::race::OnceBox;
 
@@ -27,22 +29,34 @@ pub(crate) const NO_SERVER: &str =
     "struct NoServer; impl Process for NoServer { type Message = (); type Timer = (); type Options = (); }";
 
 /// The signature and the body of each [`Entry`]. The checks follow them.
-const ENTRIES: [&str; 6] = [
+const ENTRIES: [&str; 9] = [
     "() -> Crdt::Self { Default::default() }",
     "() -> Vec<(String, Crdt::Update)> { type Own = Crdt::Self; Own::updates() }",
-    "(mut value: Crdt::Self, update: &Crdt::Update, node: u32) -> Crdt::Self {
-        value.update(update, Replica { id: ReplicaId { node: NodeId(node), incarnation: 0, epoch: 0 } });
+    "(mut value: Crdt::Self, update: &Crdt::Update, node: u32, incarnation: u32, epoch: u32) -> Crdt::Self {
+        value.update(update, Replica { id: ReplicaId { node: NodeId(node), incarnation, epoch } });
         value
     }",
-    "(mut mine: Crdt::Self, theirs: &Crdt::Self) -> Crdt::Self { mine.merge(theirs); mine }",
+    "(mut mine: Crdt::Self, theirs: &Crdt::Self) -> (Crdt::Self, bool) {
+        let has_changed = mine.merge(theirs);
+        (mine, has_changed)
+    }",
     "(value: &Crdt::Self) -> String { value.label() }",
     "(value: &Crdt::Self) -> Option<String> { value.answer() }",
+    "(value: &Crdt::Self) -> Option<String> { value.reading() }",
+    "(value: &Crdt::Self) -> Option<String> { value.invariant().err() }",
+    "(value: &Crdt::Self, updates: &[Crdt::Update]) -> Option<String> { value.check_updates(updates).err() }",
 ];
 
-/// The fuel for all calls of a [`Lattice`]: a few seconds.
-const WORK_MAX: usize = 60_000_000;
+/// The methods that a type may leave out.
+const DEFAULTS: &str = "impl<T> T {
+    fn answer(&self) -> Option<String> { None }
+    fn reading(&self) -> Option<String> { None }
+    fn invariant(&self) -> Result<(), String> { Ok(()) }
+    fn check_updates(&self, updates: &[Crdt::Update]) -> Result<(), String> { Ok(()) }
+}";
+
 /// The most parts and bytes of a state.
-const SIZE_MAX: usize = 4_000;
+const SIZE_MAX: usize = 20_000;
 /// The most characters of a label, an answer or a complaint.
 const TEXT_MAX: usize = 200;
 /// The most updates of a type.
@@ -56,6 +70,9 @@ enum Entry {
     Merge,
     Label,
     Answer,
+    Reading,
+    Invariant,
+    CheckUpdates,
 }
 
 /// The source code of a type with `impl Merge` and `impl Crdt`. The type also has these functions:
@@ -86,45 +103,49 @@ impl LatticeListing {
     }
 }
 
-/// A value of a [`Lattice`]. Equal values are the same state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct State(usize);
+/// A value of a [`Lattice`]. Copies are cheap.
+#[derive(Clone)]
+pub struct State {
+    value: Value,
+    bytes: Arc<[u8]>,
+}
 
 impl State {
-    /// The default value.
-    pub const BOTTOM: Self = Self(0);
+    /// Returns its encoding, which is equal exactly for equal values.
+    pub fn bytes(&self) -> &Arc<[u8]> {
+        &self.bytes
+    }
 }
 
 /// A way to get a new state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Operation {
+pub enum Operation<S> {
     /// A replica applies an update to its state.
     Update {
         /// The state before.
-        state: State,
+        state: S,
         /// An index into [`Lattice::updates`].
         update: usize,
-        /// The number of the replica, from 0.
-        replica: usize,
+        /// The replica.
+        replica: ReplicaId,
     },
     /// The second state is merged into the first.
-    Merge(State, State),
+    Merge(S, S),
 }
 
 /// A checked text of a [`LatticeListing`]. Whether it obeys the laws of a lattice is yet to be seen.
 ///
-/// Each call can fail with the line at which the text panics. Once one has reached a limit, all new ones fail.
+/// Each call can fail with the line at which the text panics.
 pub struct Lattice {
     code: Code,
     text: String,
+    has_tests: bool,
+    has_reading: bool,
     checks: Vec<String>,
     updates: Vec<(String, Value)>,
-    states: Vec<Value>,
-    encodings: BTreeMap<Vec<u8>, State>,
-    /// The text is pure, so no operation has to run twice.
-    results: BTreeMap<Operation, State>,
-    work: usize,
-    limit: Option<Error>,
+    work: AtomicUsize,
+    /// The first error that is about a limit, such as an endless loop.
+    limit: OnceBox<Error>,
 }
 
 impl Lattice {
@@ -148,22 +169,32 @@ impl Lattice {
 
     fn checked(original: Option<&File>, text: &str, own_lines: &[Range<u32>], checks: Vec<String>) -> Result<Self> {
         let files = files()?;
-        let code = File::parse(text, Origin::Reader).and_then(|edited| {
+        let checked = File::parse(text, Origin::Reader).and_then(|edited| {
             edited.expect_fixed(&original.unwrap_or(&edited).fixed)?;
-            Code::new(&edited, &checks, OwnLines(own_lines.into()), false)
+            Ok((Code::new(&edited, &checks, OwnLines(own_lines.into()), false)?, edited))
         });
-        let code = code.map_err(|error| assist::with_advice(files, text, error))?;
-        let (updates, states, encodings, results) = Default::default();
-        let mut lattice =
-            Self { code, text: text.into(), checks, updates, states, encodings, results, work: 0, limit: None };
-        let bottom = lattice.call(Entry::Bottom as usize, Vec::new())?;
-        lattice.intern(&bottom)?;
+        let (code, file) = checked.map_err(|error| assist::with_advice(files, text, error))?;
+        let mut lattice = Self {
+            code,
+            text: text.into(),
+            has_tests: file.has_tests,
+            has_reading: file.functions.iter().any(|function| function.name == "reading"),
+            checks,
+            updates: Vec::new(),
+            work: AtomicUsize::new(0),
+            limit: OnceBox::new(),
+        };
         for pair in lattice.call(Entry::Updates as usize, Vec::new())?.parts().iter().take(UPDATES_MAX) {
             if let [name, update] = pair.parts() {
                 lattice.updates.push((text_of(name), update.clone()));
             }
         }
         Ok(lattice)
+    }
+
+    /// Whether the text has `#[test]` functions. They don't run.
+    pub fn has_tests(&self) -> bool {
+        self.has_tests
     }
 
     /// Returns the names of the updates.
@@ -173,54 +204,90 @@ impl Lattice {
 
     /// Returns the work so far, in operations. It grows with the time of the calls, but is the same on each machine.
     pub fn work(&self) -> usize {
-        self.work
+        self.work.load(Ordering::Relaxed)
     }
 
-    /// Returns the result of an update or a merge.
-    pub fn apply(&mut self, operation: Operation) -> Result<State> {
-        if let Some(state) = self.results.get(&operation) {
-            return Ok(*state);
-        }
+    /// Returns the first error so far that is about a limit, such as an endless loop. Further calls may be slow.
+    pub fn limit(&self) -> Option<&Error> {
+        self.limit.get()
+    }
+
+    /// Returns the default value.
+    pub fn bottom(&self) -> Result<State> {
+        self.state_of(&self.call(Entry::Bottom as usize, Vec::new())?)
+    }
+
+    /// Returns the state after an update or a merge, and the result of `merge`. That is true for an update.
+    pub fn apply(&self, operation: Operation<&State>) -> Result<(State, bool)> {
         let (entry, arguments) = self.call_for(operation);
-        let value = self.call(entry as usize, arguments)?;
-        let state = self.intern(&value)?;
-        self.results.insert(operation, state);
-        Ok(state)
+        let result = self.call(entry as usize, arguments)?;
+        match (entry, result.parts()) {
+            (Entry::Merge, [merged, has_changed]) => Ok((self.state_of(merged)?, has_changed.is_true())),
+            _ => Ok((self.state_of(&result)?, true)),
+        }
+    }
+
+    /// Returns the state with these [bytes](State::bytes).
+    pub fn decode(&self, bytes: &[u8]) -> Option<State> {
+        let value = self.code.layout.decode(&mut bytes.iter().copied(), &mut Fuel::full())?;
+        Some(State { value, bytes: bytes.into() })
     }
 
     /// Returns a value in a few words.
-    pub fn label(&mut self, state: State) -> Result<String> {
-        Ok(text_of(&self.call(Entry::Label as usize, vec![self.value(state)])?))
+    pub fn label(&self, state: &State) -> Result<String> {
+        Ok(text_of(&self.call(Entry::Label as usize, vec![state.value.clone()])?))
     }
 
     /// Returns the answer that a replica with this state gives for good, if any.
-    pub fn answer(&mut self, state: State) -> Result<Option<String>> {
-        Ok(self.call(Entry::Answer as usize, vec![self.value(state)])?.some().as_ref().map(text_of))
+    pub fn answer(&self, state: &State) -> Result<Option<String>> {
+        self.text_or_none(Entry::Answer as usize, vec![state.value.clone()])
+    }
+
+    /// Returns the result of `Crdt::reading`.
+    pub fn reading(&self, state: &State) -> Result<Option<String>> {
+        if !self.has_reading {
+            return Ok(None);
+        }
+        let reading = self.call(Entry::Reading as usize, vec![state.value.clone()])?.some();
+        Ok(reading.map(|reading| reading.text().unwrap_or_default().into()))
+    }
+
+    /// Returns the error of `Crdt::invariant`, if it has one.
+    pub fn broken_invariant(&self, state: &State) -> Result<Option<String>> {
+        self.text_or_none(Entry::Invariant as usize, vec![state.value.clone()])
+    }
+
+    /// Returns the error of `Crdt::check_updates`, if it has one. `updates` are indexes.
+    pub fn lost_updates(&self, state: &State, updates: &[usize]) -> Result<Option<String>> {
+        self.text_or_none(Entry::CheckUpdates as usize, vec![state.value.clone(), self.list(updates)])
     }
 
     /// Returns the complaint of one of the checks, if it has any. `all` and `latest` are indexes of updates.
-    pub fn complaint(&mut self, check: &str, state: State, all: &[usize], latest: &[usize]) -> Result<Option<String>> {
+    pub fn complaint(&self, check: &str, state: &State, all: &[usize], latest: &[usize]) -> Result<Option<String>> {
         let index = self.checks.iter().position(|name| name == check);
         let index = index.ok_or_else(|| Position::START.error(format!("there is no check `{check}`")))?;
-        let list = |updates: &[usize]| updates.iter().map(|&it| self.updates[it].1.clone()).collect::<Vec<_>>().into();
-        let arguments = vec![self.value(state), list(all), list(latest)];
-        Ok(self.call(ENTRIES.len() + index, arguments)?.some().as_ref().map(text_of))
+        self.text_or_none(ENTRIES.len() + index, vec![state.value.clone(), self.list(all), self.list(latest)])
     }
 
     /// Writes all parts of a state, without the names of types and fields: `({B: 1}, {tea})`.
-    pub fn contents(&self, state: State, names: &Names) -> String {
-        shortened(&View::new(&self.states[state.0], &self.code.layout).contents(names), TEXT_MAX)
+    pub fn contents(&self, state: &State, names: &Names) -> String {
+        shortened(&View::new(&state.value, &self.code.layout).contents(names), TEXT_MAX)
+    }
+
+    /// Returns a state that prints as its compiled type does with `Debug`.
+    pub fn debug<'a>(&'a self, state: &'a State) -> impl Debug + 'a {
+        View::new(&state.value, &self.code.layout).lenient()
     }
 
     /// Returns the values beside the lines while an operation runs, and while a state is read.
-    pub fn values(&self, operation: Option<Operation>, read: Option<State>, names: &Names) -> Vec<LineValues> {
+    pub fn values(&self, operation: Option<Operation<&State>>, read: Option<&State>, names: &Names) -> Vec<LineValues> {
         let own_lines = self.code.program.own_lines.clone();
         let traced = File::parse(&self.text, Origin::Reader).and_then(|file| Code::new(&file, &[], own_lines, true));
         // The probes can make a text too large to check.
         let Ok(Code { program, entries, .. }) = &traced else { return Vec::new() };
         let mut calls = Vec::from_iter(operation.map(|operation| self.call_for(operation)));
         if let Some(state) = read {
-            calls.extend([Entry::Answer, Entry::Label].map(|entry| (entry, vec![self.value(state)])));
+            calls.extend([Entry::Answer, Entry::Label].map(|entry| (entry, vec![state.value.clone()])));
         }
         let mut lines: Vec<LineValues> = Vec::new();
         for (entry, arguments) in calls {
@@ -235,50 +302,54 @@ impl Lattice {
         lines
     }
 
-    fn value(&self, state: State) -> Value {
-        self.states[state.0].clone()
-    }
-
-    fn call_for(&self, operation: Operation) -> (Entry, Vec<Value>) {
+    fn call_for(&self, operation: Operation<&State>) -> (Entry, Vec<Value>) {
         match operation {
             Operation::Update { state, update, replica } => {
-                let update = self.updates.get(update).map_or(Value::UNSET, |(_, update)| update.clone());
-                (Entry::Update, vec![self.value(state), update, replica.into()])
+                let mut arguments = vec![state.value.clone(), self.update(update)];
+                let id = [replica.node.0, replica.incarnation, replica.epoch];
+                arguments.extend(id.map(|number| Value::Number(number.into())));
+                (Entry::Update, arguments)
             }
-            Operation::Merge(mine, theirs) => (Entry::Merge, vec![self.value(mine), self.value(theirs)]),
+            Operation::Merge(mine, theirs) => (Entry::Merge, vec![mine.value.clone(), theirs.value.clone()]),
         }
     }
 
-    fn call(&mut self, entry: usize, arguments: Vec<Value>) -> Result<Value> {
-        if let Some(limit) = &self.limit {
-            return Err(limit.clone());
-        }
+    fn update(&self, index: usize) -> Value {
+        self.updates.get(index).map_or(Value::UNSET, |(_, update)| update.clone())
+    }
+
+    fn list(&self, updates: &[usize]) -> Value {
+        updates.iter().map(|&index| self.update(index)).collect::<Vec<_>>().into()
+    }
+
+    fn text_or_none(&self, entry: usize, arguments: Vec<Value>) -> Result<Option<String>> {
+        Ok(self.call(entry, arguments)?.some().as_ref().map(text_of))
+    }
+
+    fn call(&self, entry: usize, arguments: Vec<Value>) -> Result<Value> {
         let outcome = machine::run(&self.code.program, self.code.entries[entry], arguments, &mut NoHost);
-        self.work += Fuel::full().left() - outcome.fuel.left();
-        let result = if self.work > WORK_MAX { Err(Trap::too_much("code that takes so long")) } else { outcome.result };
-        result.map_err(|trap| self.stop(trap))
+        self.work.fetch_add(Fuel::full().left() - outcome.fuel.left(), Ordering::Relaxed);
+        outcome.result.map_err(|trap| self.error_of(trap))
     }
 
-    fn intern(&mut self, value: &Value) -> Result<State> {
-        let too_large = || Trap::too_much("such a large value");
-        let bytes = self.code.layout.encode(value, &mut Fuel::new(SIZE_MAX)).map_err(|_| self.stop(too_large()))?;
-        self.work += bytes.len();
-        if let Some(state) = self.encodings.get(&bytes) {
-            return Ok(*state);
-        }
+    fn state_of(&self, value: &Value) -> Result<State> {
+        let too_large = || self.error_of(Trap::too_much("such a large value"));
+        let bytes = self.code.layout.encode(value, &mut Fuel::new(SIZE_MAX)).map_err(|_| too_large())?;
+        self.work.fetch_add(bytes.len(), Ordering::Relaxed);
         // A short slice can keep a long list in memory. Its decoded copy doesn't.
-        let copy = self.code.layout.decode(&mut bytes.iter().copied(), &mut Fuel::full());
-        let (state, copy) = (State(self.states.len()), copy.ok_or_else(|| self.stop(too_large()))?);
-        self.states.push(copy);
-        self.encodings.insert(bytes, state);
-        Ok(state)
+        self.decode(&bytes).ok_or_else(too_large)
     }
 
-    fn stop(&mut self, trap: Trap) -> Error {
+    /// Returns the error for a text that has done too much [work](Self::work).
+    pub fn too_slow(&self) -> Error {
+        self.error_of(Trap::too_much("code that takes so long"))
+    }
+
+    fn error_of(&self, trap: Trap) -> Error {
         let line = self.code.program.own_lines.0.first().map_or(1, |lines| lines.start);
         let error = trap.error.or_at(Position { line, column: 1 });
         if trap.is_limit {
-            self.limit = Some(error.clone());
+            self.limit.get_or_init(|| error.clone().into());
         }
         error
     }
@@ -295,7 +366,8 @@ impl Code {
     fn new(file: &File, checks: &[String], own_lines: OwnLines, is_traced: bool) -> Result<Self> {
         let head = "(value: &Crdt::Self, all: &[Crdt::Update], latest: &[Crdt::Update]) -> Option<String>";
         let checks = checks.iter().map(|name| format!("{head} {{ value.{name}(all, latest).err() }}"));
-        let (mut text, mut names) = (String::from("impl<T> T { fn answer(&self) -> Option<String> { None } }"), vec![]);
+        let mut text = String::from(DEFAULTS);
+        let mut names = Vec::new();
         for (index, function) in ENTRIES.map(String::from).into_iter().chain(checks).enumerate() {
             names.push(format!("entry_{index}"));
             text.extend(["fn ", &names[index], &function]);

@@ -2,7 +2,7 @@
 //!
 //! [`editable`] gives a store a [`Listing`]. It stays compiled until a [`Program`] is installed. From then on, its
 //! servers interpret that text. They can compare each step with that of another text, and keep a [`StepRecord`].
-//! [`load`] makes such a store of a file by itself. A value that merges needs no store:
+//! [`load`] makes such a store of a file by itself. A value that merges needs no server of its own:
 //! a [`Lattice`] runs its text.
 //!
 //! This is no general Rust: the book's page "The Rust that you can type" says what it covers. **A program that rustc

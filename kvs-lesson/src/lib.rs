@@ -17,6 +17,7 @@
 
 pub mod author;
 pub mod lab;
+mod lattice_store;
 pub mod library;
 pub mod puzzle;
 pub mod reading;

@@ -8,6 +8,8 @@ use kvs_interpreter::{Error, LatticeListing, Program};
 use kvs_process::store::{Catalog, ClusterConfig, Store, StoreInfo};
 use serde::{Deserialize, Serialize};
 
+use crate::lattice_store::LatticeType;
+
 /// The stores and texts of a program. Copies are cheap, and share the files that are [loaded](Self::load) later.
 #[derive(Clone)]
 pub struct Library {
@@ -136,6 +138,9 @@ impl Library {
     fn store_of(&self, file: &'static File) -> Result<Store, Error> {
         let store = match &file.kind {
             Kind::Variant { original, .. } => self.catalog.get(original),
+            _ if LatticeListing::is_lattice(&file.text) => {
+                LatticeType::of_file(&file.text)?.store(StoreInfo::named(&file.path))?
+            }
             _ => kvs_interpreter::load(&file.path, &file.text)?,
         };
         let mut defaults = store.config();

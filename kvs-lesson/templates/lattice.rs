@@ -27,14 +27,14 @@ impl Crdt for List {
         self.items.insert(item.clone());
     }
 
-    /// Only `cargo test` calls this.
+    /// Only `cargo test` calls this. Here, the search draws from `updates`.
     fn random_update(random: &mut Random<'_>) -> String {
         random.pick(&["tea", "milk", "eggs"]).into()
     }
 }
 
 impl List {
-    /// Returns the updates with their names. The first four get buttons.
+    /// Returns the updates with their names. The first ones get buttons.
     pub fn updates() -> Vec<(String, String)> {
         ["tea", "milk", "eggs"].iter().map(|item| (format!("+ {item}"), item.to_string())).collect()
     }

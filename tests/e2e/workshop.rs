@@ -10,8 +10,8 @@ use crate::workbench::EDITOR;
 const STORE: &str = include_str!("../../kvs-lesson/templates/store.rs");
 
 impl Page {
-    /// Replaces the whole file.
-    fn paste(&self, text: &str) {
+    /// Replaces all that can be edited: the whole file, or the text of a hole.
+    pub(crate) fn paste(&self, text: &str) {
         self.editor_says(".cm-line", "");
         let content = format!("{EDITOR}.querySelector('.cm-content')");
         self.script(&format!("{content}.focus()"));
@@ -42,6 +42,18 @@ fn the_first_store_is_broken_by_hand_and_by_the_search() {
     page.shows(".bench-picture circle.f-bad");
     page.editor_says(".values", "");
     assert_eq!(page.script("return document.documentElement.scrollHeight <= innerHeight"), true);
+}
+
+#[test]
+fn a_value_that_merges_has_a_cluster_and_its_failure_has_a_diagram() {
+    let page = browse(LAPTOP);
+    page.go(&format!("{}#workshop/lattice", site()));
+    page.shows(".bench-replicas");
+    page.click("[data-testid=to-cluster]");
+    page.shows("[data-link=Berlin-Lima]");
+    page.click("[data-testid=test-code]");
+    page.says("[data-verdict=fails]", "Merge is not commutative");
+    page.says("[data-testid=run]", "Berlin");
 }
 
 #[test]

@@ -1,10 +1,10 @@
 //! The scenes of lattices. Their verdicts are compared with those of compiled code: brute force, and the real gossip.
 
 use kvs_book::lattices::{LISTINGS, amount, cart, checkout, likes, register, removal, score};
-use kvs_interpreter::{Lattice, Operation, State};
+use kvs_interpreter::{Lattice, Operation};
 use kvs_lesson::scene::Scene;
 use kvs_lesson::workbench::lattice::{Judgment, View};
-use kvs_lesson::workbench::{Task, Verdict, Workbench};
+use kvs_lesson::workbench::{Task, Workbench};
 use kvs_sim::schedule::{Check, Schedule};
 use kvs_zoo::backend::Gossip;
 use kvs_zoo::lattice::{DomPair, ReplicaId, SetUnion};
@@ -41,10 +41,8 @@ impl Page {
     fn judge(&mut self) -> Judgment {
         let code = self.bench.begin_test();
         self.execute(Task::Judge(code));
-        match self.bench.test().and_then(|test| test.verdict.clone()) {
-            Some(Verdict::Judged(judgment)) => judgment,
-            other => panic!("{other:?}: {}", self.bench.draft().code),
-        }
+        let test = self.bench.test().unwrap();
+        test.judgment.clone().unwrap_or_else(|| panic!("{:?}: {}", test.verdict, self.bench.draft().code))
     }
 
     /// Returns the name of the first check that fails.
@@ -148,13 +146,31 @@ fn a_question_is_green_where_it_is_true_and_passes_if_that_region_is_closed_upwa
         milk + eggs >= 3 && (milk, eggs) != (3, 2);
     } {
         let green = |size| carts(size).filter(|&(milk, eggs)| f(milk, eggs)).count();
-        page.bench.session_mut().unwrap().replace(Vec::new());
         page.write(&format!("let Cart {{ milk, eggs }} = *cart; {text}"));
+        page.bench.session_mut().unwrap().replace(Vec::new());
         assert_eq!(page.view().svg.matches("f-area f-good").count(), green(4), "{text}");
         let is_closed = carts(100).all(|(milk, eggs)| !f(milk, eggs) || (f(milk + 1, eggs) && f(milk, eggs + 1)));
         let expected = if is_closed { (green(100) % 10_000 == 0).then_some("nontrivial") } else { Some("monotonic") };
         assert_eq!(page.failed(), expected, "{text}");
     }
+}
+
+#[test]
+fn a_mistake_that_no_short_run_has_is_shown_as_a_run_of_the_real_gossip() {
+    let mut page = Page::open("merge/counter");
+    let right = page.bench.exercise().with_solution().code;
+    page.write(&right.replace("count[me] += 1", "count[me] = (count[me] + 1).min(15)"));
+    assert_eq!(page.failed(), Some("counts_each"));
+    let replay = page.bench.test().unwrap().replay().unwrap();
+    assert!(replay.headline.contains("shows 15 likes, but has heard of 16"), "{}", replay.headline);
+    assert!(matches!(page.bench.draw((640, 380)), Some(Task::Draw { .. })));
+}
+
+#[test]
+fn a_scene_that_allows_any_commutative_merge_forgives_only_the_overflow_of_a_result() {
+    let mut page = Page::open("merge/swap");
+    assert_eq!(page.write("mine * theirs").failed(), None);
+    assert_eq!(page.write("mine - theirs").failed(), Some("commutative"));
 }
 
 #[test]
@@ -208,8 +224,8 @@ fn the_run_of_the_chapter_parts_the_interpreted_dom_pair_as_it_does_the_compiled
 /// Makes the same updates and merges with a compiled value and with its text, and searches it on the real gossip.
 fn check_file<V: Crdt>(file: &str, updates: &[(String, V::Update)], label: fn(&V) -> String) {
     let listing = *LISTINGS.iter().find(|listing| listing.path.ends_with(file)).unwrap();
-    let mut text = Lattice::new(listing, listing.text, &[], Vec::new()).unwrap();
-    let mut replicas = [(); 3].map(|()| (V::default(), State::BOTTOM));
+    let text = Lattice::new(listing, listing.text, &[], Vec::new()).unwrap();
+    let mut replicas = [(); 3].map(|()| (V::default(), text.bottom().unwrap()));
     let (context, seen, clocks, wall_clock) = Default::default();
     for step in 0..200_usize {
         let [replica, other, update] = [7, 11, 13].map(|prime| step * step % prime);
@@ -221,13 +237,13 @@ fn check_file<V: Crdt>(file: &str, updates: &[(String, V::Update)], label: fn(&V
             let (context, seen) = (&context, &seen);
             let at = Replica { id, wall_clock, context, request: None, seen, retained_by: None, clocks };
             value.update(&updates[update].1, at);
-            Operation::Update { state: *state, update, replica }
+            Operation::Update { state: &*state, update, replica: id }
         } else {
             value.merge(&theirs);
-            Operation::Merge(*state, their_state)
+            Operation::Merge(&*state, &their_state)
         };
-        *state = text.apply(operation).unwrap();
-        assert_eq!(text.label(*state).unwrap(), label(value), "{file}, step {step}");
+        *state = text.apply(operation).unwrap().0;
+        assert_eq!(text.label(state).unwrap(), label(value), "{file}, step {step}");
     }
     let store = KVSServer::<V, _, _>::new(Gossip::default(), Sticky);
     hunt(&store).runs(effort(5, 200)).check(Guarantee::Convergence).unwrap();
@@ -248,7 +264,7 @@ fn each_file_means_the_same_as_text_and_converges_on_the_real_gossip() {
 fn an_error_a_panic_and_a_hostile_text_are_shown_at_the_readers_line() {
     let counter = "const ZERO: Count = Vec::new(); fn total(_: &Count) -> u32 { 1 } type Count = Vec<u8>; \
                    fn merge(a: &Count, _: &Count) -> Count { a.clone() } \
-                   fn like(count: &mut Count, _: usize) { *count = vec![0; 9_000]; }";
+                   fn like(count: &mut Count, _: usize) { *count = vec![0; 30_000]; }";
     for (scene, code, words) in [
         ("merge/average", "mine.larger(theirs)", "has no `larger`"),
         ("merge/average", "mine - theirs", "overflows"),

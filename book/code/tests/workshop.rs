@@ -89,10 +89,9 @@ fn each_template_has_its_own_address_and_runs() {
         assert_eq!(template(&each.address()), *file);
         if let Some(figure) = Bench::of_file(&file.text).draw(ROOM) {
             assert!(matches!(ask(figure), Reply::Viewed(_, Ok(_))), "{}", file.name());
-        } else {
-            for mode in [Mode::Running, Mode::Network] {
-                assert_eq!(play(&file.text, mode, &[]).status.failure, None, "{}", file.name());
-            }
+        }
+        for mode in [Mode::Running, Mode::Network] {
+            assert_eq!(play(&file.text, mode, &[]).status.failure, None, "{}", file.name());
         }
     }
 }
@@ -128,13 +127,15 @@ fn the_primary_is_right_until_it_claims_too_much() {
 }
 
 #[test]
+#[ignore = "slow: the second tier runs it"]
 fn the_lattice_breaks_a_law_until_it_is_mended() {
-    let passed = |text: &str| match ask(Task::Judge(Bench::of_file(text).begin_test())) {
-        Reply::Tested(Verdict::Judged(judgment)) => judgment.passed,
-        other => panic!("{other:?}"),
-    };
     let text = template("lattice").text;
-    assert_eq!([passed(&text), passed(&text.replace("other.items.len() > before", "true"))], [0, 5]);
+    let bench = test(&text, None).unwrap();
+    let replay = bench.test().unwrap().replay().unwrap();
+    assert!(replay.headline.starts_with("**Merge is not commutative.**"), "{}", replay.headline);
+    let with_test = text.replace("other.items.len() > before", "true") + "#[test]\nfn fails() { panic!() }\n";
+    let tested = test(&with_test, None).err().unwrap();
+    assert!(tested.contains("Not tested: the `#[test]` functions"), "{tested}");
     let compiled = hunt(&KVSServer::<lattice::List, _, _>::new(Gossip::default(), Sticky));
     assert!(matches!(compiled.check(Guarantee::Convergence), Err(Error::Failed(_))));
 }

@@ -1,13 +1,11 @@
 //! `kvs hunt`: searches for a run that breaks a guarantee.
 
-use std::env;
 use std::io::{IsTerminal, stdout};
 use std::num::NonZeroUsize;
 use std::time::Duration;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::value_parser;
-use kvs_interpreter::LatticeListing;
 use kvs_lesson::author::is_rust;
 use kvs_lesson::library::Library;
 use kvs_process::message::{Call, Traffic};
@@ -20,8 +18,8 @@ use kvs_sim::search::{Limits, Progress, Search, Summary, Verdict, parse_time, se
 use kvs_sim::story::Report;
 use serde_json::{Value, json};
 
-use super::output::{self, BAD, Format, Status, paint, progress, say};
-use super::{lattice, run, source};
+use super::output::{BAD, Format, Status, paint, progress, say};
+use super::{run, source};
 use crate::{Result, error, log, print, set_options};
 
 const AFTER_HELP: &str = "\
@@ -127,16 +125,6 @@ struct EveryOrder {
 
 impl Arguments {
     pub(super) fn execute(self, format: Format, library: &Library) -> Result<Status> {
-        if is_rust(&self.store)
-            && let text = output::read(&self.store)?
-            && LatticeListing::is_lattice(&text)
-        {
-            let has_flags = env::args_os().any(|word| word != "--json" && word.to_string_lossy().starts_with("--"));
-            if has_flags || !self.options.is_empty() {
-                return Err(error("the search of a lattice takes no options"));
-            }
-            return lattice::hunt(&self.store, &text, format);
-        }
         let (config, calls) = self.target(library)?;
         let (verdict, search, mut summary) = if self.exhaustive.exhaustive {
             let search = Search::new(config.clone(), Target::Claims, &[]);
@@ -262,12 +250,13 @@ impl RandomRuns {
                 if self.faults.is_some() {
                     check_faults(&summary, search.hunt.faults)?;
                 }
-                let per_second = f64::from(summary.runs) / took.as_secs_f64().max(1e-3);
+                let undecided: u32 = summary.undecided.values().sum();
+                let per_second = f64::from(summary.runs + summary.unclaimed + undecided) / took.as_secs_f64().max(1e-3);
                 log(format_args!("{summary}\n  that took {took:.1?}: {per_second:.0} runs a second"));
                 let untested: Vec<&str> = summary.untested.iter().map(|untested| untested.what).collect();
                 let json = json!({
-                    "runs": summary.runs, "undecided": summary.undecided, "seed": null, "setting": summary.setting(),
-                    "checked": summary.checked(), "untested": untested,
+                    "runs": summary.runs, "unclaimed": summary.unclaimed, "undecided": undecided, "seed": null,
+                    "setting": summary.setting(), "checked": summary.checked(), "untested": untested,
                 });
                 Ok((None, json))
             }

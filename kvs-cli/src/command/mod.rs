@@ -5,7 +5,6 @@ mod check;
 mod draw;
 mod hunt;
 mod lab;
-mod lattice;
 mod load;
 mod mdbook;
 mod output;

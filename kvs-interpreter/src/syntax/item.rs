@@ -27,7 +27,7 @@ fn describes(method: &str, of_trait: &str) -> bool {
 fn is_skipped(method: &str, of_trait: &str) -> bool {
     match of_trait {
         "Process" => !is_handler(method) && !describes(method, of_trait),
-        "Crdt" => method != "update",
+        "Crdt" => !matches!(method, "update" | "reading" | "invariant" | "check_updates"),
         _ => false,
     }
 }
@@ -100,7 +100,10 @@ impl Parser<'_> {
     pub(super) fn item(&mut self, attributes: Attributes) -> Result<bool> {
         match self.peek().text {
             // Only cargo runs tests.
-            "use" | "mod" | "fn" if attributes.is_test => self.skip_to_end_of_item(),
+            "use" | "mod" | "fn" if attributes.is_test => {
+                self.file.has_tests = true;
+                self.skip_to_end_of_item();
+            }
             _ if attributes.is_test => return Err(self.at().not_covered("`cfg` here")),
             "use" => self.import()?,
             "mod" if self.ahead(2).text == ";" => {

@@ -53,6 +53,8 @@ pub(crate) struct File {
     pub(crate) fixed: Vec<(Position, String)>,
     /// The first item that only compiled code can stand in for, such as an `impl Display`.
     pub(crate) skipped: Option<Error>,
+    /// Whether it has tests, which only cargo runs.
+    pub(crate) has_tests: bool,
 }
 
 impl File {
@@ -70,7 +72,7 @@ impl File {
 
     fn new(origin: Origin) -> Self {
         let (types, aliases, functions, imports, settings, fixed, skipped) = Default::default();
-        Self { origin, types, aliases, functions, imports, settings, fixed, skipped }
+        Self { origin, types, aliases, functions, imports, settings, fixed, skipped, has_tests: false }
     }
 
     /// Whether it has an `impl` of `Process`, or of `Crdt`.

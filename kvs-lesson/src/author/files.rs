@@ -1,6 +1,5 @@
 //! Loads the files that scenes name into a library.
 
-use kvs_interpreter::LatticeListing;
 use kvs_process::store::Store;
 use kvs_sim::schedule::Schedule;
 
@@ -30,9 +29,6 @@ pub fn no_files(path: &str) -> Result<String, String> {
 /// Returns the first mistake in its text.
 pub fn load_store(path: &str, text: &str, library: &Library) -> Result<Store, Mistake> {
     let refuse = |why| Err(Mistake { file: Some(path.into()), ..Mistake::new(1, why) });
-    if LatticeListing::is_lattice(text) {
-        return refuse("a lattice has no servers: name it in the `listing` of a scene with a line `lattice`");
-    }
     // Workers get the name of the store as part of a link.
     if path.contains(['?', '#']) {
         return refuse("the path of a store must not have `?` or `#`");

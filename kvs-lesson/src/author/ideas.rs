@@ -32,7 +32,7 @@ impl Review {
         let mut mistakes = Vec::from_iter(self.compare_start(bench.exercise()).err());
         for (line, draft, is_right) in self.drafts(bench.exercise()) {
             // A lattice may begin with right code, for the reader to play with.
-            if is_right.is_none() && bench.session().is_some() {
+            if is_right.is_none() && bench.is_lattice() {
                 continue;
             }
             bench.edit(draft);
@@ -104,7 +104,7 @@ impl Review {
     /// Tests the code in the editor. Returns its failure, if it has one.
     fn failure(&self, bench: &mut Workbench, is_right: bool, effort: Effort<'_>) -> Result<Option<String>, String> {
         let code = bench.begin_test();
-        if bench.session().is_some() {
+        if bench.is_lattice() {
             execute(Task::Judge(code), bench)?;
             return failure_of(bench);
         }

@@ -5,7 +5,7 @@ use std::iter::zip;
 use kvs_interpreter::{Error, LatticeListing, LineValues};
 
 use super::exercise::line_number;
-use super::lattice::{Help, Session};
+use super::lattice::{Help, Judgment, Session};
 use super::{Chapter, Draft, Replay, Reply, Stage, Submission, Task, Verdict};
 
 /// The test of one text.
@@ -16,6 +16,8 @@ pub struct Test {
     pub passed: Vec<(Stage, u32)>,
     /// None until the first one is there. The long search can replace it by a failure.
     pub verdict: Option<Verdict>,
+    /// For a value that merges: the checks of its scene that it has passed.
+    pub judgment: Option<Judgment>,
     /// The index of the step that is shown.
     pub step: usize,
 }
@@ -44,6 +46,8 @@ pub struct Bench {
     /// It stays during edits, so that the reader can look at a failure while mending it.
     pub(super) test: Option<Test>,
     session: Option<Session>,
+    /// Whether the figure of a lattice is in front, and not the run of a test.
+    shows_figure: bool,
 }
 
 impl Bench {
@@ -55,6 +59,7 @@ impl Bench {
             error: None,
             test: None,
             session: is_lattice.then(Session::default),
+            shows_figure: true,
         }
     }
 
@@ -73,14 +78,29 @@ impl Bench {
         self.test.as_ref()
     }
 
-    /// The run in the figure, if the file is a value that merges.
+    /// Whether all lines are the reader's, and the file has no scene.
+    pub fn is_whole_file(&self) -> bool {
+        self.scene.is_none()
+    }
+
+    /// Whether the file is a value that merges.
+    pub fn is_lattice(&self) -> bool {
+        self.session.is_some()
+    }
+
+    /// Brings the figure of such a value to the front, or else the run of its test.
+    pub fn show_figure(&mut self, shows_figure: bool) {
+        self.shows_figure = shows_figure;
+    }
+
+    /// The run in that figure, while it is in front.
     pub fn session(&self) -> Option<&Session> {
-        self.session.as_ref()
+        self.session.as_ref().filter(|_| self.shows_figure)
     }
 
     /// The same, for the reader's moves.
     pub fn session_mut(&mut self) -> Option<&mut Session> {
-        self.session.as_mut()
+        self.session.as_mut().filter(|_| self.shows_figure)
     }
 
     /// Whether the text has changed since the last test.
@@ -102,7 +122,7 @@ impl Bench {
 
     /// Returns the values of the step that is shown. The lines that have changed since the test have none.
     pub fn values(&self) -> Vec<LineValues> {
-        if let Some(session) = self.session.as_ref().filter(|session| !session.is_stale()) {
+        if let Some(session) = self.session().filter(|session| !session.is_stale()) {
             return session.view().and_then(|view| view.values.clone()).map(|(_, lines)| lines).unwrap_or_default();
         }
         let Some((test, replay)) = self.test.as_ref().and_then(|test| Some((test, test.replay()?))) else {
@@ -127,6 +147,8 @@ impl Bench {
             *self = Self::of_file(&draft.text());
         }
         (self.draft, self.error) = (draft, None);
+        // In a scene, the figure follows the code as the reader types.
+        self.shows_figure |= self.scene.is_some();
         if let Some(session) = &mut self.session {
             session.expire();
         }
@@ -146,13 +168,13 @@ impl Bench {
     /// Begins a test, and returns the code for its [task](Task::Test).
     pub fn begin_test(&mut self) -> Submission {
         let code = self.submission();
-        self.test = Some(Test { code: code.clone(), passed: Vec::new(), verdict: None, step: 0 });
+        self.test = Some(Test { code: code.clone(), passed: Vec::new(), verdict: None, judgment: None, step: 0 });
         code
     }
 
     /// Goes to a step of the run, or to its last one.
     pub fn show(&mut self, step: usize) {
-        if let Some(session) = &mut self.session {
+        if let Some(session) = self.session_mut() {
             session.show(step);
         } else if let Some(test) = &mut self.test {
             test.step = test.replay().map_or(0, |replay| step.min(replay.steps.len() - 1));
@@ -161,7 +183,7 @@ impl Bench {
 
     /// Returns the task that draws the step that is shown, in a room of this size.
     pub fn draw(&self, size: (u32, u32)) -> Option<Task> {
-        if let Some(session) = &self.session {
+        if let Some(session) = self.session() {
             let (moves, shown) = (session.moves().into(), session.shown());
             return Some(Task::View { code: self.submission(), moves, shown, size });
         }
@@ -178,11 +200,16 @@ impl Bench {
             }
             (Reply::Solved(Some(moves)), _) if let Some(session) = &mut self.session => session.replace(moves),
             (Reply::Passed(stage, runs), Some(test)) => test.passed.push((stage, runs)),
+            (Reply::Judged(judgment), Some(test)) => test.judgment = Some(judgment),
             (Reply::Preview(verdict) | Reply::Tested(verdict), Some(test)) => {
-                if let (Verdict::Judged(judgment), Some(session)) = (&verdict, &mut self.session)
-                    && let Some(found) = &judgment.counterexample
-                {
-                    session.replace(found.moves.clone());
+                if let Verdict::Judged(judgment) = &verdict {
+                    test.judgment = Some(judgment.clone());
+                    if let (Some(found), Some(session)) = (&judgment.counterexample, &mut self.session) {
+                        session.replace(found.moves.clone());
+                    }
+                }
+                if self.scene.is_some() {
+                    self.shows_figure = !matches!(verdict, Verdict::Fails(_));
                 }
                 test.verdict = Some(verdict);
                 let mistake = test.replay().and_then(|replay| replay.run.mistake);

@@ -69,7 +69,9 @@ impl Tester {
             Ok(Some(search)) => Ok(Reply::Begun(search.start()?.into(), search.runs)),
             Err(Failure::Run(mut found)) => {
                 // A script calls the servers S1 and S2.
-                found.violation.what = Names::new(&found.recording.config).replace_standard(&found.violation.what);
+                if !found.violation.has_users_words {
+                    found.violation.what = Names::new(&found.recording.config).replace_standard(&found.violation.what);
+                }
                 Ok(Reply::Tested(Case { found: *found, play: None }.verdict(self)))
             }
             Err(Failure::Invalid(why)) => Err(why),

@@ -9,7 +9,6 @@ use kvs_sim::{Input, Recording, Runner};
 use serde::{Deserialize, Serialize};
 
 use super::Tester;
-use super::replay::running;
 
 /// A run with the stops of its cursor.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -69,7 +68,7 @@ impl Run {
         let config = own.or_else(|| catalog.decode(&self.config));
         let mut recording = Recording::new(config.ok_or("the store of this run is unknown")?, self.seed);
         recording.swap_tail(0, self.inputs.clone());
-        let recording = running(&tester.program, &recording);
+        recording.config = tester.running(&recording.config);
         let front = tester.scene.as_ref().map(|scene| scene.front.clone()).unwrap_or_default();
         let (progress, chosen) = self.stops[step];
         let mut runner = Runner::new(recording.clone(), &mut ());

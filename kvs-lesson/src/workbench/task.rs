@@ -73,7 +73,7 @@ pub enum Task {
         /// The width and the height of the room, in pixels.
         size: (u32, u32),
     },
-    /// Give the verdict on a value that merges.
+    /// Give the verdict on a value that merges, in its scene.
     Judge(Submission),
     /// Show a run of such a value.
     View {
@@ -125,6 +125,8 @@ pub enum Reply {
     Completed(String, Vec<Completion>),
     /// A stage of a test has passed, with this many runs.
     Passed(Stage, u32),
+    /// The checks that a value has passed. The verdict that follows is a run which fails the next one.
+    Judged(Judgment),
     /// The verdict, with a run that is yet to be made smaller.
     Preview(Verdict),
     /// The verdict.
@@ -173,9 +175,10 @@ impl Task {
                 Err(error) => Reply::Tested(Verdict::Error(error)),
             },
             Self::Play(order) => Reply::Played(order.execute(library)?.into()),
-            Self::Judge(code) => Reply::Tested(
-                Model::of(&code, library)?.map_or_else(Verdict::Error, |mut model| Verdict::Judged(model.judge())),
-            ),
+            Self::Judge(code) => Reply::Tested(match Model::of(&code, library)? {
+                Ok(mut model) => model.judge(library, reply),
+                Err(error) => Verdict::Error(error),
+            }),
             Self::View { code, moves, shown, size } => {
                 let view = Model::of(&code, library)?.and_then(|mut model| model.view(&moves, shown, size));
                 Reply::Viewed(code.draft.text(), view.map(Box::new))

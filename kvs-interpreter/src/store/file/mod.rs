@@ -53,6 +53,7 @@ impl Entry {
 
 /// The parts of a file besides its steps.
 pub(super) struct Description {
+    has_tests: bool,
     settings: Vec<Setting>,
     composition: Entry,
     survives: Entry,
@@ -91,6 +92,7 @@ impl Description {
             called.map(|called| Entry::new(name, called, checker)).transpose()
         };
         Ok(Self {
+            has_tests: file.has_tests,
             settings: file.settings.clone(),
             status: optional("status", "status")?,
             fields: optional("fields", "status")?,

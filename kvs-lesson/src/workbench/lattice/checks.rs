@@ -3,18 +3,20 @@
 //! The laws are tested only on states that replicas have at the same moment. States of different runs need not merge:
 //! one ID may stand for different writes in them.
 
-use kvs_interpreter::{Error, State};
+use kvs_interpreter::{Error, Operation};
+use kvs_process::model::{BrokenLaw, Law};
 use kvs_sim::schedule::Check;
 
-use super::cluster::{Cluster, Heard, Model};
+use super::cluster::{Cluster, Model};
+use super::table::State;
+use crate::lattice_store::latest;
 
 /// An equation has its values in place if none has more characters. Otherwise it has letters.
 const INLINE_MAX: usize = 12;
 
 /// The way in which a cluster fails a check.
 pub(super) enum Violation {
-    /// `equation` has `a`, `b` and `c` for the operands, and `x` and `y` for the results, each in braces.
-    Law { verdict: &'static str, equation: &'static str, operands: Vec<State>, results: Vec<State> },
+    Law(BrokenLaw<State>),
     /// Two replicas differ, although the same updates have reached them.
     Divergence(usize, usize),
     /// A replica has taken back the answer of an earlier state.
@@ -27,7 +29,7 @@ impl Violation {
     /// Whether it shows in the state of this replica.
     pub(super) fn concerns(&self, replica: usize) -> bool {
         match *self {
-            Self::Law { .. } => false,
+            Self::Law(_) => false,
             Self::Divergence(one, other) => replica == one || replica == other,
             Self::Retraction(at, _) | Self::Complaint(at, _) => replica == at,
         }
@@ -57,19 +59,11 @@ impl Model {
         let Cluster { states, heard, retraction, .. } = cluster;
         let (a, b) = (states[one], states[other]);
         Ok(match check {
-            Check::Commutative if one < other => {
-                let (x, y) = (self.merge(a, b)?, self.merge(b, a)?);
-                let equation = "{a} ⊔ {b} = {x}, but {b} ⊔ {a} = {y}";
-                (x != y).then(|| law("The merge isn't commutative", equation, &[a, b], &[x, y]))
-            }
-            Check::Idempotent if one == other => {
-                let x = self.merge(a, a)?;
-                (x != a).then(|| law("The merge isn't idempotent", "{a} ⊔ {a} = {x}", &[a], &[x]))
-            }
+            Check::Commutative if one < other => self.broken(Law::Commutativity, [a, b, b])?,
+            Check::Idempotent if one == other => self.broken(Law::Idempotence, [a, a, a])?,
             Check::Associative => self.regrouping(a, b, cluster)?,
             Check::Inflationary if heard[other].includes(heard[one]) && heard[other] != heard[one] => {
-                let (x, equation) = (self.merge(a, b)?, "after {a} comes {b}, but {a} ⊔ {b} = {x}");
-                (x != b).then(|| law("An update doesn't move the value up", equation, &[a, b], &[x]))
+                self.broken(Law::Inflation, [a, b, b])?
             }
             Check::Convergent if heard[one] == heard[other] && a != b => Some(Violation::Divergence(one, other)),
             Check::Monotonic => retraction.map(|(replica, before)| Violation::Retraction(replica, before)),
@@ -80,15 +74,16 @@ impl Model {
         })
     }
 
+    fn broken(&mut self, law: Law, operands: [State; 3]) -> Result<Option<Violation>, Error> {
+        let broken = law.check(operands.each_ref(), &mut |a, b| self.lattice.apply(Operation::Merge(*a, *b)))?;
+        Ok(broken.map(Violation::Law))
+    }
+
     /// Looks for a third state with which the parentheses matter.
     fn regrouping(&mut self, a: State, b: State, cluster: &Cluster) -> Result<Option<Violation>, Error> {
-        let ab = self.merge(a, b)?;
-        for c in self.replicas().filter(|&it| !cluster.heard[it].is_empty()).map(|it| cluster.states[it]) {
-            let bc = self.merge(b, c)?;
-            let (x, y) = (self.merge(ab, c)?, self.merge(a, bc)?);
-            if x != y {
-                let equation = "({a} ⊔ {b}) ⊔ {c} = {x}, but {a} ⊔ ({b} ⊔ {c}) = {y}";
-                return Ok(Some(law("The merge isn't associative", equation, &[a, b, c], &[x, y])));
+        for replica in self.replicas().filter(|&replica| !cluster.heard[replica].is_empty()) {
+            if let Some(violation) = self.broken(Law::Associativity, [a, b, cluster.states[replica]])? {
+                return Ok(Some(violation));
             }
         }
         Ok(None)
@@ -96,10 +91,8 @@ impl Model {
 
     fn complaint(&mut self, method: &str, cluster: &Cluster, replica: usize) -> Result<Option<String>, Error> {
         let events = cluster.history.iter().filter(|(after, _)| cluster.heard[replica].includes(*after));
-        let is_latest = |own: Heard| events.clone().all(|(other, _)| *other == own || !other.includes(own));
         let all = events.clone().map(|(_, update)| *update).collect();
-        let latest = events.clone().filter(|(after, _)| is_latest(*after)).map(|(_, update)| *update).collect();
-        let question = (cluster.states[replica], all, latest, method.into());
+        let question = (cluster.states[replica], all, latest(events), method.into());
         if let Some(known) = self.complaints.get(&question) {
             return Ok(known.clone());
         }
@@ -111,7 +104,8 @@ impl Model {
     /// Returns a violation in a sentence or two.
     pub(super) fn explain(&mut self, violation: &Violation, cluster: &Cluster) -> Result<String, Error> {
         Ok(match *violation {
-            Violation::Law { verdict, equation, ref operands, ref results } => {
+            Violation::Law(BrokenLaw { law, ref operands, ref results }) => {
+                let (verdict, equation) = words_of(law);
                 format!("**{verdict}:** {}.", self.filled(equation, operands, results))
             }
             Violation::Divergence(one, other) => {
@@ -149,6 +143,14 @@ impl Model {
     }
 }
 
-fn law(verdict: &'static str, equation: &'static str, operands: &[State], results: &[State]) -> Violation {
-    Violation::Law { verdict, equation, operands: operands.into(), results: results.into() }
+/// Returns the verdict on a broken law, and its equation. That has `a`, `b` and `c` for the operands, and `x` and `y`
+/// for the results, each in braces.
+fn words_of(law: Law) -> (&'static str, &'static str) {
+    match law {
+        Law::Commutativity => ("The merge isn't commutative", "{a} ⊔ {b} = {x}, but {b} ⊔ {a} = {y}"),
+        Law::Idempotence => ("The merge isn't idempotent", "{a} ⊔ {a} = {x}"),
+        Law::Associativity => ("The merge isn't associative", "({a} ⊔ {b}) ⊔ {c} = {x}, but {a} ⊔ ({b} ⊔ {c}) = {y}"),
+        Law::Inflation => ("An update doesn't move the value up", "after {a} comes {b}, but {a} ⊔ {b} = {x}"),
+        Law::Report => ("The merge misreports whether it has changed the value", "{a} ⊔ {b} = {x}"),
+    }
 }

@@ -1,18 +1,21 @@
 //! Two or three replicas of one value, and the moves between them.
 
-use std::array;
 use std::collections::BTreeMap;
 use std::iter::zip;
 use std::ops::Range;
 use std::rc::Rc;
 
-use kvs_interpreter::{Error, Lattice, Operation, State};
+use kvs_interpreter::{Error, Lattice, Operation};
+use kvs_process::model::ReplicaId;
+use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Names};
 use kvs_sim::schedule::{Check, LatticeScene};
 use serde::{Deserialize, Serialize};
 
 use super::super::{Draft, Exercise, Submission, cast};
-use super::{FILE_CHECKS, FILE_SEARCHED};
+use super::FILE_CHECKS;
+use super::table::{State, Table};
+use crate::lattice_store::{Event, Heard};
 use crate::library::Library;
 use crate::workbench::SourceKind;
 
@@ -49,24 +52,6 @@ impl Move {
     }
 }
 
-/// A version vector: for each replica, the number of its updates. Checks use it, and the value knows nothing of it.
-#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Heard(pub(super) [u8; LatticeScene::REPLICAS_MAX]);
-
-impl Heard {
-    pub(super) fn is_empty(self) -> bool {
-        self == Self::default()
-    }
-
-    pub(super) fn includes(self, other: Self) -> bool {
-        zip(self.0, other.0).all(|(own, theirs)| own >= theirs)
-    }
-
-    fn join(self, other: Self) -> Self {
-        Self(array::from_fn(|replica| self.0[replica].max(other.0[replica])))
-    }
-}
-
 /// The replicas at one moment.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Cluster {
@@ -77,7 +62,7 @@ pub(super) struct Cluster {
     pub(super) retraction: Option<(usize, State)>,
     /// Each update, with what its replica had heard just after it. They are sorted, so that runs which differ only in
     /// the order of concurrent updates lead to the same cluster.
-    pub(super) history: Rc<Vec<(Heard, usize)>>,
+    pub(super) history: Rc<Vec<Event>>,
 }
 
 impl Cluster {
@@ -87,9 +72,9 @@ impl Cluster {
 
     /// Returns the code that a move runs at a replica. As in a map, a replica without a value takes the first that it
     /// hears, and doesn't merge.
-    pub(super) fn operation(&self, next: Move, at: usize) -> Option<Operation> {
+    pub(super) fn operation(&self, next: Move, at: usize) -> Option<Operation<State>> {
         if let Move::Update { replica, update } = next {
-            return (replica == at).then_some(Operation::Update { state: self.states[at], update, replica });
+            return (replica == at).then(|| update_at(replica, self.states[at], update));
         }
         let from = next.sender(at)?;
         let have_values = !self.heard[at].is_empty() && !self.heard[from].is_empty();
@@ -97,12 +82,18 @@ impl Cluster {
     }
 }
 
+/// Returns the update of a state by the replica with this number.
+pub(super) fn update_at(replica: usize, state: State, update: usize) -> Operation<State> {
+    let node = NodeId(u32::try_from(replica).unwrap_or(u32::MAX));
+    Operation::Update { state, update, replica: ReplicaId { node, ..ReplicaId::default() } }
+}
+
 /// A check's name, a state, all updates that have led to it, and the latest of them.
 pub(super) type Question = (State, Vec<usize>, Vec<usize>, String);
 
 /// A reader's value in its scene. Each method that runs it fails with the line at which it panics.
 pub(in super::super) struct Model {
-    pub(super) lattice: Lattice,
+    pub(super) lattice: Table,
     pub(super) scene: LatticeScene,
     pub(super) names: Names,
     /// The name of each replica, and of its client.
@@ -132,7 +123,7 @@ impl Model {
             .filter(|check| matches!(check, Check::Method { .. }))
             .map(|check| check.name().into());
         let (text, own_lines) = (code.draft.text(), exercise.own_lines(&code.draft));
-        let lattice = match Lattice::new(listing, &text, &own_lines, methods.collect()) {
+        let lattice = match Lattice::new(listing, &text, &own_lines, methods.collect()).and_then(Table::new) {
             Ok(lattice) => lattice,
             Err(error) => return Ok(Err(error)),
         };
@@ -140,30 +131,33 @@ impl Model {
     }
 
     /// Gives each of three replicas a button for each of the first updates.
-    pub(super) fn of_file(text: &str) -> Result<Result<Self, Error>, String> {
+    fn of_file(text: &str) -> Result<Result<Self, Error>, String> {
         const BUTTONS_MAX: usize = 4;
-        let lattice = match Lattice::of_file(text, &[Draft::whole(text).hole()]) {
-            Ok(lattice) if lattice.updates().len() == 0 => return Err("`updates` must return an update".into()),
+        let lattice = match Lattice::of_file(text, &[Draft::whole(text).hole()]).and_then(Table::new) {
+            Ok(lattice) if lattice.code.updates().len() == 0 => return Err("`updates` must return an update".into()),
             Ok(lattice) => lattice,
             Err(error) => return Ok(Err(error)),
         };
         let scene = LatticeScene {
-            searched: FILE_SEARCHED,
+            searched: 0,
             drawn: 1,
             shows_contents: false,
             text: String::new(),
-            replicas: vec![lattice.updates().take(BUTTONS_MAX).map(String::from).collect(); LatticeScene::REPLICAS_MAX],
+            replicas: vec![
+                lattice.code.updates().take(BUTTONS_MAX).map(String::from).collect();
+                LatticeScene::REPLICAS_MAX
+            ],
             checks: FILE_CHECKS.into(),
             goal: None,
         };
         Self::new(lattice, scene, &cast()).map(Ok)
     }
 
-    fn new(lattice: Lattice, scene: LatticeScene, config: &ClusterConfig) -> Result<Self, String> {
+    fn new(lattice: Table, scene: LatticeScene, config: &ClusterConfig) -> Result<Self, String> {
         let (count, mut moves) = (scene.replicas.len(), Vec::new());
         for (replica, names) in scene.replicas.iter().enumerate() {
             for name in names {
-                let update = lattice.updates().position(|known| known == name);
+                let update = lattice.code.updates().position(|known| known == name);
                 moves.push(Move::Update { replica, update: update.ok_or(format!("the file has no update `{name}`"))? });
             }
         }
@@ -186,7 +180,7 @@ impl Model {
     }
 
     pub(super) fn merge(&mut self, mine: State, theirs: State) -> Result<State, Error> {
-        self.lattice.apply(Operation::Merge(mine, theirs))
+        Ok(self.lattice.apply(Operation::Merge(mine, theirs))?.0)
     }
 
     /// Returns the answer of a state, if the scene is about a question.
@@ -208,7 +202,7 @@ impl Model {
                 }
             }
             if let Some(operation) = before.operation(next, replica) {
-                after.states[replica] = self.lattice.apply(operation)?;
+                after.states[replica] = self.lattice.apply(operation)?.0;
             }
             let (old, new) = (self.answer(before.states[replica])?, self.answer(after.states[replica])?);
             if old.is_some() && old != new {

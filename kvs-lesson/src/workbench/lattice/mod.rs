@@ -1,11 +1,14 @@
 //! The workbench for a value that merges.
 //!
-//! Such a value needs no network to go wrong. A run is a few updates, and merges of one replica's state into another's.
-//! So the search can try all short runs, and it judges the reader's code by the laws, not by the book's answer.
+//! Its figure shows a few replicas, whose moves are updates, and merges of one replica's state into another's. In a
+//! scene, the verdict first tries all short runs of such moves (`exhaustive`), because the figure can show those. Then
+//! the value runs on the real gossip, in the usual search (`gossip`). A whole file has only that search.
 
 mod checks;
 mod cluster;
-mod search;
+mod exhaustive;
+mod gossip;
+mod table;
 mod view;
 
 use kvs_interpreter::Error;
@@ -14,34 +17,14 @@ use serde::{Deserialize, Serialize};
 
 pub(super) use self::cluster::Model;
 pub use self::cluster::Move;
-pub use self::search::{Counterexample, Judgment};
+pub use self::exhaustive::{Counterexample, Judgment};
 pub use self::view::{ReplicaView, View};
 
 /// The most moves of a run.
 const MOVES_MAX: usize = 40;
 
-/// The demands on a whole file.
-pub const FILE_CHECKS: [Check; 5] =
-    [Check::Commutative, Check::Idempotent, Check::Associative, Check::Inflationary, Check::Convergent];
-/// The most updates in the short runs of a whole file.
-pub const FILE_SEARCHED: u8 = 3;
-
-/// Judges a whole file by the [`FILE_CHECKS`]. Also returns the moves of its counterexample, in words.
-///
-/// # Errors
-///
-/// Returns the first mistake in the text.
-pub fn judge_file(text: &str) -> Result<(Judgment, Vec<String>), Error> {
-    let mut model = Model::of_file(text).map_err(|message| Error { line: 1, column: 1, message })??;
-    let (judgment, mut told) = (model.judge(), Vec::new());
-    if let Some(Counterexample { moves, .. }) = &judgment.counterexample {
-        for (index, next) in moves.iter().enumerate() {
-            let before = model.play(&moves[..index])?;
-            told.push(model.describe(*next, &before));
-        }
-    }
-    Ok((judgment, told))
-}
+/// The demand that the figure of a whole file watches.
+const FILE_CHECKS: [Check; 1] = [Check::Convergent];
 
 /// How much of a puzzle the search solves for the reader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

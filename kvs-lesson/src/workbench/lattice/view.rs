@@ -1,12 +1,13 @@
 //! Turns a moment of a run into what the page shows: the figure, the buttons, and the values beside the code.
 
 use kvs_draw::figure::lattice as figure;
-use kvs_interpreter::{Error, LineValues, Operation, State};
+use kvs_interpreter::{Error, LineValues};
 use kvs_sim::schedule::Check;
 use serde::{Deserialize, Serialize};
 
 use super::checks::Violation;
-use super::cluster::{Cluster, Model, Move};
+use super::cluster::{Cluster, Model, Move, update_at};
+use super::table::State;
 
 /// The most states that the figure has besides those of the run.
 const BACKGROUND_MAX: usize = 20;
@@ -36,7 +37,7 @@ pub struct ReplicaView {
     /// Its name.
     pub name: String,
     /// For each client, the number of its updates that have reached this replica.
-    pub heard: Vec<u8>,
+    pub heard: Vec<u32>,
     /// Its buttons: a label, a name for screen readers, and the move if it is possible.
     pub buttons: Vec<(String, String, Option<Move>)>,
 }
@@ -90,7 +91,7 @@ impl Model {
     }
 
     fn name_of_update(&self, update: usize) -> &str {
-        self.lattice.updates().nth(update).unwrap_or_default()
+        self.lattice.code.updates().nth(update).unwrap_or_default()
     }
 
     pub(super) fn describe(&self, next: Move, before: &Cluster) -> String {
@@ -144,7 +145,7 @@ impl Model {
                     for next in &self.moves {
                         if let Move::Update { replica, update } = *next
                             && replica == own
-                            && let Ok(new) = self.lattice.apply(Operation::Update { state, update, replica })
+                            && let Ok((new, _)) = self.lattice.apply(update_at(replica, state, update))
                         {
                             index_of(new, &mut alone);
                         }

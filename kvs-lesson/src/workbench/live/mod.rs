@@ -8,12 +8,15 @@ use std::cell::RefCell;
 use kvs_draw::markup::Element;
 use kvs_draw::stage::Part;
 use kvs_interpreter::LineValues;
+use kvs_process::model::KVSOperation;
+use kvs_process::store::ClusterConfig;
 use kvs_sim::moves::Action;
 use serde::{Deserialize, Serialize};
 
 use self::network::Network;
 use self::running::Running;
 use super::{Submission, Tester, Verdict};
+use crate::lattice_store::LatticeType;
 use crate::library::Library;
 
 thread_local! {
@@ -122,4 +125,11 @@ impl Order {
         CLUSTERS.set(Some((self.code, running, network)));
         Ok(frame)
     }
+}
+
+/// Returns the updates that get buttons, each with its label. None unless the store keeps a reader's value.
+fn updates_of(config: &ClusterConfig) -> Option<Vec<(Option<String>, KVSOperation)>> {
+    const BUTTONS_MAX: usize = 3;
+    let requests = LatticeType::of_store(config)?.requests(BUTTONS_MAX);
+    Some(requests.into_iter().map(|(name, op)| (Some(name), op)).collect())
 }

@@ -12,7 +12,7 @@ use kvs_sim::schedule::{Allowed, Button, Front, Statement};
 
 use super::super::Tester;
 use super::super::replay::{Case, last_values};
-use super::{Click, Order, Status};
+use super::{Click, Order, Status, updates_of};
 use crate::puzzle::{Attempt, Puzzle, Turn};
 use crate::words::outcome;
 
@@ -29,7 +29,7 @@ impl Network {
     /// Begins with those of the moves that are possible.
     pub(super) fn new(tester: &Tester, moves: &[Move]) -> Self {
         let store = if tester.scene.is_some() { tester.config.clone() } else { tester.search().hunt.config };
-        Self::after(Play::new(&tester.program.install(&store), 1, ManualNetwork::default()).after(moves), tester)
+        Self::after(Play::new(&tester.running(&store), 1, ManualNetwork::default()).after(moves), tester)
     }
 
     /// Makes the puzzle of a run. Its buttons and its goal depend on the moves so far.
@@ -123,15 +123,18 @@ fn allowed(play: &Play) -> Vec<Allowed> {
     allowed
 }
 
-/// Lets each person write a new number to `x`, and read it.
+/// Lets each person write a new number to `x`, or else send an update of the value that merges, and read it.
 fn requests(play: &Play) -> Option<Vec<Button>> {
     let writes = play.runner().history().operations().iter().filter(|operation| operation.op().is_write()).count();
     let (key, value) = (Key::new("x").ok()?, Value::new(&(writes + 1).to_string()).ok()?);
+    let config = play.runner().config();
+    let mut requests = updates_of(config).unwrap_or_else(|| vec![(None, KVSOperation::Put(key.clone(), value))]);
+    requests.push((None, KVSOperation::Get(key)));
     let mut buttons = Vec::new();
-    for client in play.runner().config().client_ids() {
-        for op in [KVSOperation::Put(key.clone(), value.clone()), KVSOperation::Get(key.clone())] {
+    for client in config.client_ids() {
+        for (label, op) in requests.clone() {
             let request = Statement::Call { client, call: Call { op, to: None }.into(), expect: None };
-            buttons.push(Button { label: None, statements: [request].into() });
+            buttons.push(Button { label, statements: [request].into() });
         }
     }
     Some(buttons)

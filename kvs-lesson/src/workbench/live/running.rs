@@ -5,14 +5,15 @@ use std::iter;
 use kvs_draw::command::Command;
 use kvs_draw::markup::Element;
 use kvs_draw::player::{Player, Standard, statements};
-use kvs_draw::stage::{Direction, Interaction, Part, Stage};
+use kvs_draw::stage::{Button, Direction, Interaction, Part, Stage};
+use kvs_process::message::Call;
 use kvs_process::time::{Span, Time};
 use kvs_sim::explore::{Counterexample, RunCheck};
 use kvs_sim::{Fate, Input, Recording, Runner};
 
 use super::super::Tester;
 use super::super::replay::Case;
-use super::{Click, Order, Status};
+use super::{Click, Order, Status, updates_of};
 use crate::words::sentence;
 
 /// The picture still changes for so long after the last event: its marks fade.
@@ -30,7 +31,7 @@ pub(super) struct Running {
 
 impl Running {
     pub(super) fn new(tester: &Tester) -> Self {
-        let recording = Recording::new(tester.program.install(&tester.config), 1);
+        let recording = Recording::new(tester.running(&tester.config), 1);
         let (mut player, mut check) = (Player::new(recording.clone()), RunCheck::for_invariants(&tester.config));
         player.set_standard(Standard::OwnGuarantees);
         player.set_stops(true);
@@ -62,10 +63,17 @@ impl Running {
     }
 
     fn direction(&self, tester: &Tester) -> Direction {
-        match &tester.scene {
-            Some(scene) => scene.direction(&self.player, &mut iter::empty()),
-            None => Direction::for_play(&self.player),
+        if let Some(scene) = &tester.scene {
+            return scene.direction(&self.player, &mut iter::empty());
         }
+        let Some(updates) = updates_of(&tester.config) else { return Direction::for_play(&self.player) };
+        let mut buttons = Vec::new();
+        for client in tester.config.client_ids().take(2) {
+            for (label, op) in updates.clone() {
+                buttons.push(Button { client, call: Call { op, to: None }.into(), label });
+            }
+        }
+        Direction { buttons, ..Direction::default() }
     }
 
     fn pass(&mut self, elapsed_ms: Option<u32>) {

@@ -24,6 +24,8 @@ impl Frame {
         };
         let whose = match self.shown().map(|(replay, step)| &replay.steps[step]) {
             _ if self.bench.culprit().is_some() => None,
+            // A run on the real gossip doesn't record the lines of a value that merges.
+            Some(_) if self.bench.is_lattice() => None,
             Some(step) if step.server.is_none() => Some(format!("Your lines don't run {}.", step.place)),
             _ if has_values => whose_values(&self.bench),
             _ => None,

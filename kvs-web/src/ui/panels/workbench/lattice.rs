@@ -1,8 +1,8 @@
 //! The side with the run, for a value that merges: the task or the verdict, the figure, and each replica's buttons.
 
 use kvs_draw::colors::hue;
+use kvs_lesson::workbench::Bench;
 use kvs_lesson::workbench::lattice::{Help, Judgment, Move, ReplicaView, Session};
-use kvs_lesson::workbench::{Bench, Verdict};
 use kvs_sim::schedule::{Check, LatticeScene};
 use yew::prelude::*;
 
@@ -41,7 +41,7 @@ impl Frame {
     }
 
     fn lattice_verdict(&self, scene: &LatticeScene) -> Head {
-        let head = verdict(&self.bench, self.is_busy(), scene.searched, "this scene's checks");
+        let head = verdict(&self.bench, self.is_busy(), scene.searched);
         match (self.bench.idea(), judgment(&self.bench)) {
             (Some(idea), Some(_)) => Head { remark: idea.answer.why.clone(), ..head },
             _ => head,
@@ -104,7 +104,7 @@ impl Tools {
         let dots =
             (0..).zip(heard).zip(people).filter(|((_, count), _)| **count > 0).map(|((client, count), person)| {
                 let words = format!("{count} of {person}'s updates");
-                let dots = if *count > 3 { format!("{count}×●") } else { "●".repeat(usize::from(*count)) };
+                let dots = if *count > 3 { format!("{count}×●") } else { "●".repeat(*count as usize) };
                 html! { <i class={format!("f-{}", hue(client))} role="img" aria-label={words}>{ dots }</i> }
             });
         let button = |(label, words, next): &(String, String, Option<Move>)| {
@@ -128,14 +128,11 @@ impl Tools {
 }
 
 fn judgment(bench: &Bench) -> Option<&Judgment> {
-    match bench.test()?.verdict.as_ref()? {
-        Verdict::Judged(judgment) if !bench.is_stale() => Some(judgment),
-        _ => None,
-    }
+    bench.test()?.judgment.as_ref().filter(|_| !bench.is_stale())
 }
 
-/// Returns the verdict of a search whose short runs have `searched` updates. `checks` names its demands.
-pub fn verdict(bench: &Bench, is_busy: bool, searched: u8, checks: &str) -> Head {
+/// Returns the verdict of a search whose short runs have `searched` updates.
+fn verdict(bench: &Bench, is_busy: bool, searched: u8) -> Head {
     let Some(judgment) = judgment(bench) else {
         return match bench.error() {
             _ if is_busy => Head::new("testing", "Testing your code…", ""),
@@ -146,20 +143,25 @@ pub fn verdict(bench: &Bench, is_busy: bool, searched: u8, checks: &str) -> Head
     if let Some(found) = &judgment.counterexample {
         return Head::new("fails", &found.headline, "");
     }
+    // The reader has gone back to the figure, and the run that fails is on the other tab.
+    if let Some(replay) = bench.test().and_then(|test| test.replay()) {
+        return Head::new("fails", &replay.headline, "");
+    }
     // Without the laws, gossip alone can lead to ever new states.
     let short = if judgment.is_exhaustive && !judgment.breaks_other_law { "the" } else { "some" };
-    let tested = format!(
-        "Tried: {short} runs with up to {searched} of the updates below, and {} longer ones. That is no proof.",
-        judgment.random_runs
-    );
+    let longer = match judgment.random_runs {
+        0 => String::new(),
+        runs => format!(", and {runs} random runs of a store that gossips"),
+    };
+    let tested = format!("Tried: {short} runs with up to {searched} of the updates below{longer}. That is no proof.");
     let more = if judgment.breaks_other_law { " But it breaks a law that is yet to come." } else { "" };
-    Head::new("passes", &format!("**Your code passes {checks}.**{more}"), &tested)
+    Head::new("passes", &format!("**Your code passes this scene's checks.**{more}"), &tested)
 }
 
 /// Renders checks, each with its result.
-pub fn demands(checks: &[Check], bench: &Bench) -> Html {
+fn demands(checks: &[Check], bench: &Bench) -> Html {
     let judgment = judgment(bench);
-    let has_panicked = judgment.and_then(|it| it.counterexample.as_ref()?.panic.as_ref()).is_some();
+    let has_panicked = bench.error().is_some();
     let item = |(index, check): (usize, &Check)| {
         let class = match judgment {
             Some(judgment) if !has_panicked && index < judgment.passed => "done",

@@ -99,7 +99,8 @@ impl Tools {
         if bench.session().is_some() {
             // The figure of a lattice is drawn anew, which checks the text.
             self.drawn = None;
-        } else {
+        }
+        if !bench.is_lattice() || bench.is_whole_file() {
             self.assistant.ask(Task::Check { store: self.store.clone(), text: bench.draft().text() });
         }
     }
@@ -246,8 +247,11 @@ impl Tools {
             <footer>
                 { button(index.checked_sub(1), "step-before", "Back") }
                 { button(Some(index + 1), "step-after", "Next") }
-                { button(replay.run.mistake, "step-circled", "To the circle") }
-                <span class="bench-legend">{ "Your lines ran here." }</span>
+                // The servers of a value that merges are built in.
+                if replay.steps.iter().any(|step| step.server.is_some()) {
+                    { button(replay.run.mistake, "step-circled", "To the circle") }
+                    <span class="bench-legend">{ "Your lines ran here." }</span>
+                }
                 { more }
             </footer>
         </> }

@@ -6,7 +6,6 @@ mod verdict;
 
 use kvs_interpreter::LineValues;
 use kvs_lesson::work::Report;
-use kvs_lesson::workbench::lattice::{FILE_CHECKS, FILE_SEARCHED};
 use kvs_lesson::workbench::live::Mode;
 use kvs_lesson::workbench::{Bench, Draft, Reply, Submission, cast};
 use kvs_lesson::workshop::{Exam, Open};
@@ -17,7 +16,6 @@ use self::files::{Change, with_shelf};
 use self::verdict::Tests;
 use super::workbench::cluster::{Cluster, News};
 use super::workbench::editor::EditorEvent;
-use super::workbench::lattice;
 use super::workbench::tools::{Action, Head, Tools, whose_values};
 use crate::ui::nav::nav;
 
@@ -48,6 +46,8 @@ pub enum Msg {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Side {
     Cluster(Mode),
+    /// The figure of a value that merges.
+    Lattice,
     /// The list of a lab's tests.
     Stages,
     Verdict,
@@ -121,6 +121,7 @@ impl Component for Workshop {
             Msg::Tested(number, report) => self.take_from_test(number, report),
             Msg::Stop => self.tests.stop(),
         }
+        self.follow_side();
         true
     }
 
@@ -128,12 +129,12 @@ impl Component for Workshop {
         let tab = |shows_code: bool, testid, label| {
             self.tab(self.shows_code == shows_code, testid, label, move || Msg::ShowCode(shows_code))
         };
+        let class = classes!("workbench", self.bench.is_lattice().then_some("lattice"));
         html! {
             <div class="page workshop">
                 { nav("Workshop") }
                 <main>
-                    <div class={classes!("workbench", self.bench.session().map(|_| "lattice"))} data-testid="workshop"
-                        data-tab={if self.shows_code { "code" } else { "run" }}>
+                    <div {class} data-testid="workshop" data-tab={if self.shows_code { "code" } else { "run" }}>
                         <header>{ self.file_menu() }{ for self.sides() }</header>
                         <div class="bench-tabs">{ tab(true, "code-tab", "Code") }{ tab(false, "run-tab", "Run") }</div>
                         <div class="bench-code">{ self.code() }</div>
@@ -164,11 +165,24 @@ impl Workshop {
         self.side = self.first_side();
         self.tests.clear();
         self.tools.replace_text();
+        self.follow_side();
         self.tools.check(&self.bench);
     }
 
     fn first_side(&self) -> Side {
-        if self.open.file.lab().is_some() { Side::Stages } else { Side::Cluster(Mode::Running) }
+        match self.open.file.lab() {
+            Some(_) => Side::Stages,
+            None if self.bench.is_lattice() => Side::Lattice,
+            None => Side::Cluster(Mode::Running),
+        }
+    }
+
+    /// Tells the bench which of its runs is shown. An edit can turn a value that merges into a store.
+    fn follow_side(&mut self) {
+        if self.side == Side::Lattice && !self.bench.is_lattice() {
+            self.side = self.first_side();
+        }
+        self.bench.show_figure(self.side == Side::Lattice);
     }
 
     fn edit(&mut self, text: String) {
@@ -193,16 +207,16 @@ impl Workshop {
         html! { <button aria-pressed={is_open.to_string()} data-testid={testid} {onclick}>{ label }</button> }
     }
 
-    /// Renders the tabs of the side beside the code. A value that merges has only its figure.
+    /// Renders the tabs of the side beside the code.
     fn sides(&self) -> Vec<Html> {
-        if self.bench.session().is_some() {
-            return Vec::new();
-        }
         let tab = |side, testid, label| self.tab(self.side == side, testid, label, move || Msg::Open(side));
         let mut tabs = vec![
             tab(Side::Cluster(Mode::Running), "to-cluster", "Cluster"),
             tab(Side::Cluster(Mode::Network), "to-network", "Be the network"),
         ];
+        if self.bench.is_lattice() {
+            tabs.insert(0, tab(Side::Lattice, "to-lattice", "Lattice"));
+        }
         if self.open.file.lab().is_some() {
             tabs.push(tab(Side::Stages, "to-stages", "Stages"));
         }
@@ -212,9 +226,7 @@ impl Workshop {
 
     fn code(&self) -> Html {
         let (whose, values) = match (self.side, &self.moved) {
-            (side, _) if side == Side::Verdict || self.bench.session().is_some() => {
-                (whose_values(&self.bench), self.bench.values())
-            }
+            (Side::Verdict | Side::Lattice, _) => (whose_values(&self.bench), self.bench.values()),
             (Side::Cluster(Mode::Network), Some((server, values))) if self.is_cluster_current() => {
                 (Some(format!("The values are those of the last step of {server}.")), values.clone())
             }
@@ -227,8 +239,6 @@ impl Workshop {
         html! { <>
             <p class="bench-prompt"><small>{ whose.map_or_else(|| self.origin(), Html::from) }</small></p>
             { self.tools.editor(self.tools.editor_state(&self.bench, values)) }
-            // A missing sibling would make Yew create the editor anew.
-            { self.bench.session().map(|_| lattice::demands(&FILE_CHECKS, &self.bench)).unwrap_or_default() }
             <footer {onkeydown}>
                 { self.tools.test_button() }
                 <a href="book/reference/rust.html#a-whole-store" target="_blank">{ "Reference" }</a>
@@ -243,13 +253,17 @@ impl Workshop {
 
     fn run(&self) -> Html {
         if let Some(session) = self.bench.session() {
-            let verdict = || lattice::verdict(&self.bench, self.tests.is_busy(), FILE_SEARCHED, "the five checks");
-            let head = self.tests.refusal().unwrap_or_else(verdict);
-            return self.tools.lattice(&head, session, &FILE_CHECKS, &self.people, Vec::new());
+            let head = match self.bench.error() {
+                Some(_) => Head::new("error", "The code can't run here. Its line is marked.", ""),
+                None => {
+                    Head::new("none", "The figure follows your code as you type. Test it to search other runs.", "")
+                }
+            };
+            return self.tools.lattice(&head, session, &[], &self.people, Vec::new());
         }
         match self.side {
             Side::Stages if let Some(lab) = self.open.file.lab() => self.stages(lab),
-            Side::Stages | Side::Verdict => self.verdict(),
+            Side::Lattice | Side::Stages | Side::Verdict => self.verdict(),
             Side::Cluster(_) if self.valid.is_some() => Html::default(),
             Side::Cluster(_) => {
                 Head::new("none", "The cluster starts when the code has passed its check.", "").view(false, &[])
@@ -260,7 +274,7 @@ impl Workshop {
     /// Renders the cluster. It keeps its runs while another side hides it.
     fn cluster(&self) -> Option<Html> {
         let mode = match self.side {
-            Side::Cluster(mode) if self.bench.session().is_none() => Some(mode),
+            Side::Cluster(mode) => Some(mode),
             _ => None,
         };
         Some(html! {

@@ -55,7 +55,7 @@ impl Tests {
         self.exam.as_ref()?.stage()
     }
 
-    pub(super) fn refusal(&self) -> Option<Head> {
+    fn refusal(&self) -> Option<Head> {
         Some(Head::new("error", &sentence(self.result.as_ref()?.as_ref().err()?), ""))
     }
 
@@ -83,9 +83,7 @@ impl Workshop {
     }
 
     fn begin_next(&mut self) {
-        let code = self.bench.submission();
-        let task =
-            if self.bench.session().is_some() { Task::Judge(code) } else { Task::Begin(code, self.tests.present()) };
+        let task = Task::Begin(self.bench.submission(), self.tests.present());
         if let Some(worker) = &mut self.tests.worker {
             worker.ask(task);
         }
@@ -178,6 +176,7 @@ impl Workshop {
             }
             _ if self.tests.is_busy() => Head::new("testing", "Testing your code…", ""),
             _ if is_lab => Head::new("none", "Test it. The first test that fails opens with its run.", ""),
+            _ if self.bench.is_lattice() => Head::new("none", "Test it: random runs try to break the laws.", ""),
             _ => Head::new("none", "Test it: random runs with faults try to break the claims of `server`.", ""),
         };
         if self.bench.is_stale() && head.kind != "none" {

@@ -1,9 +1,9 @@
-//! Searches the runs of a value: breadth first with the scene's buttons, and then at random with all of its updates.
+//! Tries all short runs of a value, breadth first, so that the figure can show the smallest one that fails.
 
 use std::collections::{BTreeSet, VecDeque};
+use std::iter::zip;
 
 use kvs_interpreter::Error;
-use kvs_process::random::{Choose, Purpose, Stream};
 use kvs_sim::schedule::Check;
 use serde::{Deserialize, Serialize};
 
@@ -13,9 +13,10 @@ use super::{Help, MOVES_MAX};
 
 /// The most clusters of a breadth-first search.
 const CLUSTERS_MAX: usize = 40_000;
-const RANDOM_RUNS: u32 = 500;
-/// The [work](kvs_interpreter::Lattice::work) after which no other random run begins.
-const RANDOM_WORK: usize = 5_000_000;
+/// Runs with at most so many updates may also have those without a button.
+const FREE_UPDATES: usize = 2;
+/// The most updates of a value of which each three are tried together.
+const COMBINED_UPDATES_MAX: usize = 20;
 const LAWS: [Check; 3] = [Check::Commutative, Check::Idempotent, Check::Associative];
 
 /// The verdict on a value.
@@ -23,11 +24,12 @@ const LAWS: [Check; 3] = [Check::Commutative, Check::Idempotent, Check::Associat
 pub struct Judgment {
     /// The number of the scene's first checks that no run has failed.
     pub passed: usize,
-    /// The run that fails the next check, or in which the code panics.
+    /// The short run that fails the next check, or in which the code panics. A run on the real gossip is a
+    /// [`Replay`](super::super::Replay) instead.
     pub counterexample: Option<Counterexample>,
     /// Whether the search has got through all short runs.
     pub is_exhaustive: bool,
-    /// The number of longer runs.
+    /// The number of random runs on the real gossip that have passed.
     pub random_runs: u32,
     /// Whether the merge breaks a law that the scene doesn't ask for.
     pub breaks_other_law: bool,
@@ -66,12 +68,17 @@ struct Findings {
 
 impl Findings {
     fn visit(&mut self, model: &mut Model, checks: &[Check], cluster: Option<&Cluster>, moves: &[Move]) -> Next {
+        // A scene that lets merges add up has to forgive an overflow of their results.
+        let may_overflow = self.breaks_other_law && moves.iter().any(|next| !matches!(next, Move::Update { .. }));
         let Some(cluster) = cluster else {
-            self.panic.get_or_insert_with(|| moves.into());
+            if !may_overflow {
+                self.panic.get_or_insert_with(|| moves.into());
+            }
             return Next::Skip;
         };
+        let fails = |check: &Check| model.violation(check, cluster).map_or(!may_overflow, |found| found.is_some());
         let open = &checks[..self.failure.as_ref().map_or(checks.len(), |(index, _)| *index)];
-        if let Some(index) = open.iter().position(|check| model.fails(check, cluster)) {
+        if let Some(index) = open.iter().position(fails) {
             self.failure = Some((index, moves.into()));
         }
         if checks.contains(&Check::Commutative) && !self.breaks_other_law {
@@ -87,23 +94,50 @@ impl Findings {
 }
 
 impl Model {
-    /// Gives the verdict.
-    pub(in super::super) fn judge(&mut self) -> Judgment {
-        let (checks, mut found) = (self.scene.checks.clone(), Findings::default());
+    /// Gives the verdict on the short runs.
+    pub(super) fn judge_short_runs(&mut self) -> Judgment {
+        let checks = self.scene.checks.clone();
+        let mut found = Findings::default();
         let visit: Visitor<'_> = &mut |model, cluster, moves| found.visit(model, &checks, cluster, moves);
-        let is_exhaustive = self.breadth_first(&[], self.scene.searched.into(), visit);
-        let random_runs = self.random_runs(visit);
-
-        let constant = checks.iter().position(|check| *check == Check::Nontrivial).zip(self.constant_answer());
-        let (passed, counterexample) = match (found.failure, found.panic, constant) {
-            (Some((index, moves)), ..) => (index, self.counterexample(Some(&checks[index]), moves)),
-            (None, Some(moves), _) => (0, self.counterexample(None, moves)),
-            (None, None, Some((index, headline))) => {
-                (index, Some(Counterexample { headline: headline.into(), moves: Vec::new(), panic: None }))
+        let is_exhaustive = self.breadth_first(&[], &self.moves.clone(), self.scene.searched.into(), visit);
+        self.breadth_first(&[], &self.moves_of_two_replicas(), FREE_UPDATES, visit);
+        if checks.contains(&Check::Associative) {
+            for moves in self.runs_with_three_values() {
+                let cluster = self.play(&moves).ok();
+                visit(self, cluster.as_ref(), &moves);
             }
-            (None, None, None) => (checks.len(), None),
+        }
+
+        let (passed, counterexample) = match (found.failure, found.panic) {
+            (Some((index, moves)), _) => (index, self.counterexample(Some(&checks[index]), moves)),
+            (None, Some(moves)) => (0, self.counterexample(None, moves)),
+            (None, None) => (checks.len(), None),
         };
-        Judgment { passed, counterexample, is_exhaustive, random_runs, breaks_other_law: found.breaks_other_law }
+        Judgment { passed, counterexample, is_exhaustive, random_runs: 0, breaks_other_law: found.breaks_other_law }
+    }
+
+    /// Returns the moves of the first two replicas, with each update of the value.
+    fn moves_of_two_replicas(&self) -> Vec<Move> {
+        let mut moves = vec![Move::Gossip { from: 0, to: 1 }, Move::Gossip { from: 1, to: 0 }, Move::Exchange(0, 1)];
+        for update in 0..self.lattice.code.updates().len() {
+            moves.extend([0, 1].map(|replica| Move::Update { replica, update }));
+        }
+        moves
+    }
+
+    /// Returns the runs in which three replicas make one update each, because associativity is about three values.
+    fn runs_with_three_values(&self) -> Vec<Vec<Move>> {
+        let count = self.lattice.code.updates().len().min(COMBINED_UPDATES_MAX);
+        let run = |updates: [usize; 3]| {
+            zip(self.replicas(), updates).map(|(replica, update)| Move::Update { replica, update }).collect()
+        };
+        let mut runs = Vec::new();
+        for third in 0..count {
+            for second in 0..third {
+                runs.extend((0..second).map(|first| run([first, second, third])));
+            }
+        }
+        runs
     }
 
     /// Returns the run after some help with the puzzle. None if no short run wins it.
@@ -122,21 +156,11 @@ impl Model {
         !matches!(self.violation(check, cluster), Ok(None))
     }
 
-    fn constant_answer(&self) -> Option<&'static str> {
-        match self.answers.values().filter(|answer| answer.is_some()).count() {
-            0 => Some("**No state that the search has reached gets a yes.**"),
-            all if all == self.answers.len() => {
-                Some("**Each state that the search has reached gets a yes,** even the empty one.")
-            }
-            _ => None,
-        }
-    }
-
     /// Visits each cluster that can follow a run with so many more updates, the nearest first. A run ends with a merge
     /// that brings no news: with a lattice, that changes nothing. Returns whether it has visited all.
-    fn breadth_first(&mut self, start: &[Move], updates: usize, visit: Visitor<'_>) -> bool {
+    fn breadth_first(&mut self, start: &[Move], offered: &[Move], updates: usize, visit: Visitor<'_>) -> bool {
         let Ok(first) = self.play(start) else { return false };
-        let (offered, updates) = (self.moves.clone(), first.history.len() + updates);
+        let updates = first.history.len() + updates;
         let (mut seen, mut queue) = (BTreeSet::new(), VecDeque::from([(first, start.to_vec())]));
         while let Some((cluster, moves)) = queue.pop_front() {
             if seen.len() > CLUSTERS_MAX || moves.len() >= MOVES_MAX {
@@ -162,43 +186,10 @@ impl Model {
         true
     }
 
-    /// Returns the number of runs that it has made.
-    fn random_runs(&mut self, visit: Visitor<'_>) -> u32 {
-        let (mut random, budget) = (Stream::new(1, Purpose::Workload), self.lattice.work() + RANDOM_WORK);
-        let mut below = |bound: usize| random.choose(u32::try_from(bound).unwrap_or(u32::MAX)) as usize;
-        let (replicas, updates) = (self.replicas().len(), self.lattice.updates().len());
-        for run in 0..RANDOM_RUNS {
-            let (mut cluster, mut moves) = (Cluster::new(), Vec::new());
-            // With only the simplest updates, a run leaves fewer gaps between its values.
-            let updates = if run % 2 == 0 { updates } else { 1 + below(updates) };
-            // A run that has parted would only overflow.
-            while moves.len() < MOVES_MAX / 2 && !self.fails(&Check::Convergent, &cluster) {
-                let (from, to) = (below(replicas), below(replicas));
-                let is_update = from == to || cluster.heard[from].is_empty();
-                let next = if is_update {
-                    Move::Update { replica: from, update: below(updates) }
-                } else {
-                    Move::Gossip { from, to }
-                };
-                moves.push(next);
-                let after = self.step(&cluster, next).ok();
-                match (visit(self, after.as_ref(), &moves), after) {
-                    (Next::Stop, _) => return run,
-                    (Next::Expand, Some(after)) => cluster = after,
-                    _ => break,
-                }
-            }
-            if self.lattice.work() > budget {
-                return run + 1;
-            }
-        }
-        RANDOM_RUNS
-    }
-
     /// Returns a shortest run that begins with these moves, has so many more updates at most, and fails or panics.
     fn continuation(&mut self, start: &[Move], updates: usize, check: &Check) -> Option<Vec<Move>> {
         let mut found = self.ends_badly(Some(check), start).then(|| start.to_vec());
-        self.breadth_first(start, updates, &mut |model, cluster, moves| {
+        self.breadth_first(start, &self.moves.clone(), updates, &mut |model, cluster, moves| {
             if found.is_none() && cluster.is_none_or(|cluster| model.fails(check, cluster)) {
                 found = Some(moves.into());
             }
@@ -245,7 +236,7 @@ impl Model {
             let Some(violation) = check.map_or(Ok(None), |check| self.violation(check, &cluster))? else {
                 return Ok(None);
             };
-            Ok(Some((self.explain(&violation, &cluster)?, matches!(violation, Violation::Law { .. }))))
+            Ok(Some((self.explain(&violation, &cluster)?, matches!(violation, Violation::Law(_)))))
         });
         let (headline, goes_on, panic) = match explained.transpose()? {
             Ok((headline, is_law)) => (headline, is_law, None),

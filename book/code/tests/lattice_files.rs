@@ -1,0 +1,66 @@
+//! A file with a value that merges is a store. Its text and its compiled type get the same verdict.
+
+use kvs_lesson::author::load_store;
+use kvs_sim::explore::Target;
+use kvs_sim::search::{Search, Verdict};
+use kvs_zoo::backend::Gossip;
+use kvs_zoo::prelude::*;
+
+use crate::effort::effort;
+
+#[path = "lattice_files/or_set.rs"]
+mod or_set;
+
+const OR_SET: &str = include_str!("lattice_files/or_set.rs");
+const MEND: (&str, &str) = ("const KEEPS_EMPTY: bool = true", "const KEEPS_EMPTY: bool = false");
+
+/// Returns the name and the text of the violation that the search finds in the mended set after one change.
+fn violation_with(old: &str, new: &str, runs: u32) -> Option<(&'static str, String)> {
+    let mended = OR_SET.replace(MEND.0, MEND.1);
+    assert!(mended.contains(old), "{old}");
+    let store = load_store("or_set.rs", &mended.replace(old, new), crate::library()).unwrap();
+    match (Search { runs, shrinks: false, ..Search::new(store.config(), Target::Claims, &[]) }).run(&mut |_| true) {
+        Verdict::Failed { counterexample, .. } => Some((counterexample.violation.name(), counterexample.what())),
+        Verdict::Passed(_) => None,
+        Verdict::Invalid(why) => panic!("{why}"),
+    }
+}
+
+#[test]
+fn a_right_set_passes() {
+    assert_eq!(violation_with("", "", effort(8, 500)), None);
+}
+
+#[test]
+#[ignore = "slow: the second tier runs it"]
+fn the_bug_of_riaks_set_is_found_in_the_text_and_in_the_compiled_type() {
+    assert_eq!(violation_with(MEND.1, MEND.0, 100).unwrap().0, "associativity");
+    let store = KVSServer::<or_set::OrSet, _, _>::new(Gossip::default(), Sticky);
+    let error = hunt(&store).runs(100).check_all().unwrap_err();
+    assert_eq!(error.failure().unwrap().name(), "associativity");
+}
+
+#[test]
+#[ignore = "slow: the second tier runs it"]
+fn a_set_that_forgets_removals_after_a_while_fails() {
+    let text = include_str!("lattice_files/forgetful_set.rs");
+    let store = load_store("forgetful_set.rs", text, crate::library()).unwrap();
+    let search = Search { runs: 500, shrinks: false, ..Search::new(store.config(), Target::Claims, &[]) };
+    assert!(matches!(search.run(&mut |_| true), Verdict::Failed { .. }));
+}
+
+#[test]
+fn each_check_of_a_type_can_fail() {
+    for (old, new, name, words) in [
+        ("*self != before", "false", "result of merge", "returns false, but has changed"),
+        ("*self != before", "true", "result of merge", "returns true, but has not changed"),
+        ("self.seen.merge(&other.seen);", "self.seen.merge(&other.seen); self.items.clear();", "idempotence", "a ⊔ a"),
+        ("self.items.remove(&item);", "if !adds { self.seen = VectorClock::default(); }", "inflation", "old ⊔ new"),
+        ("self.seen.covers(*dot)", "false", "Invariant", "a dot from the future"),
+        ("updates.contains(&(true, *item))", "false", "Updates", "never added"),
+        ("let before = self.clone();", "let before = self.clone(); assert!(other.items.len() < 2);", "Panic", "line"),
+    ] {
+        let (found, what) = violation_with(old, new, 30).expect(new);
+        assert!(found == name && what.contains(words), "{new}: {found}: {what}");
+    }
+}
