@@ -11,6 +11,7 @@ const LONG_LOG: &str = include_str!("../../book/src/scenes/raft/long_log.kvs");
 const TWO_VOTES: &str = include_str!("../../book/src/scenes/raft/two_votes.kvs");
 const OLD_IDS: &str = include_str!("../../book/src/scenes/one_server/old_ids.kvs");
 const GIFT: &str = include_str!("../../book/src/scenes/calm/gift.kvs");
+const COUNTER: &str = include_str!("../../book/src/scenes/merge/counter.kvs");
 
 pub(crate) const EDITOR: &str = "document.querySelector('kvs-editor')?.shadowRoot";
 
@@ -100,7 +101,7 @@ fn on_a_phone_ideas_are_tried_and_the_whole_search_is_on_offer() {
 }
 
 #[test]
-fn a_rule_that_only_differs_is_not_called_wrong() {
+fn a_rule_that_only_differs_is_not_called_wrong_and_is_kept_only_if_the_reader_chooses() {
     let page = browse(LAPTOP);
     open_scene(&page, TWO_VOTES);
     page.write("if self.saved.voted_for != None { return; }");
@@ -108,6 +109,24 @@ fn a_rule_that_only_differs_is_not_called_wrong() {
     page.until("some runs have passed", "return document.querySelector('progress')?.value > 10");
     page.says("[data-verdict=differs]", "no failure so far");
     page.shows(".bench-picture circle.f-now");
+    page.says("[data-testid=fate]", "Your code is unproven");
+    page.click("[data-testid=accept-rule]");
+    page.until("the choice is made", "return !document.querySelector('[data-testid=accept-rule]')");
+}
+
+#[test]
+fn starting_over_outlasts_a_reload_and_loses_no_text() {
+    let page = browse(LAPTOP);
+    open_scene(&page, TWO_VOTES);
+    page.write("let mine = 2;");
+    page.click("[data-testid=more]");
+    page.click("[data-testid=reset-code]");
+    page.reload();
+    page.editor_says(".hole", "");
+    assert_eq!(page.script(&format!("return {EDITOR}.textContent.includes('let mine')")), false);
+    page.click("[data-testid=mend-it]");
+    page.click("[data-testid=more]");
+    page.says(".bench-drawer", "let mine = 2;");
 }
 
 #[test]
@@ -189,4 +208,20 @@ fn a_replica_climbs_out_of_the_green_region_which_follows_the_typed_question() {
     page.press_with_control(key::ENTER);
     page.verdict_is("passes");
     page.until("eight carts have two bottles or more", &green(8));
+}
+
+#[test]
+fn a_count_that_stops_at_fifteen_fails_in_a_diagram_of_real_gossip() {
+    let page = browse(LAPTOP);
+    open_scene(&page, COUNTER);
+    page.paste(
+        "type Count = [u32; 3];
+        const ZERO: Count = [0; 3];
+        fn like(count: &mut Count, me: usize) { count[me] = (count[me] + 1).min(15); }
+        fn merge(mine: &Count, theirs: &Count) -> Count { [0, 1, 2].map(|i| mine[i].max(theirs[i])) }
+        fn total(count: &Count) -> u32 { count.iter().sum() }",
+    );
+    page.click("[data-testid=test-code]");
+    page.says("[data-verdict=fails]", "has heard of 16");
+    page.says("[data-testid=run]", "Berlin");
 }

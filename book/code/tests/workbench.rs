@@ -20,15 +20,15 @@ use crate::effort::effort;
 use crate::scenes::{Checked, attacks_on, check_all, scenes_with, server_scenes_with, text_of};
 
 /// A workbench, and what the page and its workers do for it.
-struct Page {
+pub(crate) struct Page {
     scene: Rc<Scene>,
-    bench: Workbench,
+    pub(crate) bench: Workbench,
     scenes: Vec<String>,
     attack: Vec<Move>,
 }
 
 impl Page {
-    fn open(name: &str) -> Self {
+    pub(crate) fn open(name: &str) -> Self {
         let scene = Rc::new(
             Scene::new(
                 &Schedule::parse(&text_of(name.trim_end_matches(".kvs")), crate::library().catalog()).unwrap(),
@@ -39,7 +39,7 @@ impl Page {
         Self { bench: Workbench::new(&scene).unwrap(), scene, scenes: attacks_on(name), attack: Vec::new() }
     }
 
-    fn write(&mut self, code: &str) -> &mut Self {
+    pub(crate) fn write(&mut self, code: &str) -> &mut Self {
         self.bench.edit(self.bench.exercise().with_code(&code.lines().map(String::from).collect::<Vec<_>>()));
         self
     }
@@ -54,9 +54,13 @@ impl Page {
     }
 
     /// Tests the code. After a difference, searches this many runs.
-    fn test(&mut self, runs: u32) -> &Verdict {
+    pub(crate) fn test(&mut self, runs: u32) -> &Verdict {
         let code = self.bench.begin_test();
-        let task = Task::Test { code: code.clone(), attack: self.attack.clone(), scenes: self.scenes.clone() };
+        let task = if self.bench.is_lattice() {
+            Task::Judge(code.clone())
+        } else {
+            Task::Test { code: code.clone(), attack: self.attack.clone(), scenes: self.scenes.clone() }
+        };
         Job::Workbench(task).execute(crate::library(), &mut |report| self.receive(&report));
         if let Verdict::Differs(_) = self.verdict() {
             let search = Search { runs, ..Search::of_scene(&self.scene, &self.bench.exercise().config, Some(code)) };
@@ -192,6 +196,25 @@ fn a_harmless_difference_before_the_mistake_is_not_blamed() {
     let differing: Vec<&Step> = page.replay().steps.iter().filter(|step| step.difference.is_some()).collect();
     assert_eq!(differing.len(), 2);
     assert_eq!(page.step(), differing[1]);
+}
+
+#[test]
+fn of_two_equal_ballots_the_second_has_the_circle() {
+    let mut page = Page::open("paxos/same_ballot");
+    assert!(matches!(page.write("let tie_breaker = cx.random_below(1000);").test(0), Verdict::Fails(_)));
+    let differing: Vec<&Step> = page.replay().steps.iter().filter(|step| step.difference.is_some()).collect();
+    assert_eq!(page.step(), differing[1]);
+    assert_eq!(differing[0].difference.as_ref().unwrap().0, differing[1].difference.as_ref().unwrap().0);
+}
+
+#[test]
+fn the_values_are_those_of_the_message_that_the_text_names() {
+    let mut page = Page::open("paxos/sync_first");
+    let code = "match message.body {\nBody::Accepted => cx.durably().send(to, message),\n_ => cx.send(to, message),\n}";
+    assert!(matches!(page.write(code).test(0), Verdict::Fails(_)));
+    let (own, _) = page.step().difference.clone().unwrap();
+    let receiver = own.split(" to ").nth(1).unwrap().split(' ').next().unwrap();
+    assert!(page.values_at("fn send(").unwrap().starts_with(&format!("to: {receiver}")), "{own}");
 }
 
 #[test]

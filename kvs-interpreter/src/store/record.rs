@@ -2,7 +2,7 @@
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use core::slice;
+use core::{ptr, slice};
 
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::Names;
@@ -65,16 +65,16 @@ impl StepRecord {
 
     /// Runs the step again with a trace. Returns the lines of the functions that it has called, in order.
     ///
-    /// Of several calls with own lines, it shows the first whose result differs from that of the reference, or else the
-    /// last. A step that was [corrected](super::Program::corrected_at) has no lines.
+    /// Of several calls with own lines, it shows the first whose result or message differs from that of the reference,
+    /// or else the last. A step that was [corrected](super::Program::corrected_at) has no lines.
     pub fn values(&self, names: &Names) -> Vec<LineValues> {
         let Some(own) = &self.own else { return Vec::new() };
         let Some(trace) = own.trace() else { return Vec::new() };
         let calls = trace.own_calls();
-        let unlike = match &self.reference {
-            Some(reference) if calls.len() > 1 => reference.trace().and_then(|it| trace.first_unlike(&calls, &it)),
-            _ => None,
-        };
+        let unlike = self.reference.as_ref().filter(|_| calls.len() > 1).and_then(|reference| {
+            let by_result = reference.trace().and_then(|theirs| trace.first_unlike(&calls, &theirs));
+            by_result.or_else(|| own.call_with_extra_message(reference, &trace, &calls))
+        });
         trace.lines(
             unlike.or(calls.last().copied()),
             View::new(&Value::UNIT, &own.code.state.own).name(),
@@ -113,6 +113,16 @@ pub(super) struct Execution {
 }
 
 impl Execution {
+    /// Returns that one of these calls of a function which sends the first message that the reference doesn't.
+    fn call_with_extra_message(&self, reference: &Self, trace: &Trace<'_>, calls: &[usize]) -> Option<usize> {
+        let fuel = &mut Fuel::for_comparing();
+        let extra = *self.effects(fuel)?.extra_sent(&reference.effects(fuel)?, fuel).first()?;
+        calls.iter().copied().find(|&call| {
+            let messages = sent(&self.code, &self.calls[trace.visits[call].calls.clone()]);
+            messages.iter().any(|message| ptr::eq(message.to.value, extra.to.value))
+        })
+    }
+
     /// Returns None if the probes make the text too large to check.
     fn trace(&self) -> Option<Trace<'_>> {
         let (program, (function, arguments)) = (self.code.traced()?, self.code.handler(&self.before, &self.event));

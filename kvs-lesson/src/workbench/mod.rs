@@ -14,6 +14,7 @@ mod picture;
 mod replay;
 mod task;
 mod tester;
+mod variations;
 
 use std::mem;
 use std::ops::{Deref, DerefMut};
@@ -186,7 +187,7 @@ impl Workbench {
         // The parser can blame the book's brace for one that the reader has left open.
         let is_early = error.line < first && self.bench.error.is_some() && self.culprit().is_none();
         // A type of the reader that doesn't fit is found where the hidden lines use it.
-        let is_hidden = self.session().is_some() && !self.draft().hole().contains(&error.line);
+        let is_hidden = self.is_lattice() && !self.draft().hole().contains(&error.line);
         let is_misplaced = (is_early || is_hidden) && !self.has_changes_outside();
         Some(if is_misplaced { Error { line: first, column: 1, ..error } } else { error })
     }

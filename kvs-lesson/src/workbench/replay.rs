@@ -6,6 +6,7 @@ use std::iter::zip;
 use kvs_draw::figure::{Stop, duration};
 use kvs_interpreter::{DIFFERENCE, Error, LineValues, PANIC, Program, StepId, StepRecord, last_step};
 use kvs_process::process::NodeId;
+use kvs_process::status::StorageRef;
 use kvs_process::store::{EncodedConfig, Names};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::Property;
@@ -17,13 +18,14 @@ use serde::{Deserialize, Serialize};
 
 use super::tester::is_about_code;
 use super::{Chapter, Rule, Run, Tester, Verdict};
+use crate::lattice_store::error_in;
 use crate::words::sentence;
 
 /// The most steps that are tried as the cause of a failure.
 const SUSPECTS_MAX: usize = 8;
 /// The most steps of a stall among which the one is sought that repeats.
 const REPEATS_MAX: usize = 40;
-/// Of a run in real time whose story has more steps, only the part around the mistake is shown.
+/// Of a run in real time whose story has more steps, the part long before the mistake is left out.
 const TOLD_MAX: usize = 20;
 /// Of a run in real time, at most this many steps with the reader's lines are shown on each side of the mistake.
 const NEIGHBORS_MAX: usize = 12;
@@ -84,10 +86,19 @@ impl Case {
         let visits = visits(&self.found.recording, self.found.at, tester);
         match (self.found.violation.name(), visits.last().and_then(|visit| visit.record.trap.clone())) {
             (DIFFERENCE, _) => Verdict::Differs(self.replay(&visits, tester).into()),
-            // That includes a server that has stopped during the check of progress, and so seems to stall.
-            (name, Some(error)) if name != PANIC => Verdict::Error(error),
+            (name, Some(error)) if name != PANIC => match self.panic_before_stall() {
+                Some(case) => case.verdict(tester),
+                None => Verdict::Error(error),
+            },
             _ => Verdict::Fails(self.replay(&visits, tester).into()),
         }
+    }
+
+    /// Returns the run up to a panic during the check of progress, after which a server only seems to stall.
+    fn panic_before_stall(&self) -> Option<Self> {
+        self.waits_since()?;
+        let found = first_violation(&self.found.recording, self.found.at, true)?;
+        (found.violation.name() == PANIC).then_some(Self { found, play: None })
     }
 
     /// If the mistake is in another rule of the reader than the open one, returns a tester in which that is open.
@@ -104,7 +115,7 @@ impl Case {
         let fails = |stays: &dyn Fn(&Rule) -> bool| {
             let chapter =
                 tester.chapter.clone().with_answers(|rule| if stays(rule) { rule.answer.clone() } else { None });
-            Some(self.fails_with(&tester.with_chapter(chapter)?.program))
+            Some(self.fails_with(&tester.with_chapter(chapter)?.programs?.own))
         };
         let suffices = |&&index: &&usize| fails(&|rule| *rule == rules[index]) == Some(true);
         let is_needed = |&&index: &&usize| fails(&|rule| *rule != rules[index]) == Some(false);
@@ -186,16 +197,30 @@ impl Case {
         Replay {
             headline: if run.has_failed { self.headline() } else { String::new() },
             steps: steps.into_iter().map(|(.., step)| step).collect(),
-            panic: mistake.and_then(|visit| visit.record.trap.clone()),
+            panic: mistake.and_then(|visit| visit.record.trap.clone()).or_else(|| self.panic_of_value()),
             run,
             rule: tester.chapter.open,
         }
     }
 
     pub(super) fn headline(&self) -> String {
-        // The report of a stall goes on with statistics.
         let outcome = self.found.outcome();
+        // The report of a stall goes on with statistics, and that of a value with its states.
+        if self.found.recording.config.has_custom_crdt() && self.waits_since().is_none() {
+            let mut lines = outcome.lines().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" "));
+            let first = sentence(&lines.next().unwrap_or_default());
+            return lines.fold(format!("**{first}**"), |text, line| format!("{text}\n`{line}`"));
+        }
         outcome.lines().take(2).map(|line| sentence(line.trim())).collect::<Vec<_>>().join(" ")
+    }
+
+    /// Returns the line at which the code of a value that merges has stopped at a replica, if it has.
+    fn panic_of_value(&self) -> Option<Error> {
+        let Counterexample { violation, recording, at, .. } = &self.found;
+        let node = violation.node.filter(|_| recording.config.has_custom_crdt())?;
+        let runner = Runner::until(recording.clone(), *at);
+        let StorageRef::Lattice(store) = runner.world().node(node).as_server()?.storage() else { return None };
+        store.iter().find_map(|(_, value)| error_in(value))
     }
 
     /// Returns the index of the step in which the reader's code goes wrong. None if it acts like the book's throughout.
@@ -220,9 +245,15 @@ impl Case {
         if is_about_code(&self.found) || suspects.len() == 1 {
             return suspects.first().copied();
         }
-        // A difference can be harmless. The cause is the first one without which the run doesn't fail.
-        let is_needed = |&&index: &&usize| !self.fails_with(&tester.compared.corrected_at(visits[index].record.id));
-        suspects.iter().take(SUSPECTS_MAX).find(is_needed).or(suspects.first()).copied()
+        // A difference can be harmless. If the failure needs several, such as two equal ballots, the harm is done in
+        // the last one.
+        let compared = &tester.programs.as_ref()?.compared;
+        let is_needed = |&&index: &&usize| !self.fails_with(&compared.corrected_at(visits[index].record.id));
+        // In the very last move, a correction that only takes longer would seem to prevent the failure.
+        let (earlier, last) =
+            suspects.split_at(suspects.partition_point(|&index| visits[index].stop.at < self.found.at));
+        let mut candidates = earlier.iter().rev().take(SUSPECTS_MAX).chain(last.iter().take(SUSPECTS_MAX));
+        candidates.find(is_needed).or(suspects.first()).copied()
     }
 
     pub(super) fn fails_with(&self, program: &Program) -> bool {
@@ -230,12 +261,15 @@ impl Case {
         if self.waits_since().is_some() {
             return stall_after(&recording, &mut Tally::default()).is_some();
         }
+        // Other code may wait for the disk, and then fail a little later.
+        let mut end = self.found.at + ROUND;
         if let Some(play) = &self.play {
             let again = Play::new(&recording.config, recording.seed, play.network().clone()).after(play.moves());
             recording = again.runner().recording().clone();
+            end = again.runner().now();
         }
         let watches_inside = self.found.violation.property.guarantee().is_none();
-        first_violation(&recording, self.found.at, watches_inside).is_some()
+        first_violation(&recording, end, watches_inside).is_some()
     }
 
     /// Returns when the first request that stalls is sent. None if the run is no stall.
@@ -247,17 +281,17 @@ impl Case {
     /// Returns the beginning and the end of the part of the run that is shown.
     fn window(&self, mistake: Option<Time>, story: &Story) -> (Time, Time) {
         let is_long = self.play.is_none() && story.steps.len() > TOLD_MAX;
-        match self.waits_since().or(if is_long { mistake } else { None }).zip(mistake) {
-            Some((asked, mistake)) => {
-                (Time::ZERO + asked.min(mistake).since(Time::ZERO + ROUND), asked.max(mistake) + ROUND)
-            }
-            None => (Time::ZERO, self.found.at),
+        let before = |time: Time| Time::ZERO + time.since(Time::ZERO + ROUND);
+        match (self.waits_since(), mistake) {
+            (Some(asked), Some(mistake)) => (before(asked.min(mistake)), asked.max(mistake) + ROUND),
+            (None, Some(mistake)) if is_long => (before(mistake), self.found.at),
+            _ => (Time::ZERO, self.found.at),
         }
     }
 }
 
 /// Returns the same run with another program.
-pub(super) fn running(program: &Program, recording: &Recording) -> Recording {
+fn running(program: &Program, recording: &Recording) -> Recording {
     let mut recording = recording.clone();
     recording.config = program.install(&recording.config);
     recording
@@ -271,8 +305,9 @@ pub(super) fn last_values(play: &Play, tester: &Tester) -> Option<(String, Vec<L
 }
 
 fn visits(recording: &Recording, until: Time, tester: &Tester) -> Vec<Visit> {
+    let Some(programs) = &tester.programs else { return Vec::new() };
     let mut trace = Trace::default();
-    let mut runner = Runner::new(running(&tester.compared.recording_steps(), recording), &mut trace);
+    let mut runner = Runner::new(running(&programs.compared.recording_steps(), recording), &mut trace);
     let mut seen: Vec<(NodeId, Option<StepId>)> = runner.config().server_ids().map(|id| (id, None)).collect();
     let mut visits = Vec::new();
     loop {

@@ -7,13 +7,12 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use kvs_interpreter::{DIFFERENCE, ERROR, Error, PANIC, Program, has_differed};
-use kvs_process::random::{Purpose, Stream};
-use kvs_process::store::ClusterConfig;
+use kvs_interpreter::{DIFFERENCE, ERROR, Error, LatticeListing, PANIC, Program};
+use kvs_process::store::{ClusterConfig, StoreInfo};
 use kvs_sim::check::Property;
 use kvs_sim::edit::with_options;
 use kvs_sim::explore::{Counterexample, Tally, Target, first_violation, shrink, stall_after, with_plain_data};
-use kvs_sim::moves::{Move, Play, in_story, needed_moves, reduce, variation};
+use kvs_sim::moves::{Move, Play, in_story, needed_moves, reduce};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::search::{self, Search};
 use kvs_sim::world::Moment;
@@ -21,18 +20,17 @@ use kvs_sim::{Input, Recording};
 use xxhash_rust::xxh64::xxh64;
 
 use super::exercise::with_all_rules;
+use super::lattice::Model;
 use super::replay::Case;
+use super::variations::{Variations, story_in};
 use super::{Chapter, Draft, Exercise, Reply, Stage, Submission, Verdict, schedules_of};
+use crate::lattice_store::LatticeType;
 use crate::library::Library;
 use crate::scene::Scene;
 use crate::workbench::SourceKind;
 
-/// The [work](Program::take_work) for comparing steps: in variations of the scenes, and in random runs. Together they
-/// take one or two seconds.
-const VARIED_WORK: u32 = 11_000_000;
+/// The [work](Program::take_work) for comparing steps in random runs. It takes about half a second.
 const RANDOM_WORK: u32 = 5_000_000;
-/// The number of clients in a variation. None gives up while time stands still.
-const CLIENTS: u32 = 5;
 /// The budgets for shrinking, in [steps](kvs_sim::explore::Shrinking::steps): before a run becomes moves, for a stall,
 /// and for any other run in real time.
 const ROUGH_STEPS: u64 = 30_000;
@@ -52,13 +50,21 @@ pub struct Tester {
     /// None for a whole file.
     pub(super) scene: Option<Rc<Scene>>,
     pub(super) config: ClusterConfig,
-    pub(super) program: Program,
+    /// None for a value that merges: its servers are built in.
+    pub(super) programs: Option<Programs>,
+    /// The other numbers of servers with which the code must be right.
+    pub(super) sizes: Vec<u32>,
+    /// The rules of the program, with the tested code as the answer to the open one.
+    pub(super) chapter: Chapter,
+}
+
+/// The code of a reader's servers.
+pub(super) struct Programs {
+    pub(super) own: Program,
     /// The same, with the book's answer beside it if there is one.
     pub(super) compared: Program,
     /// The book's answer.
-    reference: Option<Program>,
-    /// The rules of the program, with the tested code as the answer to the open one.
-    pub(super) chapter: Chapter,
+    pub(super) reference: Option<Program>,
 }
 
 impl Tester {
@@ -72,7 +78,11 @@ impl Tester {
         let tester = match code.scene {
             Some(_) => {
                 let scene = Rc::new(code.scene(library)?);
-                Self::of_hole(&scene, code.chapter.clone(), |_| code.draft.clone())?
+                if scene.front.lattice.is_some() {
+                    Model::of(code, library)?.and_then(|model| Ok(Self::of_store(model.store()?, library)))
+                } else {
+                    Self::of_hole(&scene, code.chapter.clone(), |_| code.draft.clone())?
+                }
             }
             None => Self::of_file(&code.draft.text(), library),
         };
@@ -82,18 +92,27 @@ impl Tester {
     fn of_file(text: &str, library: &Library) -> Result<Self, Error> {
         // Stores with equal names are equal, so each text has a name of its own.
         let name = format!("file-{:x}", xxh64(text.as_bytes(), 0));
+        if LatticeListing::is_lattice(text) {
+            let store = LatticeType::of_file(text)?.store(StoreInfo::named(name.leak()))?;
+            return Ok(Self::of_store(store.with_plain_names().config(), library));
+        }
         let config = kvs_interpreter::load(&name, text)?.with_plain_names().config();
         let Some(listing) = kvs_interpreter::listing(&config) else { unreachable!("a loaded store is editable") };
-        let program = Program::new(listing, text, &[Draft::whole(text).hole()])?;
-        Ok(Self {
+        let own = Program::new(listing, text, &[Draft::whole(text).hole()])?;
+        let programs = Programs { compared: own.clone(), own, reference: None };
+        Ok(Self { programs: Some(programs), ..Self::of_store(config, library) })
+    }
+
+    /// Returns the tester of a store that has no scene, and whose servers are built in.
+    pub(super) fn of_store(config: ClusterConfig, library: &Library) -> Self {
+        Self {
             library: library.clone(),
             scene: None,
             config,
-            compared: program.clone(),
-            program,
-            reference: None,
+            programs: None,
+            sizes: Vec::new(),
             chapter: Chapter::default(),
-        })
+        }
     }
 
     fn of_hole(
@@ -119,9 +138,8 @@ impl Tester {
             library: scene.library.clone(),
             scene: Some(scene.clone()),
             config: exercise.config,
-            program,
-            compared,
-            reference: Some(reference),
+            sizes: exercise.hole.sizes,
+            programs: Some(Programs { own: program, compared, reference: Some(reference) }),
             chapter,
         }))
     }
@@ -143,9 +161,16 @@ impl Tester {
         Search { shrinks: false, ..Search::new(self.config.clone(), Target::Claims, &[]) }
     }
 
+    /// Returns a store with servers that run the reader's code.
+    pub(super) fn running(&self, config: &ClusterConfig) -> ClusterConfig {
+        self.programs.as_ref().map_or_else(|| config.clone(), |programs| programs.own.install(config))
+    }
+
     /// Lets a search run the reader's code. It leaves its failure to [`explain`](Self::explain).
     pub fn install(&self, search: &mut Search) {
-        install(&self.program, search);
+        search.hunt.config = self.running(&search.hunt.config);
+        search.hunt.sizes.clone_from(&self.sizes);
+        search.shrinks = false;
     }
 
     pub(super) fn test(
@@ -154,14 +179,14 @@ impl Tester {
         scenes: &[String],
         reply: &mut dyn FnMut(Reply),
     ) -> Result<Verdict, String> {
-        let own = self.scene.as_ref().ok_or("this file has no scene")?;
+        let (own, programs) = self.scene.as_ref().zip(self.programs.as_ref()).ok_or("this file has no scene")?;
         if !attack.is_empty() {
             if let Some(failure) = self.failure(&Known { scene: own, moves: Some(attack) }) {
                 return Ok(self.verdict(failure, reply));
             }
             reply(Reply::Passed(Stage::Attack, 1));
         }
-        let strict = self.compared.failing_at_difference();
+        let strict = programs.compared.failing_at_difference();
         let (mut difference, mut passed) = (None, Vec::new());
         for scene in [own.clone()].into_iter().chain(self.others(own, scenes).map(Rc::new)) {
             let known = Known { scene: &scene, moves: None };
@@ -176,26 +201,34 @@ impl Tester {
             passed.push(scene);
         }
         reply(Reply::Passed(Stage::Scenes, u32::try_from(passed.len()).unwrap_or(u32::MAX)));
-        let Some(difference) = difference.or_else(|| difference_in_variations(&passed, &strict)) else {
+        let variations = Variations::new(&passed, &self.sizes);
+        let Some(difference) = difference.or_else(|| variations.find_difference(&strict)) else {
             return self.compare_random_runs(&strict, reply);
         };
-        Ok(match self.plain_stall() {
-            Some(found) => Case { found, play: None }.verdict(self),
-            None => self.verdict(difference, reply),
-        })
+        if let Some(found) = self.plain_stall() {
+            return Ok(Case { found, play: None }.verdict(self));
+        }
+        Ok(self.verdict(variations.find_failure(&difference, programs).unwrap_or(difference), reply))
     }
 
-    /// Code that refuses too much often stalls from the start: without any fault, or with one server down.
+    /// Code that refuses too much often stalls from the start: without any fault, or with a minority down.
     fn plain_stall(&self) -> Option<Counterexample> {
-        let healthy = Recording::new(self.program.install(&self.config), 1);
-        let mut weakened = healthy.clone();
-        weakened.record(Moment::default(), Input::Crash(self.config.server_ids().last()?));
-        [healthy, weakened].iter().find_map(|recording| stall_after(recording, &mut Tally::default()))
+        let others = self.sizes.iter().filter_map(|servers| self.config.with_servers(*servers));
+        [self.config.clone()].into_iter().chain(others).find_map(|config| {
+            let mut recording = Recording::new(self.running(&config), 1);
+            let healthy = stall_after(&recording, &mut Tally::default());
+            // The trial restarts those that the store can't do without.
+            for server in config.server_ids().skip(config.servers as usize / 2 + 1) {
+                recording.record(Moment::default(), Input::Crash(server));
+            }
+            healthy.or_else(|| stall_after(&recording, &mut Tally::default()))
+        })
     }
 
     fn compare_random_runs(&self, strict: &Program, reply: &mut dyn FnMut(Reply)) -> Result<Verdict, String> {
         let mut search = Search::new(self.config.clone(), Target::Claims, &[]);
-        install(strict, &mut search);
+        self.install(&mut search);
+        search.hunt.config = strict.install(&search.hunt.config);
         // That check would overlook differences.
         search.hunt.checks_progress = false;
         let (mut driver, mut has_time) = (search.start()?, budget(strict, RANDOM_WORK));
@@ -228,7 +261,7 @@ impl Tester {
     }
 
     fn failure(&self, known: &Known<'_>) -> Option<Case> {
-        let case = known.violation(Some(&self.program))?;
+        let case = known.violation(Some(&self.programs.as_ref()?.own))?;
         // A scene of the book may have options with which no code can be right. An author chooses her attacks.
         (self.library.file(self.config.name()).is_some() || known.violation(None).is_none()).then_some(case)
     }
@@ -241,15 +274,20 @@ impl Tester {
     fn verdict(&self, case: Case, reply: &mut dyn FnMut(Reply)) -> Verdict {
         let preview = case.verdict(self);
         // The values explain a panic. If it is an endless loop, each attempt to shrink its run would be slow.
-        if [ERROR, PANIC].contains(&case.found.violation.name()) {
+        if [ERROR, PANIC].contains(&case.found.violation.name()) || self.has_reached_limit() {
             return preview;
         }
         reply(Reply::Preview(preview));
         self.smallest(case).verdict(self)
     }
 
+    /// Whether the code of a value that merges has reached a limit of the interpreter.
+    fn has_reached_limit(&self) -> bool {
+        LatticeType::of_store(&self.config).is_some_and(|of_type| of_type.has_reached_limit())
+    }
+
     fn smallest(&self, Case { found, play }: Case) -> Case {
-        if let Some((play, found)) = play.and_then(|play| needed_moves(&play, found.violation.property)) {
+        if let Some((play, found)) = play.and_then(|play| needed_moves(&play, &found.violation)) {
             return Case { found, play: Some(play) };
         }
         let shrunk = |found, budget| with_plain_data(&shrink(found, &mut |progress| progress.steps < budget));
@@ -257,7 +295,9 @@ impl Tester {
             let budget = if self.scene.is_some() { STALL_STEPS } else { FILE_STALL_STEPS };
             return Case { found: shrunk(&found, budget), play: None };
         }
-        let Some(scene) = &self.scene else { return self.smallest_of_file(found) };
+        if self.scene.is_none() && self.programs.is_some() {
+            return self.smallest_of_file(found);
+        }
         // Moves are removed much faster than events in real time, so a rough result is enough for them.
         let rough = shrunk(&found, ROUGH_STEPS);
         let reduced = match reduce(&rough) {
@@ -269,51 +309,26 @@ impl Tester {
             }
         };
         // After a difference, the run must not go on to a harm.
-        let story = if is_about_code(&found) { &[][..] } else { &scene.requests };
-        let (play, in_moves) = in_story(reduced, story);
+        let scene = self.scene.as_ref().filter(|_| !is_about_code(&found));
+        let story = scene.map(|scene| story_in(&found.recording.config, scene)).unwrap_or_default();
+        let (play, in_moves) = in_story(reduced, &story);
         let case = Case { found: in_moves, play: Some(play) };
         // A move can fire a timer early. If the store relies on its timers, that would refute any code.
-        if !self.search().allows_moves() && self.reference.as_ref().is_some_and(|right| case.fails_with(right)) {
+        let reference = self.programs.as_ref().and_then(|programs| programs.reference.as_ref());
+        if !self.search().allows_moves() && reference.is_some_and(|right| case.fails_with(right)) {
             return Case { found: shrunk(&rough, SHRINKING_STEPS), play: None };
         }
         case
     }
 }
 
-/// Looks for a difference in variations of the puzzles. Other violations don't count: a store may rely on its timers.
-fn difference_in_variations(scenes: &[Rc<Scene>], strict: &Program) -> Option<Case> {
-    let play_of = |scene: &Scene| {
-        let config = ClusterConfig { clients: scene.config().clients.max(CLIENTS), ..with_all_rules(scene.config()) };
-        Known { scene, moves: None }.play(&strict.install(&config))
-    };
-    let attacks: Vec<_> = scenes.iter().filter_map(|scene| Some((play_of(scene)?, &scene.requests))).collect();
-    let (mut random, mut has_time) = (Stream::new(1, Purpose::Workload), budget(strict, VARIED_WORK));
-    // The reader's scene is the first, and gets every third turn.
-    let turns = attacks.chunks(2).flat_map(|two| attacks[..1].iter().chain(two));
-    turns.cycle().take_while(|_| has_time()).find_map(|(attack, story)| {
-        let play = variation(attack, story, &mut random);
-        let world = play.runner().world();
-        // A server remembers that it has differed, so most runs need no replay with checks.
-        if !world.node_ids().filter_map(|node| world.node(node).as_server()).any(has_differed) {
-            return None;
-        }
-        let found = first_violation(play.runner().recording(), play.runner().now(), true).filter(is_about_code)?;
-        Some(Case { found, play: Some(play) })
-    })
-}
-
 /// Returns a function that says whether a program has done less than this much work since now.
-fn budget(program: &Program, mut left: u32) -> impl FnMut() -> bool {
+pub(super) fn budget(program: &Program, mut left: u32) -> impl FnMut() -> bool {
     program.take_work();
     move || {
         left = left.saturating_sub(program.take_work());
         left > 0
     }
-}
-
-fn install(program: &Program, search: &mut Search) {
-    search.hunt.config = program.install(&search.hunt.config);
-    search.shrinks = false;
 }
 
 /// Whether a violation is found in one step of the reader's code, and not by a check of the store.
@@ -322,14 +337,14 @@ pub(super) fn is_about_code(found: &Counterexample) -> bool {
 }
 
 /// The run of a scene, which can be repeated with other code.
-struct Known<'a> {
-    scene: &'a Scene,
+pub(super) struct Known<'a> {
+    pub(super) scene: &'a Scene,
     /// The moves that replace the author's solution.
-    moves: Option<&'a [Move]>,
+    pub(super) moves: Option<&'a [Move]>,
 }
 
 impl Known<'_> {
-    fn play(&self, config: &ClusterConfig) -> Option<Play> {
+    pub(super) fn play(&self, config: &ClusterConfig) -> Option<Play> {
         let puzzle = self.scene.puzzle.as_ref()?;
         Some(puzzle.start(config).after(&puzzle.set_up).after(self.moves.unwrap_or(&puzzle.solution)))
     }

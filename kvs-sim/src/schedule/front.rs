@@ -116,6 +116,13 @@ pub struct Hole {
     pub ideas: Vec<Idea>,
     /// The files of other scenes, whose runs an answer must survive, too.
     pub attacks: Vec<String>,
+    /// The other numbers of servers with which an answer must be right, too.
+    pub sizes: Vec<u32>,
+}
+
+impl Hole {
+    /// The most servers with which an answer is tried.
+    pub const SERVERS_MAX: u32 = 7;
 }
 
 /// The place of a scene in a chapter whose rules add up to one program.

@@ -75,6 +75,11 @@ impl fmt::Display for Hole {
         writeln!(f, "hole {}: {}", self.lines, in_quotes(&self.text))?;
         self.folds.iter().try_for_each(|(lines, label)| writeln!(f, "fold {lines}: {}", in_quotes(label)))?;
         self.attacks.iter().try_for_each(|path| writeln!(f, "attack {}", in_quotes(path)))?;
+        if !self.sizes.is_empty() {
+            f.write_str("servers")?;
+            self.sizes.iter().try_for_each(|size| write!(f, " {size}"))?;
+            writeln!(f)?;
+        }
         self.code.iter().try_for_each(|line| writeln!(f, "| {line}"))?;
         for Idea { answer, code, changes } in &self.ideas {
             writeln!(f, "idea {answer}")?;

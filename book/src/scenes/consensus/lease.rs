@@ -12,6 +12,8 @@ const CACHE: NodeId = NodeId(1);
 const LEASE: Span = Span::from_ms(500);
 /// How long the leader holds writes back. It is longer than the lease, because the leader's clock may run faster.
 const PROMISE: Span = Span::from_ms(600);
+/// A grant that takes less than this is of use to any cache.
+const PROMPT: Span = Span::from_ms(100);
 
 rules! {
     /// The rule that keeps the cache's reads fresh.
@@ -32,6 +34,8 @@ pub struct Server {
     waiting: Vec<(RequestId, KVSOperation)>,
     /// In the cache: the end of its lease.
     valid_until: Instant,
+    /// In the cache: when it has asked for its data. A grant that was asked for earlier has older data.
+    asked: Instant,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -103,10 +107,14 @@ impl Process for Server {
                 let grant = Message::Grant { incarnation, asked, granted: cx.wall_clock(), data: self.data.clone() };
                 cx.durably().send(CACHE, grant);
             }
-            Message::Grant { incarnation, asked, granted, data } if incarnation == cx.incarnation() => {
+            Message::Grant { incarnation, asked, granted, data }
+                if incarnation == cx.incarnation() && asked >= self.asked =>
+            {
                 self.data = data;
+                self.asked = asked;
                 self.on_grant(asked, granted, cx);
-                assert!(self.valid_until > asked, "this lease is useless: it was over before it was granted");
+                let is_prompt = cx.now() < asked + PROMPT;
+                assert!(!is_prompt || self.valid_until > asked, "this grant came in time, but has started no lease");
             }
             _ => {}
         }

@@ -11,10 +11,10 @@ use super::cursor::{Cursor, Parsed};
 use crate::{Automatic, Sim};
 
 /// The first words of header lines.
-pub(super) const HEAD: [&str; 28] = [
+pub(super) const HEAD: [&str; 29] = [
     "zoo", "seed", "names", "title", "rule", "figure", "hide", "show", "speed", "button", "setting", "dial", "listing",
     "hole", "fold", "idea", "also", "attack", "carry", "order", "card", "allow", "auto", "lattice", "replica", "check",
-    "break", "finish",
+    "break", "finish", "servers",
 ];
 
 /// A line that belongs to the statement above it.
@@ -173,7 +173,19 @@ impl Cursor<'_> {
     /// Parses `on_vote: "Write the rule."`.
     fn hole(&mut self, listed: &[String]) -> Parsed<Hole> {
         let (lines, text) = (self.excerpt(listed)?, self.words("an instruction")?);
-        Ok(Hole { lines, folds: Vec::new(), text, code: Vec::new(), ideas: Vec::new(), attacks: Vec::new() })
+        let (folds, code, ideas, attacks, sizes) = Default::default();
+        Ok(Hole { lines, folds, text, code, ideas, attacks, sizes })
+    }
+
+    /// Reads the numbers of servers in a line such as `servers 4 5`.
+    fn sizes(&mut self) -> Parsed<Vec<u32>> {
+        let mut sizes = Vec::new();
+        while sizes.is_empty() || self.peek().is_some() {
+            let is_possible = |size: &u32| (1..=Hole::SERVERS_MAX).contains(size);
+            let expected = format!("a number of servers, from 1 to {}", Hole::SERVERS_MAX);
+            sizes.push(self.meaning(&expected, |word| word.parse().ok().filter(is_possible))?);
+        }
+        Ok(sizes)
     }
 
     /// Parses `wrong "count the votes": "Why."`.
@@ -240,6 +252,7 @@ impl Cursor<'_> {
             "speed" => front.speed.is_some(),
             "listing" => front.listing.is_some(),
             "hole" => hole_of(front).is_some(),
+            "servers" => hole_of(front).is_some_and(|hole| !hole.sizes.is_empty()),
             "carry" => front.carry.is_some(),
             "lattice" => front.lattice.is_some(),
             "break" => front.lattice.as_ref().is_some_and(|scene| scene.goal.is_some()),
@@ -290,6 +303,10 @@ impl Cursor<'_> {
             },
             "attack" => match hole_of(front) {
                 Some(hole) => hole.attacks.push(self.words("the path of a scene")?),
+                None => return self.expected("a `hole` above this line"),
+            },
+            "servers" => match hole_of(front) {
+                Some(hole) => hole.sizes = self.sizes()?,
                 None => return self.expected("a `hole` above this line"),
             },
             "carry" if self.take_word("all") => front.carry = Some(Carry::All),

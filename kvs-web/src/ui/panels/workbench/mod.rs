@@ -78,6 +78,8 @@ pub enum Msg {
     Loaded(Rc<[String]>),
     /// The reader has broken her program by hand, and wants to see why.
     Explained(Verdict),
+    /// The reader wants to keep code that differs from the book's, although it is unproven.
+    Accept,
     Download,
     ToWorkshop,
     Restore(Answer),
@@ -135,6 +137,8 @@ struct Frame {
     bench: Workbench,
     versions: Versions,
     replaced: Option<Replaced>,
+    /// Whether the reader has accepted the code of the present test, although it is unproven.
+    is_accepted: bool,
     /// Whether the other rules of the chapter are unknown, and so can't be folded yet.
     is_loading: bool,
     /// At the end of a chapter: the titles of its attacks.
@@ -237,8 +241,9 @@ impl Frame {
         let link = ctx.link().clone();
         let scene = ctx.props().scene.clone();
         let versions = Versions::new(library().written_name(scene.config()), &name_of(&scene));
-        if let Some(answer) = versions.latest_first().first() {
-            bench.replace(bench.exercise().with_answer(answer), Origin::Reader);
+        let latest = versions.latest_first().first().map(|answer| bench.exercise().with_answer(answer));
+        if let Some(draft) = latest.filter(|draft| *draft != bench.exercise().start) {
+            bench.replace(draft, Origin::Reader);
         }
         if let Some(moves) = versions.attack() {
             ctx.props().on_restore.emit(moves);
@@ -256,16 +261,14 @@ impl Frame {
             ],
             is_loading: scene.front.carry.is_some(),
             tab: if bench.origin() == Origin::Start { Tab::Scene } else { Tab::Code },
-            tools: Tools::new(
-                bench.session().is_none().then(|| scene.config().name().into()),
-                link.callback(Msg::Tool),
-            ),
+            tools: Tools::new((!bench.is_lattice()).then(|| scene.config().name().into()), link.callback(Msg::Tool)),
             attack: ctx.props().attack.clone(),
             link,
             scene,
             bench,
             versions,
             replaced: None,
+            is_accepted: false,
             attacks: Vec::new(),
             page: ctx.props().page.clone(),
             drawer: None,
@@ -290,7 +293,12 @@ impl Frame {
             {
                 self.test();
             }
-            Msg::Open(tab) => self.tab = tab,
+            Msg::Open(tab) => {
+                self.tab = tab;
+                let has_replay =
+                    self.bench.test().is_some_and(|test| test.replay().is_some()) && !self.bench.is_stale();
+                self.bench.show_figure(tab == Tab::Scene || !has_replay);
+            }
             Msg::Toggle(drawer) => {
                 self.versions.load();
                 self.drawer = (self.drawer != Some(drawer)).then_some(drawer);
@@ -320,13 +328,17 @@ impl Frame {
                 self.take_from_test(Report::Workbench(Reply::Tested(verdict)));
                 self.tab = Tab::Run;
             }
+            Msg::Accept => {
+                self.is_accepted = true;
+                self.follow_verdict();
+            }
             Msg::Download => download_crate(&File::of_bench(&self.bench)),
             Msg::ToWorkshop => self.open_workshop(),
             Msg::Restore(answer) => {
                 self.replace(exercise.with_answer(&answer), Origin::Reader);
                 self.save();
             }
-            Msg::Reset => self.replace(exercise.start.clone(), Origin::Start),
+            Msg::Reset => self.start_over(),
             Msg::Navigated => self.follow_link(),
             Msg::Search => self.search(),
             Msg::Help(help) => self.bench.solve(help).into_iter().for_each(|task| self.tools.assistant.ask(task)),
@@ -379,6 +391,16 @@ impl Frame {
         (self.activity, self.tab, self.drawer, self.tools.notice) = (Activity::None, Tab::Code, None, None);
     }
 
+    /// Goes back to the starting code, also for the next visit. The reader's texts stay among her versions.
+    fn start_over(&mut self) {
+        if self.bench.chapter().open_rule().is_some_and(|rule| rule.answer.is_some()) {
+            self.keep(None);
+        }
+        self.replace(self.bench.exercise().start.clone(), Origin::Start);
+        self.save();
+        self.versions.close();
+    }
+
     fn follow_link(&mut self) {
         match Shared::from_link(&address(), &self.scene) {
             Some(Ok(Shared { answer, attack })) => {
@@ -393,13 +415,15 @@ impl Frame {
 
     fn test(&mut self) {
         self.bench.begin_test();
+        self.bench.show_figure(true);
         self.versions.close();
         self.tests += 1;
+        self.is_accepted = false;
         self.tab = if self.is_ending() { Tab::Run } else { Tab::Code };
         (self.activity, self.replaced, self.drawer, self.tools.notice) = (Activity::Fetching, None, None, None);
         self.suspense = Some(self.later(SUSPENSE_MS, Msg::EndSuspense));
         let test = self.tests;
-        if self.bench.session().is_some() {
+        if self.bench.is_lattice() {
             self.start_worker(Vec::new());
         } else {
             self.link.send_future(async move { Msg::Fetched(test, fetch::attacks().await) });
@@ -410,9 +434,11 @@ impl Frame {
 
     fn start_worker(&mut self, scenes: Vec<String>) {
         let (Some(test), link) = (self.bench.test(), self.link.clone()) else { return };
-        let task = match self.bench.session() {
-            Some(_) => Task::Judge(test.code.clone()),
-            None => Task::Test { code: test.code.clone(), attack: self.attack.clone(), scenes },
+        let code = test.code.clone();
+        let task = if self.bench.is_lattice() {
+            Task::Judge(code)
+        } else {
+            Task::Test { code, attack: self.attack.clone(), scenes }
         };
         match Worker::start_lesson(Job::Workbench(task), move |report| link.send_message(Msg::Tested(report))) {
             Ok(worker) => self.activity = Activity::Testing(worker),
@@ -451,7 +477,7 @@ impl Frame {
         match (report, &mut self.activity) {
             (Report::Workbench(reply), activity) => {
                 match (&reply, activity) {
-                    (Reply::Passed(..), _) => return self.bench.receive(reply),
+                    (Reply::Passed(..) | Reply::Judged(_), _) => return self.bench.receive(reply),
                     (Reply::Preview(Verdict::Differs(_)), _) => self.search(),
                     (Reply::Preview(_) | Reply::Tested(Verdict::Differs(_)), Activity::Searching { shrinker, .. }) => {
                         *shrinker = None;
@@ -501,8 +527,8 @@ impl Frame {
             Tab::Run | Tab::Cluster(_) => "run",
         };
         let is_mending = self.tab != Tab::Scene;
-        let (first, second) = match lattice {
-            Some((scene, _)) if scene.goal.is_none() => ("Play it", "Change it"),
+        let (first, second) = match &self.scene.front.lattice {
+            Some(scene) if scene.goal.is_none() => ("Play it", "Change it"),
             None if self.scene.puzzle.is_none() => ("Watch it", "Mend it"),
             _ => ("Break it", "Mend it"),
         };
@@ -514,7 +540,8 @@ impl Frame {
         let is_finished = if lattice.is_some() { self.is_lattice_broken() } else { props.is_finished };
         let done = if props.attack.is_empty() { "" } else { "done" };
         let due = if is_finished && !is_mending { "primary" } else { "" };
-        let class = classes!("workbench", lattice.map(|_| "lattice"), self.is_ending().then_some("ending"));
+        let class =
+            classes!("workbench", self.bench.is_lattice().then_some("lattice"), self.is_ending().then_some("ending"));
         html! {
             <div {class} data-tab={tab} data-testid="workbench">
                 <header>

@@ -3,7 +3,7 @@
 use std::mem;
 
 use kvs_lesson::scene::Scene;
-use kvs_lesson::workbench::{Answer, Chapter, Origin, Verdict, Workbench};
+use kvs_lesson::workbench::{Answer, Chapter, Origin, Rule, Verdict, Workbench};
 use yew::prelude::*;
 
 use super::tools::button;
@@ -83,7 +83,8 @@ impl Frame {
         let verdict = self.bench.test().and_then(|test| test.verdict.as_ref());
         let has_passed = matches!(verdict, Some(Verdict::ActsAlike(_) | Verdict::Differs(_)));
         let is_wrong = self.bench.idea().is_some_and(|idea| !idea.answer.is_right);
-        if has_passed && !is_wrong && self.replaced.is_none() && self.bench.chapter().open_rule().is_some() {
+        let is_chosen = !is_wrong && !self.is_unproven();
+        if has_passed && is_chosen && self.replaced.is_none() && self.bench.chapter().open_rule().is_some() {
             self.replaced = Some(self.keep(self.bench.answer_to_keep()));
         } else if !has_passed
             && self.bench.culprit().is_none()
@@ -93,7 +94,7 @@ impl Frame {
         }
     }
 
-    fn keep(&mut self, answer: Option<Answer>) -> Replaced {
+    pub(super) fn keep(&mut self, answer: Option<Answer>) -> Replaced {
         if !self.versions.keep_rule(answer.clone()) {
             self.tools.notice = Some("This browser doesn't save your rules. They carry over only on this page.".into());
         }
@@ -104,9 +105,30 @@ impl Frame {
         Replaced(self.bench.keep(answer))
     }
 
+    /// Whether the reader's own code merely differs from the book's, and she hasn't said that she wants it anyway.
+    pub(super) fn is_unproven(&self) -> bool {
+        let verdict = self.bench.test().and_then(|test| test.verdict.as_ref());
+        let is_chosen = self.is_accepted || self.bench.is_kept();
+        matches!(verdict, Some(Verdict::Differs(_))) && self.bench.origin() == Origin::Reader && !is_chosen
+    }
+
+    /// Says that the code is unproven, and lets the reader keep it all the same.
+    fn choice(&self) -> Html {
+        let words = match self.bench.chapter().open_rule() {
+            Some(Rule { number, answer: Some(_), .. }) => format!("Your program keeps your earlier rule {number}."),
+            Some(Rule { number, answer: None, .. }) => format!("Your program keeps the book's rule {number}."),
+            None => "So this hole is still open.".into(),
+        };
+        let accept = button("Use mine anyway", "accept-rule", Some(self.on(|| Msg::Accept)));
+        html! { <p class="bench-fate" data-testid="fate">{ format!("Your code is unproven. {words}") }{ accept }</p> }
+    }
+
     /// Says which rule has the mistake, or what has become of code that has passed.
     pub(super) fn fate(&self) -> Option<Html> {
         let (chapter, verdict) = (self.bench.chapter(), self.verdict()?);
+        if self.is_unproven() && !self.bench.is_stale() {
+            return Some(self.choice());
+        }
         let (rule, number) = chapter.open_rule().map(|rule| (rule, rule.number))?;
         let words = match (self.bench.culprit(), &rule.answer) {
             (Some(index), _) => format!("The mistake is in {}.", chapter.label(index)),

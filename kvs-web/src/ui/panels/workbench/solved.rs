@@ -5,7 +5,7 @@ use kvs_lesson::workbench::{Origin, Verdict};
 
 use super::{Activity, Frame};
 
-/// A whole program, or code that differs from the book's, has passed after so many random runs. The search goes on.
+/// A whole program has passed after so many random runs. The search goes on.
 const ENOUGH_RUNS: u32 = 50;
 
 impl Frame {
@@ -32,7 +32,7 @@ impl Frame {
             // Wrong code also gets this verdict, until the search refutes it.
             Some(Verdict::Differs(_)) => match self.bench.idea() {
                 Some(idea) => idea.answer.is_right,
-                None => self.has_searched_enough(),
+                None => !self.is_unproven(),
             },
             // It has passed on an earlier visit.
             None => self.bench.test().is_none() && self.bench.is_kept(),
