@@ -13,11 +13,13 @@ mod endings;
 mod gallery;
 #[path = "../../../tests/support/known_seed.rs"]
 mod known_seed;
+mod lattice_files;
 mod lattices;
 mod load;
 mod lock;
 mod lsm;
 mod merge;
+mod near_misses;
 mod noraft;
 mod one_server;
 mod paxos;
