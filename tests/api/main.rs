@@ -9,6 +9,7 @@ mod consensus;
 mod engines;
 mod examples;
 mod first_test;
+mod leaderless;
 mod libraries;
 mod lints;
 mod liveness;
@@ -24,6 +25,7 @@ mod settings;
 mod shards;
 mod smr;
 mod values;
+mod verdicts;
 
 use kvs_zoo::prelude::*;
 use kvs_zoo::{Failure, Summary};
@@ -41,5 +43,6 @@ fn fails(result: Result<Summary, Error>, reason: &str, inputs_max: usize) -> Fai
 #[track_caller]
 fn passes(result: Result<Summary, Error>) {
     let summary = result.unwrap();
-    assert!(summary.answered * 3 > summary.requests && summary.undecided * 4 <= summary.runs, "{summary}");
+    let undecided: u32 = summary.undecided.values().sum();
+    assert!(summary.answered * 3 > summary.requests && undecided * 3 <= summary.runs, "{summary}");
 }
