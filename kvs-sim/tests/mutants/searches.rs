@@ -1,44 +1,72 @@
-//! How often the page's search for a counterexample finds a safety option that is off. What the page promises follows
-//! from the list in `searches.txt`.
+//! The usual search finds each safety option that is off. What the page promises follows from `searches.txt`.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::fs;
 
-use kvs_sim::explore::Hunt;
+use kvs_sim::explore::Target;
+use kvs_sim::search::{self, Limits, Verdict};
 
+use crate::known_seed::find_from;
 use crate::support::{catalog, parse_schedule};
 
 const LIST: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/mutants/searches.txt");
 
-/// The number of runs of each search in the list.
-const RUNS: u64 = 1_000;
-
-/// A search that finds something in so many of [`RUNS`] runs does so for any seeds.
-const OFTEN: u64 = 10;
+/// The runs of `kvs hunt`.
+const RUNS: u32 = 10_000;
+/// The runs within which the page says that most mistakes are found.
+const SOON: u32 = 1_000;
 
 /// Safety options that change costs, and no guarantee.
 const HARMLESS: [&str; 2] = ["misrouted", "lease"];
 
-/// A line of the list: a store with a safety option off, and how many runs find that.
+/// Safety options that the usual search doesn't find. A schedule shows what each is for.
+const TOO_RARE: [&str; 5] = [
+    // It takes a lost disk, which ends the store's guarantee anyway.
+    "generations",
+    // These take one message that is held across two or more changes of the leader or of the shard map.
+    "change-after-own-entry",
+    "move-responses",
+    "reads-start-round",
+    "replies-by-term",
+];
+
+/// A line of the list: a store with a safety option off, and the first run that finds that.
 struct Search {
     store: String,
-    /// With the checks of clients only, and with internal invariants.
-    found: [u64; 2],
+    /// With the checks of clients only, within [`SOON`] runs.
+    by_clients: Option<u32>,
+    /// With internal invariants, too.
+    by_invariants: Option<u32>,
 }
 
 impl Search {
     fn of(line: &str) -> Self {
         let mut parts = line.split(" | ");
         let store = parts.next().expect("a store").to_owned();
-        let mut count = || parts.next().and_then(|count| count.parse().ok()).expect("a number of runs");
-        Self { store, found: [count(), count()] }
+        let mut run = || parts.next().expect("a run, or a hyphen").parse().ok();
+        Self { store, by_clients: run(), by_invariants: run() }
     }
 
-    /// Returns the search as the page makes it.
-    fn hunt(&self, watches_inside: bool) -> Hunt {
+    /// The last option is the one that is off.
+    fn option(&self) -> &str {
+        self.store.rsplit(' ').next().and_then(|option| option.split('=').next()).unwrap_or_default()
+    }
+
+    /// Returns the usual search, which stops at its first failure.
+    fn search(&self, watches_inside: bool) -> search::Search {
         let schedule = parse_schedule(&format!("zoo {}", self.store)).unwrap_or_else(|error| panic!("{error}"));
-        Hunt { watches_inside, ..Hunt::new(schedule.config) }
+        let mut search = search::Search::new(schedule.config, Target::Claims, &[]);
+        search.hunt.watches_inside = watches_inside;
+        search::Search { shrinks: false, runs_after_stall: 0, ..search }
+    }
+
+    fn first_failure(&self, watches_inside: bool, runs: u32) -> Option<u32> {
+        let limits = Limits { runs: Some(runs), ..Limits::default() };
+        match self.search(watches_inside).run_on_threads(limits, &mut |_| {}) {
+            Verdict::Failed { runs, .. } => Some(runs),
+            Verdict::Passed(_) | Verdict::Invalid(_) => None,
+        }
     }
 }
 
@@ -48,43 +76,53 @@ fn list() -> (String, Vec<Search>) {
     (head.join("\n"), searches.into_iter().map(Search::of).collect())
 }
 
+/// Searches again for the lines that have `KVS_MUTANT` in them, or for all.
+fn bless() {
+    let (head, mut searches) = list();
+    let named = std::env::var("KVS_MUTANT").unwrap_or_default();
+    let mut text = head + "\n";
+    for search in &mut searches {
+        if search.store.contains(&named) && !TOO_RARE.contains(&search.option()) {
+            search.by_invariants = search.first_failure(true, RUNS);
+            // Invariants only make a run fail sooner.
+            let may_be_soon = search.by_invariants.is_some_and(|run| run <= SOON);
+            search.by_clients = may_be_soon.then(|| search.first_failure(false, SOON)).flatten();
+        }
+        let [by_clients, by_invariants] =
+            [search.by_clients, search.by_invariants].map(|run| run.map_or_else(|| "-".into(), |run| run.to_string()));
+        writeln!(text, "{} | {by_clients} | {by_invariants}", search.store).expect("text grows");
+    }
+    fs::write(LIST, text).expect("the list can be written");
+}
+
 #[test]
 #[ignore = "slow: the second tier runs it"]
-fn search_finds_what_the_list_says() {
-    let (head, mut searches) = list();
+fn the_usual_search_finds_each_option() {
     if std::env::var_os("KVS_BLESS").is_some() {
-        let mut text = head + "\n";
-        let named = std::env::var("KVS_MUTANT").unwrap_or_default();
-        for search in searches.iter_mut().filter(|search| search.store.contains(&named)) {
-            let found = |watches_inside| {
-                let hunt = search.hunt(watches_inside);
-                (1..=RUNS).filter(|seed| hunt.run_seen_by(*seed, &mut ()).is_some()).count() as u64
-            };
-            search.found = [found(false), found(true)];
-        }
-        for Search { store, found } in &searches {
-            writeln!(text, "{store} | {} | {}", found[0], found[1]).expect("text grows");
-        }
-        fs::write(LIST, text).expect("the list can be written");
+        bless();
     }
-    for search in &searches {
-        for (count, watches_inside) in search.found.into_iter().zip([false, true]) {
-            let hunt = search.hunt(watches_inside);
-            let is_found = count < OFTEN || (1..=RUNS).any(|seed| hunt.run(seed).is_some());
-            assert!(is_found, "{}: {count} of {RUNS} runs found it when the list was made", search.store);
+    let mut missed = Vec::new();
+    for search in list().1.iter().filter(|search| !TOO_RARE.contains(&search.option())) {
+        let hunt = search.search(true).hunt;
+        let known = search.by_invariants.unwrap_or(1).into();
+        if find_from(&search.store, known, 1..=RUNS.into(), |seed| hunt.run(seed)).is_none() {
+            missed.push(search.store.clone());
         }
     }
+    assert_eq!(missed, [""; 0]);
 }
 
 /// The hint beside the page's search says that it mostly takes less than 1,000 runs if internal invariants are checked,
-/// too, and that clients notice only about half of the mistakes that soon.
+/// too, and that clients notice about two thirds of the mistakes that soon.
 #[test]
 fn search_keeps_the_promise_of_the_page() {
     let (_, searches) = list();
-    let percent =
-        |place: usize| searches.iter().filter(|search| search.found[place] > 0).count() * 100 / searches.len();
-    let (by_clients, by_invariants) = (percent(0), percent(1));
-    assert!((40..=60).contains(&by_clients) && by_invariants >= 75, "{by_clients} % and {by_invariants} %");
+    let percent = |first: fn(&Search) -> Option<u32>| {
+        searches.iter().filter_map(first).filter(|run| *run <= SOON).count() * 100 / searches.len()
+    };
+    let by_clients = percent(|search| search.by_clients);
+    let by_invariants = percent(|search| search.by_invariants);
+    assert!((58..=75).contains(&by_clients) && by_invariants >= 75, "{by_clients} % and {by_invariants} %");
 }
 
 #[test]
@@ -108,8 +146,8 @@ fn every_safety_option_is_in_the_list() {
 fn every_safety_option_is_caught_by_a_test() {
     let name = |setting: &str| setting.split('=').next().unwrap_or_default().to_owned();
     let (_, searches) = list();
-    let found = searches.iter().filter(|search| search.found[1] >= OFTEN);
-    let mut caught: BTreeSet<String> = found.filter_map(|search| search.store.rsplit(' ').next()).map(name).collect();
+    let found = searches.iter().filter(|search| search.by_invariants.is_some());
+    let mut caught: BTreeSet<String> = found.map(|search| search.option().into()).collect();
     caught.extend(super::MUTANTS.into_iter().flatten().map(|mutant| mutant.off.0.to_owned()));
     caught.extend(super::rules::RULES.into_iter().filter_map(|(_, off)| off).map(name));
     // These tests run a schedule twice: after `{head}` alone, and with an option.

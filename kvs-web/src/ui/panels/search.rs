@@ -139,7 +139,7 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
                         "Runs this store thousands of times with crashes, partitions and lost messages until a \
                          guarantee breaks. With all safety options on, it should find nothing. With one off, it mostly \
                          takes less than 1,000 runs if you also check internal invariants. Clients notice only about \
-                         half of the mistakes that soon."
+                         two thirds of the mistakes that soon."
                     }</p>
                 </> },
                 SearchStage::Running(report) => running(report, since_ms, cancel),
