@@ -26,28 +26,39 @@ fn parse(text: &str) -> Schedule {
     parse_schedule(text).unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
 
-/// Invariants that don't see the commands that commit a transaction.
+/// How many times the invariants see an event.
+type Distortion = fn(&WorldEvent<'_>) -> usize;
+
+const AS_IT_WAS: Distortion = |_| 1;
+
+/// Invariants that miss some events, or see them twice.
 struct Watch {
     invariants: Invariants,
-    misses_commits: bool,
+    distortion: Distortion,
 }
 
 impl Observer for Watch {
     fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
-        if let WorldEvent::Sent { message: Message::Request(request), .. } = &event
-            && let KVSOperation::Transaction(TransactionOp::Command(command)) = &request.op
-            && matches!(command.action, Action::Commit { .. })
-            && self.misses_commits
-        {
-            return;
+        for _ in 0..(self.distortion)(&event) {
+            self.invariants.saw(now, event);
         }
-        self.invariants.saw(now, event);
     }
 }
 
+/// Hides the commands that commit a transaction.
+fn without_commits(event: &WorldEvent<'_>) -> usize {
+    if let WorldEvent::Sent { message: Message::Request(request), .. } = event
+        && let KVSOperation::Transaction(TransactionOp::Command(command)) = &request.op
+        && matches!(command.action, Action::Commit { .. })
+    {
+        return 0;
+    }
+    1
+}
+
 /// Returns the invariants of the store `expected` that a run violates.
-fn violations(text: &str, expected: &str, misses_commits: bool) -> Vec<&'static str> {
-    let mut watch = Watch { invariants: Invariants::new(&parse(expected).config), misses_commits };
+fn violations(text: &str, expected: &str, distortion: Distortion) -> Vec<&'static str> {
+    let mut watch = Watch { invariants: Invariants::new(&parse(expected).config), distortion };
     let (mut runner, end) = start(text, &mut watch);
     let mut violated = Vec::new();
     while runner.has_step_by(end) {
@@ -62,8 +73,8 @@ fn a_lock_that_ends_without_a_command_violates_lock_ownership() {
     for ordering in ORDERINGS {
         let store = format!("zoo transactions shards=1 replicas=3 ordering={ordering}");
         let text = format!("{store}\nrun 3s\nC1: put a=1 expect ok\nrun 1s");
-        assert_eq!(violations(&text, &store, false).first(), None, "{text}");
-        assert!(violations(&text, &store, true).contains(&"lock ownership"), "{text}");
+        assert_eq!(violations(&text, &store, AS_IT_WAS).first(), None, "{text}");
+        assert!(violations(&text, &store, without_commits).contains(&"lock ownership"), "{text}");
     }
 }
 
@@ -100,6 +111,36 @@ fn a_key_that_forgets_a_rollback_is_caught() {
 #[test]
 fn a_snapshot_with_a_member_that_was_never_added_is_caught() {
     let text = "zoo raft replicas=4 snapshot-every=1\nrun 3s\nC1: put x=1 expect ok\nrun 1s";
-    assert_eq!(violations(text, "zoo raft replicas=4", false).first(), None);
-    assert_eq!(violations(text, "zoo raft replicas=3 spares=1", false).first(), Some(&"snapshot members"));
+    assert_eq!(violations(text, "zoo raft replicas=4", AS_IT_WAS).first(), None);
+    assert_eq!(violations(text, "zoo raft replicas=3 spares=1", AS_IT_WAS).first(), Some(&"snapshot members"));
+}
+
+#[test]
+fn an_operation_that_ends_twice_is_caught() {
+    let text = "zoo local\nrun 1s\nput x=1 expect ok";
+    let twice: Distortion = |event| match event {
+        WorldEvent::Told { message: Message::Returned(_), .. } => 2,
+        _ => 1,
+    };
+    assert_eq!(violations(text, "zoo local", AS_IT_WAS).first(), None);
+    assert_eq!(violations(text, "zoo local", twice).first(), Some(&"valid replies"));
+}
+
+#[test]
+fn a_read_of_a_value_that_no_client_has_written_is_caught() {
+    let text = "zoo local\nrun 1s\nput x=1 expect ok\nget x expect 1";
+    let without_puts: Distortion = |event| match event {
+        WorldEvent::Told { message: Message::Called(request), .. } if request.op.is_write() => 0,
+        _ => 1,
+    };
+    assert!(!violations(text, "zoo local", AS_IT_WAS).contains(&"reads return written values"));
+    assert!(violations(text, "zoo local", without_puts).contains(&"reads return written values"));
+}
+
+#[test]
+fn a_register_that_forgets_a_tag_which_it_has_shown_is_caught() {
+    let text =
+        |disk| format!("zoo abd disk={disk}\nput x=1 -> R1 expect ok\nrun 50ms\ncrash R2\nrestart R2\nrun 1s\nget x");
+    assert_eq!(violations(&text("honest"), "zoo abd", AS_IT_WAS).first(), None);
+    assert_eq!(violations(&text("lying"), "zoo abd", AS_IT_WAS).first(), Some(&"monotonic tags"));
 }

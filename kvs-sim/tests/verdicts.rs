@@ -29,6 +29,15 @@ fn expected_verdicts_count_quiet_time() {
 }
 
 #[test]
+fn replicas_differ_whichever_of_them_has_the_extra_key() {
+    for replica in ["R1", "R2", "R3"] {
+        let store = "zoo replicated rumors=off anti-entropy=off";
+        let text = format!("{store}\nput x=1 -> {replica} expect ok\nrun 1000s\nexpect convergent broken");
+        assert_eq!(failure(&text), None, "{replica}");
+    }
+}
+
+#[test]
 fn an_expected_verdict_ignores_what_follows_at_the_same_instant() {
     let text = "zoo local\nput x=1 expect ok\nexpect durable holds\ncrash S1\nexpect durable broken";
     assert_eq!(failure(text), None);

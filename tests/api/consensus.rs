@@ -85,7 +85,7 @@ impl<const BUG: u8> Process for Scripted<BUG> {
             _ => {}
         }
         let (leads, term, log, applied): (bool, u32, &[u32], usize) = match (self.me, self.seconds, BUG) {
-            (0, 0, _) => (true, 1, &[1, 1], 0),
+            (0, 0, _) | (0, 1, LEADS_BEFORE_COMMIT) => (true, 1, &[1, 1], 0),
             (0, 2.., TAKES_BACK) => (true, 1, &[1, 1], 1),
             (0, 2.., DROPS_ENTRY) => (true, 1, &[1], 2),
             (0, ..) => (true, 1, &[1, 1], 2),

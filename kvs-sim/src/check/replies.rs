@@ -95,3 +95,22 @@ pub(super) fn is_excused(mistake: &Mistake, world: &World, inputs: &[(Moment, In
         || world.node_ids().any(is_away)
         || last.is_some_and(|(moment, _)| moment.time > since)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_set_has_each_old_element_once_and_none_that_was_not_sent() {
+        let [old, new, other] = ["old", "new", "other"].map(Value::abridged);
+        let sent = [Sent { index: 0, value: &old, is_old: true }, Sent { index: 1, value: &new, is_old: false }];
+        let mistake = |read: &[&Value]| {
+            let values: Vec<Value> = read.iter().copied().cloned().collect();
+            wrong_set(2, &values, &sent, Time::ZERO).map(|mistake| mistake.kind)
+        };
+        assert!(mistake(&[&old]).is_none() && mistake(&[&new, &old]).is_none());
+        assert!(matches!(mistake(&[&old, &other]), Some(MistakeKind::Invented(value)) if value == other));
+        assert!(matches!(mistake(&[&old, &new, &old]), Some(MistakeKind::Repeated(value)) if value == old));
+        assert!(matches!(mistake(&[&new]), Some(MistakeKind::Lacking(0, _))));
+    }
+}

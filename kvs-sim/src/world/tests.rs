@@ -1,6 +1,7 @@
 use kvs_process::message::Fill;
 use kvs_process::model::Request;
 use kvs_process::process::{Context, Process, Server, SyncContext};
+use kvs_process::time::Instant;
 
 use super::*;
 
@@ -132,6 +133,58 @@ fn timers_depend_on_clock_speed_and_not_on_the_wall_clock() {
     assert_eq!(world.node(NodeId(2)).get::<Sleeper>().map_or(0, |it| it.fired), 1);
 }
 
+/// Notes the time of its start, and counts its timers. In its first life, it waits for a sync.
+#[derive(Clone, Debug)]
+struct Syncer {
+    booted: Instant,
+    fired: u32,
+}
+
+impl Process for Syncer {
+    type Message = ();
+    type Timer = ();
+    type Options = ();
+
+    fn boot(cx: &mut Context<'_, Self>) -> Self {
+        cx.disk().append("log", b"a record");
+        if cx.incarnation() == 0 {
+            cx.sync_then(());
+        }
+        Self { booted: cx.now(), fired: 0 }
+    }
+
+    fn on_request(&mut self, _request: Request, _cx: &mut Context<'_, Self>) {}
+
+    fn on_message(&mut self, _from: NodeId, _message: (), _cx: &mut Context<'_, Self>) {}
+
+    fn on_timer(&mut self, _timer: (), _cx: &mut Context<'_, Self>) {
+        self.fired += 1;
+    }
+}
+
+#[test]
+fn a_crash_ends_the_wait_for_a_sync_and_resets_the_monotonic_clock() {
+    let disks = DiskOptions { sync_latency: Span::from_ms(5), ..DiskOptions::default() };
+    let mut world = World::new(servers::<Syncer>((), 2), 1, LinkOptions::default(), disks, &mut ());
+    world.advance_to(Time::from_us(1_000), &mut ());
+    assert!(world.crash(NodeId(1), &mut ()) && world.restart(NodeId(1), &mut ()));
+    world.advance_to(Time::from_us(100_000_000), &mut ());
+    let [steady, restarted] = [0, 1].map(|node| world.node(NodeId(node)).get::<Syncer>().unwrap());
+    assert_eq!((steady.fired, restarted.fired), (1, 0));
+    assert_eq!(restarted.booted, Instant::START);
+}
+
+#[test]
+fn options_for_all_links_replace_those_of_a_single_one() {
+    let usual = LinkOptions::default();
+    let slow = LinkOptions { latency_max: Span::from_secs(1), ..usual };
+    let mut world = World::new(servers::<Sleeper>((), 2), 1, usual, DiskOptions::default(), &mut ());
+    world.set_link(NodeId(0), NodeId(1), slow);
+    assert_eq!([world.link_options(NodeId(0), NodeId(1)), world.link_options(NodeId(1), NodeId(0))], [&slow, &usual]);
+    world.set_links(usual);
+    assert_eq!(world.link_options(NodeId(0), NodeId(1)), &usual);
+}
+
 /// Node 0 sends each number that it is given to node 1, which notes them.
 #[derive(Clone, Debug, Default)]
 struct Relay(Vec<u32>);
@@ -156,6 +209,25 @@ impl Process for Relay {
             cx.send(NodeId(1), fill.keys);
         }
     }
+}
+
+#[test]
+fn work_from_before_a_crash_does_not_shorten_later_work() {
+    let (sender, receiver) = (NodeId(0), NodeId(1));
+    let links = LinkOptions { latency_min: Span::ZERO, latency_max: Span::ZERO, ..LinkOptions::default() };
+    let mut world = World::new(servers::<Relay>((), 2), 1, links, DiskOptions::default(), &mut ());
+    let give = |keys| Message::Fill(Fill { keys, clients: 1, index: 0 });
+    let noted_at = |world: &mut World, ms: u64| {
+        world.advance_to(Time::from_us(ms * 1_000), &mut ());
+        world.node(receiver).get::<Relay>().unwrap().0.clone()
+    };
+    world.set_delay(receiver, Span::from_ms(100));
+    world.ask(sender, give(1), &mut ());
+    assert!(noted_at(&mut world, 60).is_empty());
+    assert!(world.crash(receiver, &mut ()) && world.restart(receiver, &mut ()));
+    world.ask(sender, give(2), &mut ());
+    assert!(noted_at(&mut world, 159).is_empty());
+    assert_eq!(noted_at(&mut world, 160), [2]);
 }
 
 #[test]

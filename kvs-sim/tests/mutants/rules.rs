@@ -11,7 +11,7 @@ use kvs_sim::schedule::Schedule;
 use crate::support::parse_schedule;
 
 /// The names of the schedules, each with the option that switches its rule off, if there is one.
-pub(crate) const RULES: [(&str, Option<&str>); 23] = [
+pub(crate) const RULES: [(&str, Option<&str>); 27] = [
     ("abd_deletion_is_not_undone", None),
     ("abd_write_keeps_its_tag", Some("dedupe=off")),
     ("acknowledgment_of_an_older_view", None),
@@ -19,17 +19,21 @@ pub(crate) const RULES: [(&str, Option<&str>); 23] = [
     ("awakened_certificate", None),
     ("chain_confirms_keys_at_its_tail", None),
     ("chain_hands_over_at_its_tail", None),
+    ("confirmation_of_an_earlier_read", None),
     ("deletion_has_causes", None),
     ("dormant_certificate_lives_for_both_periods", None),
     ("former_tail_still_has_its_lease", Some("leases-bind=off")),
+    ("grant_for_an_older_ballot", None),
     ("grant_of_an_earlier_lease_request", None),
     ("handoff_acknowledgment_covers_what_was_sent", None),
     ("key_that_moves_outlives_a_torn_write", None),
     ("message_of_another_incarnation", None),
     ("paxos_lease_counts_from_the_request", None),
     ("primary_lease_counts_from_the_ping", None),
+    ("promise_for_an_older_ballot", None),
     ("raft_lease_binds_its_followers", Some("heed-leader=off")),
     ("read_joins_no_round", Some("reads-start-round=off")),
+    ("receipt_for_an_earlier_move", None),
     ("refusal_by_an_older_shard_map", None),
     ("responses_move_with_keys", Some("move-responses=off")),
     ("tie_between_two_writes", None),
