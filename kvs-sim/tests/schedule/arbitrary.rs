@@ -294,7 +294,9 @@ fn changeable_switches(config: &ClusterConfig) -> Vec<(String, String)> {
         ["on", "off"].into_iter().find_map(|value| {
             let mut other = config.clone();
             let is_other = other.set(name, value).and_then(|()| other.validate()).is_ok() && other != *config;
-            is_other.then(|| (name.to_owned(), value.to_owned()))
+            // The statements after the fix were drawn for the store before it.
+            let has_same_messages = message_kinds(&other).len() == message_kinds(config).len();
+            (is_other && has_same_messages).then(|| (name.to_owned(), value.to_owned()))
         })
     };
     catalog().options().into_iter().filter_map(|option| other(option.name)).collect()
