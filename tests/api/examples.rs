@@ -23,5 +23,16 @@ macro_rules! snapshots {
     )*};
 }
 
+/// A snapshot can be updated without a look at it.
+#[test]
+#[ignore = "slow to compile: the second tier runs it"]
+fn the_examples_with_a_bug_find_it() {
+    for (example, words) in
+        [("cart", "the cart has lost"), ("my_lattice", "is not commutative"), ("my_protocol", "not linearizable")]
+    {
+        assert!(output_of(example).contains(words), "{example}");
+    }
+}
+
 snapshots!(local, replicated, sharded, sharded_replicated, linearizable, smr, versioned);
 snapshots!(cart, my_lattice, my_state_machine, my_engine, my_protocol, my_token_ring);

@@ -28,7 +28,7 @@ fn linearizable() {
     // ANCHOR_END: hunt
     let report = result.unwrap_err().to_string().replace('\\', "/");
     // The chapter explains these parts of it.
-    for words in ["S1 leads term 3 without entry 1", "13. S3 gets “vote for me?” from S1", "14. S1 gets “my vote”"]
+    for words in ["leads term 3 without entry 1", "12. S3 gets “vote for me?” from S2", "13. S2 gets “my vote”"]
     {
         assert!(report.contains(words), "{report}");
     }
@@ -77,16 +77,6 @@ fn invariants_see_more_than_clients() {
 fn the_next_release_passes() {
     let summary = hunt(&v0_5::server()).runs(100).check(Guarantee::Linearizability).unwrap();
     insta::assert_snapshot!(summary);
-}
-
-#[test]
-#[ignore = "slow: the second tier runs it"]
-fn a_longer_search_breaks_the_next_release() {
-    let [_, store] = stores().unwrap();
-    let search = explore::Hunt::new(store.config());
-    let found =
-        crate::known_seed::find_from("noraft 0.5", 1_279, 1_001..=4_000, |seed| search.tiny_runs(seed)).unwrap();
-    assert_eq!(found.violation.name(), "state machine safety");
 }
 
 /// The exercise: if the leader has repaired the log of the server that was cut off, its crash does no harm.

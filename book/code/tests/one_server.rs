@@ -29,7 +29,7 @@ fn the_search_finds_each_missing_rule() {
 #[ignore = "slow: the second tier runs it"]
 fn the_search_tears_writes_and_says_so_unless_their_fate_is_fixed() {
     let store = server().option("cut-torn-end", "off");
-    let check = |hunt: Hunt| hunt.runs(200).check(Guarantee::Linearizability);
+    let check = |hunt: Hunt| hunt.check(Guarantee::Linearizability);
     let error = check(hunt(&store)).unwrap_err();
     assert!(error.to_string().contains("The search has chosen `crash-fate="), "{error}");
     let saved = error.failure().unwrap().saved_run().unwrap();
@@ -69,10 +69,14 @@ fn compare_and_set_is_linearizable_unless_a_retry_is_executed_again() {
 #[test]
 fn only_a_store_that_takes_compare_and_set_gets_it_from_the_search() {
     for (store, takes_it) in [(kvs_book::one_server::store(), false), (kvs_book::one_server::store_with_cas(), true)] {
-        let (search, mut history) = (explore::Hunt::new(store.unwrap().config()), History::default());
-        assert!(search.run_seen_by(5, &mut history).is_none());
+        let search = explore::Hunt::new(store.unwrap().config());
         let is_cas = |operation: &Operation| matches!(operation.op(), KVSOperation::Cas(..)) && operation.is_answered();
-        assert_eq!(history.operations().iter().any(is_cas), takes_it);
+        let has_cas = |seed| {
+            let mut history = History::default();
+            assert!(search.run_seen_by(seed, &mut history).is_none());
+            history.operations().iter().any(is_cas)
+        };
+        assert_eq!((1..=5).any(has_cas), takes_it);
     }
 }
 

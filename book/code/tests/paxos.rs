@@ -39,7 +39,7 @@ fn tiny_runs_find_an_acceptor_that_goes_back_to_a_lower_ballot() {
     config.set("accepting-promises", "off").unwrap();
     let search = Hunt::new(config);
     let found =
-        crate::known_seed::find_from("accepting-promises", 399, 1..=1_000, |seed| search.tiny_runs(seed)).unwrap();
+        crate::known_seed::find_from("accepting-promises", 79, 1..=1_000, |seed| search.tiny_runs(seed)).unwrap();
     // The run may have gone on from the states of others, but its recording is complete.
     assert_eq!(first_violation(&found.recording, found.at, true).unwrap().violation, found.violation);
 }

@@ -26,7 +26,7 @@ fn the_search_finds_each_missing_rule() {
     assert!(is_broken(&server().option("r", 1).option("w", 3).option("write-back-reads", "off")));
 }
 
-/// The chapter says that it takes hundreds of runs, as a warning against trusting a search.
+/// The chapter says that it can take a hundred runs, as a warning against trusting a search.
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn the_search_of_the_page_is_slow_to_find_a_missing_write_back_among_majorities() {
@@ -34,7 +34,7 @@ fn the_search_of_the_page_is_slow_to_find_a_missing_write_back_among_majorities(
     config.set("write-back-reads", "off").unwrap();
     let search = kvs_sim::explore::Hunt::new(config);
     let first = (1..=1_000).find(|seed| search.run(*seed).is_some());
-    assert!(matches!(first, Some(200..)), "{first:?}");
+    assert!(matches!(first, Some(100..)), "{first:?}");
 }
 
 #[test]

@@ -120,8 +120,8 @@ pub(crate) fn server_scenes_with(word: &str) -> Vec<(String, String)> {
 
 /// Returns a scene whose listing has switches in place of its hole.
 fn without_hole(text: &str) -> String {
-    let is_of_hole =
-        |line: &&str| ["hole ", "fold ", "idea ", "also ", "carry ", "|"].iter().any(|word| line.starts_with(word));
+    let words = ["hole ", "fold ", "idea ", "also ", "carry ", "servers ", "|"];
+    let is_of_hole = |line: &&str| words.iter().any(|word| line.starts_with(word));
     text.split_inclusive('\n').filter(|line| !is_of_hole(line)).collect()
 }
 
@@ -207,6 +207,16 @@ fn each_idea_gets_its_verdict() {
 #[ignore = "slow: the second tier runs it"]
 fn the_search_soon_refutes_each_listing_unless_it_passes() {
     check_all(&server_scenes_with("listing"), &check_listing);
+}
+
+#[test]
+#[ignore = "slow: the second tier runs it"]
+fn luckier_runs_break_the_next_release_of_noraft() {
+    let text = text_of("libraries/search_0_5");
+    let mut reader = open(&text.replace("\nseed 1001\n", "\nseed 1\n"));
+    search(&mut reader, 300);
+    let (found, _) = trial_of(&reader).failure().expect("the chapter promises a failure");
+    assert_eq!(found.name, "state machine safety");
 }
 
 #[test]

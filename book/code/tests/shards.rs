@@ -38,7 +38,7 @@ fn is_found(rule: &str, runs: u64) -> bool {
 #[test]
 fn the_search_of_the_page_finds_each_missing_rule_but_one() {
     for rule in Rule::OPTIONS {
-        assert_eq!(is_found(rule.name, 100), rule.name != "install-once", "{}", rule.name);
+        assert_eq!(is_found(rule.name, 300), rule.name != "install-once", "{}", rule.name);
     }
 }
 

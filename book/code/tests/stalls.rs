@@ -206,7 +206,7 @@ fn each_mistake_is_found_as_a_stall() {
     for (mistake, words) in [
         (Mistake::LeaderDoesNotCountItself, "× `Stored`"),
         (Mistake::CandidateDoesNotCountItself, "× `Vote`"),
-        (Mistake::RefusesAnyShorterLog, "not any more: `Append`"),
+        (Mistake::RefusesAnyShorterLog, "ends as candidate"),
         (Mistake::ReplacedLeaderHasNoTimer, "follower with no timer set"),
         (Mistake::CandidateTriesOnce, "candidate with no timer set"),
         (Mistake::NeverSendsEarlierEntries, "× `Mismatch`"),

@@ -29,7 +29,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("write-asks-first", "off"),
         seen_by: &["Linearizable", "Durable"],
         budget: 60,
-        seeds: &[43],
+        seeds: &[32],
     },
     Mutant {
         id: "ABD: a replica replies alone",

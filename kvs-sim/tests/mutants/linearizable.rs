@@ -40,7 +40,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("votes-counted", "messages"),
         seen_by: &["chosen values stay", "learned values are chosen"],
         budget: 50,
-        seeds: &[2, 8],
+        seeds: &[1, 8],
     },
     Mutant {
         id: "M20: gaps are not filled",
@@ -61,7 +61,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("fill-holes", "off"),
         seen_by: &["liveness"],
         budget: 150,
-        seeds: &[7, 11],
+        seeds: &[7, 2],
     },
     Mutant {
         id: "M21: a new leader skips slots that look chosen",
@@ -71,7 +71,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("proposed-again", "what-looks-open"),
         seen_by: &["liveness", "replicas catch up"],
         budget: 100,
-        seeds: &[4, 6],
+        seeds: &[4, 1],
     },
     Mutant {
         id: "M22: replicas execute slots in order of arrival",
@@ -111,7 +111,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("table-in-snapshot", "off"),
         seen_by: &["equal states", "exactly-once execution", "client table"],
         budget: 100,
-        seeds: &[2, 1],
+        seeds: &[1, 1],
     },
     Mutant {
         id: "M27: acceptors truncate after a single snapshot",

@@ -12,7 +12,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("primary-reads", "local"),
         seen_by: &["one primary per view", "Linearizable"],
         budget: 1000,
-        seeds: &[7],
+        seeds: &[4],
     },
     Mutant {
         id: "M40: forwarded requests have no view number",
@@ -30,7 +30,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
             "Linearizable",
         ],
         budget: 2_000,
-        seeds: &[178],
+        seeds: &[112],
     },
     Mutant {
         id: "M40: a new primary starts without the state",
@@ -50,7 +50,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("resend", "once"),
         seen_by: &["equal backups", "operations in order", "liveness"],
         budget: 100,
-        seeds: &[1],
+        seeds: &[4],
     },
     Mutant {
         id: "primary-backup: requests are not deduplicated",
@@ -60,7 +60,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("dedupe", "off"),
         seen_by: &["Linearizable"],
         budget: 300,
-        seeds: &[87],
+        seeds: &[161],
     },
     Mutant {
         id: "primary-backup: the disks ignore fsync",
@@ -70,7 +70,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("disk", "lying"),
         seen_by: &["one primary per view", "equal backups", "primary completeness", "Linearizable", "Durable"],
         budget: 500,
-        seeds: &[17],
+        seeds: &[8],
     },
     Mutant {
         id: "chain: the head acknowledges writes",
@@ -80,7 +80,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("answered-by", "head"),
         seen_by: &["one primary per view", "primary completeness", "equal replies", "Linearizable", "Durable"],
         budget: 200,
-        seeds: &[2],
+        seeds: &[4],
     },
     Mutant {
         id: "chain: every server answers reads",
@@ -110,7 +110,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("leases-bind", "off"),
         seen_by: &["primary lease", "Linearizable"],
         budget: 100,
-        seeds: &[4],
+        seeds: &[9],
     },
 ];
 

@@ -22,7 +22,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("keep-vote", "off"),
         seen_by: &["one vote per term", "election safety"],
         budget: 500,
-        seeds: &[5],
+        seeds: &[8],
     },
     Mutant {
         id: "Raft: outdated candidates get votes",
@@ -42,7 +42,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("truncate-on-conflict", "off"),
         seen_by: LOST_ENTRIES,
         budget: 6_000,
-        seeds: &[397],
+        seeds: &[332],
     },
     Mutant {
         id: "M25, Raft: followers ignore leases",
@@ -69,7 +69,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("dedupe", "off"),
         seen_by: &["exactly-once execution", "Linearizable"],
         budget: 20,
-        seeds: &[7],
+        seeds: &[5],
     },
     Mutant {
         id: "M3, Raft: the disk ignores fsync",
@@ -89,7 +89,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("find-damage", "off"),
         seen_by: FORGOTTEN_PROMISES,
         budget: 200,
-        seeds: &[14],
+        seeds: &[22],
     },
     Mutant {
         id: "Raft: several members change at once",
@@ -117,7 +117,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("lease-from-request", "off"),
         seen_by: &["leader lease", "Linearizable"],
         budget: 500,
-        seeds: &[10],
+        seeds: &[5],
     },
 ];
 

@@ -22,7 +22,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("values", "dom-pair"),
         seen_by: &["lattice laws", "replaced versions stay gone"],
         budget: 50,
-        seeds: &[2],
+        seeds: &[3],
     },
     Mutant {
         id: "M6: new rumors about a cold key are not spread",
@@ -42,7 +42,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("anti-entropy", "off"),
         seen_by: &["replica convergence", "Eventually consistent", "Durable"],
         budget: 50,
-        seeds: &[1],
+        seeds: &[2],
     },
     Mutant {
         id: "M8: no replica keeps dormant death certificates",
@@ -64,7 +64,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("retention-sites", "0"),
         seen_by: &["no resurrection"],
         budget: 600,
-        seeds: &[474],
+        seeds: &[56],
     },
     Mutant {
         id: "M9: IDs of writes are reused after a crash",
@@ -74,7 +74,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("new-incarnation", "off"),
         seen_by: &["unique versions"],
         budget: 100,
-        seeds: &[19],
+        seeds: &[14],
     },
     Mutant {
         id: "a write doesn't replace earlier writes of its client",
@@ -94,7 +94,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("heed-causes", "off"),
         seen_by: &["causal delivery"],
         budget: 50,
-        seeds: &[1],
+        seeds: &[13],
     },
     Mutant {
         id: "M11: gossip goes into a second store",

@@ -52,6 +52,6 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("handoff", "a-few-tries"),
         seen_by: &["handoff before deletion", "Durable", "Linearizable"],
         budget: 500,
-        seeds: &[1],
+        seeds: &[38],
     },
 ];

@@ -18,7 +18,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
             "Eventually consistent",
         ],
         budget: 200,
-        seeds: &[17],
+        seeds: &[39],
     },
     Mutant {
         id: "M42: the nearest dependencies are not enough",
@@ -38,7 +38,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("wait-for-causes", "off"),
         seen_by: CAUSAL,
         budget: 200,
-        seeds: &[7],
+        seeds: &[3],
     },
     Mutant {
         id: "a site shows a write without its dependencies",
@@ -48,7 +48,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("check-dependencies", "off"),
         seen_by: &["dependencies at the site"],
         budget: 200,
-        seeds: &[3],
+        seeds: &[46],
     },
     Mutant {
         id: "M3, causal: the reply is sent before the sync",
@@ -58,7 +58,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("sync-before-reply", "off"),
         seen_by: &["Durable", "Causally convergent", "Read your writes", "Monotonic reads"],
         budget: 300,
-        seeds: &[39],
+        seeds: &[6],
     },
     Mutant {
         id: "M45: a deletion without its version",
@@ -68,7 +68,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("name-deletions", "off"),
         seen_by: CAUSAL,
         budget: 6_000,
-        seeds: &[1017],
+        seeds: &[113],
     },
 ];
 

@@ -17,7 +17,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("fencing", "off"),
         seen_by: &["one group per key", "one group per write", "Linearizable", "Durable"],
         budget: 200,
-        seeds: &[1],
+        seeds: &[4],
     },
     Mutant {
         id: "Groups: each server enters the shard map when it hears of it",

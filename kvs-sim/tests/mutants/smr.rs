@@ -12,7 +12,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("coin", "private"),
         seen_by: &["common coin"],
         budget: 30,
-        seeds: &[2],
+        seeds: &[1],
     },
     Mutant {
         id: "M29: votes without a majority are random",
@@ -22,7 +22,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("without-majority", "random"),
         seen_by: &["votes agree", "votes need a majority"],
         budget: 20,
-        seeds: &[2],
+        seeds: &[1],
     },
     Mutant {
         id: "M30: a vote changes with later messages",
@@ -32,7 +32,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("frozen-votes", "off"),
         seen_by: &["no equivocation"],
         budget: 20,
-        seeds: &[2],
+        seeds: &[3],
     },
     Mutant {
         id: "M31: replicas agree on a bit instead of a request",
@@ -42,7 +42,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("agree-on", "bit"),
         seen_by: &["slot agreement", "equal states"],
         budget: 60,
-        seeds: &[4],
+        seeds: &[1],
     },
     Mutant {
         id: "M32: votes are not persisted",
@@ -62,7 +62,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("expiry", "local"),
         seen_by: &["equal states", "ordered notifications"],
         budget: 100,
-        seeds: &[20],
+        seeds: &[36],
     },
     Mutant {
         id: "M34: the wall clock in the state",
@@ -92,7 +92,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("batches", "stop-at-error"),
         seen_by: &["atomic batches", "Linearizable"],
         budget: 20,
-        seeds: &[1],
+        seeds: &[2],
     },
     Mutant {
         id: "M33: stragglers don't learn decisions",

@@ -12,7 +12,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("check-conflicts", "off"),
         seen_by: &["Snapshot isolation"],
         budget: 100,
-        seeds: &[2],
+        seeds: &[1],
     },
     Mutant {
         id: "Transactions: readers ignore locks",
@@ -22,7 +22,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("heed-locks", "off"),
         seen_by: &["Snapshot isolation"],
         budget: 1_000,
-        seeds: &[787],
+        seeds: &[43],
     },
     Mutant {
         id: "Transactions: the primary key is not committed first",
@@ -32,7 +32,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("primary-first", "off"),
         seen_by: &["atomic commit", "primary commits first", "Snapshot isolation"],
         budget: 50,
-        seeds: &[34],
+        seeds: &[10],
     },
     Mutant {
         id: "Transactions: shards forget rollbacks",
@@ -42,7 +42,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("note-rollbacks", "off"),
         seen_by: &["atomic commit", "committed writes stay", "Snapshot isolation"],
         budget: 600,
-        seeds: &[17],
+        seeds: &[14],
     },
     Mutant {
         id: "Transactions: timestamps start from 1 after a crash",
@@ -52,7 +52,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("keep-timestamps", "off"),
         seen_by: &["atomic commit", "one commit timestamp", "unique timestamps", "Snapshot isolation"],
         budget: 50,
-        seeds: &[1],
+        seeds: &[8],
     },
     Mutant {
         id: "Transactions: timestamps from the clients' clocks",
@@ -68,7 +68,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
             "Snapshot isolation",
         ],
         budget: 50,
-        seeds: &[2],
+        seeds: &[9],
     },
 ];
 

@@ -21,8 +21,8 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         mix: Mix::Usual,
         off: ("create", "overwrites"),
         seen_by: &["one put per version", "versions count puts", "Linearizable"],
-        budget: 50,
-        seeds: &[11],
+        budget: 200,
+        seeds: &[134],
     },
     Mutant {
         id: "M37: a retry puts the same value again",
@@ -42,7 +42,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("insert", "after-check"),
         seen_by: &["one put per version"],
         budget: 100,
-        seeds: &[4],
+        seeds: &[2],
     },
     Mutant {
         id: "the server executes duplicates that clients rule out",
@@ -52,7 +52,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("drop-copies", "off"),
         seen_by: &["versions count puts", "Linearizable"],
         budget: 200,
-        seeds: &[53],
+        seeds: &[2],
     },
     Mutant {
         id: "clients wrongly rule out duplicates",
@@ -62,7 +62,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("assume-no-dup", "on"),
         seen_by: &["versions count puts", "Linearizable"],
         budget: 200,
-        seeds: &[53],
+        seeds: &[2],
     },
     Mutant {
         id: "M39: the file is rewritten in place",

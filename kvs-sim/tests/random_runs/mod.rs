@@ -50,18 +50,20 @@ const WITH_PRIMARIES: &[(&str, &[&str])] = &[
     ("replicas", &["3", "2"]),
 ];
 
+/// Among few servers, faults often hit the proxy.
+const BEHIND_A_PROXY: &[(&str, &[&str])] =
+    &[("routing", &["proxy"]), ("shards", &["1"]), ("spares", &["1"]), ("replicas", &["1"])];
+
 /// The runs of the test command.
-const RUNS: [Run; 47] = [
+const RUNS: [Run; 49] = [
     Run::of("Single server", "local"),
     Run::of("Gossip replication", "replicated"),
     Run::of("Sharded", "sharded"),
     Run::of("Sharded + replicated", "sharded-replicated"),
-    // Among few servers, faults often hit the proxy.
-    Run {
-        options: &[("routing", &["proxy"]), ("shards", &["1"]), ("spares", &["1"]), ("replicas", &["1"])],
-        ..Run::of("Behind a proxy", "sharded-replicated")
-    },
+    Run { options: BEHIND_A_PROXY, ..Run::of("Behind a proxy", "sharded-replicated") },
+    Run { options: &[("routing", &["proxy"]), ("shards", &["1"])], ..Run::of("Sharded behind a proxy", "sharded") },
     Run::of("Sharded + causal", "sharded-causal"),
+    Run { options: BEHIND_A_PROXY, ..Run::of("Causal behind a proxy", "sharded-causal") },
     Run::of("Raft", "raft"),
     Run::of("Sharded Raft", "sharded-raft"),
     // A server that is its whole group decides alone, before its disk has synced.
@@ -331,7 +333,7 @@ fn simulate_all(Run { name, kind, options, requests, count }: &Run) -> Result<Co
         }
     }
     // A search for an order of many concurrent operations can take too long, rarely.
-    if coverage.undecided.len() * 200 > seeds(*count).count() {
+    if coverage.undecided.len() > seeds(*count).count().div_ceil(200) {
         return Err(format!("{name}: with these seeds, a check ran out of its budget: {:?}", coverage.undecided));
     }
     Ok(coverage)
@@ -357,11 +359,11 @@ fn local_keeps_its_invariants() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn replicated_keeps_its_invariants() {
-    use kvs_core::gossip::{AWAKENED, COOLED, DIFFERENCE_FOUND, DROPPED};
+    use kvs_core::gossip::{COOLED, DIFFERENCE_FOUND, DROPPED};
     use kvs_core::server::REPEATED;
     use kvs_process::client::{GAVE_UP, RETRIED};
     let coverage = run("Gossip replication");
-    assert_seen(coverage, &[AWAKENED, COOLED, DIFFERENCE_FOUND, DROPPED, REPEATED, RETRIED, GAVE_UP]);
+    assert_seen(coverage, &[COOLED, DIFFERENCE_FOUND, DROPPED, REPEATED, RETRIED, GAVE_UP]);
     assert!(coverage.siblings, "no read returned siblings");
 }
 

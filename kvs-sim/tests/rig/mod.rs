@@ -16,7 +16,7 @@ use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{ClusterConfig, ConflictResolution, Fault, Role};
 use kvs_process::time::Time;
 use kvs_sim::check::{Judge, Run, Violation, is_stuck, settling_time};
-use kvs_sim::explore::{Counterexample, Hunt, RandomRun, RequestMix, has_long_timeouts};
+use kvs_sim::explore::{Counterexample, Hunt, RandomRun, RequestMix, Style, has_long_timeouts};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::Observer;
 use kvs_sim::{Input, Links, Runner};
@@ -343,7 +343,13 @@ pub(crate) fn simulate(
     if variety == Variety::All {
         declared::vary(&mut config, &mut luck, fixed, &chosen);
     }
-    simulate_hunt(&Hunt { workload, ..mix.hunt(config) }, seed, coverage)
+    let mut hunt = Hunt { workload, ..mix.hunt(config) };
+    // An outage outlasts each tombstone that has a limit, and then deleted values rightly come back.
+    if variety == Variety::All && hunt.config.replication().tombstone_lifetime().is_some() {
+        let styles = [Style::Mixed, Style::Network, Style::Crashes, Style::OneKey, Style::Epochs];
+        hunt.style = hunt.style.or(Some(luck.pick(&styles)));
+    }
+    simulate_hunt(&hunt, seed, coverage)
 }
 
 /// Simulates the run of this seed.

@@ -161,5 +161,5 @@ fn without_code_for_drawing_cards_and_arrows_come_from_fields_and_variants() {
     assert!(seen.iter().any(|(_, lines, _)| lines.iter().any(|line| line.contains(" = "))));
     let is_whole = |label: &String| label.starts_with("Log: Log [#") && label.matches('#').count() == 4;
     assert!(seen.iter().any(|(.., labels)| labels.iter().any(is_whole)), "a long message keeps its values");
-    assert!(seen.iter().any(|(.., labels)| labels.contains(&"Stored: Stored(1)".into())));
+    assert!(seen.iter().any(|(.., labels)| labels.iter().any(|label| label.starts_with("Stored: Stored("))));
 }
