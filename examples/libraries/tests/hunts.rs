@@ -19,7 +19,7 @@ fn noraft_0_4_elects_a_leader_without_a_committed_entry() {
 
 #[test]
 fn noraft_0_5_repairs_a_log_wrongly() {
-    assert_fails(&hunt(&v0_5::server()), "has committed another one there");
+    assert_fails(&hunt(&v0_5::server()).runs(5_000), "has committed another one there");
 }
 
 #[test]
