@@ -245,7 +245,10 @@ impl PaxosInvariants {
     fn check_granted(&mut self, node: NodeId, acceptor: &Acceptor, now: Instant) -> Checked {
         if let Some((_, until)) = acceptor.lease(now) {
             self.leased.insert(node, until);
-        } else if self.leased.get(&node).is_some_and(|until| now < *until) && acceptor.promised() != Ballot::default() {
+        } else if acceptor.promised() == Ballot::default() {
+            // A crash has undone its first promise, so the grant that waited for the same sync has never left.
+            self.leased.remove(&node);
+        } else if self.leased.get(&node).is_some_and(|until| now < *until) {
             return violated("ballot lease", "it has forgotten a lease that it had granted".into());
         }
         Ok(())
