@@ -12,13 +12,14 @@ use crate::effort::effort;
 mod or_set;
 
 const OR_SET: &str = include_str!("lattice_files/or_set.rs");
-const MEND: (&str, &str) = ("const KEEPS_EMPTY: bool = true", "const KEEPS_EMPTY: bool = false");
+const WITH_BUG: &str = "const KEEPS_EMPTY: bool = true";
+const WITHOUT_BUG: &str = "const KEEPS_EMPTY: bool = false";
 
-/// Returns the name and the text of the violation that the search finds in the mended set after one change.
+/// Fixes the set, replaces `old` by `new` in its code, and searches it. Returns the name and the text of a violation.
 fn violation_with(old: &str, new: &str, runs: u32) -> Option<(&'static str, String)> {
-    let mended = OR_SET.replace(MEND.0, MEND.1);
-    assert!(mended.contains(old), "{old}");
-    let store = load_store("or_set.rs", &mended.replace(old, new), crate::library()).unwrap();
+    let fixed = OR_SET.replace(WITH_BUG, WITHOUT_BUG);
+    assert!(fixed.contains(old), "{old}");
+    let store = load_store("or_set.rs", &fixed.replace(old, new), crate::library()).unwrap();
     match (Search { runs, shrinks: false, ..Search::new(store.config(), Target::Claims, &[]) }).run(&mut |_| true) {
         Verdict::Failed { counterexample, .. } => Some((counterexample.violation.name(), counterexample.what())),
         Verdict::Passed(_) => None,
@@ -34,7 +35,7 @@ fn a_right_set_passes() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn the_bug_of_riaks_set_is_found_in_the_text_and_in_the_compiled_type() {
-    assert_eq!(violation_with(MEND.1, MEND.0, 100).unwrap().0, "associativity");
+    assert_eq!(violation_with(WITHOUT_BUG, WITH_BUG, 100).unwrap().0, "associativity");
     let store = KVSServer::<or_set::OrSet, _, _>::new(Gossip::default(), Sticky);
     let error = hunt(&store).runs(100).check_all().unwrap_err();
     assert_eq!(error.failure().unwrap().name(), "associativity");
