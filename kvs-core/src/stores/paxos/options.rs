@@ -18,7 +18,7 @@ options! {
     pub struct PaxosConfig {
         /// Together: each of the 2f + 1 servers is proxy, proposer, acceptor and replica. Separate: each role has
         /// servers of its own.
-        #[option(CLUSTER.named("roles", "Roles").needs(Needs::NoGroups))]
+        #[option(CLUSTER.named("roles", "Roles"))]
         pub roles: Roles = Roles::Separate,
         /// How many acceptors may fail at once. For f failures there are 2f + 1 acceptors.
         #[option(CLUSTER.named("f", "Tolerated failures").between(1, 2))]

@@ -112,9 +112,6 @@ impl StoreProtocol for PaxosConfig {
 
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
         const PARTS_MAX: u32 = 9;
-        check(self.roles == Roles::Separate || config.sharding.is_none(), || {
-            "roles=together needs a store without shards".into()
-        })?;
         check(config.group_size() == self.nodes(), || {
             "the number of servers doesn't match the proposers, acceptors, replicas and proxies".into()
         })?;
