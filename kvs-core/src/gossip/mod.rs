@@ -249,12 +249,14 @@ impl Message {
 
 pub(crate) const KINDS: &[MessageKind] = &[
     MessageKind::new("Mail", Color::Data, "direct mail: a change, sent to all others at once").routine(Routine::Always),
-    MessageKind::new("Rumor", Color::Proposal, "a rumor: the sender's recent changes").routine(Routine::OnceKnown),
+    MessageKind::new("Rumor", Color::Proposal, "the sender's recent changes, which it passes on while they are new")
+        .routine(Routine::OnceKnown),
     MessageKind::new("RumorAck", Color::Ack, "the reply to a rumor: was it new?").routine(Routine::Always),
-    MessageKind::new("Digest", Color::Query, "anti-entropy: a summary of all the sender's data")
+    MessageKind::new("Digest", Color::Query, "a summary of all the sender's data, to find what differs (anti-entropy)")
         .routine(Routine::Always),
-    MessageKind::new("DigestReply", Color::Answer, "anti-entropy: what differs").routine(Routine::Always),
-    MessageKind::new("MissingData", Color::Repair, "anti-entropy: the requested data").routine(Routine::Always),
+    MessageKind::new("DigestReply", Color::Answer, "the data that differs from that summary").routine(Routine::Always),
+    MessageKind::new("MissingData", Color::Repair, "the data that the receiver has found to be missing")
+        .routine(Routine::Always),
 ];
 
 impl Payload for Message {
@@ -267,10 +269,16 @@ impl Payload for Message {
     }
 
     fn brief(&self) -> Option<String> {
+        let purpose = match self {
+            Self::Mail { .. } => "mail",
+            Self::Rumor { .. } => "rumor",
+            Self::DigestReply { .. } | Self::MissingData { .. } => "repair",
+            Self::RumorAck { .. } | Self::Digest { .. } => return None,
+        };
         match self.items() {
             [] => None,
-            items @ ([_] | [_, _]) => Some(format!("gossip {}", fmt::from_fn(|f| write_items(f, items)))),
-            _ => Some("gossip".into()),
+            items @ ([_] | [_, _]) => Some(format!("{purpose}: {}", fmt::from_fn(|f| write_items(f, items)))),
+            items => Some(format!("{purpose}: {} keys", items.len())),
         }
     }
 }

@@ -146,6 +146,11 @@ impl Message {
         )
     }
 
+    /// Whether servers send the message again and again, whether or not clients make requests.
+    pub fn is_periodic(&self) -> bool {
+        matches!(self.label().look().routine, Routine::Always | Routine::OnceKnown)
+    }
+
     /// Returns the client's request, if the message sends one to a server.
     pub fn as_request(&self) -> Option<&Arc<Request>> {
         match self {

@@ -3,7 +3,7 @@ use alloc::vec::Vec;
 
 use crate::status::Ballot;
 
-/// Identifies a round of votes among those of the server that asks.
+/// Identifies a round of votes among those of the server that asks, or that counts them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RoundId {
     /// Asks for promises, as phase 1 of Paxos does.
@@ -14,6 +14,8 @@ pub enum RoundId {
     Read(u64),
     /// Stores a value at a write quorum. The server that asks has a vote, too.
     Write(u64),
+    /// All servers send their votes on a slot to each other, and none asks. The second number counts these rounds.
+    Exchange(u64, u32),
 }
 
 /// The part that a message has in a round of votes, for the figure `votes`.

@@ -93,8 +93,18 @@ impl Payload for Message {
     }
 
     fn brief(&self) -> Option<String> {
-        let Self::WrongShard { hint, .. } = self else { return None };
-        Some(format!("see shard map {}", hint.epoch))
+        match self {
+            Self::WrongShard { hint, .. } => Some(format!("see shard map {}", hint.epoch)),
+            Self::Handoff { parcels, .. } => Some(match &parcels[..] {
+                [] => "no keys move".into(),
+                [(key, _)] => format!("{key} moves"),
+                [(one, _), (other, _)] => format!("{one} and {other} move"),
+                [(key, _), rest @ ..] => format!("{key} and {} more move", rest.len()),
+            }),
+            Self::HandoffAck { .. } => Some("keys received".into()),
+            Self::HandoffRequest { .. } => Some("send my keys".into()),
+            _ => None,
+        }
     }
 }
 

@@ -188,6 +188,12 @@ impl Server {
         self.status().read_copy.unwrap_or_else(|| self.storage()).read(key)
     }
 
+    /// Returns the value that it has stored under a key, if readers don't get that yet.
+    pub fn held_back(&self, key: &Key) -> Option<KVSResponse> {
+        let shown = self.status().read_copy?.read(key);
+        Some(self.storage().read(key)).filter(|stored| stored.values() != shown.values())
+    }
+
     /// Returns all keys and values, if the process shows [siblings](ServerValues::Siblings).
     pub fn siblings(&self) -> Option<Vec<(&Key, &Value)>> {
         let ServerValues::Siblings(pairs) = self.hosted.values() else { return None };

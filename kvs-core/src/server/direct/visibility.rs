@@ -31,7 +31,7 @@ use crate::crdt::Causal;
 use crate::storage::{Entries, LatticeKVSCore};
 
 /// A replica has stored a write that it doesn't show yet.
-pub const HELD_BACK: Mark = Mark("holds a write back until its dependencies are at this site");
+pub const HELD_BACK: Mark = Mark("holds a write back until its site has all that the writer had seen");
 
 type Cx<'a> = Context<'a, DirectServer>;
 

@@ -114,7 +114,11 @@ impl Payload for Message {
                 [Register { value: Some(value), .. }] => Some(format!("has {value}")),
                 _ => None,
             },
-            Self::Query { .. } | Self::Update { .. } => None,
+            Self::Update { entries, .. } => match &entries[..] {
+                [Register { key, value: Some(value), .. }] => Some(format!("store {key}={value}")),
+                _ => None,
+            },
+            Self::Query { .. } => None,
         }
     }
 

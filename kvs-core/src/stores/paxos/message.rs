@@ -152,8 +152,12 @@ pub(super) const KINDS: &[MessageKind] = &[
     MessageKind::new("NotLeader", Color::Rejection, "rejected: another node leads"),
     MessageKind::new("P1a", Color::Election, "phase 1: asks acceptors to promise this ballot"),
     MessageKind::new("P1b", Color::Election, "phase 1: a promise with all accepted values, or a rejection"),
-    MessageKind::new("P2a", Color::Proposal, "phase 2: asks acceptors to accept a value for a slot"),
-    MessageKind::new("P2b", Color::Ack, "phase 2: accepted, or rejected"),
+    MessageKind::new(
+        "P2a",
+        Color::Proposal,
+        "asks acceptors to accept a value for a slot of the log; phase 1 was the election",
+    ),
+    MessageKind::new("P2b", Color::Ack, "says whether an acceptor has accepted that value"),
     MessageKind::new("Decide", Color::Transfer, "the chosen value of a slot"),
     MessageKind::new("IAmLeader", Color::Election, "the leader's heartbeat").routine(Routine::Always),
     MessageKind::new("Applied", Color::Ack, "how far a replica has executed the log").routine(Routine::Always),
@@ -196,8 +200,10 @@ impl Payload for Message {
                 return None;
             }
             Self::P1b { ballot, .. } => format!("promised {ballot}"),
-            Self::P2a(P2a { command, .. }) | Self::Decide { command, .. } => format!("{command}"),
+            Self::P2a(P2a { slot, command, .. }) => format!("accept {} for slot {slot}?", command.brief()),
             Self::P2b { slot, truncated, .. } if slot >= truncated => "accepted".into(),
+            Self::Decide { slot, command } => format!("slot {slot} is {}", command.brief()),
+            Self::IAmLeader { .. } => "heartbeat".into(),
             _ => return None,
         })
     }

@@ -2,7 +2,7 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
 
-use kvs_process::message::{Color, Label, MessageKind, Payload};
+use kvs_process::message::{Color, Label, MessageKind, Payload, RoundId, RoundStep};
 use kvs_process::model::Write;
 use kvs_process::replication::LogCommand;
 use serde::{Deserialize, Serialize};
@@ -103,8 +103,12 @@ impl Timer {
 pub(super) const KINDS: &[MessageKind] = &[
     MessageKind::new("Forward", Color::Data, "a replica sends a request to the others"),
     MessageKind::new("Proposal", Color::Proposal, "the request that a replica proposes for a slot"),
-    MessageKind::new("State", Color::Query, "round 1: did a majority propose the same request?"),
-    MessageKind::new("Vote", Color::Answer, "round 2: what a majority has said, or ? without one"),
+    MessageKind::new("State", Color::Query, "says in round 1 whether a majority has proposed the same request"),
+    MessageKind::new(
+        "Vote",
+        Color::Answer,
+        "says in round 2 what a majority has said in round 1, so that no two replicas can decide differently",
+    ),
     MessageKind::new("Decision", Color::Transfer, "the decision for a slot"),
     MessageKind::new("CatchUp", Color::Repair, "asks for missed decisions"),
     MessageKind::new("CatchUpReply", Color::Repair, "the missed decisions"),
@@ -113,7 +117,7 @@ pub(super) const KINDS: &[MessageKind] = &[
 impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         match self {
-            // A state's request is left out, so that the stage shows "state 1" and not one more copy of the value.
+            // A state's request is left out, because a state only says whether it goes into the slot.
             Self::Forward { command } | Self::Proposal { command, .. } | Self::Decision { command, .. } => {
                 command.carries(write)
             }
@@ -127,12 +131,31 @@ impl Payload for Message {
 
     fn brief(&self) -> Option<String> {
         Some(match self {
-            Self::Proposal { command, .. } => format!("{command}"),
-            Self::State { value, .. } => format!("state {}", bit(*value)),
-            Self::Vote { vote, .. } => format!("vote {}", vote.map_or('?', bit)),
-            _ => return None,
+            Self::Forward { command } => format!("new request {}", command.brief()),
+            Self::Proposal { slot, command } => format!("propose {} for slot {slot}", command.brief()),
+            Self::State { value, .. } => format!("round 1: {}", yes_or_no(*value)),
+            Self::Vote { vote, .. } => format!("round 2: {}", vote.map_or("unsure", yes_or_no)),
+            Self::Decision { command: LogCommand::Noop, .. } | Self::CatchUp { .. } | Self::CatchUpReply { .. } => {
+                return None;
+            }
+            Self::Decision { slot, command } => format!("slot {slot} is {}", command.brief()),
         })
     }
+
+    fn round(&self) -> Option<(RoundId, RoundStep)> {
+        // The proposals are round 0, and each phase has two more.
+        let round = match *self {
+            Self::Proposal { slot, .. } => RoundId::Exchange(slot, 0),
+            Self::State { slot, phase, .. } => RoundId::Exchange(slot, phase.saturating_mul(2).saturating_sub(1)),
+            Self::Vote { slot, phase, .. } => RoundId::Exchange(slot, phase.saturating_mul(2)),
+            _ => return None,
+        };
+        Some((round, RoundStep::yes("")))
+    }
+}
+
+fn yes_or_no(value: bool) -> &'static str {
+    if value { "yes" } else { "no" }
 }
 
 fn bit(value: bool) -> char {

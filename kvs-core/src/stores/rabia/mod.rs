@@ -127,7 +127,7 @@ choices! {
 }
 
 /// An idle replica proposes a request that it learned from another replica's proposal.
-pub const ADOPTED: Mark = Mark("idle: proposes the same request as another replica");
+pub const ADOPTED: Mark = Mark("has no request of its own, and proposes that of another replica");
 /// No request was proposed by a majority, so the slot stays empty.
 pub const FORFEITED: Mark = Mark("proposals differ: the slot stays empty");
 /// This replica's proposal was not chosen.
