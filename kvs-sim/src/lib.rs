@@ -25,7 +25,7 @@
 //! A [`schedule`] is a run as text. [`check`] judges runs and explains what broke. [`explore`] makes random runs, and a
 //! [`search`] tries them until one fails. [`edit`] changes a run so that it keeps its meaning, and [`shrink`] makes one
 //! smaller while it still fails. [`moves`] reduces it to single deliveries and timeouts, and a [`story`] tells it in a
-//! few steps.
+//! few steps. [`path`] follows one request through a store.
 
 #![no_std]
 // `wasm-pack test` selects this crate, too, but its tests are native.
@@ -46,6 +46,7 @@ mod history;
 mod input;
 mod manual;
 pub mod moves;
+pub mod path;
 mod recording;
 mod runner;
 pub mod schedule;
@@ -54,7 +55,7 @@ pub mod shrink;
 mod sim;
 pub mod story;
 mod trace;
-mod words;
+pub mod words;
 pub mod world;
 
 pub use difference::{Difference, first_difference};

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 
 use kvs_process::disk::FileDamage;
 use kvs_process::message::Message;
-use kvs_process::model::{KVSResponse, Outcome};
+use kvs_process::model::{KVSResponse, KVStoreError, Outcome};
 use kvs_process::options::OptionValue;
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::Loss;
@@ -208,9 +208,26 @@ fn link_words(links: &LinkOptions) -> String {
 }
 
 /// Joins words as in "a, b and c".
-pub(crate) fn list(mut words: Vec<String>) -> String {
+pub fn list(mut words: Vec<String>) -> String {
     let last = words.pop().unwrap_or_default();
     if words.is_empty() { last } else { format!("{} and {last}", words.join(", ")) }
+}
+
+/// Returns a reply as `Display` writes it, but with its version in words.
+pub fn response_words(response: &KVSResponse) -> String {
+    match response {
+        KVSResponse::PutAt(version) => format!("ok, version {version}"),
+        KVSResponse::GetAt(found) => format!("{}, version {}", found.value, found.version),
+        KVSResponse::Refused(KVStoreError::VersionMismatch { actual, .. }) => {
+            format!("refused: it is version {actual}")
+        }
+        _ => response.to_string(),
+    }
+}
+
+/// Returns a number with a regular noun: `1 message`, `2 messages`.
+pub fn counted(count: usize, noun: &str) -> String {
+    if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
 }
 
 /// Formats a duration in whole milliseconds: `35 ms`, `1.25 s`.

@@ -29,6 +29,7 @@ mod load;
 mod moves;
 mod mutants;
 mod paper;
+mod path;
 mod paxos;
 mod primary_backup;
 mod rabia;

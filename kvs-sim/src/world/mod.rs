@@ -357,6 +357,16 @@ impl World {
         timers
     }
 
+    /// Whether a sync of a node's disk is in progress.
+    pub(crate) fn is_syncing(&self, node: NodeId) -> bool {
+        self.nodes[node.index()].disk_work == DiskWork::Syncing
+    }
+
+    /// Iterates over the messages of a node that wait for its disk, oldest first.
+    pub fn parked(&self, node: NodeId) -> impl Iterator<Item = Sequence> {
+        self.nodes[node.index()].parked.iter().map(|parked| parked.id)
+    }
+
     /// Returns the number of messages, timers and syncs that are due later or wait at nodes. Cloning a world copies all
     /// of them.
     pub fn waiting(&self) -> usize {

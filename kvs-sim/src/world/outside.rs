@@ -6,7 +6,7 @@ use kvs_process::disk::FileDamage;
 use kvs_process::message::{Message, Timer};
 use kvs_process::process::{Event, NodeId};
 use kvs_process::random::{Purpose, Stream};
-use kvs_process::store::LinkOptions;
+use kvs_process::store::{LinkOptions, Node};
 
 use super::{DiskWork, Due, Envelope, Loss, Observer, Sequence, World, WorldEvent};
 
@@ -19,6 +19,13 @@ impl World {
         observer.saw(self.now.time, WorldEvent::Asked { node, message: &message });
         self.run(node, Event::Receive { from: NodeId::OUTSIDE, message }, observer);
         true
+    }
+
+    /// Returns a node as it would be if it got this message now. The world doesn't change.
+    pub fn after_receiving(&self, from: NodeId, to: NodeId, message: &Message) -> Arc<Node> {
+        let mut copy = self.clone();
+        copy.run(to, Event::Receive { from, message: message.clone() }, &mut ());
+        copy.node(to).clone()
     }
 
     /// Cuts a link in one direction. A message in flight is lost if the link is still cut when it would arrive.

@@ -1,0 +1,200 @@
+//! Says how far a request has got at each server, from the server's status and its values.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use kvs_process::model::{KVSOperation, Key, Merge, ObjectType, RequestId, Stored, Write};
+use kvs_process::process::{NodeId, Server};
+use kvs_process::status::{EntryState, ServerRole, StatusSnapshot, StorageRef};
+use kvs_process::store::ClusterConfig;
+
+use crate::words::response_words;
+use crate::world::World;
+
+/// The news about the request at a node after one step.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Progress {
+    /// The node's role, if it leads other servers.
+    pub(super) leading_role: Option<ServerRole>,
+    /// Whether it has begun to lead in this step.
+    pub(super) is_elected: bool,
+    /// Whether its shard has the key of the request.
+    pub(super) owns_key: bool,
+    /// The slot of the request in its log and the state of that entry, if it is new there or has been decided.
+    pub(super) entry: Option<(u64, EntryState)>,
+    /// The node's value of the key, such as `cart = milk`, if it has got the write in this step.
+    pub(super) stored: Option<String>,
+    /// Whether its readers don't get that value yet.
+    pub(super) is_held_back: bool,
+    /// Whether it keeps other values beside that of the write.
+    pub(super) has_siblings: bool,
+    /// The number of replicas that have the write after this step.
+    pub(super) copies: usize,
+}
+
+/// Remembers the state of each server, to tell what a step has changed.
+pub(super) struct Tracker {
+    request: Option<RequestId>,
+    /// The key of the request. An object such as a counter has a key of its own.
+    key: Option<Key>,
+    is_write: bool,
+    /// The value that it writes. None for the update of an object.
+    write: Option<Write>,
+    /// In a store whose values merge: the value of the first replica, right after the write.
+    merged: Option<Stored>,
+    servers: Vec<ServerState>,
+}
+
+struct ServerState {
+    /// The index of its shard; None without shards.
+    shard: Option<u32>,
+    /// Whether it keeps a copy of the values of its shard, as far as it shows.
+    is_replica: bool,
+    has_peers: bool,
+    leads: bool,
+    entry: Option<(u64, EntryState)>,
+    merged: Option<Stored>,
+    /// Whether an earlier write had stored the same value. Then that value doesn't show that this one has arrived.
+    had_value: bool,
+    has_write: bool,
+}
+
+impl Tracker {
+    pub(super) fn new(op: &KVSOperation, config: &ClusterConfig, world: &World) -> Self {
+        let key = op.key().cloned().or_else(|| config.workload().object().map(ObjectType::key));
+        let write = key.as_ref().and_then(|key| Write::of(op, key));
+        let mut tracker =
+            Self { request: None, key, is_write: op.is_write(), write, merged: None, servers: Vec::new() };
+        for node in config.server_ids() {
+            let status = world.node(node).status();
+            let server = world.node(node).as_server().filter(|server| !server.hides_values());
+            let is_spare = matches!(status.role, Some(ServerRole::Idle | ServerRole::NotAMember));
+            let state = ServerState {
+                shard: config.shard_index(node),
+                is_replica: server.is_some() && !is_spare,
+                has_peers: config.group_size() > 1,
+                leads: status.leads,
+                entry: None,
+                merged: server.and_then(|server| tracker.merged_value(server)),
+                had_value: server.is_some_and(|server| tracker.shows_value(server)),
+                has_write: false,
+            };
+            tracker.servers.push(state);
+        }
+        tracker
+    }
+
+    /// Takes the ID that the client has given to the request.
+    pub(super) fn follow(&mut self, request: RequestId) {
+        self.request = Some(request);
+    }
+
+    pub(super) fn key(&self) -> Option<&Key> {
+        self.key.as_ref()
+    }
+
+    /// Looks at a node that has just taken a step.
+    pub(super) fn after_step(&mut self, node: NodeId, is_caused_by_request: bool, world: &World) -> Progress {
+        let Some(state) = self.servers.get_mut(node.index()) else { return Progress::default() };
+        let status = world.node(node).status();
+        let mut progress = Progress::default();
+        if state.has_peers && status.leads {
+            progress.leading_role = status.role;
+            progress.is_elected = !state.leads;
+        }
+        state.leads = status.leads;
+        if let (Some(shards), Some(key)) = (status.shards, &self.key) {
+            progress.owns_key = shards.map.owns(node, key);
+        }
+
+        let mut latest = status.log.into_iter().flatten().rev().take(StatusSnapshot::LOG_MAX);
+        let entry = self.request.and_then(|request| latest.find(|entry| entry.has(request)));
+        let entry = entry.map(|entry| (entry.index, entry.state));
+        if entry.is_some() && entry != state.entry {
+            let slot = |entry: Option<(u64, EntryState)>| entry.map(|(slot, _)| slot);
+            let is_decided = entry.is_some_and(|(_, state)| state >= EntryState::Chosen);
+            if is_decided || slot(entry) != slot(state.entry) {
+                progress.entry = entry;
+            }
+            state.entry = entry;
+        }
+
+        if let Some(server) = world.node(node).as_server()
+            && self.is_write
+            && !self.servers[node.index()].has_write
+            && self.has_write(node, server, is_caused_by_request)
+        {
+            self.servers[node.index()].has_write = true;
+            progress.stored = self.key.as_ref().map(|key| line(key, server));
+            progress.is_held_back = self.key.as_ref().is_some_and(|key| server.held_back(key).is_some());
+            progress.has_siblings = self
+                .write
+                .as_ref()
+                .is_some_and(|write| server.read(&write.key).values().is_some_and(|values| values.len() > 1));
+        }
+        progress.copies = self.servers.iter().filter(|state| state.has_write).count();
+        progress
+    }
+
+    fn has_write(&mut self, node: NodeId, server: &Server, is_caused_by_request: bool) -> bool {
+        let merged = self.merged_value(server);
+        let shows_value = self.shows_value(server);
+        let state = &mut self.servers[node.index()];
+        let Some(mut own) = merged else {
+            let is_executed = matches!(state.entry, Some((_, EntryState::Applied)));
+            // A write that is executed can still be refused, as a compare-and-set may be.
+            return match self.write {
+                Some(_) => shows_value && (is_executed || !state.had_value),
+                None => is_executed,
+            };
+        };
+        let before = state.merged.replace(own.clone());
+        match &self.merged {
+            // A value includes another one if merging that changes nothing.
+            Some(written) => !own.merge(written),
+            None if is_caused_by_request && before != state.merged => {
+                self.merged = Some(own);
+                true
+            }
+            None => false,
+        }
+    }
+
+    /// Returns the value that a server has stored, if it is one that merges.
+    fn merged_value(&self, server: &Server) -> Option<Stored> {
+        let StorageRef::Lattice(values) = server.storage() else { return None };
+        values.get(self.key.as_ref()?).cloned()
+    }
+
+    fn shows_value(&self, server: &Server) -> bool {
+        let Some(write) = &self.write else { return false };
+        server.read(&write.key).values().is_some_and(|values| write.is_in(values))
+    }
+
+    /// Iterates over the servers that keep a copy of the key. There are none until the first one has the write.
+    fn replicas(&self) -> impl Iterator<Item = (NodeId, &ServerState)> {
+        let shard = self.servers.iter().find(|state| state.has_write).map(|state| state.shard);
+        let servers = (0..).map(NodeId).zip(&self.servers);
+        servers.filter(move |(_, state)| (state.is_replica || state.has_write) && Some(state.shard) == shard)
+    }
+
+    pub(super) fn replica_count(&self) -> usize {
+        self.replicas().count()
+    }
+
+    /// Returns the replicas that lack the write. Where an earlier write has left the same value, that may not show.
+    pub(super) fn lacking(&self) -> Vec<NodeId> {
+        let lacks = |state: &ServerState| {
+            let can_tell = self.merged.is_some() || state.entry.is_some() || !state.had_value;
+            can_tell && !state.has_write
+        };
+        self.replicas().filter(|(_, state)| lacks(state)).map(|(node, _)| node).collect()
+    }
+}
+
+/// Returns a server's value of a key as text.
+fn line(key: &Key, server: &Server) -> String {
+    let value = response_words(&server.held_back(key).unwrap_or_else(|| server.read(key)));
+    // A state machine without keys has the empty one.
+    if key.as_str().is_empty() { value } else { format!("{key} = {value}") }
+}
