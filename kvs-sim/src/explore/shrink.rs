@@ -71,6 +71,7 @@ fn shrink_with(
         Goal::Shortest => Shrinker::new(recording, at),
         Goal::FewInputs => Shrinker::new(recording, at).without_tightening(),
     };
+    let servers_min = servers_min(counterexample);
     let mut shrinker = start(counterexample.recording.clone(), counterexample.at);
     let (mut best, mut steps) = (counterexample.clone(), 0);
     let mut seeds = 0..SEEDS_FOR_CALLS;
@@ -91,6 +92,9 @@ fn shrink_with(
         }
         let mut latest = None;
         shrinker.attempt(&mut |recording, until| {
+            if recording.config.servers < servers_min {
+                return None;
+            }
             let mut check = RunCheck::for_property(counterexample.violation.property, &recording.config);
             let found = first_found(&mut check, recording, until);
             steps += check.steps * step_cost;
@@ -107,6 +111,13 @@ fn shrink_with(
     }
     best.recording.truncate(best.at.into());
     best
+}
+
+/// Returns the number of servers that a shrunk run must keep. If a store with replicas lacks a guarantee, a run with a
+/// single server wouldn't show why.
+fn servers_min(counterexample: &Counterexample) -> u32 {
+    let is_about_guarantee = counterexample.violation.property.guarantee().is_some();
+    if is_about_guarantee { counterexample.recording.config.servers.min(2) } else { 1 }
 }
 
 /// Returns a run with calls in place of its random traffic, because only such a run can be told and
