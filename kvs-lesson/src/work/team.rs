@@ -40,6 +40,13 @@ impl Dispatcher {
         Some(Job::Simulate(self.order.clone(), driver.next_batch(size)?))
     }
 
+    /// Hands out no more runs. The verdict is about those that the workers have got.
+    pub fn stop(&mut self) {
+        if let Some(driver) = &mut self.driver {
+            driver.stop();
+        }
+    }
+
     /// Returns the number of runs that have passed. None once all runs have ended.
     pub fn passed(&self) -> Option<u32> {
         self.driver.as_ref().map(Driver::passed)

@@ -77,6 +77,11 @@ impl Driver {
         Some(Batch { runs, checks_progress: self.failure.is_none() })
     }
 
+    /// Ends the search early. The verdict needs only the runs that are handed out already.
+    pub fn stop(&mut self) {
+        self.needed = self.needed.min(self.started);
+    }
+
     /// Takes the results of a batch.
     pub fn record(&mut self, results: Vec<SeedResult>) {
         for result in results {

@@ -1,5 +1,6 @@
 use std::cell::RefCell;
 
+use gloo_timers::callback::Timeout;
 use kvs_draw::command::Command;
 use kvs_lesson::reading::Sheet;
 use kvs_lesson::share;
@@ -28,6 +29,8 @@ pub struct SearchProps {
 
 /// Maximum number of runs in a search.
 const RUNS_MAX: u32 = 50_000;
+/// After this many seconds, a search ends with its verdict on the runs so far.
+const SECONDS_MAX: u32 = 40;
 
 #[derive(Clone, PartialEq)]
 enum SearchStage {
@@ -102,11 +105,24 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
             }
         })
     };
+    let stop = {
+        let team = team.clone();
+        move || team.borrow().iter().for_each(|(_, team)| team.stop())
+    };
+    use_effect_with(matches!(*stage, SearchStage::Running(_)), {
+        let stop = stop.clone();
+        move |is_running| {
+            let deadline = is_running.then(|| Timeout::new(SECONDS_MAX * 1_000, stop));
+            move || drop(deadline)
+        }
+    });
     let cancel = {
-        let (stage, team) = (stage.clone(), team.clone());
-        Callback::from(move |_: MouseEvent| {
-            *team.borrow_mut() = None;
-            stage.set(SearchStage::Idle);
+        let stage = stage.clone();
+        Callback::from(move |_: MouseEvent| match *stage {
+            SearchStage::Running(Report::Shrinking { .. }) => {
+                stage.set(SearchStage::Failed("a run has failed, but you canceled before it could be shown".into()));
+            }
+            _ => stop(),
         })
     };
     if !matches!(*stage, SearchStage::Running(_)) {
@@ -192,7 +208,10 @@ fn running(report: &Report, since_ms: Option<f64>, cancel: Callback<MouseEvent>)
         _ => String::new(),
     };
     let share = match report {
-        Report::Searching(runs) => Some(runs.to_string()),
+        Report::Searching(runs) => {
+            let by_time = seconds / f64::from(SECONDS_MAX);
+            Some(format!("{:.3}", by_time.max(f64::from(*runs) / f64::from(RUNS_MAX))))
+        }
         _ => None,
     };
     // Screen readers announce only every ten thousandth run.
@@ -203,7 +222,7 @@ fn running(report: &Report, since_ms: Option<f64>, cancel: Callback<MouseEvent>)
     };
     html! {
         <div class="running">
-            <progress aria-hidden="true" max={RUNS_MAX.to_string()} value={share}></progress>
+            <progress aria-hidden="true" max="1" value={share}></progress>
             <span data-testid="search-progress">{ said }</span>
             <span class="sr-only" role="status">{ announced }</span>
             <button class="quiet" data-testid="search-cancel" onclick={cancel}>{ "Cancel" }</button>

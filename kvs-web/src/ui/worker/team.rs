@@ -16,6 +16,7 @@ const WORKERS_MAX: f64 = 8.0;
 /// Workers that share a search. They are terminated when this is dropped.
 pub struct Team {
     _workers: Rc<RefCell<Vec<Worker>>>,
+    dispatcher: Rc<RefCell<Dispatcher>>,
     since_ms: f64,
 }
 
@@ -55,7 +56,12 @@ impl Team {
             })?;
             workers.borrow_mut().push(worker);
         }
-        Ok(Self { _workers: workers, since_ms: elapsed_ms() })
+        Ok(Self { _workers: workers, dispatcher, since_ms: elapsed_ms() })
+    }
+
+    /// Ends the search early. The workers finish their runs, and then report the verdict on all runs so far.
+    pub fn stop(&self) {
+        self.dispatcher.borrow_mut().stop();
     }
 
     /// When the workers were started, in milliseconds since the page was loaded.
