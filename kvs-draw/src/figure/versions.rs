@@ -40,7 +40,7 @@ impl Card<'_> {
     /// Returns its value, or its siblings or elements.
     fn values(&self) -> Vec<&str> {
         if self.held.siblings.is_empty() {
-            vec![&self.held.value]
+            vec![self.held.stored()]
         } else {
             self.held.siblings.iter().map(String::as_str).collect()
         }
@@ -67,9 +67,11 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
         let Some(held) = state.held.iter().find(|held| held.key == key) else { continue };
         let last_of = |node: NodeId| cards.iter().rposition(|card| card.node == node);
         let before = last_of(state.node);
-        if before.is_none_or(|before| cards[before].held != held) {
+        if let Some(same) = before.filter(|before| cards[*before].held.is_same_version(held)) {
+            cards[same].held = held;
+        } else {
             // The sender may have a newer version by the time that its message arrives.
-            let is_sent = |card: &Card<'_>| Some(card.node) == state.from && card.held == held;
+            let is_sent = |card: &Card<'_>| Some(card.node) == state.from && card.held.is_same_version(held);
             let source = cards.iter().rposition(is_sent).or_else(|| last_of(state.from?));
             // With timestamps, writes are in the order of real time, which may not be that of their timestamps.
             let is_earlier = |card: &Card<'_>| {
@@ -147,6 +149,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
         canvas.rect(&format!("outline {hue} {}", if is_last { "thick" } else { "" }), (x, y - size.1 / 2.0), size);
         let (middle, room) = (x + (size.0 - side) / 2.0, size.0 - side);
         let (look, cause) = match card.from {
+            _ if card.held.held_back.is_some() => ("", "holds it back".into()),
             _ if is_merge => ("", if values.len() == 2 { "keeps both" } else { "merged" }.into()),
             Some(from) if run.config.is_server(from) => ("muted", format!("from {}", run.name(from))),
             Some(from) => written_by(run, from, card.since),

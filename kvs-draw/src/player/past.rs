@@ -77,6 +77,8 @@ pub(crate) struct ServerLoad {
 pub(crate) struct Held {
     pub(crate) key: String,
     pub(crate) value: String,
+    /// A newer value that the server has stored, but doesn't show to readers yet.
+    pub(crate) held_back: Option<String>,
     /// The siblings or elements of the value, if it has several.
     pub(crate) siblings: Vec<String>,
     pub(crate) clock: VectorClock,
@@ -253,6 +255,16 @@ impl Held {
         others.iter().any(|other| other.key == self.key && other.value == self.value)
     }
 
+    /// Returns the value that is stored, whether or not readers get it.
+    pub(crate) fn stored(&self) -> &str {
+        self.held_back.as_ref().unwrap_or(&self.value)
+    }
+
+    /// Whether both have stored the same version. One of them may hold it back.
+    pub(crate) fn is_same_version(&self, other: &Self) -> bool {
+        self.stored() == other.stored() && self.clock == other.clock && self.stamp == other.stamp
+    }
+
     /// Returns the first entries of a node.
     pub(crate) fn all(node: &Node) -> Vec<Self> {
         let Some(server) = node.as_server() else { return Vec::new() };
@@ -263,7 +275,8 @@ impl Held {
             let read = server.read(key);
             let siblings = read.values().filter(|values| values.len() > 1).unwrap_or_default();
             let siblings = siblings.iter().map(ToString::to_string).collect();
-            Self { key: key.to_string(), value: read.to_string(), siblings, clock, stamp }
+            let held_back = server.held_back(key).map(|stored| stored.to_string());
+            Self { key: key.to_string(), value: read.to_string(), held_back, siblings, clock, stamp }
         };
         server.storage().keys().iter().take(KEYS_MAX).map(entry).collect()
     }

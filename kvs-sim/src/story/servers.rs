@@ -55,6 +55,9 @@ pub(super) fn data(config: &ClusterConfig, world: &World, node: NodeId) -> Vec<S
         } else if let Some(version) = stored.version() {
             *line += &format!(" in version {}", version.lamport);
         }
+        if server.held_back(key).is_some() {
+            *line += " (held back from readers)";
+        }
     }
     lines
 }
