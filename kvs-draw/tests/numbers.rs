@@ -167,11 +167,11 @@ fn logs_set_a_request_apart_from_the_count_of_another_entry() {
     let drawing = roomy(Figure::Logs, &run(&format!("zoo raft {options}\n{split}")));
     let said = column(&drawing, "2");
     assert!(said.ends_with(&["3 of 5: committed"]), "{said:?}");
-    assert!(texts(&drawing, "").contains(&"Also at 2: C1's x=1 (waits…)"));
+    assert!(texts(&drawing, "").contains(&"C1's x=1 is in slot 2, too (waits…)"));
     let drawing = roomy(Figure::Logs, &played(&saved("raft_figure_8")));
     let said = column(&drawing, "2");
     assert!(said.ends_with(&["5 of 5: committed"]), "{said:?}");
-    assert!(texts(&drawing, "").contains(&"Deleted at 2: Alice's x=1 (ok ✓)"));
+    assert!(texts(&drawing, "").contains(&"Alice's x=1 has lost slot 2 (ok ✓)"));
 }
 
 #[test]

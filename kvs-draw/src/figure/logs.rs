@@ -403,12 +403,15 @@ fn write_of<'a>(run: Run<'a>, entry: &LogEntry) -> Option<&'a Operation> {
 
 /// Writes a line below `top` for each write that is or was at an index, and isn't counted. Returns where they end.
 fn rivals(run: Run<'_>, canvas: &mut Canvas, all: &[Row<'_>], index: u64, mut top: f64) -> f64 {
-    let kept = all.iter().filter_map(|row| Some(("Also at", row.entry(index)?)));
+    let kept = all.iter().filter_map(|row| Some((format!("is in slot {index}, too"), row.entry(index)?)));
     let mut deleted = Vec::new();
     for row in all {
         if let Some(old) = row.replaced(index) {
-            let has_moved = row.status.log.iter().any(|entry| entry.command == old.command);
-            deleted.push((if has_moved { "Moved from" } else { "Deleted at" }, old));
+            let fate = match row.status.log.iter().find(|entry| entry.command == old.command) {
+                Some(moved) => format!("has lost slot {index}, and is now in slot {}", moved.index),
+                None => format!("has lost slot {index}"),
+            };
+            deleted.push((fate, old));
         }
     }
     let mut told: Vec<_> = counted(all, index).into_iter().flat_map(LogEntry::requests).collect();
@@ -420,7 +423,7 @@ fn rivals(run: Run<'_>, canvas: &mut Canvas, all: &[Row<'_>], index: u64, mut to
             let (client, request) = (run.name(operation.client()), operation.op().brief());
             let (_, outcome) = outcome_words(operation, run.outcome(operation));
             let look = format!("bold {}", run.hue_of(operation.client()));
-            top = canvas.note(&look, top, &format!("{fate} {index}: {client}'s {request} ({outcome})")) - MARGIN;
+            top = canvas.note(&look, top, &format!("{client}'s {request} {fate} ({outcome})")) - MARGIN;
         }
     }
     top
