@@ -6,6 +6,7 @@ use kvs_process::process::NodeId;
 use kvs_process::routing::hash::{HashOf, position_of};
 use kvs_process::routing::map::ShardMap;
 use kvs_process::routing::view::ShardName;
+use kvs_sim::Input;
 
 use crate::player::Player;
 
@@ -22,6 +23,9 @@ pub struct Keyspace {
     pub dots: Vec<RingKey>,
     /// How many of these keys belonged to another shard in the previous shard map.
     pub moved: u32,
+    /// Whether the keys are compared with a previous shard map. The keys of a later `fill` were never there,
+    /// so they aren't after that.
+    pub is_compared: bool,
 }
 
 /// A shard's share of the ring and the keys.
@@ -83,7 +87,8 @@ impl Keyspace {
         let views = player.sim().views();
         let newest = views.last()?;
         let map = ShardMap::new(player.config().sharding.as_ref()?.options.placement, newest.clone());
-        let before = views.iter().rev().nth(1).map(|view| map.of(view.clone()));
+        let previous = if is_filled_since_last_view(player) { None } else { views.iter().rev().nth(1) };
+        let before = previous.map(|view| map.of(view.clone()));
         let keys = keys(player);
         let mut shards: Vec<ShardShare> = newest
             .shards
@@ -104,12 +109,12 @@ impl Keyspace {
             share.part = Some(arcs.iter().filter(|arc| arc.shard == index).map(|arc| arc.to - arc.from).sum());
         }
         let moved = shards.iter().map(|share| share.gained).sum();
-        Some(Self { epoch: newest.epoch, shards, arcs, dots, moved })
+        Some(Self { epoch: newest.epoch, shards, arcs, dots, moved, is_compared: before.is_some() })
     }
 
-    /// Says how many keys the newest shard map moved. None if it is the first map, or if there are no keys.
+    /// Says how many keys the newest shard map moved. None if there is no map to compare it with, or no key.
     pub fn moves(&self) -> Option<String> {
-        let all = u32::try_from(self.dots.len()).ok().filter(|all| *all > 0 && self.epoch > 1)?;
+        let all = u32::try_from(self.dots.len()).ok().filter(|all| *all > 0 && self.is_compared)?;
         let percent = f64::from(self.moved) * 100.0 / f64::from(all);
         let keys = if all == 1 { "key" } else { "keys" };
         Some(format!(
@@ -117,6 +122,11 @@ impl Keyspace {
             self.epoch, self.moved
         ))
     }
+}
+
+fn is_filled_since_last_view(player: &Player) -> bool {
+    let latest_first = player.recording().inputs()[..player.inputs_done()].iter().rev().map(|(_, input)| input);
+    latest_first.take_while(|input| !matches!(input, Input::View { .. })).any(|input| matches!(input, Input::Fill(_)))
 }
 
 /// All keys stored on servers that are up, including those about to be handed over.

@@ -16,6 +16,8 @@ use crate::markup::number;
 const TOKENS_MAX: usize = 20;
 /// With more keys than this, they have no names.
 const NAMED_MAX: usize = 12;
+/// The least height of the row of a shard.
+const PITCH_MIN: f64 = 30.0;
 
 fn color(run: Run<'_>, shard: &Shard) -> &'static str {
     hue(shard.nodes.first().and_then(|node| run.config.shard_index(*node)).unwrap_or(0).into())
@@ -37,9 +39,17 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
     let (Some(keys), Some(view)) = (Keyspace::new(run.player), views.last()) else {
         return canvas.empty("This store has no shards: each server keeps all keys.");
     };
-    let before = views.iter().rev().nth(1);
+    let before = if keys.is_compared { views.iter().rev().nth(1) } else { None };
     let has_ring = !keys.arcs.is_empty();
-    let side = if canvas.is_narrow() { 250.0 } else { run.view.height.clamp(200.0, canvas.width * 0.45) };
+    // A ring without names can give up room, so that the rows of all shards fit below it.
+    let is_squeezed = canvas.is_narrow() && keys.arcs.len() > TOKENS_MAX && keys.dots.len() > NAMED_MAX;
+    let side = if is_squeezed {
+        (run.view.height - 104.0 - PITCH_MIN * view.shards.len() as f64).clamp(180.0, 250.0)
+    } else if canvas.is_narrow() {
+        250.0
+    } else {
+        run.view.height.clamp(200.0, canvas.width * 0.45)
+    };
     let (left, top) = match (has_ring, canvas.is_narrow()) {
         (false, _) => (MARGIN, 0.0),
         (true, true) => (MARGIN, side),
@@ -55,7 +65,8 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
     let rule =
         if has_ring { "the next server clockwise".into() } else { format!("server number hash(key) mod {shards}") };
     canvas.text("muted", (left, top + 10.0), START, &format!("A key belongs to {rule}"));
-    let pitch = ((run.view.height - 104.0) / shards as f64).clamp(30.0, 48.0);
+    let room_for_rows = run.view.height - 104.0 - if is_squeezed { side } else { 0.0 };
+    let pitch = (room_for_rows / shards as f64).clamp(PITCH_MIN, 48.0);
     let start = left + 88.0;
     let most = keys.shards.iter().map(|share| share.keys).max().unwrap_or(0).max(1);
     let room = canvas.width - start - 84.0;
