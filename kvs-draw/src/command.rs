@@ -21,6 +21,9 @@ pub enum Command {
     StepForward,
     /// Go back to before the last event or input, and pause.
     StepBack,
+    /// Play the step with this index of the request that is followed, and pause at its end. An index after the last
+    /// step goes to the conclusion.
+    ShowStep(usize),
     /// Go back by this many events and inputs. During a seek, this happens at its end.
     StepsBack(u32),
     /// Go to an instant, at most 10 minutes after the latest one simulated so far.

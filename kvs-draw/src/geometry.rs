@@ -123,6 +123,36 @@ impl Segment {
     }
 }
 
+/// A quadratic Bézier curve.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Curve {
+    pub(crate) from: Point,
+    pub(crate) control: Point,
+    pub(crate) to: Point,
+}
+
+impl Curve {
+    pub(crate) fn straight(segment: Segment) -> Self {
+        Self { from: segment.from, control: segment.at(0.5), to: segment.to }
+    }
+
+    /// Returns the point at a fraction of the way.
+    pub(crate) fn at(self, part: f64) -> Point {
+        self.until(part).to
+    }
+
+    /// Returns the beginning of the curve, up to a fraction of the way, by de Casteljau's algorithm.
+    pub(crate) fn until(self, part: f64) -> Self {
+        let control = self.from.towards(self.control, part);
+        Self { from: self.from, control, to: control.towards(self.control.towards(self.to, part), part) }
+    }
+
+    /// Returns the straight line between its ends.
+    pub(crate) fn chord(self) -> Segment {
+        Segment { from: self.from, to: self.to }
+    }
+}
+
 /// A rectangle.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) struct Area {
@@ -170,6 +200,13 @@ impl Area {
     /// Whether two rectangles overlap. Sharing only a border doesn't count.
     pub(crate) fn overlaps(self, other: Self) -> bool {
         self.left < other.right && other.left < self.right && self.top < other.bottom && other.top < self.bottom
+    }
+
+    /// Returns the size of the part that two rectangles share, in square pixels.
+    pub(crate) fn shared_with(self, other: Self) -> f64 {
+        let width = self.right.min(other.right) - self.left.max(other.left);
+        let height = self.bottom.min(other.bottom) - self.top.max(other.top);
+        width.max(0.0) * height.max(0.0)
     }
 
     /// Moves a rectangle of this size, with its middle at `middle`, into this one. Returns its new middle.

@@ -102,7 +102,7 @@ fn a_figure_depends_on_the_moment_and_not_on_the_way_to_it() {
     let _at_the_end = wide(Figure::Logs, &rewound);
     let _changes = rewound.apply(Command::Seek(at)).unwrap();
     for figure in Figure::ALL {
-        // Only the time bar shows, faintly, what is still to come.
+        // Only the space-time diagram may draw a part of what is still to come.
         let [back, forth] = [&rewound, &Player::at(recording.clone(), at)].map(|player| wide(figure, player));
         assert_eq!(back.description, forth.description);
         assert!(figure == Figure::Time || back == forth, "{figure:?}");

@@ -249,7 +249,7 @@ fn heartbeats_are_faint_and_hurry_but_a_write_does_not() {
     let write = Direction::for_play(&player).buttons[0].input(&player);
     let _changes = player.apply(Command::Input(write)).unwrap();
     assert!(!player.is_quiet());
-    assert_eq!(texts(&drawn(&player, &Direction::default()), "message f-hue0"), ["x=2"]);
+    assert_eq!(texts(&drawn(&player, &Direction::default()), "message f-hue0"), ["put x=2"]);
     assert!(watched_ms(&mut player) > 2_000);
 }
 

@@ -132,15 +132,6 @@ pub fn draw(figure: Figure, player: &Player, view: &View<'_>) -> Drawing {
     Drawing { root, height, description, axis }
 }
 
-/// Draws the time bar of a player in a width, in pixels: its latest requests and its faults.
-pub fn draw_time_bar(player: &Player, width: f64) -> Drawing {
-    let view = &View::new(width, 0.0);
-    let mut canvas = Canvas::new(width.max(WIDTH_MIN));
-    let axis = diagram::bar::draw(Run { player, view, config: player.config(), world: player.world() }, &mut canvas);
-    let (root, description) = canvas.finish(Figure::Time, axis.height);
-    Drawing { root, height: axis.height, description, axis: Some(axis) }
-}
-
 /// Draws a text in a width, in as many lines as it needs.
 pub fn draw_caption(text: &str, width: f64) -> Drawing {
     let mut canvas = Canvas::new(width);

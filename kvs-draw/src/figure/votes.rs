@@ -201,6 +201,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
             }
             RoundId::Read(_) => ("read quorum".into(), hue(0)),
             RoundId::Write(_) => ("write quorum".into(), hue(2)),
+            RoundId::Exchange(slot, _) => (format!("slot {slot}"), hue(0)),
         };
         let (leader, is_last) =
             (run.name(round.leader), rounds.iter().rposition(|it| it.leader == round.leader) == Some(column));
@@ -259,7 +260,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
             _ if no >= majority => ("strong muted", "rejected".into()),
             _ if yes < needed => ("muted", format!("no {name}")),
             RoundId::Prepare(ballot) if has_led(run, round.leader, ballot) => ("", format!("{leader} leads")),
-            RoundId::Prepare(_) | RoundId::Read(_) => ("", name.into()),
+            RoundId::Prepare(_) | RoundId::Read(_) | RoundId::Exchange(..) => ("", name.into()),
             RoundId::Accept(..) if breadth("", &round.value) > width - 48.0 => (verdict, "chosen".into()),
             RoundId::Accept(..) => (verdict, format!("{} chosen", round.value)),
             RoundId::Write(_) => ("strong good", name.into()),

@@ -6,8 +6,11 @@
 //!
 //! A run can be long, but a frame must be short. So a command that needs more steps than [`Player::set_step_limit`]
 //! allows only starts: [`Player::advance`] continues it in later frames.
+//!
+//! A player can [follow](Player::set_follows) a request. Then its path sets the pace.
 
 mod claims;
+mod follow;
 mod keyframes;
 mod news;
 mod past;
@@ -18,6 +21,8 @@ mod timeline;
 use std::cell::{Ref, RefCell};
 
 pub use claims::Standard;
+pub use follow::Followed;
+use follow::Following;
 use kvs_process::client::Client;
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Names, Node, OptionError};
@@ -25,9 +30,8 @@ use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Anomaly, AnomalyKind, Run};
 use kvs_sim::world::{Moment, World};
 use kvs_sim::{Input, Operation, RecentHistory, Recording, Refusal, Sim, TraceEntry};
-use news::Activity;
-pub use news::is_periodic;
-pub(crate) use news::{LOSS_SHOWN, News, is_of_crowd};
+use news::{Activity, Previews};
+pub(crate) use news::{LOSS_SHOWN, News, Sent, is_of_crowd};
 pub(super) use past::{Held, LoadSample, ServerState, queue_length, term_or_activity};
 pub use timeline::violations;
 use timeline::{Goal, Timeline};
@@ -129,6 +133,10 @@ pub struct Player {
     broken: Option<Broken>,
     /// Violations that the user has played past: the kind, and the number of inputs up to then.
     passed: Vec<(AnomalyKind, usize)>,
+    /// Whether it follows the request of each new call.
+    follows: bool,
+    following: Option<Following>,
+    previews: RefCell<Previews>,
 }
 
 /// A violation at which the run is paused.
@@ -173,6 +181,9 @@ impl Player {
             compared: RefCell::default(),
             broken: None,
             passed: Vec::new(),
+            follows: false,
+            following: None,
+            previews: RefCell::default(),
         }
     }
 
@@ -397,6 +408,7 @@ impl Player {
     pub fn apply(&mut self, command: Command) -> Result<Changes, CommandError> {
         if matches!(command, Command::Play | Command::TogglePlay) {
             self.play_past_violation();
+            self.forget_chosen_step();
         }
         let leaves = !matches!(command, Command::Pause | Command::SetSpeed(_));
         let changes = match command {
@@ -413,6 +425,7 @@ impl Player {
                 }
                 Changes { playback: true, ..Changes::TIME }
             }
+            Command::ShowStep(position) => self.show_step(position),
             Command::StepsBack(steps) => {
                 self.timeline.go_back(steps);
                 self.continue_seek();
@@ -472,7 +485,12 @@ impl Player {
     /// The simulated time that passes in `elapsed_ms` of real time. The speed is that of messages which a reader should
     /// follow. Acknowledgments and routine ones fly faster, and without any, the run plays in real time. But it doesn't
     /// hurry past the next event: that may send a message.
+    ///
+    /// The steps of a request that is followed all take about the same real time.
     pub fn passes(&mut self, elapsed_ms: f64) -> Span {
+        if let Some(span) = self.passes_on_path(elapsed_ms) {
+            return span;
+        }
         let (span, real) = (self.speed.passes(elapsed_ms), Speed::REAL.passes(elapsed_ms));
         if span >= real || self.is_seeking() {
             return span;
@@ -485,6 +503,21 @@ impl Player {
         };
         let ahead = self.next_instant().map_or(hurried, |next| next.since(self.now()));
         hurried.min(ahead).max(span)
+    }
+
+    /// Returns the real time in milliseconds for which nothing will move on the stage while the run plays. None if
+    /// something moves now.
+    pub fn rest_ms(&mut self) -> Option<f64> {
+        let has_ring = |server| self.world().node(server).status().timer.is_some();
+        if self.is_seeking() || self.end_of_playback().is_some() || self.config().server_ids().any(has_ring) {
+            return None;
+        }
+        if News::new(self).activity() != Activity::Idle {
+            return None;
+        }
+        let ahead = self.next_instant().map(|next| next.since(self.now()));
+        // Without messages, a run plays in real time or faster.
+        Some(ahead.map_or(f64::INFINITY, |ahead| ahead.as_us() as f64 / 1_000.0 / self.speed.factor().max(1.0)))
     }
 
     /// Continues the current seek. Without one, advances the run if it is playing. `elapsed_ms` is the real time since
@@ -503,10 +536,14 @@ impl Player {
         if !self.playing || span == Span::ZERO {
             return Changes::default();
         }
-        self.timeline.pass(span);
+        let pause = if self.pauses_on_path() { self.end_of_playback() } else { None };
+        self.timeline.pass(pause.map_or(span, |pause| span.min(pause.since(self.now()))));
         let has_broken = self.travel(u64::MAX, true, has_time);
         self.timeline.stop_seek();
-        Changes { playback: has_broken, broken: has_broken, ..Changes::TIME }
+        if pause == Some(self.now()) {
+            self.playing = false;
+        }
+        Changes { playback: !self.playing, broken: has_broken, ..Changes::TIME }
     }
 
     /// Starts a seek, and processes as many steps as [`set_step_limit`](Self::set_step_limit) allows.
@@ -581,10 +618,16 @@ impl Player {
         }
     }
 
-    /// Goes on until the run [is quiet](Self::is_quiet) or a guarantee breaks, but at most by [`SKIP_MAX`].
+    /// Goes on until the run [is quiet](Self::is_quiet) or a guarantee breaks, but at most by [`SKIP_MAX`]. On the
+    /// path of a request, goes as far as that would play.
     fn skip(&mut self) -> Changes {
         self.play_past_violation();
         self.playing = false;
+        if let Some(end) = self.end_of_playback() {
+            self.timeline.go(Goal::Time(end));
+            let has_broken = self.travel(u64::MAX, true, || true);
+            return Changes { playback: true, broken: has_broken, ..Changes::TIME };
+        }
         let until = self.now() + SKIP_MAX;
         for _ in 0..self.step_limit {
             if self.is_quiet() || self.next_instant().is_none_or(|next| next > until) || !self.timeline.step() {
@@ -607,8 +650,14 @@ impl Player {
     fn input(&mut self, input: Input) -> Result<Changes, CommandError> {
         let index = self.timeline.inputs_done();
         let tail = self.recording().inputs()[index..].to_vec();
+        let is_call = matches!(input, Input::Call { .. });
         self.timeline.act(input)?;
         self.add_branch(index, tail);
+        if is_call && self.follows {
+            self.follow(index);
+        } else {
+            self.follow_anew(index);
+        }
         self.broken = None;
         self.passed.retain(|(_, inputs)| *inputs <= index);
         let has_broken = self.pause_at_violation();
@@ -623,6 +672,7 @@ impl Player {
         self.timeline.rewrite(recording);
         self.go(Goal::Time(time));
         self.add_branch(index, tail);
+        self.follow_anew(index);
         Changes::BRANCH
     }
 
@@ -645,13 +695,14 @@ impl Player {
         to.push(Branch { index, tail });
         self.timeline.rewrite(recording);
         self.continue_seek();
+        self.follow_anew(index);
         Changes::BRANCH
     }
 
     fn begin(&mut self, recording: Recording) -> Changes {
         let (replaced, replaced_by) = (core::mem::take(&mut self.replaced), core::mem::take(&mut self.replaced_by));
-        let Self { speed, step_limit, stops, standard, .. } = *self;
-        *self = Self { speed, replaced, replaced_by, step_limit, stops, standard, ..Self::new(recording) };
+        let Self { speed, step_limit, stops, standard, follows, .. } = *self;
+        *self = Self { speed, replaced, replaced_by, step_limit, stops, standard, follows, ..Self::new(recording) };
         Changes::RUN
     }
 

@@ -1,8 +1,15 @@
 //! Tells the messages that a reader should follow from the routine ones, such as heartbeats.
+//!
+//! Whether a periodic message is news is not guessed: it is delivered to a copy of its receiver.
 
+use std::sync::{Arc, Weak};
+
+use kvs_process::data::SortedMap;
 use kvs_process::message::{Color, Message, Routine};
 use kvs_process::model::{ClientId, Key, RequestId, Value, Write};
-use kvs_process::process::NodeId;
+use kvs_process::process::{NodeId, Server};
+use kvs_process::store::Node;
+use kvs_process::store::invariant::Sequence;
 use kvs_process::time::{Span, Time};
 use kvs_sim::TraceEvent;
 use kvs_sim::world::{Envelope, MessageStatus};
@@ -35,6 +42,34 @@ pub(super) enum Activity {
     Minor,
     /// A message is on its way that a reader should follow.
     Busy,
+}
+
+/// Remembers which periodic messages would change their receivers. A run has many frames between two events.
+#[derive(Default)]
+pub(super) struct Previews(SortedMap<Sequence, Preview>);
+
+#[derive(Clone)]
+struct Preview {
+    /// The state of the receiver for which the answer holds.
+    receiver: Weak<Node>,
+    changes_receiver: bool,
+}
+
+/// A message with its ends.
+#[derive(Clone, Copy)]
+pub(crate) struct Sent<'a> {
+    pub(crate) id: Sequence,
+    pub(crate) from: NodeId,
+    pub(crate) to: NodeId,
+    pub(crate) message: &'a Message,
+    /// When it was sent, or else lost.
+    pub(crate) at: Time,
+}
+
+impl<'a> Sent<'a> {
+    pub(crate) fn of(id: Sequence, envelope: &'a Envelope) -> Self {
+        Self { id, from: envelope.from, to: envelope.to, message: &envelope.message, at: envelope.sent }
+    }
 }
 
 /// The latest writes of a run, with which messages are compared.
@@ -82,31 +117,59 @@ impl<'a> News<'a> {
         reads.any(|read| read.values().is_some_and(|values| values.len() > 1 && values.contains(value)))
     }
 
-    /// Returns the newest write in a message, and its client.
-    pub(crate) fn write_in(&self, message: &Message) -> Option<&(Write, NodeId)> {
+    /// Returns a write in a message, and its client: the newest one that the receiver lacks, or else the newest of all.
+    pub(crate) fn write_in(&self, message: &Message, receiver: NodeId) -> Option<&(Write, NodeId)> {
         let label = message.label();
-        self.writes.iter().take(CARRIED_MAX).find(|(write, _)| label.carries(write))
+        let carried = || self.writes.iter().take(CARRIED_MAX).filter(|(write, _)| label.carries(write));
+        carried().find(|(write, _)| !self.has(receiver, write)).or_else(|| carried().next())
     }
 
     /// Whether a message only says that its sender is up, repeats what its receiver has got, or is another attempt at a
     /// receiver that can't be reached.
-    pub(crate) fn is_routine(&self, (from, to): (NodeId, NodeId), message: &Message, sent: Time) -> bool {
+    pub(crate) fn is_routine(&self, sent: Sent<'_>) -> bool {
+        let Sent { from, to, message, at, .. } = sent;
         if self.has_crowd {
-            let request = message.as_request().map(|it| it.id).or_else(|| Some(message.as_response()?.id));
-            return request.map_or_else(|| self.write_in(message).is_none(), is_of_crowd);
+            let request = message.as_request().map(|request| request.id).or_else(|| Some(message.as_response()?.id));
+            return request.map_or_else(|| self.write_in(message, to).is_none(), is_of_crowd);
         }
         let world = self.player.world();
-        if (world.is_cut(from, to) || !world.is_up(to)) && self.was_lost_before((from, to), message, sent) {
+        if (world.is_cut(from, to) || !world.is_up(to)) && self.was_lost_before((from, to), message, at) {
             return true;
         }
         match message.label().look().routine {
             Routine::Never => message.as_request().is_some_and(|request| {
-                let last = self.last_delivered((from, to), sent).and_then(Message::as_request);
+                let last = self.last_delivered((from, to), at).and_then(Message::as_request);
                 last.is_some_and(|last| last.id == request.id)
             }),
-            Routine::AsReply => self.last_delivered((to, from), sent).is_some_and(is_periodic),
-            Routine::Always | Routine::OnceKnown => self.write_in(message).is_none_or(|(write, _)| self.has(to, write)),
+            Routine::AsReply => self.last_delivered((to, from), at).is_some_and(Message::is_periodic),
+            Routine::Always | Routine::OnceKnown => !self.changes_receiver(sent),
         }
+    }
+
+    /// Whether a message would change what the stage shows of its receiver, if it arrived now.
+    fn changes_receiver(&self, sent: Sent<'_>) -> bool {
+        let world = self.player.world();
+        if !world.is_up(sent.to) {
+            return false;
+        }
+        // A node that is referred to, even weakly, moves to a new address when it takes a step.
+        let before = world.node(sent.to);
+        let receiver = Arc::downgrade(before);
+        let Previews(previews) = &mut *self.player.previews.borrow_mut();
+        if let Some(preview) = previews.get(&sent.id)
+            && preview.receiver.ptr_eq(&receiver)
+        {
+            return preview.changes_receiver;
+        }
+        let after = world.after_receiving(sent.from, sent.to, sent.message);
+        let values = |node: &Node| node.as_server().map(Server::lines);
+        let changes_receiver =
+            before.status().snapshot() != after.status().snapshot() || values(before) != values(&after);
+        if previews.len() > 2 * IN_FLIGHT_MAX {
+            previews.clear();
+        }
+        previews.insert(sent.id, Preview { receiver, changes_receiver });
+        changes_receiver
     }
 
     /// Whether a message of the same kind was lost on a link after the last input, and before this instant.
@@ -140,8 +203,11 @@ impl<'a> News<'a> {
             return Activity::Busy;
         }
         let mut activity = Activity::Idle;
-        for (_, status, Envelope { from, to, message, sent, .. }) in in_flight {
-            let own = self.activity_of((*from, *to), message, *sent);
+        for (id, status, envelope) in in_flight {
+            if activity == Activity::Busy {
+                return activity;
+            }
+            let own = self.activity_of(Sent::of(id, envelope));
             match status {
                 MessageStatus::Travelling(_) => activity = activity.max(own),
                 MessageStatus::Parked => activity = activity.max(own.min(Activity::Minor)),
@@ -150,18 +216,20 @@ impl<'a> News<'a> {
         }
         let now = self.player.now();
         for entry in self.player.trace().iter().rev().take_while(|entry| now.since(entry.time) < LOSS_SHOWN) {
-            if let TraceEvent::Lost { from, to, message, .. } = &entry.what
+            if let TraceEvent::Lost { id, from, to, ref message, .. } = entry.what
                 && activity < Activity::Busy
             {
-                activity = activity.max(self.activity_of((*from, *to), message, entry.time));
+                activity = activity.max(self.activity_of(Sent { id, from, to, message, at: entry.time }));
             }
         }
         activity
     }
 
-    fn activity_of(&self, link: (NodeId, NodeId), message: &Message, sent: Time) -> Activity {
-        match message.label().look().color {
-            _ if self.is_routine(link, message, sent) => Activity::Routine,
+    fn activity_of(&self, sent: Sent<'_>) -> Activity {
+        if self.is_routine(sent) {
+            return Activity::Routine;
+        }
+        match sent.message.label().look().color {
             Color::Ack | Color::Rejection => Activity::Minor,
             _ => Activity::Busy,
         }
@@ -171,9 +239,4 @@ impl<'a> News<'a> {
 /// Whether a request belongs to open traffic. Those stand for a crowd, and not for the person who sends them.
 pub(crate) fn is_of_crowd(id: RequestId) -> bool {
     id.client.session >= ClientId::FIRST_OPEN_SESSION
-}
-
-/// Whether servers send a message again and again, whether or not clients make requests.
-pub fn is_periodic(message: &Message) -> bool {
-    matches!(message.label().look().routine, Routine::Always | Routine::OnceKnown)
 }

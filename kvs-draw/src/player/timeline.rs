@@ -132,6 +132,15 @@ impl Timeline {
     /// keyframe.
     pub(super) fn before_input(&self, index: usize) -> Option<World> {
         let (at, _) = self.recording.inputs().get(index)?;
+        let mut sim = self.replay_before_input(index)?.sim().clone();
+        sim.advance_to_moment(*at, &mut ());
+        Some(sim.world().clone())
+    }
+
+    /// Returns a replay whose next step is this input. None if that is more than [`LOOK_MAX`] steps after the nearest
+    /// keyframe.
+    pub(super) fn replay_before_input(&self, index: usize) -> Option<Replay> {
+        let (at, _) = self.recording.inputs().get(index)?;
         let is_before = |keyframe: &Present| keyframe.replay.inputs_done() <= index && keyframe.moment() <= *at;
         let mut replay = self.keyframes.last_of(is_before).replay.clone();
         let most = replay.progress() + LOOK_MAX;
@@ -140,9 +149,7 @@ impl Timeline {
                 return None;
             }
         }
-        let mut sim = replay.sim().clone();
-        sim.advance_to_moment(*at, &mut ());
-        Some(sim.world().clone())
+        Some(replay)
     }
 
     /// Returns the run after this many steps. None if that is more than [`LOOK_MAX`] steps after the nearest keyframe.

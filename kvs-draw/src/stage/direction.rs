@@ -23,8 +23,10 @@ pub struct Direction {
     pub shows_quorums: bool,
     /// Whether each server has a clock. Otherwise, only those whose clock is wrong have one.
     pub shows_clocks: bool,
-    /// Whether each shard is a row, so that the replicas of a site stand in a column.
+    /// Whether the servers of a site stand in a line. Each shard is a row then, and each layer of roles a column.
     pub shows_sites: bool,
+    /// Whether there is room above the cluster for the time of a request that is followed.
+    pub shows_latency: bool,
     /// Whether a server that gossips shows how many rumors it spreads.
     pub shows_rumors: bool,
     /// The fields of the servers' cards, as a schedule names them. The stage shows those that the store offers.

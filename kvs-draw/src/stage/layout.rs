@@ -6,6 +6,7 @@ use std::f64::consts::{FRAC_PI_2, PI, TAU};
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Role};
 
+use super::{Direction, latency};
 use crate::geometry::{Area, Point, point};
 
 /// The radii that a server with a name can have, from the best to the least.
@@ -40,6 +41,10 @@ pub(super) const BUTTON: f64 = 34.0;
 const BUTTON_GAP: f64 = 7.0;
 const BUTTON_WIDTH_MIN: f64 = 84.0;
 
+/// The roles that stand in columns if they have servers of their own, in the order in which a request meets them.
+const LAYERS: [(Role, &str); 4] =
+    [(Role::Proxy, "Proxy"), (Role::Proposer, "Proposers"), (Role::Acceptor, "Acceptors"), (Role::Replica, "Replicas")];
+
 /// The places of all that is shown.
 pub(super) struct Layout {
     pub(super) whole: Area,
@@ -51,6 +56,10 @@ pub(super) struct Layout {
     pub(super) shards: Vec<(NodeId, Area)>,
     /// Whether each of these boxes is a row, with the replicas of each site in a column.
     pub(super) has_rows: bool,
+    /// The title and the box of each layer of roles, if the servers stand in such columns.
+    pub(super) layers: Vec<(&'static str, Area)>,
+    /// The room for the latency of a request.
+    pub(super) bar: Option<Area>,
     pub(super) seats: Vec<Seat>,
     /// The center of each node; None if it is hidden.
     positions: Vec<Option<Point>>,
@@ -73,7 +82,7 @@ impl Layout {
     /// Places these servers, and these clients with their numbers of buttons.
     pub(super) fn new(
         config: &ClusterConfig,
-        prefers_rows: bool,
+        direction: &Direction,
         servers: &[NodeId],
         people: &[(NodeId, usize)],
         whole: Area,
@@ -84,17 +93,32 @@ impl Layout {
             radius: 0.0,
             shards: Vec::new(),
             has_rows: false,
+            layers: Vec::new(),
+            bar: None,
             seats: Vec::new(),
             positions: vec![None; (config.servers + config.clients) as usize],
             servers: config.servers as usize,
         };
-        if !layout.seat_at_the_sides(people) {
+        let has_layers = direction.shows_sites && config.sharding.is_none() && config.has_role(Role::Acceptor);
+        // All people of a store with layers stand in front of the first one.
+        let is_seated = (has_layers && layout.seat_at_the_sides(people, 1)) || layout.seat_at_the_sides(people, 2);
+        if !is_seated {
             layout.seat_below(people);
+        }
+        if direction.shows_latency {
+            let bar = Area { bottom: layout.cluster.top + latency::HEIGHT, ..layout.cluster };
+            layout.cluster.top = bar.bottom;
+            layout.bar = Some(bar);
         }
         for seat in &layout.seats {
             layout.positions[seat.client.index()] = Some(seat.at);
         }
-        if !(prefers_rows && layout.place_in_rows(config, servers)) {
+        let is_placed = if has_layers {
+            layout.place_in_layers(config, servers)
+        } else {
+            direction.shows_sites && layout.place_in_rows(config, servers)
+        };
+        if !is_placed {
             layout.place_servers(config, servers);
         }
         layout
@@ -115,26 +139,32 @@ impl Layout {
         }
     }
 
+    /// Returns the part of the stage that the bar of the latency leaves.
+    pub(super) fn below_bar(&self) -> Area {
+        Area { top: self.bar.map_or(self.whole.top, |bar| bar.bottom - MARGIN / 2.0), ..self.whole }
+    }
+
     /// Whether servers are too small for a name.
     pub(super) fn has_dots(&self) -> bool {
         self.radius < RADII[RADII.len() - 1]
     }
 
-    /// Seats the people left and right of the servers, in turn. Returns false if there is no room.
-    fn seat_at_the_sides(&mut self, people: &[(NodeId, usize)]) -> bool {
+    /// Seats the people left of the servers, or with two `sides` left and right in turn. Returns false if there is no
+    /// room.
+    fn seat_at_the_sides(&mut self, people: &[(NodeId, usize)], sides: usize) -> bool {
         let buttons = people.iter().map(|(_, buttons)| *buttons).max().unwrap_or(0);
         let tall = BUBBLE + PERSON + buttons as f64 * (BUTTON + BUTTON_GAP);
-        let rows = people.len().div_ceil(2);
+        let rows = people.len().div_ceil(sides);
         if self.whole.width() < WIDE || rows as f64 * tall > self.cluster.height() {
             return false;
         }
         let width = (self.whole.width() * 0.19).clamp(132.0, 164.0);
         for (index, &(client, buttons)) in people.iter().enumerate() {
-            let x = if index % 2 == 0 { self.cluster.left + width / 2.0 } else { self.cluster.right - width / 2.0 };
+            let x = if index % sides == 0 { self.cluster.left + width / 2.0 } else { self.cluster.right - width / 2.0 };
             let row = self.cluster.height() / rows as f64;
             // The head is at the height of the servers' middle, if there is room for the buttons.
             let top =
-                self.cluster.top + row * (index / 2) as f64 + (row / 2.0 - BUBBLE - 19.0).min(row - tall).max(0.0);
+                self.cluster.top + row * (index / sides) as f64 + (row / 2.0 - BUBBLE - 19.0).min(row - tall).max(0.0);
             let first = top + BUBBLE + PERSON + BUTTON_GAP + BUTTON / 2.0;
             let button = |row: usize| {
                 Area::around(point(x, first + row as f64 * (BUTTON + BUTTON_GAP)), width.min(136.0) - 12.0, BUTTON)
@@ -143,7 +173,7 @@ impl Layout {
             self.seats.push(Seat { client, at, width, is_small: false, buttons });
         }
         self.cluster.left += if people.is_empty() { 0.0 } else { width };
-        self.cluster.right -= if people.len() < 2 { 0.0 } else { width };
+        self.cluster.right -= if people.len().min(sides) < 2 { 0.0 } else { width };
         true
     }
 
@@ -167,6 +197,33 @@ impl Layout {
         if !people.is_empty() {
             self.cluster.bottom = below_people - SMALL_PERSON - BUBBLE + 6.0;
         }
+    }
+
+    /// Gives each role a column. Returns false if the servers don't fit.
+    fn place_in_layers(&mut self, config: &ClusterConfig, servers: &[NodeId]) -> bool {
+        const TITLE: f64 = 20.0;
+        let area = self.cluster;
+        let pitch = area.width() / LAYERS.len() as f64;
+        let mut layers = Vec::new();
+        let mut placed = Vec::new();
+        let mut row_height = area.height();
+        for (column, (role, title)) in LAYERS.into_iter().enumerate() {
+            let x = area.left + pitch * (column as f64 + 0.5);
+            let own: Vec<NodeId> = servers.iter().copied().filter(|server| config.role(*server) == role).collect();
+            let height = (area.height() - TITLE) / own.len().max(1) as f64;
+            for (row, server) in own.into_iter().enumerate() {
+                // A little below the middle of its row, to leave room for a crown.
+                placed.push((server, point(x, area.top + height * (row as f64 + 0.5) + ABOVE / 3.0)));
+            }
+            row_height = row_height.min(height);
+            let width = (pitch * 0.7).max(pitch.min(100.0) - MARGIN);
+            layers.push((title, Area::around(point(x, area.middle().y), width, area.height())));
+        }
+        let fits = |radius: &f64| 2.0 * radius + ABOVE <= row_height && 3.0 * radius <= pitch;
+        let Some(radius) = RADII.into_iter().find(fits) else { return false };
+        self.layers = layers;
+        self.place(radius, placed);
+        true
     }
 
     /// Gives each shard a row. Returns false if there are no shards of several servers, or if they don't fit.

@@ -81,6 +81,14 @@ impl Stage<'_> {
         if self.config.shard_index(one) != self.config.shard_index(other) && has_other_links {
             return false;
         }
+        if !self.layout.layers.is_empty() {
+            // The links of the replicas would pass behind the other layers, and take the clicks on theirs.
+            let roles = [one, other].map(|server| self.config.role(server));
+            return matches!(
+                roles,
+                [Role::Proposer, Role::Proxy | Role::Acceptor] | [Role::Proxy | Role::Acceptor, Role::Proposer]
+            );
+        }
         match (self.config.role(one), self.config.role(other)) {
             (Role::Acceptor, other) | (other, Role::Acceptor) => other == Role::Proposer,
             (Role::Proposer, other) | (other, Role::Proposer) => other != Role::Proposer,

@@ -1,11 +1,9 @@
-//! Draws messages: a token for a value, a few words for other news, and a faint dot for a heartbeat. A lost message
-//! bursts.
+//! Draws messages: a token that says what a message is, or a faint dot if it is routine. A lost message bursts.
 
 use std::borrow::Cow;
 
 use kvs_process::data::SortedMap;
-use kvs_process::message::{Color, Message};
-use kvs_process::model::{KVSResponse, Key};
+use kvs_process::message::Message;
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::{Loss, Sequence};
 use kvs_process::time::{Span, Time};
@@ -13,15 +11,17 @@ use kvs_sim::TraceEvent;
 use kvs_sim::world::{Envelope, MessageStatus};
 
 use super::links::CUT_AT;
-use super::shapes::{button, circle, group, line, path, rect, step, width_of};
+use super::shapes::{button, circle, group, line, path, rect, step};
 use super::tokens::Token;
 use super::{Interaction, Stage};
 use crate::Selection;
-use crate::geometry::{Area, Point, Segment};
+use crate::geometry::{Area, Curve, Point, Segment};
 use crate::markup::{Element, number};
-use crate::player::LOSS_SHOWN;
 use crate::player::statements::Lit;
+use crate::player::{Followed, LOSS_SHOWN, Sent};
 
+/// On a stage that is narrower than this, a copy of a write has only its value.
+const PHONE_WIDTH_MAX: f64 = 440.0;
 /// With more messages in flight than this, only a sample of about this size is drawn.
 pub const MESSAGES_MAX: usize = 400;
 /// With more messages than this, they are specks, which can't be selected.
@@ -32,8 +32,6 @@ const LOSSES_MAX: usize = 24;
 const ENTRIES_MAX: usize = 2_000;
 /// The distance of messages from their link, so that the two directions don't meet.
 const ASIDE: f64 = 7.0;
-/// The widest token. Longer words are left to the message's menu.
-const WIDTH_MAX: f64 = 132.0;
 /// The part of [`LOSS_SHOWN`] in which a message that is lost at once flies to the place where it bursts.
 const APPROACH: f64 = 0.5;
 const BURST: &str = "M6 0h7M-6 0h-7M0 6v7M0-6v-7M4.5 4.5l4.5 4.5M-4.5-4.5l-4.5-4.5M4.5-4.5l4.5-4.5M-4.5 4.5l-4.5 4.5";
@@ -46,12 +44,25 @@ pub(super) struct Flight<'a> {
     message: &'a Message,
     /// None if it is lost.
     status: Option<MessageStatus>,
-    lane: Segment,
+    lane: Curve,
     /// The fraction of the lane that it has covered.
     part: f64,
     /// Whether it has reached the place where it is lost.
     bursts: bool,
-    is_routine: bool,
+    emphasis: Emphasis,
+}
+
+/// How much attention a message gets.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Emphasis {
+    /// A faint dot, as for a heartbeat.
+    Routine,
+    /// A dot: the request that is followed has caused it, but doesn't wait for it.
+    Beside,
+    /// A token.
+    News,
+    /// A large dot on the arrow of the step that is shown, which has its words.
+    OnPath,
 }
 
 impl Flight<'_> {
@@ -84,13 +95,15 @@ impl<'a> Stage<'a> {
     pub(super) fn flights(&self, interaction: &Interaction) -> Vec<Flight<'a>> {
         let mut in_flight = self.world.in_flight();
         let all = in_flight.len();
+        let are_specks = all > DETAILED_MAX;
         in_flight
             .retain(|(id, ..)| is_drawn(*id, all, MESSAGES_MAX) || interaction.selection == Selection::Message(*id));
         // Held messages on the same link stand behind each other.
         let mut held: SortedMap<(NodeId, NodeId), u32> = SortedMap::new();
         let mut flights = Vec::with_capacity(in_flight.len());
-        for (id, status, Envelope { from, to, sent, message, .. }) in in_flight {
-            let Some(flight) = self.flight(id, (*from, *to), message, *sent) else { continue };
+        for (id, status, envelope) in in_flight {
+            let Envelope { from, to, sent, .. } = envelope;
+            let Some(flight) = self.flight(Sent::of(id, envelope), are_specks) else { continue };
             let part = match status {
                 MessageStatus::Travelling(due) => fraction(self.player.now().since(*sent), due.since(*sent)),
                 MessageStatus::Parked => 0.0,
@@ -101,14 +114,15 @@ impl<'a> Stage<'a> {
                 }
             };
             // It is lost only when it arrives, and gets through if the link is healed before.
-            let limit = if self.world.is_cut(*from, *to) { self.obstacle(&flight) } else { 1.0 };
+            let limit = if self.world.is_cut(*from, *to) { self.obstacle(flight.link, flight.lane) } else { 1.0 };
             flights.push(Flight { status: Some(status), part: part.min(limit), ..flight });
         }
         let now = self.player.now();
         let recent = self.player.trace().iter().rev().take_while(|entry| now.since(entry.time) < LOSS_SHOWN);
-        let lost = recent.filter_map(|entry| match &entry.what {
-            TraceEvent::Lost { id, from, to, message, why } => {
-                Some(self.lost(self.flight(*id, (*from, *to), message, entry.time)?, *why, entry.time))
+        let lost = recent.filter_map(|entry| match entry.what {
+            TraceEvent::Lost { id, from, to, ref message, why } => {
+                let flight = self.flight(Sent { id, from, to, message, at: entry.time }, are_specks)?;
+                Some(self.lost(flight, why, entry.time))
             }
             _ => None,
         });
@@ -118,23 +132,31 @@ impl<'a> Stage<'a> {
 
     /// Returns a message at the beginning of its lane. None if it, its sender or its receiver is hidden, and for a
     /// server's message to itself, which would cover the server.
-    fn flight(&self, id: Sequence, link: (NodeId, NodeId), message: &'a Message, sent: Time) -> Option<Flight<'a>> {
-        if link.0 == link.1 {
-            return None;
-        }
+    fn flight(&self, sent: Sent<'a>, is_speck: bool) -> Option<Flight<'a>> {
+        let Sent { id, from, to, message, .. } = sent;
         let hidden = &self.direction.hidden;
-        if !hidden.is_empty() && hidden.iter().any(|name| *name == message.kind() || *name == kind_of(message)) {
+        let is_hidden = |name: &String| *name == message.kind() || *name == kind_of(message);
+        if from == to || hidden.iter().any(is_hidden) {
             return None;
         }
-        let lane = self.lane(link.0, link.1, if self.layout.has_dots() { 0.0 } else { ASIDE })?;
-        let is_routine = self.news.is_routine(link, message, sent);
-        Some(Flight { id, link, message, status: None, lane, part: 0.0, bursts: false, is_routine })
+        let straight = Curve::straight(self.lane(from, to, if self.layout.has_dots() { 0.0 } else { ASIDE })?);
+        let followed = self.followed.filter(|followed| followed.step().is_some());
+        let (lane, emphasis) = match self.arrow_of(id) {
+            Some(arrow) if followed.and_then(Followed::step).is_some_and(|step| step.id == id) => {
+                (arrow, Emphasis::OnPath)
+            }
+            Some(arrow) if followed.is_some() => (arrow, Emphasis::Beside),
+            _ if self.followed.is_some_and(|followed| followed.path.has_caused(id)) => (straight, Emphasis::Beside),
+            // Specks all look alike, and there are too many to ask about each.
+            _ if is_speck || self.news.is_routine(sent) => (straight, Emphasis::Routine),
+            _ => (straight, Emphasis::News),
+        };
+        Some(Flight { id, link: (from, to), message, status: None, lane, part: 0.0, bursts: false, emphasis })
     }
 
     /// Returns the fraction of a lane at which its link is cut.
-    fn obstacle(&self, flight: &Flight<'_>) -> f64 {
-        let (from, to) = flight.link;
-        self.wall.meets(flight.lane).unwrap_or(if from < to { CUT_AT } else { 1.0 - CUT_AT })
+    pub(super) fn obstacle(&self, (from, to): (NodeId, NodeId), lane: Curve) -> f64 {
+        self.wall.meets(lane.chord()).unwrap_or(if from < to { CUT_AT } else { 1.0 - CUT_AT })
     }
 
     /// Places a message that was lost at an instant.
@@ -146,8 +168,11 @@ impl<'a> Stage<'a> {
             }
             _ => None,
         });
-        let end =
-            if why == Loss::Cut { self.obstacle(&flight) } else { covered.filter(|part| *part > 0.0).unwrap_or(0.5) };
+        let end = if why == Loss::Cut {
+            self.obstacle(flight.link, flight.lane)
+        } else {
+            covered.filter(|part| *part > 0.0).unwrap_or(0.5)
+        };
         let progress = match covered {
             Some(covered) if covered > 0.0 => 1.0,
             // The simulator loses it as it is sent. The reader should see where it was going.
@@ -158,16 +183,18 @@ impl<'a> Stage<'a> {
 
     /// Returns a short line behind each message, which shows its direction in a still picture.
     pub(super) fn trails(&self, flights: &[Flight<'_>]) -> Vec<Element> {
+        if flights.len() > DETAILED_MAX {
+            return Vec::new();
+        }
         let trail = |flight: &Flight<'_>| {
-            let behind = flight.lane.at((flight.part - 70.0 / flight.lane.length().max(1.0)).max(0.0));
-            let class = format!("trail f-{}", self.token_of(flight.message).map_or("muted", |token| token.hue));
+            let behind = flight.lane.at((flight.part - 70.0 / flight.lane.chord().length().max(1.0)).max(0.0));
+            let class = format!("trail f-{}", self.hue_of_message(flight.message, flight.link.1));
             line(&class, Segment { from: behind, to: flight.position() }).key(flight.id.0.to_string())
         };
-        let news = flights.iter().filter(|flight| !flight.is_routine && flights.len() <= DETAILED_MAX);
-        news.map(trail).collect()
+        flights.iter().filter(|flight| flight.emphasis == Emphasis::News).map(trail).collect()
     }
 
-    /// Returns the messages. A token that would cover a text shrinks to a dot.
+    /// Returns the messages. A token that would cover a text gets fewer words, and at last shrinks to a dot.
     pub(super) fn messages(
         &self,
         flights: &[Flight<'_>],
@@ -185,7 +212,7 @@ impl<'a> Stage<'a> {
                 elements.push(self.message(flight, interaction, taken));
                 continue;
             }
-            let writer = self.news.write_in(flight.message).filter(|_| !flight.is_routine);
+            let writer = self.news.write_in(flight.message, flight.link.1);
             let hue = writer.map_or("rule", |(_, client)| self.hue_of(*client));
             // A line of length 0 with round ends is a dot.
             *specks.entry(hue).or_default() += &(step("M", flight.position()) + "h0");
@@ -195,9 +222,13 @@ impl<'a> Stage<'a> {
     }
 
     fn message(&self, flight: &Flight<'_>, interaction: &Interaction, taken: &mut Vec<Area>) -> Element {
-        let Flight { id, link: (from, to), message, status, is_routine, .. } = *flight;
-        let token = self.token_of(message).filter(|_| !is_routine);
-        let hue = token.as_ref().map_or("muted", |token| token.hue);
+        let Flight { id, link: (from, to), message, status, emphasis, .. } = *flight;
+        let is_routine = emphasis == Emphasis::Routine;
+        let hue = match (emphasis, self.followed) {
+            (Emphasis::Routine, _) => "muted",
+            (Emphasis::OnPath | Emphasis::Beside, Some(followed)) => self.hue_of(followed.path.client),
+            _ => self.hue_of_message(message, to),
+        };
         if flight.bursts {
             let class = if is_routine { "lost routine" } else { "lost" };
             let size = if self.layout.has_dots() || is_routine { 0.55 } else { 1.0 };
@@ -211,10 +242,18 @@ impl<'a> Stage<'a> {
             Some(MessageStatus::Held) => ("held", "held"),
             Some(MessageStatus::Parked) => ("parked", "waiting for the sender's disk"),
         };
-        let extras = [(is_routine, " routine"), (is_picked, " picked"), (is_lit, " lit")];
+        let is_beside = emphasis == Emphasis::Beside || (emphasis == Emphasis::News && self.is_on_path());
+        let extras = [(is_routine, " routine"), (is_beside, " beside"), (is_picked, " picked"), (is_lit, " lit")];
         let extras: String = extras.into_iter().filter(|(is_so, _)| *is_so).map(|(_, class)| class).collect();
-        let shown = token.filter(|_| !self.layout.has_dots() && state != "parked");
-        let (at, parts) = match shown.and_then(|token| Some((self.room_for(&token, flight, taken)?, token))) {
+        let has_words = emphasis == Emphasis::News && !is_beside && !self.layout.has_dots() && state != "parked";
+        let mut tokens = if has_words { self.tokens_of_message(message, to) } else { Vec::new() };
+        let copies_write = message.as_request().is_none() && self.news.write_in(message, to).is_some();
+        if copies_write && self.layout.whole.width() < PHONE_WIDTH_MAX {
+            // Longer words would cover most of a link, which the reader could then hardly tap.
+            tokens = tokens.pop().into_iter().collect();
+        }
+        let placed = tokens.into_iter().find_map(|token| Some((self.room_for(&token, flight, taken)?, token)));
+        let (at, parts) = match placed {
             Some((at, token)) => {
                 taken.push(token.area_at(at));
                 (
@@ -229,7 +268,10 @@ impl<'a> Stage<'a> {
                 (flight.position(), Vec::new())
             }
             None if is_routine => (flight.position(), vec![circle("body", 3.0)]),
-            None => (flight.position(), vec![circle("reach", 16.0), circle("body", 5.5)]),
+            None => {
+                let radius = if emphasis == Emphasis::OnPath { 8.0 } else { 5.0 };
+                (flight.position(), vec![circle("reach", 16.0), circle("body", radius)])
+            }
         };
         let element = group(format!("message {state}{extras} f-{hue}"), at).key(id.0.to_string()).children(parts);
         if status.is_none() {
@@ -242,58 +284,17 @@ impl<'a> Stage<'a> {
     /// Returns where a token can be drawn: on a lane that is shortened by its size, so that it doesn't cover the nodes.
     /// None if it would cover a text there.
     fn room_for(&self, token: &Token, flight: &Flight<'_>, taken: &[Area]) -> Option<Point> {
-        let (size, direction) = (token.area_at(Point::default()), flight.lane.direction());
+        let size = token.area_at(Point::default());
+        let direction = flight.lane.chord().direction();
         let extent = (size.width() * direction.x.abs() + size.height() * direction.y.abs()) / 2.0;
-        let inset = (extent / flight.lane.length().max(1.0)).min(0.42);
+        let inset = (extent / flight.lane.chord().length().max(1.0)).min(0.42);
         let at = flight.lane.at(inset + flight.part * (1.0 - 2.0 * inset));
         let at = self.layout.whole.keep_inside(at, size.width(), size.height());
         // Messages in opposite directions pass each other.
-        let sidesteps = [0.0, 8.0, 16.0].map(|aside| at + direction.turned() * aside);
+        let sidesteps = [0.0, 8.0, 16.0, 26.0, -22.0].map(|aside| at + direction.turned() * aside);
         let is_inside = |at: &Point| self.layout.whole.keep_inside(*at, size.width(), size.height()) == *at;
         let is_free = |at: &Point| !taken.iter().any(|other| other.overlaps(token.area_at(*at)));
         sidesteps.into_iter().filter(is_inside).find(is_free)
-    }
-
-    /// Returns the value that a message carries, or else what a person would say in its place. None if that is long.
-    fn token_of(&self, message: &Message) -> Option<Token> {
-        if let Some(request) = message.as_request() {
-            let (mut words, hue) = (self.request_words(&request.op), self.hue_of(request.id.client.node));
-            if width_of(&words, 12.0) > WIDTH_MAX {
-                words = words.split(' ').take(2).collect::<Vec<_>>().join(" ");
-            }
-            let token = if request.op.puts().is_empty() { Token::hollow(words, hue) } else { Token::solid(words, hue) };
-            return Some(token.fitted(WIDTH_MAX, 13.0));
-        }
-        if let Some(response) = message.as_response() {
-            let mut operations = self.player.history().latest(self.player.now()).take(DETAILED_MAX);
-            let key = operations.find(|operation| operation.id == response.id).and_then(|it| it.op().key());
-            return Some(self.response_token(key, &response.result).fitted(WIDTH_MAX, 13.0));
-        }
-        if let Some((write, client)) = self.news.write_in(message) {
-            return Some(self.write_token(write, *client).fitted(WIDTH_MAX, 13.0));
-        }
-        let label = message.label();
-        let hue = if label.look().color == Color::Election { "hue2" } else { "muted" };
-        let words = label.brief();
-        (width_of(&words, 12.0) < WIDTH_MAX + 24.0).then(|| Token::hollow(words, hue))
-    }
-
-    fn response_token(&self, key: Option<&Key>, result: &KVSResponse) -> Token {
-        if result.refusal().is_some() {
-            return Token::hollow("refused".into(), "muted");
-        }
-        if result.is_confirmation() {
-            return Token::hollow("ok ✓".into(), "good");
-        }
-        if let KVSResponse::Transaction(answer) = result {
-            return Token::hollow(answer.to_string(), "muted");
-        }
-        let mut tokens = key.map(|key| self.tokens_in(key, result)).unwrap_or_default();
-        match tokens.pop() {
-            Some(token) if tokens.is_empty() => token,
-            None if key.is_some() => Token::hollow("no value".into(), "muted"),
-            _ => Token::solid(result.to_string(), "muted"),
-        }
     }
 }
 

@@ -1,15 +1,20 @@
 //! The stage: people with their buttons, servers with their values, messages on their way, and the wall of a partition.
 //!
+//! If the player follows a request, the stage also has its `path` and its `latency`.
+//!
 //! It knows no protocol. It draws what [`ServerStatus`](kvs_process::status::ServerStatus), the values of servers and
 //! the labels of messages say. Parts that take clicks have one of the attributes `data-node`, `data-menu`,
 //! `data-clock`, `data-link`, `data-wall`, `data-button` and `data-message`.
 
 mod card;
 mod direction;
+mod labels;
+mod latency;
 mod layout;
 mod links;
 mod messages;
 mod part;
+mod path;
 mod people;
 mod quorums;
 mod servers;
@@ -22,6 +27,7 @@ mod words;
 pub use direction::{Button, Direction};
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
+use kvs_sim::path::PathStep;
 use kvs_sim::world::World;
 use layout::Layout;
 pub use messages::{MESSAGES_MAX, kind_of};
@@ -31,11 +37,11 @@ pub use spotlight::Spotlight;
 use wall::Wall;
 
 use crate::Selection;
-use crate::geometry::Area;
+use crate::geometry::{Area, Curve};
 pub use crate::geometry::{Point, Segment};
 use crate::markup::{Element, element, number};
 use crate::player::statements::Lit;
-use crate::player::{News, Player};
+use crate::player::{Followed, News, Player};
 
 /// The styles of exported pictures, with plain colors. `tests/scripts/styles.test.mjs` generates them.
 pub const STYLES: [&str; 2] =
@@ -73,6 +79,9 @@ pub struct Stage<'a> {
     /// The servers that are shown.
     servers: Vec<NodeId>,
     wall: Wall,
+    followed: Option<Followed<'a>>,
+    /// The arrow of each step of that request.
+    arrows: Vec<Option<Curve>>,
 }
 
 impl<'a> Stage<'a> {
@@ -87,14 +96,16 @@ impl<'a> Stage<'a> {
         let top = card::headroom(world, direction, &servers);
         let mut layout = Layout::new(
             config,
-            direction.shows_sites,
+            direction,
             &servers,
             &people,
             Area { left: 0.0, top, right: width.max(SIZE_MIN), bottom },
         );
         layout.whole = Area { top: 0.0, bottom: height.max(SIZE_MIN), ..layout.whole };
         let wall = Wall::new(world, &layout, &servers);
-        Self { player, world, config, direction, news: News::new(player), layout, servers, wall }
+        let followed = player.followed();
+        let arrows = followed.map(|followed| path::lay_out(followed.path, &layout, &servers)).unwrap_or_default();
+        Self { player, world, config, direction, news: News::new(player), layout, servers, wall, followed, arrows }
     }
 
     /// Returns its height in pixels.
@@ -109,6 +120,12 @@ impl<'a> Stage<'a> {
         let (quorums, wall) = (self.quorums(&mut taken), self.wall(interaction));
         let mut nodes = self.servers(interaction, &mut taken);
         nodes.extend(self.people(interaction, &mut taken));
+        let boxes = self.boxes(&mut taken);
+        if self.followed.is_some() {
+            taken.extend(self.layout.seats.iter().flat_map(|seat| &seat.buttons));
+        }
+        let bar = self.latency_bar(&mut taken);
+        let path_labels = self.path_labels(&mut taken);
         let flights = self.flights(interaction);
         let legs = self.legs(interaction);
         let mut class = String::from("cluster");
@@ -120,22 +137,46 @@ impl<'a> Stage<'a> {
         }
         let layer =
             |name: &'static str, parts: Vec<Element>| element("g").key(name).with("class", name).children(parts);
+        let request_layer = |name: &'static str, parts: Vec<Element>| {
+            let hue = self.hue_of(self.followed?.path.client);
+            Some(element("g").key(name).with("class", format!("request {name} f-{hue}")).children(parts))
+        };
         let whole = self.layout.whole;
         element("svg")
             .with("class", class)
             .with("viewBox", format!("0 0 {} {}", number(whole.width()), number(whole.height())))
             .with("role", "group")
             .with("aria-label", "The cluster")
-            .child(layer("shards", self.shards()))
+            .child(layer("shards", boxes))
             .child(layer("quorums", quorums))
             .child(layer("links", self.links(interaction)))
             .child(layer("walls", wall))
             .child(layer("trails", self.trails(&flights)))
+            .children(request_layer("aside", self.side_arrows()))
             .child(layer("nodes", nodes))
             .child(layer("clocks", self.clocks()))
             .child(layer("actions", self.buttons()))
+            .children(request_layer("arrows", self.path_arrows()))
             .child(layer("messages", self.messages(&flights, interaction, &mut taken)))
+            .children(request_layer("labels", path_labels))
+            .children(request_layer("latency", bar))
             .child(layer("legs", legs))
+    }
+
+    /// Draws the stage with the path of its request, and without the messages that happen to be on their way.
+    pub fn draw_path(&self) -> Element {
+        let mut picture = self.draw(&Interaction::default());
+        picture.children.retain(|layer| !["messages", "trails"].contains(&layer.key.as_str()));
+        picture
+    }
+
+    /// Returns the few words that the message of each step has, if a request is followed.
+    pub fn words_of_steps(&self) -> Vec<String> {
+        let words_of = |step: &PathStep| {
+            let tokens = self.tokens_of_message(&step.message, step.to);
+            tokens.into_iter().next().map(|token| token.words).unwrap_or_default()
+        };
+        self.followed.iter().flat_map(|followed| &followed.path.steps).map(words_of).collect()
     }
 
     /// Returns the center of a selected node or message, and how far it extends from there. None if it isn't drawn.

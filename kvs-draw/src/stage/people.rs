@@ -2,6 +2,7 @@
 
 use kvs_process::client::Client;
 use kvs_process::model::{KVSOperation, KVSResponse, Outcome, Value};
+use kvs_process::process::NodeId;
 use kvs_sim::Operation;
 use kvs_sim::check::AnomalyKind;
 
@@ -43,7 +44,10 @@ impl Stage<'_> {
         parts.text("name", label, size, name);
         let told = self.told(seat);
         let mut top = -27.0 * scale;
-        if let Some((tone, words)) = told.as_ref().filter(|_| !is_tight) {
+        if let Some((tone, words)) = &told
+            && !is_tight
+            && !self.has_old_news(seat.client)
+        {
             top = bubble(&mut parts, point(figure.x, top), seat.width - 4.0, tone, words);
         }
         if let Some(note) = self.direction.note_at(seat.client) {
@@ -54,6 +58,13 @@ impl Stage<'_> {
         let node = self.node(seat.client, seat.at, &format!("person f-{}", self.hue_of(seat.client)), interaction);
         let label = format!("{name}, client. {told}. Press Enter for other requests.");
         button(node, self.is_node_stop(seat.client, interaction), label).children(parts.elements)
+    }
+
+    /// Whether a person's latest request had ended before the one that is followed began. Its reply would distract.
+    fn has_old_news(&self, client: NodeId) -> bool {
+        let Some(followed) = self.followed else { return false };
+        let ended = self.player.last_operation_of(client).and_then(|operation| operation.ended.as_ref());
+        ended.is_some_and(|ended| ended.at <= followed.path.called)
     }
 
     /// Returns the tone and the words for a person's latest request.

@@ -35,10 +35,16 @@ const CLOCK_TURN_US: f64 = 4e6;
 pub(super) const SMALL: f64 = 12.5;
 
 impl Stage<'_> {
-    /// Returns a box around the servers of each shard. It is dashed if they are spares.
-    pub(super) fn shards(&self) -> Vec<Element> {
+    /// Returns a box around the servers of each layer, or of each shard. That of a spare shard is dashed.
+    pub(super) fn boxes(&self, taken: &mut Vec<Area>) -> Vec<Element> {
         let view = self.player.sim().newest_view();
         let mut boxes = Vec::new();
+        for &(title, area) in &self.layout.layers {
+            let at = point(area.middle().x, area.bottom - 11.0);
+            taken.push(Area::around(at, width_of(title, 12.0), 14.0));
+            let layer = element("g").key(title).with("class", "shard");
+            boxes.push(layer.child(rect("box", area, 14.0)).child(text("", at, 12.0, title)));
+        }
         for &(first, area) in &self.layout.shards {
             let Some(name) = self.config.home(first) else { continue };
             let is_spare = view.is_some_and(|view| view.shards.iter().all(|shard| shard.name != name));
@@ -46,6 +52,7 @@ impl Stage<'_> {
             // In a row, the first server has the corner.
             let x =
                 if self.layout.has_rows { area.middle().x } else { area.left + 10.0 + width_of(&label, 12.0) / 2.0 };
+            taken.push(Area::around(point(x, area.top + 13.0), width_of(&label, 12.0), 14.0));
             let shard =
                 element("g").key(name.to_string()).with("class", if is_spare { "shard spare" } else { "shard" });
             boxes.push(shard.child(rect("box", area, 14.0)).child(text("", point(x, area.top + 13.0), 12.0, &label)));
@@ -291,6 +298,8 @@ impl Stage<'_> {
             (Some((1, _)), _) => ("heading", format!("{term}1 vote")),
             (Some((has, _)), _) => ("heading", format!("{term}{has} votes")),
             (None, ServerRole::Follower | ServerRole::Replica) => return,
+            // The box of a layer already has its role.
+            (None, _) if !self.layout.layers.is_empty() => return,
             (None, role) => ("role", role.name().into()),
         };
         let size = size_for(&words, self.layout.radius * 2.7, (9.5, SMALL));

@@ -4,6 +4,7 @@ use std::slice;
 use std::str::FromStr;
 
 use kvs_draw::board::Board;
+use kvs_draw::command::Command;
 use kvs_draw::figure::{self, View};
 use kvs_draw::markup::{Element, element, number};
 use kvs_draw::player::Player;
@@ -143,6 +144,31 @@ impl<'a> Still<'a> {
         let mut column = Column::new(self.width);
         self.add_pictures(&mut column, player, direction, &[], None);
         self.file(None, vec![column], 1)
+    }
+
+    /// Draws the whole path of the request that a player follows, with the sentence of each step below it, as an SVG
+    /// file with its styles. None if it follows none.
+    pub fn of_path(player: &Player, direction: &Direction) -> Option<String> {
+        // Arrows need more room than the servers alone.
+        let still = Still { pictures: &[Picture::Stage], width: 960.0, height: 480.0 };
+        let path = player.followed()?.path;
+        let mut at_end = Player::at(player.recording().clone(), path.called);
+        at_end.set_follows(true);
+        at_end.finish_seek();
+        at_end.follow_last_call(path.called);
+        let _is_drawn_anew = at_end.apply(Command::ShowStep(path.steps.len())).ok()?;
+        at_end.finish_seek();
+
+        let direction = Direction { buttons: Vec::new(), is_locked: true, ..direction.clone() };
+        let stage = Stage::new(&at_end, &direction, still.width, still.height);
+        let mut column = Column::new(still.width);
+        column.add(stage.draw_path(), stage.height(), "The path of the request.".into());
+        let steps = (1..).zip(&path.steps).map(|(number, step)| format!("{number}. {}", step.sentence));
+        for sentence in steps.chain([path.conclusion.clone()]) {
+            let drawing = figure::draw_caption(&sentence.replace(['*', '`'], ""), still.width);
+            column.add(drawing.root, drawing.height, drawing.description);
+        }
+        Some(still.file(None, vec![column], 1))
     }
 
     /// Arranges panels in rows.

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use kvs_draw::figure::is_plain;
-use kvs_draw::player::{Player, is_periodic};
+use kvs_draw::player::Player;
 use kvs_lesson::reading::Reading;
 use kvs_process::options::OptionValue;
 use kvs_process::process::{NodeId, SourceLine};
@@ -109,12 +109,12 @@ fn what_matters(step: &[TraceEntry], run: &GuidedPlayer) -> Option<Ran> {
     let is_hidden = |name: &str| run.hidden().iter().any(|hidden| hidden == name);
     let is_shown = |node: NodeId| run.player.config().is_server(node) && !is_hidden(run.player.names().name(node));
     let routine_from = match &step.first()?.what {
-        TraceEvent::Delivered { from, message, .. } if is_periodic(message) => Some(*from),
+        TraceEvent::Delivered { from, message, .. } if message.is_periodic() => Some(*from),
         _ => None,
     };
     let matters = |entry: &&TraceEntry| match &entry.what {
         TraceEvent::Sent { from, to, message, .. } | TraceEvent::Lost { from, to, message, .. } => {
-            let is_new = !is_periodic(message) && routine_from != Some(*to);
+            let is_new = !message.is_periodic() && routine_from != Some(*to);
             is_new && is_shown(*from) && !is_hidden(run.player.names().name(*to)) && !is_hidden(&message.kind())
         }
         TraceEvent::Marked { node, mark, .. } => is_shown(*node) && !is_plain(run.player.config(), *mark),

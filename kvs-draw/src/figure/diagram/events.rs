@@ -14,7 +14,7 @@ use kvs_sim::{Fate, Input, Operation, TraceEntry, TraceEvent};
 use crate::figure::canvas::breadth;
 use crate::figure::faults::Stamp;
 use crate::figure::{Run, count};
-use crate::player::{ServerState, is_periodic};
+use crate::player::ServerState;
 
 /// The most trace entries that are read before the present, and after it.
 const ENTRIES_MAX: usize = 6_000;
@@ -108,7 +108,7 @@ impl<'a> Events<'a> {
                     events.timers.extend(is_of_moves.then(|| (now, *node, timer.label().is_idle)));
                 }
                 TraceEvent::Delivered { id, message, .. } => {
-                    (is_routine, is_duplicate, is_input_step) = (is_periodic(message), false, false);
+                    (is_routine, is_duplicate, is_input_step) = (message.is_periodic(), false, false);
                     events.end(*id, now, None);
                 }
                 // A held message is sent again when it is released, but it stays one arrow.
@@ -121,7 +121,7 @@ impl<'a> Events<'a> {
                         _ => (entry.time, Some(now), Some(Loss::Cut)),
                     };
                     let is_reply = routine(message) == Routine::AsReply;
-                    let is_routine = is_periodic(message) || is_routine && is_reply;
+                    let is_routine = message.is_periodic() || is_routine && is_reply;
                     let (id, from, to) = (*id, *from, *to);
                     // Among moves, the arrow of a copy begins where its original was sent.
                     let is_original =

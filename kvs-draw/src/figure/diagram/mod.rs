@@ -6,7 +6,6 @@
 
 mod arrows;
 mod axis;
-pub(super) mod bar;
 mod cards;
 mod cursor;
 mod events;
