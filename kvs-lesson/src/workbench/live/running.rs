@@ -35,6 +35,8 @@ impl Running {
         let (mut player, mut check) = (Player::new(recording.clone()), RunCheck::for_invariants(&tester.config));
         player.set_standard(Standard::OwnGuarantees);
         player.set_stops(true);
+        // In a scene, the author decides what the reader looks at.
+        player.set_follows(tester.scene.is_none());
         let checked = (Runner::new(recording, &mut check), check);
         let mut running = Self { player, checked, active: Time::ZERO, refusal: String::new(), failure: None };
         // A store without timers would stand still, so it gets a first request. In a scene, that is the reader's.
@@ -51,14 +53,20 @@ impl Running {
             self.pass(order.elapsed_ms);
             self.failure = self.violation().map(|found| Case { found, play: None });
         }
-        if self.player.next_instant().is_some() || !order.clicks.is_empty() {
+        let is_on_path = self.player.followed().is_some_and(|followed| followed.step().is_some());
+        if is_on_path || self.player.next_instant().is_some() || !order.clicks.is_empty() {
             self.active = self.player.now();
         }
         let is_playing = self.player.is_playing() && self.failure.is_none();
         let is_moving = is_playing && self.player.now() < self.active + FADING;
-        let direction = Direction { is_locked: self.failure.is_some(), ..self.direction(tester) };
+        let shows_latency = self.player.follows();
+        let direction = Direction { is_locked: self.failure.is_some(), shows_latency, ..self.direction(tester) };
         let stage = Stage::new(&self.player, &direction, order.size.0.into(), order.size.1.into());
-        let status = Status { is_playing, is_moving, caption: self.refusal.clone(), ..Status::default() };
+        let caption = match self.player.followed() {
+            Some(followed) if self.refusal.is_empty() && self.failure.is_none() => followed.caption(),
+            _ => self.refusal.clone(),
+        };
+        let status = Status { is_playing, is_moving, caption, ..Status::default() };
         (stage.draw(&Interaction::default()), status)
     }
 
