@@ -92,7 +92,8 @@ impl Library {
         self.lattices.iter().find(|listing| listing.path == path).copied()
     }
 
-    pub(crate) fn programs(&self) -> Option<Programs> {
+    /// Returns the programs of the book, if it has any.
+    pub fn programs(&self) -> Option<Programs> {
         self.programs
     }
 

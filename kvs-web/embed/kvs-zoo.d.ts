@@ -15,6 +15,8 @@ export class KvsZoo extends HTMLElement {
    * `theme` and `controls`.
    */
   set run(link: string | null | undefined);
+  /** Shows the whole zoo with its type bar, and opens it with the story of this store. */
+  preset: string | null;
   store: string | null;
   options: string | null;
   seed: string | number | bigint | null;

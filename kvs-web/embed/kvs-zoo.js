@@ -16,6 +16,7 @@ const NEAR = "400px";
 const FOLD = 0.25;
 /** The attributes that describe a run: a change of one of them starts another run. */
 const RUN_ATTRIBUTES = [
+  "preset",
   "store",
   "options",
   "seed",
@@ -30,7 +31,7 @@ const RUN_ATTRIBUTES = [
   "files",
 ];
 /** The attributes that count if `run` is given. Its link replaces all others. */
-const LINK_ATTRIBUTES = ["run", "at", "speed", "autoplay", "figure", "code"];
+const LINK_ATTRIBUTES = ["preset", "run", "at", "speed", "autoplay", "figure", "code"];
 /** Attributes that are present or absent. */
 const SWITCHES = ["autoplay", "code"];
 /** All attributes of the element. Each has a property of the same name. */
@@ -403,8 +404,11 @@ function reflect(element, name, value) {
 }
 
 /** The name of the store that these options describe. */
-const storeOf = ({ store, run, schedule }) =>
-  store ?? run?.match(/^(?:.*#)?\s*([\w-]+)/s)?.[1] ?? schedule?.match(/^\s*zoo\s+([\w-]+)/m)?.[1] ?? "replicated";
+const storeOf = ({ preset, store, run, schedule }) =>
+  store ??
+  run?.match(/^(?:.*#)?\s*([\w-]+)/s)?.[1] ??
+  schedule?.match(/^\s*zoo\s+([\w-]+)/m)?.[1] ??
+  (preset || "replicated");
 
 /** Whether these attributes describe a scene: a schedule, but not one moment of it. */
 const isScene = ({ schedule, src, at }) => at === undefined && (schedule !== undefined || Boolean(src));

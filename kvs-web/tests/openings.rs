@@ -1,11 +1,12 @@
 //! The runs with which the pages of the built-in stores open.
 
 use kvs_draw::command::Command;
+use kvs_process::process::NodeId;
 use kvs_process::time::Span;
 use kvs_sim::Input;
 use kvs_sim::explore::verify;
 use kvs_sim::schedule::Schedule;
-use kvs_web::model::guide::GuidedPlayer;
+use kvs_web::model::guide::{GuideStep, GuidedPlayer};
 use kvs_web::model::route::Route;
 
 fn open(fragment: &str) -> GuidedPlayer {
@@ -49,4 +50,30 @@ fn a_link_keeps_the_buttons_of_the_story_also_with_other_options() {
     let linked = open(&run.link());
     let first = &linked.direction().buttons[0];
     assert_eq!((first.client.0, first.call.op.to_string(), linked.caption()), (5, "put price=10".into(), None));
+}
+
+#[test]
+fn a_caption_stays_until_the_reader_has_done_what_it_asks_for() {
+    let mut run = open("local");
+    for input in [Input::Crash(NodeId(0)), Input::Restart(NodeId(0))] {
+        let _changes = run.apply(Command::Input(input)).unwrap();
+        assert!(run.headline().contains("Click it twice"));
+    }
+    let _changes = run.apply(Command::Input(run.direction().buttons[1].input(&run.player))).unwrap();
+    assert_eq!(run.caption(), None);
+}
+
+#[test]
+fn each_experiment_of_an_opening_adds_to_the_run() {
+    let mut tried = Vec::new();
+    for store in crate::library().catalog().stores() {
+        for experiment in open(store.name).experiments() {
+            let mut run = open(store.name);
+            let inputs = run.player.recording().inputs().len();
+            tried.push(experiment.label.clone());
+            let _changes = run.step(GuideStep::Try(experiment)).unwrap();
+            assert!(run.player.recording().inputs().len() > inputs, "{tried:?}");
+        }
+    }
+    assert_eq!(tried, ["Three write at once", "Lose a reply", "Stress test"]);
 }

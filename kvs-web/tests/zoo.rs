@@ -1,10 +1,15 @@
 //! The zoo's page: each type that it offers works, the story goes on in it, and it is judged by its own guarantees.
 
 use std::collections::BTreeMap;
+use std::fmt::Write;
+use std::sync::LazyLock;
 
 use kvs_draw::command::Command;
+use kvs_draw::figure::{self, View};
+use kvs_draw::keyspace::Keyspace;
 use kvs_draw::player::Player;
 use kvs_draw::stage::{Point, Segment, Stage, to_bare_svg};
+use kvs_lesson::library::Library;
 use kvs_lesson::work::Report;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::{Span, Time};
@@ -15,27 +20,48 @@ use kvs_web::model::embed::Start;
 use kvs_web::model::guide::{GuideStep, GuidedPlayer};
 use kvs_web::model::route::Route;
 use kvs_web::model::work::Checked;
+use kvs_web::model::zoo::cost::{Cost, RequestKind};
+use kvs_web::model::zoo::examples::written_example;
 use kvs_web::model::zoo::guarantees::{lacking, search_against};
 use kvs_web::model::zoo::numbers::Numbers;
 use kvs_web::model::zoo::parts::{Slot, StoreType};
 use kvs_web::model::zoo::{PRESETS, agreement};
 
 const SLOTS: [Slot; 5] = [Slot::Values, Slot::Shards, Slot::Storage, Slot::Router, Slot::Replicas];
+/// The stores of the seeds.
+const SEEDS: [&str; 9] = [
+    "local",
+    "replicated",
+    "sharded",
+    "sharded-replicated",
+    "linearizable",
+    "smr",
+    "versioned",
+    "primary-backup",
+    "sharded-causal",
+];
 /// The buttons of the cart's story.
+const ALICE_PUTS: usize = 0;
 const ALICE_READS: usize = 1;
 const BOB_READS: usize = 3;
+
+/// Returns the stores with the names that the page has.
+fn library() -> &'static Library {
+    static LIBRARY: LazyLock<Library> = LazyLock::new(|| crate::library().with_plain_names());
+    &LIBRARY
+}
 
 /// The page, as a reader uses it.
 struct Page(GuidedPlayer);
 
 impl Page {
     fn open(fragment: &str) -> Self {
-        let Ok(Route::Run(start)) = Route::parse(fragment, crate::library()) else { panic!("{fragment} is no run") };
+        let Ok(Route::Run(start)) = Route::parse(fragment, library()) else { panic!("{fragment} is no run") };
         Self::visit(&start)
     }
 
     fn visit(start: &Start) -> Self {
-        let mut run = GuidedPlayer::new(Player::new(start.recording.clone()), crate::library().catalog());
+        let mut run = GuidedPlayer::new(Player::new(start.recording.clone()), library().catalog());
         run.stops = true;
         let _changes = run.visit(start).unwrap();
         Self(run)
@@ -65,6 +91,20 @@ impl Page {
         ended.as_ref().map_or_else(|| "waits".into(), |ended| ended.outcome.to_string())
     }
 
+    /// Presses a button, and watches its request as a reader does. Returns each line that is shown above the stage.
+    fn follow(&mut self, index: usize) -> Vec<String> {
+        let input = self.0.direction().buttons[index].input(&self.0.player);
+        self.apply(Command::Input(input));
+        let mut lines = vec![self.0.headline()];
+        while self.0.player.followed().unwrap().step().is_some() {
+            assert!(self.0.player.is_playing(), "{lines:?}");
+            let _changes = self.0.advance(100.0, || true).unwrap();
+            lines.push(self.0.headline());
+        }
+        lines.dedup();
+        lines
+    }
+
     fn numbers(&self) -> Numbers {
         Numbers::of(&self.0.player).unwrap()
     }
@@ -76,16 +116,16 @@ impl Page {
 }
 
 fn offered(config: &ClusterConfig, part: &str) -> Result<ClusterConfig, String> {
-    let own = StoreType::of(config, crate::library().catalog()).unwrap();
+    let own = StoreType::of(config, library().catalog()).unwrap();
     SLOTS.into_iter().flat_map(|slot| own.choices(slot)).find(|choice| choice.name == part).unwrap().store
 }
 
 /// Returns a store of each type that the menus lead to, by name. Other sizes don't count as other types.
 fn all_types() -> BTreeMap<String, ClusterConfig> {
     let mut found = BTreeMap::new();
-    let mut open = vec![crate::library().catalog().default_store().config()];
+    let mut open = vec![library().catalog().default_store().config()];
     while let Some(store) = open.pop() {
-        let own = StoreType::of(&store, crate::library().catalog()).unwrap();
+        let own = StoreType::of(&store, library().catalog()).unwrap();
         for slot in SLOTS {
             for choice in own.choices(slot) {
                 let other = match choice.store {
@@ -95,7 +135,7 @@ fn all_types() -> BTreeMap<String, ClusterConfig> {
                         continue;
                     }
                 };
-                let its = StoreType::of(&other, crate::library().catalog()).unwrap();
+                let its = StoreType::of(&other, library().catalog()).unwrap();
                 assert_eq!(its.name(slot), choice.name);
                 let name = SLOTS.map(|slot| its.name(slot))[..4].join(", ");
                 if its.parts.shards.is_none_or(|shards| shards == 2) && !found.contains_key(&name) {
@@ -121,7 +161,7 @@ fn each_type_takes_over_the_story_answers_its_buttons_and_has_a_link() {
         let before = page.numbers().answered;
         let replies = [0, 1, 2, 3].map(|button| page.press(button));
         assert_eq!(page.numbers().answered, before + 4, "{name}: {replies:?}");
-        assert!(["milk", "eggs", "6"].iter().any(|cart| replies[BOB_READS].contains(cart)), "{name}: {replies:?}");
+        assert!(["tea", "rice", "6"].iter().any(|cart| replies[BOB_READS].contains(cart)), "{name}: {replies:?}");
         assert_eq!(page.0.player.anomaly(), None, "{name}");
 
         let linked = Page::open(&page.0.link());
@@ -147,9 +187,7 @@ fn each_type_keeps_its_own_guarantees_in_a_short_search() {
 fn the_presets_have_the_types_of_the_original_zoo() {
     let types = PRESETS.map(|(name, _)| {
         let page = Page::open(name);
-        SLOTS
-            .map(|slot| StoreType::of(page.0.player.config(), crate::library().catalog()).unwrap().name(slot))
-            .join(", ")
+        SLOTS.map(|slot| StoreType::of(page.0.player.config(), library().catalog()).unwrap().name(slot)).join(", ")
     });
     let expected = [
         "KeyValue, no shards, Local, Sticky, 1",
@@ -172,7 +210,7 @@ fn a_part_that_does_not_fit_says_why() {
         ("sharded-raft", "Proxy", "Local or Gossip"),
         ("sharded-replicated", "UpDownCounter", "needs all data on every server"),
     ] {
-        let why = offered(&crate::library().catalog().get(store).config(), part).unwrap_err();
+        let why = offered(&library().catalog().get(store).config(), part).unwrap_err();
         assert!(why.contains(words), "{store} with {part}: {why}");
     }
 }
@@ -197,7 +235,7 @@ fn healing_merges_the_cart_as_its_values_say() {
 }
 
 #[test]
-fn the_grey_numbers_are_those_of_the_same_clicks_in_the_store_before() {
+fn the_gray_numbers_are_those_of_the_same_clicks_in_the_store_before() {
     let (mut gossip, mut raft) = (Page::open("zoo"), Page::open("zoo"));
     raft.choose("Raft");
     assert_eq!([gossip.press(ALICE_READS), raft.press(ALICE_READS)], ["milk", "milk"]);
@@ -219,7 +257,7 @@ fn only_a_broken_guarantee_of_the_store_is_red_and_pauses_the_run() {
         ("local", "C1: put x=1 expect ok\ncrash S1", false),
         ("replicated values=causal wait-for-causes=off", roaming, true),
     ] {
-        let start = Start::parse([("schedule", &*format!("zoo {store}\n{story}"))], crate::library()).unwrap();
+        let start = Start::parse([("schedule", &*format!("zoo {store}\n{story}"))], library()).unwrap();
         let mut page = Page::visit(&Start { autoplay: true, at: Time::ZERO, scene: None, ..start });
         let player = &mut page.0.player;
         let has_paused = player.pass_while(Span::from_secs(5), || true).broken;
@@ -237,9 +275,10 @@ fn show_me_plays_a_run_without_each_guarantee_that_gossip_lacks_and_returns() {
     assert_eq!(lacks, [Guarantee::Linearizability, Guarantee::CausalConsistency, Guarantee::Durability]);
     for guarantee in lacks {
         let mut last = None;
-        search_against(guarantee, &own.config).execute(crate::library(), &mut |report| last = Some(report));
+        search_against(guarantee, &own.config).execute(library(), &mut |report| last = Some(report));
         let Some(Report::Found(found)) = last else { panic!("{guarantee:?}: {last:?}") };
         let _changes = page.0.step(GuideStep::Show(found)).unwrap();
+        assert!(page.0.player.config().servers > 1, "{guarantee:?}");
         assert_ne!(page.holds(guarantee), Some(false));
         while page.0.player.is_playing() {
             let _changes = page.0.advance(250.0, || true).unwrap();
@@ -251,6 +290,157 @@ fn show_me_plays_a_run_without_each_guarantee_that_gossip_lacks_and_returns() {
     }
     page.apply(Command::RestoreReplaced);
     assert!(*page.0.player.recording() == own && page.0.before.is_none());
+}
+
+#[test]
+fn each_lack_of_a_preset_has_a_written_run_in_the_same_store() {
+    let mut missing = Vec::new();
+    for store in SEEDS {
+        let mut page = Page::open(store);
+        let config = page.0.player.config().clone();
+        for guarantee in lacking(&config) {
+            let Some(found) = written_example(guarantee, &config, library()) else {
+                missing.push((store, guarantee));
+                continue;
+            };
+            let speaks_of_replicas = found.steps.iter().any(|step| step.text.contains("replica"));
+            assert_eq!(speaks_of_replicas, config.sites() > 1, "{store}: {guarantee:?}");
+            let _changes = page.0.step(GuideStep::Show(found)).unwrap();
+            while page.0.player.is_playing() {
+                let _changes = page.0.advance(250.0, || true).unwrap();
+            }
+            assert_eq!(page.holds(guarantee), Some(false), "{store}: {guarantee:?}");
+            assert_eq!(*page.0.player.config(), config);
+        }
+    }
+    assert_eq!(missing, []);
+}
+
+#[test]
+fn a_store_that_keeps_a_guarantee_has_no_written_run_against_it() {
+    let raft = library().catalog().get("raft").config();
+    for guarantee in [Guarantee::Linearizability, Guarantee::CausalConsistency, Guarantee::Durability] {
+        assert_eq!(written_example(guarantee, &raft, library()), None);
+    }
+}
+
+#[test]
+fn a_put_in_each_store_of_the_seeds_is_told_step_by_step() {
+    let mut told = String::new();
+    for store in SEEDS {
+        let mut page = Page::open(store);
+        page.act(Input::HealAll);
+        let lines = page.follow(ALICE_PUTS);
+        assert_eq!(lines.len(), page.0.player.followed().unwrap().path.steps.len() + 1, "{store}: {lines:?}");
+        let reason = &page.0.player.followed().unwrap().path.reason;
+        writeln!(told, "{store}\n  {}\n  {reason}", lines.join("\n  ")).unwrap();
+    }
+    insta::assert_snapshot!(told);
+}
+
+#[test]
+fn a_put_is_followed_through_a_file_of_an_author() {
+    let read = |_: &str| Ok(include_str!("../../tests/mdbook/src/own/chain.rs").to_owned());
+    let start = Start::with_files(&[("store", "chain.rs")], &read, &library().with_plain_names()).unwrap();
+    let mut page = Page::visit(&start);
+    page.follow(ALICE_PUTS);
+    let path = page.0.player.followed().unwrap().path;
+    let receivers: Vec<&str> = path.steps.iter().map(|step| page.0.player.names().name(step.to)).collect();
+    // The tail has sent her last reply, so Alice asks it first, and is redirected to the head.
+    assert_eq!(receivers, ["Tokyo", "Alice", "Berlin", "Tokyo", "Alice"]);
+}
+
+#[test]
+fn next_and_back_go_one_hop_and_pause_at_its_end() {
+    let mut page = Page::open("linearizable");
+    let mut go = |command| {
+        page.apply(command);
+        while page.0.player.is_playing() {
+            let _changes = page.0.advance(100.0, || true).unwrap();
+        }
+        let followed = page.0.player.followed().unwrap();
+        assert_eq!(page.0.player.now(), followed.step().unwrap().end);
+        followed.position
+    };
+    let commands =
+        [Command::StepForward, Command::StepForward, Command::StepBack, Command::StepBack, Command::StepBack];
+    assert_eq!(commands.map(&mut go), [1, 2, 1, 0, 0]);
+}
+
+#[test]
+fn a_crash_on_the_way_changes_the_rest_of_the_path() {
+    let mut page = Page::open("primary-backup");
+    let before = page.0.player.followed().unwrap().path.clone();
+    page.apply(Command::Input(Input::Crash(before.steps[0].to)));
+    let after = page.0.player.followed().unwrap().path;
+    assert!(after.steps[0].loss.is_some() && after.steps.iter().any(|step| step.has_timer));
+    assert!(after.latency() > before.latency());
+}
+
+#[test]
+fn a_swap_says_what_has_come_out_differently() {
+    let mut page = Page::open("zoo");
+    page.act(Input::HealAll);
+    page.choose("LastWriteWins");
+    let lost = "**Alice's confirmed milk has lost to Bob's eggs.** With `Siblings`, it was kept.";
+    assert_eq!(page.0.headline(), format!("{lost} In a new cluster, a put still waits for 2 messages."));
+
+    let mut page = Page::open("zoo");
+    page.choose("LastWriteWins");
+    assert!(!page.0.headline().contains("lost"), "the wall still keeps the milk alive");
+    page.act(Input::HealAll);
+    assert_eq!(page.0.headline(), lost);
+
+    let mut page = Page::open("zoo");
+    page.choose("Raft");
+    let headline = page.0.headline();
+    assert!(headline.starts_with("Bob's `put cart=eggs` now has no reply. With `Gossip`, it had"), "{headline}");
+
+    // Only in Paxos does Bob's put go through after the wall is gone. It replaces the milk, as it should.
+    page.act(Input::HealAll);
+    page.choose("MultiPaxos");
+    assert!(!page.0.headline().contains("lost"), "{}", page.0.headline());
+}
+
+#[test]
+fn the_price_of_coordination_is_that_of_the_textbooks() {
+    let costs = Cost::of_well_known(RequestKind::Put, library().catalog());
+    let of = |title| costs.iter().find(|(each, _)| *each == title).map(|(_, cost)| (cost.messages, cost.spreads_later));
+    assert_eq!(of("Local"), Some((2, false)));
+    assert_eq!(of("Replicated"), Some((2, true)));
+    assert_eq!(of("Sharded, proxy"), Some((4, false)));
+    assert_eq!(of("Primary-backup"), Some((4, false)));
+    assert_eq!(of("Paxos, 4 layers"), Some((7, false)));
+}
+
+#[test]
+fn a_new_shard_takes_some_keys_and_later_ones_have_not_moved() {
+    let mut page = Page::open("sharded");
+    let join = page.0.player.sim().change_of_members(&[page.0.player.names().node("Oslo").unwrap()], true).unwrap();
+    page.act(join);
+    let told =
+        "The store now has 4 shards. That moves **2 of 5 keys**: `name` and `pin`. The others stay where they are.";
+    assert_eq!(page.0.headline(), told);
+    let oslo = page.0.player.world().node(page.0.player.names().node("Oslo").unwrap());
+    assert_eq!(oslo.as_server().unwrap().lines(), ["name = Ada", "pin = 1234"]);
+    page.act(Input::Fill(20));
+    assert_eq!(Keyspace::new(&page.0.player).unwrap().moves(), None);
+}
+
+#[test]
+fn paxos_in_three_shards_has_nine_servers() {
+    let mut page = Page::open("zoo");
+    page.choose("3 shards");
+    page.choose("MultiPaxos");
+    assert_eq!(page.0.player.config().servers, 9);
+}
+
+#[test]
+fn a_run_without_messages_rests() {
+    let mut page = Page::open("local");
+    assert!(page.0.rest_ms().is_some_and(|ms| ms > 1_000.0));
+    page.apply(Command::Input(page.0.direction().buttons[ALICE_PUTS].input(&page.0.player)));
+    assert_eq!(page.0.rest_ms(), None);
 }
 
 #[test]
@@ -280,4 +470,35 @@ fn rumors_go_cold_and_values_stay() {
     page.act(Input::HealAll);
     page.apply(Command::Seek(page.0.player.now() + Span::from_secs(60)));
     assert_eq!(shown(&page), (false, true));
+}
+
+#[test]
+fn no_value_reaches_a_replica_without_words_on_its_message() {
+    let mut page = Page::open("zoo");
+    page.apply(Command::Input(Input::HealAll));
+    let values = |page: &Page| -> Vec<Vec<String>> {
+        let world = page.0.player.world();
+        world.node_ids().filter_map(|node| Some(world.node(node).as_server()?.lines())).collect()
+    };
+    let mut arrivals = 0;
+    for _ in 0..200 {
+        let next = page.0.player.next_instant().unwrap();
+        page.apply(Command::Seek(Time::from_us(next.as_us() - 1)));
+        let picture = to_bare_svg(&page.0.player, &page.0.direction(), 940.0, 440.0);
+        let before = values(&page);
+        page.apply(Command::Seek(next));
+        if values(&page) != before {
+            assert!(picture.contains(">rumor: ") || picture.contains(">repair: "), "at {next}");
+            arrivals += 1;
+        }
+    }
+    assert_eq!(arrivals, 3, "each replica gets the value that it lacks");
+}
+
+#[test]
+fn the_figure_says_who_has_sent_a_write_and_who_holds_it_back() {
+    let page = Page::open("sharded-causal");
+    let figure = figure::draw(page.0.shown_figure(), &page.0.player, &View::new(600.0, 400.0)).into_svg();
+    assert!(figure.contains(">from BerlinB<") && figure.contains(">holds it back<"), "{figure}");
+    assert!(!figure.contains("from BerlinA") && !figure.contains("from LimaA"), "{figure}");
 }

@@ -37,13 +37,15 @@ fn smoke_an_allowed_stale_read_is_explained_on_request_and_can_be_replayed() {
     let said = page.text("[data-testid=anomaly] [role=status]");
     assert!(said.starts_with("Alice found no value for x at Tokyo, although Alice was told x=1 was saved"), "{said}");
     assert!(page.text("[data-testid=broken-guarantee]").contains("read-your-writes"));
-    assert_eq!(page.text("[data-testid=breaches]"), "Its guarantees hold so far.");
+    let ended = "A client that switches servers has ended some of its guarantees.";
+    assert_eq!(page.text("[data-testid=breaches]"), ended);
 
     let is_complete = "return document.querySelector('[data-testid=compare-twin]') !== null";
     page.until("the fix is known", is_complete);
     page.until("the missing message is drawn", "return document.querySelectorAll('.spotlit .leg').length === 3");
     assert!(page.text("[data-testid=prevention]").contains("prevent"));
     assert_eq!(page.script("return window.heights.size"), 1, "nothing moves meanwhile");
+    page.choose("[data-testid=choose-figure]", "time");
     page.script("document.querySelector('[data-testid=reasons] li').focus(); return true");
     page.until("the evidence is marked", "return document.querySelector('[data-pointed]') !== null");
 

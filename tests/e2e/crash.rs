@@ -41,7 +41,7 @@ fn after_a_panic_a_link_opens_the_same_run() {
     let follows = "return location.href === document.querySelector('[data-testid=link]').value";
     page.until("the address follows", follows);
     let address = page.address();
-    let shown = "return document.querySelector('svg.cluster').textContent";
+    let shown = "return document.querySelector('svg.cluster .nodes').textContent";
     let before = page.script(shown);
 
     page.script(INTERFERE);

@@ -46,6 +46,23 @@ fn smoke_the_tag_of_the_readme_shows_its_scene() {
 }
 
 #[test]
+fn one_tag_is_the_whole_zoo_also_on_a_strict_page() {
+    let page = browse(WIDE);
+    chapter(&page);
+    let add = r#"document.body.insertAdjacentHTML('afterbegin', '<kvs-zoo id="zoo" preset="sharded"></kvs-zoo>')"#;
+    page.script(add);
+    page.script("scrollTo(0, 0)");
+    alive(&page, "zoo");
+    let caption = |words: &str| format!("find('[data-testid=caption]').textContent.includes('{words}')");
+    until(&page, "zoo", "it tells its story", &caption("The proxy hashes each key"));
+    look(&page, "zoo", "find('[data-store=replicated]').click()");
+    until(&page, "zoo", "another preset is open", &caption("Both sides have taken a write"));
+    look(&page, "zoo", "find('[data-part=Raft]').click()");
+    until(&page, "zoo", "the swap is told", &caption("now has no reply"));
+    assert_eq!(page.script("return location.hash"), json!(""));
+}
+
+#[test]
 fn elements_on_a_strict_page_share_one_program_and_load_lazily() {
     let page = browse(WIDE);
     chapter(&page);
@@ -594,4 +611,19 @@ fn elements_work_in_docusaurus_after_client_side_navigation() {
     page.press(key::ENTER);
     until(&page, "leader", "Tokyo is down", &format!("!{is_up}"));
     assert_eq!(page.script("return window.isSamePage"), json!(true));
+}
+
+#[test]
+#[ignore = "`scripts/test docusaurus` builds the site first"]
+fn docusaurus_has_the_zoo_and_scenes_from_blocks() {
+    let page = browse(WIDE);
+    page.go(&format!("{}other/zoo/", site()));
+    alive(&page, "zoo");
+    until(&page, "zoo", "a request is followed", "find('[data-testid=caption]').textContent.startsWith('Step')");
+    page.script("document.querySelectorAll('kvs-zoo[schedule]').forEach((it, i) => (it.id = `block${i}`)); return 1");
+    for (id, store) in [("block0", "replicated"), ("block1", "copies.rs")] {
+        look(&page, id, "it.scrollIntoView()");
+        until(&page, id, "the scene is loaded", &format!("run?.state().store === '{store}'"));
+        assert_eq!(look(&page, id, "it.querySelector('img').naturalWidth"), json!(720));
+    }
 }

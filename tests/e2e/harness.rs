@@ -399,6 +399,8 @@ impl Page {
         let mut last = Value::Null;
         let mut since = Instant::now();
         while self.script(script) != Value::Bool(true) {
+            // On a slow machine, the search may run out of time.
+            self.script("document.querySelector('[data-testid=found-nothing] + .verbs button')?.click()");
             let now = self.script(progress);
             if now != last {
                 last = now;

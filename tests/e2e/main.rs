@@ -140,6 +140,9 @@ fn smoke_a_partition_causes_a_stale_read_and_replicas_agree_after_healing() {
 #[test]
 fn a_step_back_undoes_a_step() {
     let page = read_empty(WIDE, "replicated?seed=3");
+    // Otherwise, a step would be one of the request's path.
+    page.click("[data-testid=show-request]");
+    page.click("[data-testid=follow]");
     page.click("[data-testid=put]");
     for _ in 0..4 {
         page.click("[data-testid=step]");

@@ -7,6 +7,8 @@ window.reader = (() => {
   const [PAUSE_MS, PATIENCE_MS, IDLE_MS] = [2_000, 60_000, 20_000];
   /** The time between two frames. The page counts at most 250 ms. */
   const [FRAME_MS, LONG_FRAME_MS] = [100, 250];
+  /** The longest rest between two frames: see kvs-web/src/ui/frame.rs. */
+  const REST_MAX_MS = 220;
   /** The least height that the texts of a frame must leave to its picture or its code. */
   const PICTURE_MIN = 200;
   /** The parts of a frame that may scroll. */
@@ -20,6 +22,9 @@ window.reader = (() => {
   window.requestAnimationFrame = (draw) => (requested.set(++lastRequest, draw), lastRequest);
   window.cancelAnimationFrame = (request) => requested.delete(request);
   performance.now = () => now;
+  // While nothing moves, the page rests for up to 220 ms before it requests a frame. This clock has no such waits.
+  const realTimeout = setTimeout.bind(window);
+  window.setTimeout = (action, ms, ...values) => realTimeout(action, ms <= REST_MAX_MS ? 0 : ms, ...values);
 
   /** Waits for the page's timers: Yew continues a long render in one. */
   async function rendered() {

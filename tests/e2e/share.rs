@@ -1,9 +1,8 @@
-//! From a run to a published figure: Share, its pictures, and names.
+//! From a run to a published figure: Share, Embed, and their pictures.
 
 use serde_json::{Value, json};
 
-use crate::harness::{Page, WIDE, browse, read_empty};
-use crate::webdriver::key;
+use crate::harness::{Page, WIDE, browse};
 use crate::{now_us, open_run, seek};
 
 const LINK: &str = "return document.querySelector('[data-testid=link]').value";
@@ -54,17 +53,14 @@ fn share_saves_the_moment_as_svg_and_as_png() {
 }
 
 #[test]
-fn a_renamed_node_keeps_its_run_and_its_name_is_shared() {
-    let page = read_empty(WIDE, "replicated");
-    page.click("[data-testid=put]");
-    seek(&page, 1_000_000);
-    page.click("[data-menu='0']");
-    page.fill("[data-testid=node-name]", &format!("Paris{}", key::ENTER));
-    page.says("[data-node=Paris]", "x=1");
-    let schedule = "document.querySelector('[data-testid=schedule-text]').textContent";
-    page.until("the schedule has the name", &format!("return {schedule}.includes('names R1=Paris')"));
-    let link = page.script(LINK);
-    page.go("about:blank");
-    page.go(link.as_str().expect("a link"));
-    page.says("[data-node=Paris]", "x=1");
+fn embed_gives_the_tag_of_the_zoo_and_a_picture_of_the_path() {
+    let page = browse(WIDE);
+    page.visit("primary-backup");
+    page.click("[data-testid=open-embed]");
+    page.says("[data-testid=zoo-tag]", r#"<kvs-zoo preset="primary-backup"></kvs-zoo>"#);
+    let svg = "const text = await blob.text();
+        return [name, text.includes('1. Alice sends put cart=milk'), text.includes('Where the time goes')]";
+    assert_eq!(saved(&page, "save-path", svg), json!(["request.svg", true, true]));
+    page.click("[data-button='1']");
+    page.says("[data-testid=zoo-tag]", r#"preset="primary-backup" run="primary-backup?"#);
 }

@@ -33,7 +33,7 @@ fn a_broken_guarantee_highlights_the_operations_that_prove_it() {
 }
 
 #[test]
-fn the_space_time_diagram_and_the_time_bar_go_to_a_moment() {
+fn the_space_time_diagram_goes_to_a_moment() {
     let page = read_empty(WIDE, "replicated?seed=1");
     page.click("[data-testid=put]");
     seek(&page, 1_000_000);
@@ -53,18 +53,14 @@ fn the_space_time_diagram_and_the_time_bar_go_to_a_moment() {
     );
     page.shows(".message.picked");
 
-    // A drag goes back and forth in time, from the beginning to the end.
-    let drag = "const diagram = document.querySelector('[data-testid=time-bar] .sheet');
+    // A drag to the left goes back in time.
+    seek(&page, 1_000_000);
+    let drag = "const diagram = document.querySelector('.own .sheet');
         const { left, width } = diagram.getBoundingClientRect();
-        window.send = (type, part) =>
-            diagram.dispatchEvent(new PointerEvent(type, { bubbles: true, clientX: left + part * width }));
-        send('pointerdown', 0.8)";
+        for (const [type, part] of [['pointerdown', 0.9], ['pointermove', 0.4]])
+            diagram.dispatchEvent(new PointerEvent(type, { bubbles: true, clientX: left + part * width }))";
     page.script(drag);
-    for (part, is_there) in [(1.0, "now === 1000000"), (0.2, "now > 0 && now < 1000000"), (0.0, "now === 0")] {
-        page.script(&format!("send('pointermove', {part})"));
-        let now = "const now = Number(document.querySelector('[data-testid=now]').dataset.us)";
-        page.until(is_there, &format!("{now}; return {is_there}"));
-    }
+    page.until("it is earlier", "return Number(document.querySelector('[data-testid=now]').dataset.us) < 1000000");
 }
 
 #[test]
@@ -82,7 +78,7 @@ fn smoke_a_search_finds_a_run_that_can_be_replayed() {
 }
 
 #[test]
-fn smoke_a_search_counts_its_runs_and_can_be_canceled() {
+fn smoke_a_search_counts_its_runs_and_gives_a_verdict_when_it_is_canceled() {
     let page = read_empty(WIDE, "local?seed=1");
     page.click("[data-testid=put]");
     page.click("[data-testid=search]");
@@ -91,7 +87,7 @@ fn smoke_a_search_counts_its_runs_and_can_be_canceled() {
         "return /[1-9][0-9]* runs/.test(document.querySelector('[data-testid=search-progress]')?.textContent)",
     );
     page.click("[data-testid=search-cancel]");
-    page.until("it has ended", "return document.querySelector('[data-testid=search]') !== null");
+    page.says("[data-testid=found-nothing]", "No failure in ");
 }
 
 /// Raft with local reads gives no linearizability. Even after a stale read, the search looks for one only on request.

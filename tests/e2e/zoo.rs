@@ -103,11 +103,70 @@ fn keys_swap_a_part_and_the_story_goes_on() {
 }
 
 #[test]
-fn show_me_plays_a_run_that_workers_find() {
+fn show_me_plays_a_written_run_and_returns() {
     let page = browse(LAPTOP);
     page.visit("local");
     page.click("[data-lacking=durable] button");
     page.says("[data-testid=caption]", "“Durable” doesn't hold.");
     page.click("[data-testid=leave-example]");
     page.says("[data-node=Berlin]", "eggs");
+}
+
+#[test]
+fn show_me_searches_where_no_written_run_fits() {
+    let page = browse(LAPTOP);
+    page.visit("replicated?routing=round-robin");
+    page.click("[data-lacking=read-your-writes] button");
+    page.says("[data-testid=caption]", "“Read your writes” doesn't hold.");
+}
+
+#[test]
+fn smoke_a_put_is_followed_step_by_step() {
+    let page = browse(LAPTOP);
+    page.visit("sharded");
+    page.click("[data-button='0']");
+    page.says("[data-testid=caption]", "Step 1 of 4. Alice sends put cart=tea to Proxy.");
+    page.click("[data-testid=hops] li:nth-child(2) button");
+    page.says("[data-testid=caption]", "because cart hashes to its shard");
+    page.shows("[data-testid=play][aria-label^=Play]");
+    page.click("[data-testid=step]");
+    page.says("[data-testid=hops] [aria-current]", "Lima → Proxy");
+    page.shows("[data-testid=play][aria-label^=Play]");
+    page.click("[data-testid=play]");
+    page.says("[data-testid=caption]", "4 messages in a row");
+    page.says("[data-testid=explanation]", "Only one server has this key");
+}
+
+#[test]
+fn a_new_shard_gets_its_keys_by_name() {
+    let page = browse(LAPTOP);
+    page.visit("sharded");
+    page.click("[data-testid=add-shard]");
+    page.says("svg .messages", "pin");
+    page.says("[data-node=Oslo]", "pin=1234");
+}
+
+#[test]
+fn the_verdict_says_that_a_crash_has_ended_the_guarantee() {
+    let page = browse(LAPTOP);
+    page.visit("local");
+    page.click("[data-node=Berlin]");
+    page.says("[data-testid=breaches]", "A crash has ended its only guarantee.");
+    page.says("[data-testid=caption]", "Click it twice");
+}
+
+#[test]
+fn a_run_in_which_nothing_moves_draws_few_frames() {
+    let page = browse(LAPTOP);
+    page.visit("local");
+    // Simulated time is the measure, so that a slow machine changes nothing.
+    let count = "const now = () => Number(document.querySelector('[data-testid=now]').dataset.us);
+        const [request, start] = [window.requestAnimationFrame, now()];
+        window.frameCount = 0;
+        window.requestAnimationFrame = (draw) => (window.frameCount++, request(draw));
+        window.hasPassed = () => now() - start > 2e6";
+    page.script(count);
+    page.until("two seconds have passed", "return window.hasPassed()");
+    let frames = page.script("return window.frameCount").as_u64().expect("a number");
+    assert!(frames < 25, "{frames} frames");
 }

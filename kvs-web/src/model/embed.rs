@@ -13,9 +13,11 @@ use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::schedule::{ParseError, Schedule};
 
+use super::zoo::opening::Opening;
+
 /// The known attributes.
-pub const ATTRIBUTES: [&str; 10] =
-    ["store", "options", "seed", "schedule", "run", "at", "speed", "autoplay", "figure", "code"];
+pub const ATTRIBUTES: [&str; 11] =
+    ["preset", "store", "options", "seed", "schedule", "run", "at", "speed", "autoplay", "figure", "code"];
 
 /// The end of a link that plays the run from its beginning.
 pub const REPLAY: &str = "&replay";
@@ -43,6 +45,8 @@ pub struct Start {
     pub shows_code: bool,
     /// Whether the page opens with the options and the search for a counterexample.
     pub searches: bool,
+    /// Whether an element shows the whole zoo, with its presets and its type bar.
+    pub is_zoo: bool,
 }
 
 /// Why the attributes are invalid.
@@ -60,6 +64,9 @@ pub enum EmbedError {
     /// The schedule uses another store than the `store` attribute.
     #[error("this schedule is about the store `{0}`, not `{1}`")]
     OtherStore(&'static str, String),
+    /// This attribute is given together with `preset`.
+    #[error("`preset` opens a store with its own story, so it can't have `{0}`: remove one of them")]
+    WithPreset(&'static str),
     /// The value has the wrong type: attribute, expected type, value.
     #[error("`{0}` must be {1}, not `{2}`")]
     Value(&'static str, &'static str, String),
@@ -122,6 +129,12 @@ impl Start {
         Self::new(Recording::new(catalog.default_store().config(), 1), Time::ZERO)
     }
 
+    /// Returns the run with which the zoo opens a store: its story, or else a new run.
+    pub fn of_preset(store: &Store, catalog: &Catalog) -> Self {
+        let new_run = || Self::new(Recording::new(store.page_config(), 1), Time::ZERO);
+        Self { is_zoo: true, ..Opening::of(store, catalog).map_or_else(new_run, Opening::into_start) }
+    }
+
     /// Parses pairs of attribute name and value.
     pub fn parse<'a>(
         pairs: impl IntoIterator<Item = (&'a str, &'a str)>,
@@ -152,6 +165,7 @@ impl Start {
                 )?,
                 None => Self::link(link, library.catalog())?,
             },
+            _ if written.get("preset").is_some() => Self::preset(&written, library.catalog())?,
             (_, Some(text)) => Self::from_schedule(&author::link(text, read, library)?, &written, library)?,
             _ => Self::without_inputs(&written, read, library)?,
         };
@@ -176,7 +190,8 @@ impl Start {
             Some("network") => None,
             Some(name) => Some(Figure::named(name).ok_or_else(|| EmbedError::Figure(short(name)))?),
         };
-        start.autoplay = written.is_present("autoplay")?;
+        start.autoplay |= written.is_present("autoplay")?;
+        start.is_zoo = written.get("preset").is_some() && start.scene.is_none();
         start.shows_code = written.is_present("code")?;
         Ok(start)
     }
@@ -204,7 +219,22 @@ impl Start {
             hidden: Vec::new(),
             shows_code: false,
             searches: false,
+            is_zoo: false,
         }
+    }
+
+    /// Opens the store that `preset` names, or the default one if it is empty.
+    fn preset(written: &AttributeValues<'_>, catalog: &Catalog) -> Result<Self, EmbedError> {
+        let mut others = ["store", "options", "seed", "schedule"].into_iter();
+        if let Some(other) = others.find(|name| written.get(name).is_some()) {
+            return Err(EmbedError::WithPreset(other));
+        }
+        let store = match written.get("preset") {
+            // JSX writes an attribute without a value as "true".
+            None | Some("" | "true") => catalog.default_store(),
+            Some(name) => named_store(name, catalog)?,
+        };
+        Ok(Self::of_preset(&store, catalog))
     }
 
     /// Starts a run without inputs.
@@ -375,7 +405,8 @@ C2: get x -> R3 expect none";
     #[test]
     fn invalid_attributes_are_rejected_with_a_clear_error() {
         let cases: &[(&[(&str, &str)], &str)] = &[
-            (&[("stroe", "local")], "there is no attribute `stroe`; there are store, options"),
+            (&[("stroe", "local")], "there is no attribute `stroe`; there are preset, store, options"),
+            (&[("preset", "local"), ("seed", "2")], "so it can't have `seed`"),
             (&[("store", "elephant")], "there is no store `elephant`; there are local,"),
             (&[("figure", "pie")], "there is no figure `pie`; there are network, time,"),
             (&[("seed", "many")], "`seed` must be a whole number, not `many`"),

@@ -5,23 +5,25 @@ use std::rc::Rc;
 
 use kvs_core::catalog::parts::Composition;
 use kvs_draw::command::Command;
-use kvs_draw::player::{Changes, CommandError, Player, Standard};
+use kvs_draw::player::{Changes, CommandError, Player, Standard, statements};
 use kvs_draw::stage::Direction;
-use kvs_lesson::reading::{Reading, SceneStep};
+use kvs_lesson::reading::{Phase, Reading, SceneStep};
 use kvs_lesson::share::{self, Presentation};
 use kvs_lesson::work::{FoundRun, Report};
 use kvs_process::store::{Catalog, ClusterConfig, Figure};
 use kvs_process::time::{Span, Time};
-use kvs_sim::Recording;
+use kvs_sim::path::Ending;
 use kvs_sim::schedule::{Line, Schedule, Statement};
 use kvs_sim::world::Moment;
+use kvs_sim::{Input, Recording};
 
 use super::anomaly::Explained;
 use super::embed::Start;
 use super::zoo::guarantees::Example;
-use super::zoo::numbers::Before;
-use super::zoo::opening::Opening;
+use super::zoo::opening::{Experiment, Opening};
 use super::zoo::retell::retold;
+use super::zoo::swap::Before;
+use super::zoo::{agreement, moved_keys};
 use crate::model::work::WorkerReport;
 
 /// How long a new run goes on before its first write, and after it. That suffices for an election, and for gossip.
@@ -39,8 +41,14 @@ pub enum GuideStep {
     Explained(WorkerReport),
     /// Goes back to the latest anomaly, and explains it.
     Why,
-    /// Plays a run that a search has found, in place of the reader's.
+    /// Plays a run that breaks a guarantee, in place of the reader's.
     Show(FoundRun),
+    /// Sets whether each new request is followed.
+    Follow(bool),
+    /// Plays an experiment of the store's opening.
+    Try(Experiment),
+    /// Opens the store of this name with its story.
+    Open(&'static str),
 }
 
 /// A player with its scene, if it has one. Commands to the player go through here, because a scene reacts to them.
@@ -51,14 +59,18 @@ pub struct GuidedPlayer {
     pub player: Player,
     /// The scene that guides the user through the run.
     pub reading: Option<Reading>,
+    /// Whether the run stands below the type bar, on the zoo's page or in a chapter.
+    pub is_zoo: bool,
     /// The opening of a store's page, if the run tells its story.
     opening: Option<Opening>,
-    /// The run that a search has found last.
+    /// The last run that "Show me" has played.
     example: Option<Example>,
     /// The same story in the store that was shown before.
     pub before: Option<Before>,
     /// Whether the user prefers reduced motion. Then a scene jumps to a moment instead of playing up to it.
     pub is_still: bool,
+    /// Whether the user wants to follow each request.
+    wants_to_follow: bool,
     /// Whether the user wants runs to stop when a guarantee breaks.
     pub stops: bool,
     /// The anomaly at which the run has stopped.
@@ -82,10 +94,12 @@ impl GuidedPlayer {
             catalog: catalog.clone(),
             player,
             reading: None,
+            is_zoo: false,
             opening: None,
             example: None,
             before: None,
             is_still: false,
+            wants_to_follow: true,
             stops: false,
             explained: None,
             is_explained_on_arrival: false,
@@ -107,6 +121,9 @@ impl GuidedPlayer {
     pub fn direct(&mut self, start: &Start) {
         self.reading = start.scene.clone().map(Reading::new);
         self.opening = if self.reading.is_none() { Opening::told_by(&start.recording, &self.catalog) } else { None };
+        self.is_zoo = false;
+        // In a scene, the author decides what the reader looks at.
+        self.player.set_follows(self.wants_to_follow && self.reading.is_none());
         self.hidden.clone_from(&start.hidden);
         (self.figure, self.shows_code) = (start.figure, start.shows_code);
     }
@@ -116,12 +133,17 @@ impl GuidedPlayer {
         let Start { recording, at, steps_back, speed, autoplay, .. } = start;
         let old = self.player.config().clone();
         self.direct(start);
+        self.is_zoo = self.reading.is_none();
         self.player.set_standard(if self.reading.is_some() { Standard::SingleCopy } else { Standard::OwnGuarantees });
         let load = Command::Load(Box::new(recording.clone()), *at);
         let commands = [load, Command::StepsBack(*steps_back), Command::SetSpeed(*speed)];
         let play = (*autoplay && !self.is_still).then_some(Command::Play);
         let changes = self.arrive(commands.into_iter().chain(play))?;
         self.compare_with(&old);
+        let is_pending = |ending| !matches!(ending, Ending::Reply(end) | Ending::Timeout(end) if end <= *at);
+        if !self.player.follow_last_call(*at).is_some_and(|path| is_pending(path.ending)) {
+            self.player.stop_following();
+        }
         let is_new = *at == Time::ZERO && self.player.recording().inputs().is_empty() && self.reading.is_none();
         Ok(if is_new { changes.and(self.warm_up()?) } else { changes })
     }
@@ -134,7 +156,50 @@ impl GuidedPlayer {
         }
     }
 
-    /// Returns the run that a search has found, while it is shown.
+    /// Returns the line above the stage: what the picture shows, or else what the reader can do in it.
+    pub fn headline(&mut self) -> String {
+        if let Some(news) = self.news() {
+            return news;
+        }
+        let lost = self.before.as_mut().and_then(|before| before.lost_write(&self.player));
+        let state = lost.or_else(|| moved_keys(&self.player)).or_else(|| agreement(&self.player));
+        if self.player.world().cuts().next().is_some() {
+            return state.unwrap_or_default() + " Click a cut link, or the ✕ on a wall, to heal it.";
+        }
+        state.unwrap_or_else(|| "Draw a partition. Click a server to crash it, or a message to hold it.".into())
+    }
+
+    /// Tells what the reader has asked for last: a step of a request, a story, or another store.
+    fn news(&mut self) -> Option<String> {
+        let followed = self.player.followed();
+        if let Some(followed) = followed.filter(|followed| followed.step().is_some()) {
+            return Some(followed.caption());
+        }
+        if let Some(caption) = self.caption() {
+            return Some(caption);
+        }
+        let swap = self.before.as_mut().filter(|before| before.is_fresh(&self.player));
+        swap.and_then(|before| before.summary(&self.player)).or_else(|| Some(followed?.caption()))
+    }
+
+    /// Returns the experiments of the store's opening.
+    pub fn experiments(&self) -> Vec<Experiment> {
+        self.opening.iter().flat_map(|opening| opening.experiments(self.player.recording())).collect()
+    }
+
+    /// Whether the run is the opening of its store, without a change.
+    pub fn is_opening(&self) -> bool {
+        self.opening.as_ref().is_some_and(|opening| opening.is_unchanged(self.player.recording()))
+    }
+
+    /// Returns the real time in milliseconds for which nothing will move while the run plays. None if something moves
+    /// now, or if a scene is being told.
+    pub fn rest_ms(&mut self) -> Option<f64> {
+        let is_told = self.reading.as_ref().is_some_and(|reading| !matches!(reading.phase(), Phase::Turn | Phase::End));
+        if is_told { None } else { self.player.rest_ms() }
+    }
+
+    /// Returns the run of "Show me", while it is shown.
     pub fn example(&self) -> Option<&Example> {
         self.example.as_ref().filter(|example| example.recording == *self.player.recording())
     }
@@ -185,12 +250,15 @@ impl GuidedPlayer {
             return reading.direction(&self.player);
         }
         let inputs = self.player.recording().inputs();
-        let continues_example = self.example.as_ref().is_some_and(|it| inputs.starts_with(it.recording.inputs()));
+        // A search has keys and values of its own, which the buttons of the story don't fit.
+        let is_continued =
+            |example: &Example| example.is_from_search() && inputs.starts_with(example.recording.inputs());
         let direction = match &self.opening {
-            Some(opening) if !continues_example => opening.direction(self.player.config()),
+            Some(opening) if !self.example.as_ref().is_some_and(is_continued) => opening.direction(&self.player),
             _ => Direction::for_play(&self.player),
         };
-        Direction { hidden: self.hidden.clone(), shows_sites: true, shows_rumors: true, ..direction }
+        let shows_latency = self.is_zoo || self.player.followed().is_some();
+        Direction { hidden: self.hidden.clone(), shows_sites: true, shows_latency, shows_rumors: true, ..direction }
     }
 
     /// Opens the run of an address, and begins its scene. `commands` take the player to its moment.
@@ -218,6 +286,7 @@ impl GuidedPlayer {
             for button in buttons.iter().filter(|button| button.client == first.client).take(presses) {
                 let _after_the_press = self.player.apply(Command::Input(button.input(&self.player)))?;
             }
+            self.player.stop_following();
             let _a_little_later = self.player.apply(Command::Seek(self.player.now() + WARM_UP))?;
         }
         Ok(if self.is_still { changes } else { changes.and(self.apply(Command::Play)?) })
@@ -229,7 +298,10 @@ impl GuidedPlayer {
         if let Some(reading) = &mut self.reading {
             return reading.apply(command, &mut self.player);
         }
+        let command = self.along_path(command);
         let is_action = command.is_action();
+        let is_step = matches!(command, Command::ShowStep(_));
+        let was_following = self.player.followed().is_some();
         let (old, was_example) = (self.player.config().clone(), self.example().is_some());
         let is_composed = matches!(command, Command::Compose(_));
         let mut changes = match command {
@@ -238,6 +310,12 @@ impl GuidedPlayer {
         };
         if old != *self.player.config() && (is_composed || !was_example) {
             self.compare_with(&old);
+            if was_following {
+                changes = changes.and(self.show_last_path()?);
+            }
+        }
+        if is_step && self.is_still && self.player.is_playing() {
+            changes = changes.and(self.player.apply(Command::Skip)?);
         }
         // Every action of the reader starts the clock, unless it has broken a guarantee by itself.
         if is_action && !changes.broken {
@@ -245,6 +323,45 @@ impl GuidedPlayer {
         }
         self.explain();
         Ok(changes)
+    }
+
+    /// While a request is followed, a step is one of its path, and not a single event.
+    fn along_path(&self, command: Command) -> Command {
+        let Some(followed) = self.player.followed() else { return command };
+        match command {
+            Command::StepForward if followed.step().is_some() => Command::ShowStep(followed.position + 1),
+            Command::StepBack => Command::ShowStep(followed.position.saturating_sub(1)),
+            command => command,
+        }
+    }
+
+    /// Shows the whole path of the last request, if it gets a reply.
+    fn show_last_path(&mut self) -> Result<Changes, CommandError> {
+        self.player.finish_seek();
+        let answered = self.player.follow_last_call(self.player.now()).is_some_and(|path| path.latency().is_some());
+        if !answered {
+            self.player.stop_following();
+        }
+        match self.player.followed().filter(|followed| followed.step().is_some()) {
+            Some(followed) => self.player.apply(Command::ShowStep(followed.path.steps.len())),
+            None => Ok(Changes::default()),
+        }
+    }
+
+    /// Plays statements from the present on. If they end with a request, follows it.
+    fn experiment(&mut self, text: &str) -> Result<Changes, CommandError> {
+        let Command::Continue(recording, end) =
+            statements::command(&self.player, text).map_err(CommandError::Statements)?
+        else {
+            return Ok(Changes::default());
+        };
+        let ends_with_call = matches!(recording.inputs().last(), Some((_, Input::Call { .. })));
+        let changes = self.apply(Command::Continue(recording, end))?;
+        self.player.stop_following();
+        if ends_with_call {
+            self.player.follow_last_call(end);
+        }
+        Ok(changes.and(self.apply(if self.is_still { Command::Skip } else { Command::Play })?))
     }
 
     /// Goes on with the same story in another store.
@@ -270,7 +387,7 @@ impl GuidedPlayer {
         // The story needs all its clients, and other names make no other store.
         let old = ClusterConfig { clients: new.clients, names: new.names.clone(), ..old.clone() };
         let is_related = old.name() == new.name() || Composition::of(&old).and(Composition::of(new)).is_some();
-        self.before = (is_related && old != *new).then(|| Before::new(self.player.recording(), &old));
+        self.before = (is_related && old != *new).then(|| Before::new(self.player.recording(), &old, &self.catalog));
     }
 
     /// Plays an example from its first input on. [`Command::RestoreReplaced`] returns to the reader's run.
@@ -362,6 +479,16 @@ impl GuidedPlayer {
                 return Ok(changes);
             }
             GuideStep::Show(found) => return self.show(found),
+            GuideStep::Follow(follows) => {
+                self.wants_to_follow = follows;
+                self.player.set_follows(follows);
+            }
+            GuideStep::Try(experiment) => return self.experiment(&experiment.statements),
+            GuideStep::Open(name) => {
+                if let Some(store) = self.catalog.find(name) {
+                    return self.visit(&Start::of_preset(&store, &self.catalog));
+                }
+            }
         }
         Ok(Changes::default())
     }

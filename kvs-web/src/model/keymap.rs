@@ -56,7 +56,7 @@ pub const BINDINGS: &[Binding] = &[
     Binding::new("Space", "play or pause", &[(" ", KeyAction::TogglePlay)]),
     Binding::new(
         "→ or .",
-        "one step forward",
+        "one step forward: a message of the request that you follow, or else an event",
         &[("ArrowRight", KeyAction::StepForward), (".", KeyAction::StepForward)],
     ),
     Binding::new("← or ,", "one step back", &[("ArrowLeft", KeyAction::StepBack), (",", KeyAction::StepBack)]),

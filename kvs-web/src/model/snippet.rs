@@ -12,6 +12,13 @@ pub fn scene(schedule: &str) -> String {
     format!("{SCRIPT}\n<div><kvs-zoo schedule='\n{schedule}\n'>Write a caption here.</kvs-zoo></div>")
 }
 
+/// Returns an element with the whole zoo. It opens with the story of a store, or else with the run of an address
+/// fragment.
+pub fn zoo(store: &str, run: Option<&str>) -> String {
+    let run = run.map(|run| format!(" run=\"{}\"", in_attribute(run))).unwrap_or_default();
+    format!("{SCRIPT}\n<kvs-zoo preset=\"{}\"{run}></kvs-zoo>", in_attribute(store))
+}
+
 /// Returns an `<iframe>` with the run or scene of an address fragment. It is for sites that can't host files, so it
 /// names the playground whose address is `page`.
 pub fn frame(page: &str, fragment: &str) -> String {

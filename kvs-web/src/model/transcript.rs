@@ -2,6 +2,7 @@
 
 use kvs_draw::player::Player;
 use kvs_lesson::words::sentence;
+use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
 use kvs_sim::{TraceEntry, TraceEvent, describe};
 
@@ -108,12 +109,18 @@ pub struct Announcer {
     announced: usize,
     said_ms: Option<f64>,
     words: String,
+    /// The store that the words are about.
+    config: Option<ClusterConfig>,
 }
 
 impl Announcer {
     /// Returns the text to announce now. `now_ms` is the real time in milliseconds. Returns the previous text if it is
     /// too soon, or if nothing is new.
     pub fn say(&mut self, player: &Player, now_ms: f64) -> &str {
+        if self.config.as_ref() != Some(player.config()) {
+            let announced = if self.config.is_some() { player.entries() } else { 0 };
+            *self = Self { announced, config: Some(player.config().clone()), ..Self::default() };
+        }
         let is_soon = self.said_ms.is_some_and(|said_ms| now_ms - said_ms < BREATH_MS);
         let happened = player.entries();
         if player.is_playing() && is_soon || happened == self.announced {

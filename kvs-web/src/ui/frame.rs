@@ -1,6 +1,10 @@
 //! The animation loop. Runs only while something is animated, and stops when its owner is dropped.
 
+use std::cell::Cell;
+use std::rc::Rc;
+
 use gloo_render::{AnimationFrame, request_animation_frame};
+use gloo_timers::callback::Timeout;
 use wasm_bindgen::JsCast;
 use yew::Callback;
 
@@ -18,19 +22,57 @@ pub fn elapsed_ms() -> f64 {
     performance.and_then(|it| it.dyn_into::<web_sys::Performance>().ok()).map_or(0.0, |it| it.now())
 }
 
+/// A rest that is shorter than this many milliseconds isn't worth a timer.
+const REST_MIN_MS: f64 = 40.0;
+/// The longest rest. The clock of the run is redrawn after it, and a frame counts for at most 250 ms.
+const REST_MAX_MS: f64 = 220.0;
+
+/// A request for a frame. Dropping its handles cancels it.
+enum Request {
+    Frame {
+        _handle: AnimationFrame,
+    },
+    /// The timer requests the frame, so that a hidden tab gets none.
+    AfterRest {
+        _timer: Timeout,
+        _frame: Rc<Cell<Option<AnimationFrame>>>,
+    },
+}
+
 /// Requests one animation frame at a time. Dropping it cancels the request.
 #[derive(Default)]
 pub struct FrameLoop {
-    requested: Option<AnimationFrame>,
+    requested: Option<Request>,
     last_ms: Option<f64>,
 }
 
 impl FrameLoop {
     /// Requests a frame unless one is already requested. `on_frame` gets the page's time in milliseconds.
     pub fn request(&mut self, on_frame: Callback<f64>) {
-        if self.requested.is_none() {
-            self.requested = Some(request_animation_frame(move |now_ms| on_frame.emit(now_ms)));
+        match self.requested {
+            Some(Request::Frame { .. }) => return,
+            // Something has begun to move, and must not jump ahead by the time of the rest.
+            Some(Request::AfterRest { .. }) => self.last_ms = None,
+            None => {}
         }
+        let handle = request_animation_frame(move |now_ms| on_frame.emit(now_ms));
+        self.requested = Some(Request::Frame { _handle: handle });
+    }
+
+    /// Like [`request`](Self::request), if nothing will move for `rest_ms`. Then the browser draws no frames meanwhile.
+    pub fn request_after(&mut self, rest_ms: f64, on_frame: Callback<f64>) {
+        if rest_ms < REST_MIN_MS {
+            return self.request(on_frame);
+        }
+        if self.requested.is_some() {
+            return;
+        }
+        let frame = Rc::new(Cell::new(None));
+        let slot = frame.clone();
+        let request = move || slot.set(Some(request_animation_frame(move |now_ms| on_frame.emit(now_ms))));
+        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "between the two limits")]
+        let timer = Timeout::new(rest_ms.min(REST_MAX_MS) as u32, request);
+        self.requested = Some(Request::AfterRest { _timer: timer, _frame: frame });
     }
 
     /// Handles an arrived frame. Returns the milliseconds since the previous frame, or 0 if the animation has just

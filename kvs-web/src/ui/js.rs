@@ -3,6 +3,7 @@
 //! Times are milliseconds of simulated time. Errors are thrown as an `Error` with a one-sentence message and leave the
 //! run unchanged.
 
+pub mod authoring;
 mod view;
 
 use std::cell::{Cell, RefCell};
@@ -27,6 +28,7 @@ use crate::model::embed::{ATTRIBUTES, Start, with_options};
 use crate::model::guide::GuidedPlayer;
 use crate::ui::app::{Embedded, Msg};
 use crate::ui::element::Mounted;
+use crate::ui::frame::prefers_reduced_motion;
 use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
 
@@ -252,14 +254,25 @@ impl Run {
         }))
     }
 
-    /// The author's story as an SVG file of this width, as `kvs draw` writes it. Undefined if the run is no scene.
+    /// The author's story as an SVG file of this width, as `kvs draw` writes it. With `moments`, it shows each step, or
+    /// all pictures of the scene at its end. Undefined if the run is no scene.
     #[wasm_bindgen(js_name = storySvg)]
-    pub fn story_svg(&self, width: f64) -> Result<Option<String>, JsError> {
+    pub fn story_svg(
+        &self,
+        width: f64,
+        #[wasm_bindgen(unchecked_optional_param_type = "\"steps\" | \"end\"")] moments: Option<String>,
+    ) -> Result<Option<String>, JsError> {
         check_size(width, width)?;
+        let moments = match moments.as_deref() {
+            None => Moments::Story,
+            Some("steps") => Moments::Steps,
+            Some("end") => Moments::End,
+            Some(_) => return Err(wrong("the moments of a story are `steps` or `end`")),
+        };
         Ok(self.inner.store.borrow().guided(|run| {
             let scene = run.reading.as_ref()?.scene();
-            let pictures = [scene.main_picture()];
-            Some(Still { width, ..Still::new(&pictures) }.of_scene(scene, &scene.parts[0], Moments::Story))
+            let pictures = if moments == Moments::End { scene.pictures() } else { vec![scene.main_picture()] };
+            Some(Still { width, ..Still::new(&pictures) }.of_scene(scene, &scene.parts[0], moments))
         }))
     }
 
@@ -317,6 +330,14 @@ impl Run {
     }
 
     fn begin(&self, start: Start) -> Result<(), JsError> {
+        if start.is_zoo {
+            return self.change(|run| {
+                run.is_still = prefers_reduced_motion();
+                let changes = run.visit(&start)?;
+                run.player.finish_seek();
+                Ok(changes)
+            });
+        }
         self.inner.store.borrow().guided_mut(|run| run.direct(&start));
         let Start { recording, at, steps_back, scene, speed, autoplay, .. } = start;
         self.apply(Command::Load(Box::new(recording), at))?;
@@ -407,11 +428,13 @@ fn parse(start: Option<&Object>) -> Result<Start, JsError> {
         }
     }
     let pairs: Vec<_> = pairs.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
-    let read = |path: &str| {
-        let text = Reflect::get(&files, &path.into()).ok().and_then(|text| text.as_string());
-        text.ok_or_else(|| format!("`files` lacks the text of {path}"))
-    };
-    Start::with_files(&pairs, &read, library()).map_err(|error| wrong(&error.to_string()))
+    Start::with_files(&pairs, &|path| read_file(&files, path), library()).map_err(|error| wrong(&error.to_string()))
+}
+
+/// Returns the text of a file, from an object that has the texts by their paths.
+fn read_file(files: &JsValue, path: &str) -> Result<String, String> {
+    let text = Reflect::get(files, &path.into()).ok().and_then(|text| text.as_string());
+    text.ok_or_else(|| format!("`files` lacks the text of {path}"))
 }
 
 /// The paths of the files that a schedule names, or else a store. A `Start` needs their texts in `files`.

@@ -89,7 +89,7 @@ pub fn search_against(guarantee: Guarantee, config: &ClusterConfig) -> Search {
     }
 }
 
-/// A run that a search has found, which the page plays with its steps as captions.
+/// A run that shows the lack of a guarantee, which the page plays with its steps as captions.
 pub struct Example {
     found: FoundRun,
     /// The run.
@@ -103,6 +103,11 @@ impl Example {
     pub fn new(found: FoundRun, catalog: &Catalog) -> Result<Self, ShareError> {
         let (recording, end) = share::decode(&found.run, catalog)?;
         Ok(Self { found, recording, end })
+    }
+
+    /// Whether a search has found the run. Otherwise, it is a written one.
+    pub fn is_from_search(&self) -> bool {
+        self.found.runs > 0
     }
 
     /// Returns the instant of the first input.

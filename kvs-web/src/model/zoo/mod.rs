@@ -2,18 +2,25 @@
 //!
 //! - `parts` offers other parts for the type of a store, and `program` writes it as Rust.
 //! - `opening` has the run with which a store opens, and `retell` repeats a run in another store.
-//! - `guarantees` lists what a store gives and lacks, and `numbers` compares a run with that of the store before.
+//! - `guarantees` lists what a store gives and lacks, and `examples` has runs that show a lack.
+//! - `numbers` counts the requests of a run, `cost` the messages of one request, and `swap` compares both with the
+//!   store before.
 
+pub mod cost;
+pub mod examples;
 pub mod guarantees;
 pub mod numbers;
 pub mod opening;
 pub mod parts;
 mod program;
 pub mod retell;
+pub mod swap;
 
-use kvs_draw::keyspace::holders;
+use kvs_draw::keyspace::{Keyspace, holders};
 use kvs_draw::player::Player;
 use kvs_process::model::{ObjectType, Value};
+use kvs_sim::Input;
+use kvs_sim::words::{counted, list};
 
 /// The five stores of the KVS Zoo that this project is named after: their names here, and their titles there.
 pub const PRESETS: [(&str, &str); 5] = [
@@ -45,4 +52,17 @@ pub fn agreement(player: &Player) -> Option<String> {
         2.. if object.is_none() => Some(agreed + " They keep concurrent writes as **siblings**."),
         _ => Some(agreed),
     }
+}
+
+/// Says which keys have other owners, if the reader's last input has changed the shards.
+pub fn moved_keys(player: &Player) -> Option<String> {
+    /// With more keys than this, they are only counted.
+    const NAMED_MAX: usize = 4;
+    let (_, Input::View { .. }) = player.recording().inputs()[..player.inputs_done()].last()? else { return None };
+    let keys = Keyspace::new(player)?;
+    let moved: Vec<String> = keys.dots.iter().filter(|dot| dot.has_moved).map(|dot| format!("`{}`", dot.key)).collect();
+    let share = format!("**{} of {}**", moved.len(), counted(keys.dots.len(), "key"));
+    let names = if (1..=NAMED_MAX).contains(&moved.len()) { format!(": {}", list(moved)) } else { String::new() };
+    let shards = counted(keys.shards.len(), "shard");
+    Some(format!("The store now has {shards}. That moves {share}{names}. The others stay where they are."))
 }

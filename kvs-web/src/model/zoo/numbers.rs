@@ -1,17 +1,12 @@
-//! The numbers of a run, and those of the same story in the store before.
+//! The numbers of a run: how many requests were answered, how fast, and how many reads were stale.
 
 use kvs_draw::player::Player;
 use kvs_process::model::{KVSOperation, Outcome};
-use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
-use kvs_sim::{Operation, Recording, Runner};
-
-use super::retell::retold;
+use kvs_sim::Operation;
 
 /// Only the first requests of a run are counted.
 pub const REQUESTS_MAX: usize = 100;
-/// The most steps of the other store's run that one call simulates, so that the page stays responsive.
-const STEPS_MAX: u32 = 10_000;
 
 /// A run as its clients have seen it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -34,7 +29,7 @@ impl Numbers {
         Some(Self::count(player.history().whole()?.operations(), player.now()))
     }
 
-    fn count(operations: &[Operation], now: Time) -> Self {
+    pub(super) fn count(operations: &[Operation], now: Time) -> Self {
         let mut numbers = Self::default();
         let (mut writes, mut write_us) = (0, 0);
         for operation in operations.iter().take(REQUESTS_MAX).filter(|operation| operation.called <= now) {
@@ -72,43 +67,4 @@ fn is_stale(read: &Operation, operations: &[Operation]) -> Option<bool> {
         // A delete or a batch may explain the reply.
         _ => false,
     }))
-}
-
-/// The reader's story in the store that the page showed before. It follows each further request and fault.
-pub struct Before {
-    /// The reader's run, as it was last retold.
-    story: Recording,
-    runner: Runner,
-}
-
-impl Before {
-    /// Repeats a run in a store.
-    pub fn new(story: &Recording, config: &ClusterConfig) -> Self {
-        Self { story: story.clone(), runner: Runner::new(retold(story, config), &mut ()) }
-    }
-
-    /// The store.
-    pub fn config(&self) -> &ClusterConfig {
-        self.runner.config()
-    }
-
-    /// Returns the numbers at the player's present. None if it takes further calls to get there.
-    pub fn numbers(&mut self, player: &Player) -> Option<Numbers> {
-        if self.story != *player.recording() {
-            self.story = player.recording().clone();
-            let run = retold(&self.story, self.config());
-            if !self.runner.follow(&run) {
-                self.runner = Runner::new(run, &mut ());
-            }
-        }
-        for _ in 0..STEPS_MAX {
-            let counted = self.runner.history().operations().get(..REQUESTS_MAX);
-            let is_final = counted.is_some_and(|counted| counted.iter().all(|operation| operation.ended.is_some()));
-            if is_final || !self.runner.has_step_by(player.now()) {
-                return Some(Numbers::count(self.runner.history().operations(), player.now()));
-            }
-            self.runner.step(&mut ());
-        }
-        None
-    }
 }

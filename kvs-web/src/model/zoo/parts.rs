@@ -186,6 +186,10 @@ impl<'a> StoreType<'a> {
         other.links.clone_from(&self.config.links);
         // The picture has only the shards that the type names.
         let mut wanted = vec![("spares", "0".into())];
+        if other.sharding.is_some() {
+            // With a server for each role of Paxos in each shard, it would be too crowded.
+            wanted.push(("roles", "together".into()));
+        }
         if self.replicas() > 1 {
             wanted.push(("replicas", self.name(Slot::Replicas)));
         }

@@ -9,7 +9,7 @@ use super::turns::PanelGroup;
 use super::{App, Embedded, Msg};
 use crate::model::guide::GuidedPlayer;
 use crate::ui::panels::disclosure::Disclosure;
-use crate::ui::panels::{guarantees, notice, operations, transport};
+use crate::ui::panels::{guarantees, notice, operations};
 
 impl App {
     pub(super) fn chapter(&self, ctx: &Context<Self>, embedded: &Embedded) -> Html {
@@ -30,8 +30,12 @@ impl App {
                 if has_figure { { self.figure_frame(ctx) } }
                 { self.code(ctx) }
                 { self.anomaly_card(ctx) }
-                { self.turns.show(PanelGroup::Messages, || self.strip(ctx)) }
-                <transport::Transport store={store.clone()} send={send.clone()} />
+                if store.read(|player| player.followed().is_some()) {
+                    { self.caption(ctx) }
+                } else {
+                    { self.turns.show(PanelGroup::Messages, || self.strip(ctx)) }
+                }
+                { self.transport(ctx) }
                 <Disclosure summary="Requests">
                     <operations::Operations store={store.clone()} send={send.clone()} selected={self.selection} />
                 </Disclosure>

@@ -7,7 +7,7 @@ use super::{App, Msg};
 use crate::model::compare::ComparisonLink;
 use crate::ui::library;
 use crate::ui::panels::menu::menu;
-use crate::ui::panels::{guarantees, help, inspector, load, log, operations, options, schedule, search, share};
+use crate::ui::panels::{embed, guarantees, help, inspector, load, log, operations, options, schedule, search, share};
 
 /// A panel that the user opens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,6 +28,8 @@ pub enum Drawer {
     Search,
     /// Links and exports.
     Share,
+    /// The tag of the zoo, and the picture of a path.
+    Embed,
     /// The load curve.
     Load,
     /// The editor of schedules.
@@ -48,6 +50,7 @@ impl Drawer {
             Self::Code => ("code", "Code"),
             Self::Search => ("search", "Find a failure"),
             Self::Share => ("share", "Share"),
+            Self::Embed => ("embed", "Embed"),
             Self::Load => ("load", "Load curve"),
             Self::Schedule => ("schedule", "Write a schedule"),
             Self::Help => ("help", "Help"),
@@ -127,7 +130,9 @@ impl App {
         let on_close = ctx.link().callback(move |()| Msg::Toggle(drawer));
         let config = || self.store.read(|player| player.config().clone());
         match drawer {
-            Drawer::Options => html! { <options::Options {store} {send} /> },
+            Drawer::Options => {
+                html! { <options::Options {store} {send} is_for_search={self.drawers.contains(&Drawer::Search)} /> }
+            }
             Drawer::Guarantees => {
                 let (on_point, judged) = (ctx.link().callback(Msg::Point), self.judged.clone());
                 html! {
@@ -149,6 +154,7 @@ impl App {
                 }
             }
             Drawer::Share => html! { <share::SharePanel {store} /> },
+            Drawer::Embed => html! { <embed::EmbedPanel {store} /> },
             Drawer::Load => html! {
                 <section class="panel">
                     <h2>{ "Load curve" }</h2><load::LoadCurves stores={vec![config()]} />

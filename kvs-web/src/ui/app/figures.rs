@@ -1,10 +1,10 @@
-//! The figure beside the stage, and the time bar.
+//! The figure beside the stage.
 
 use std::cell::RefCell;
 use std::rc::Rc;
 
 use kvs_draw::command::Command;
-use kvs_draw::figure::{Axis, View, draw, draw_time_bar};
+use kvs_draw::figure::{Axis, View, draw};
 use kvs_draw::{Selection, markup};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
@@ -44,19 +44,14 @@ struct Pointer {
 }
 
 impl FigureCanvas {
-    /// Draws a figure, or else the time bar, for the canvas to show. `pointed` are the events to highlight.
-    pub(super) fn prepare(&mut self, figure: Option<Figure>, run: &GuidedPlayer, pointed: &Evidence) {
+    /// Draws the figure of a run for the canvas to show. `pointed` are the events to highlight.
+    pub(super) fn prepare(&mut self, run: &GuidedPlayer, pointed: &Evidence) {
         self.canvas.prepare(|width, height| {
             let mut pointer = self.pointer.borrow_mut();
             let direction = run.direction();
             let spare = (!direction.is_locked).then(|| pointer.spare.map(|(_, way)| way).unwrap_or_default());
-            let mut drawing = match figure {
-                Some(figure) => {
-                    let view = View { hidden: run.hidden(), card: &direction.card, spare, ..View::new(width, height) };
-                    draw(figure, &run.player, &view)
-                }
-                None => draw_time_bar(&run.player, width),
-            };
+            let view = View { hidden: run.hidden(), card: &direction.card, spare, ..View::new(width, height) };
+            let mut drawing = draw(run.shown_figure(), &run.player, &view);
             if pointer.pressed.is_none() {
                 pointer.axis = drawing.axis;
             }
@@ -144,7 +139,7 @@ impl App {
     /// Returns the figure of the scene or the store. On the page of a store, the user can choose another one.
     pub(super) fn figure_frame(&self, ctx: &Context<Self>) -> Html {
         let shown = self.store.guided(GuidedPlayer::shown_figure);
-        let is_free = !self.has_scene() && ctx.props().embedded().is_none();
+        let is_free = self.store.guided(|run| run.is_zoo);
         let (own, has_shards) =
             self.store.read(|player| (Figure::of(player.config()), player.config().sharding.is_some()));
         let fits = |figure: &Figure| match figure {
@@ -174,12 +169,6 @@ impl App {
                 { self.figure.view(ctx, shown.name(), shown.title()) }
             </section>
         }
-    }
-
-    /// Returns the time bar.
-    pub(super) fn time_bar(&self, ctx: &Context<Self>) -> Html {
-        html! { <section class="frame time-bar" data-testid="time-bar">
-        { self.time.view(ctx, "bar", "Time bar") }</section> }
     }
 }
 

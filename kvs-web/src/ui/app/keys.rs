@@ -15,7 +15,7 @@ use crate::ui::panels::popover;
 impl App {
     /// Whether the run handles the key of an action now.
     pub(super) fn takes(&self, action: KeyAction) -> bool {
-        // A scene has no time bar and no drawers.
+        // A scene has no time controls and no drawers.
         let is_for_scene = matches!(
             action,
             KeyAction::TogglePlay | KeyAction::Pick(_) | KeyAction::Crash | KeyAction::Isolate | KeyAction::Escape

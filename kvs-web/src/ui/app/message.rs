@@ -11,7 +11,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use yew::AttrValue;
 
-use super::{Drawer, Gesture};
+use super::{Drawer, Gesture, Tab};
 use crate::model::anomaly::Evidence;
 use crate::model::guide::GuideStep;
 use crate::model::keymap::KeyAction;
@@ -51,6 +51,8 @@ pub enum Msg {
     Toggle(Drawer),
     /// Show this figure beside the network, or else the guarantees.
     Figure(Option<Figure>),
+    /// Show this tab beside the stage.
+    Tab(Tab),
     /// The guarantees have been judged.
     Judged(Rc<Verdicts>),
     /// The workbench reports whether the reader has solved its hole, or has asked for the answer.

@@ -19,6 +19,7 @@ mod scene;
 mod solved;
 mod stage;
 mod turns;
+mod zoo;
 
 use std::rc::Rc;
 
@@ -45,6 +46,7 @@ pub(crate) use stage::{key_on_stage, part_of};
 use turns::{PanelGroup, TURNS, Turns};
 use web_sys::{Element, ScrollLogicalPosition};
 use yew::prelude::*;
+pub use zoo::Tab;
 
 use crate::model::anomaly::Evidence;
 use crate::model::front;
@@ -125,9 +127,10 @@ pub struct App {
     notice: Option<AttrValue>,
     /// The pane of a scene that the reader has chosen.
     pane: Option<Pane>,
+    /// The tab beside the stage that the reader has chosen last.
+    tab: Option<Tab>,
     stage: StageState,
     figure: FigureCanvas,
-    time: FigureCanvas,
     /// Whether all pictures have to be painted after the next render, which may change their sizes.
     needs_paint: bool,
     frames: FrameLoop,
@@ -170,6 +173,7 @@ impl Component for App {
         let searches = matches!(place, Place::Page(arrival) if arrival.start.searches);
         Self {
             pane: None,
+            tab: None,
             stage: StageState::default(),
             store,
             selection: Selection::Nothing,
@@ -177,7 +181,6 @@ impl Component for App {
             drawers: if searches { vec![Drawer::Search, Drawer::Options] } else { Vec::new() },
             judged: None,
             figure: FigureCanvas::default(),
-            time: FigureCanvas::default(),
             needs_paint: true,
             notice,
             frames: FrameLoop::default(),
@@ -219,6 +222,7 @@ impl Component for App {
             Place::Chapter(_) if self.has_scene() => {
                 html! { <div class="page compact" data-testid="embedded">{ self.scene(ctx) }</div> }
             }
+            Place::Chapter(_) if self.store.guided(|run| run.is_zoo) => self.zoo_in_chapter(ctx),
             Place::Chapter(embedded) => self.chapter(ctx, embedded),
             Place::Page(_) if self.has_scene() => {
                 html! { <div class="page">{ nav("") }<main class="scene-page">{ self.scene(ctx) }</main></div> }
@@ -236,9 +240,9 @@ impl Component for App {
         }
         if core::mem::take(&mut self.needs_paint) {
             let size = self.stage.canvas.size();
-            self.prepare_figures(&|_| true);
+            self.prepare_figure();
             self.paint();
-            self.show_figures(&|_| true);
+            self.show_figure();
             // On a phone, the height of a scene's stage depends on the servers and buttons in it.
             if self.has_scene() && self.stage.canvas.size() != size {
                 ctx.link().send_message(Msg::Redraw);
@@ -268,7 +272,7 @@ impl App {
             Msg::Command(command) => self.command(ctx, command),
             Msg::Step(step) => {
                 match step {
-                    GuideStep::Show(_) => self.bring_into_view(".stage"),
+                    GuideStep::Show(_) | GuideStep::Try(_) => self.bring_into_view(".stage"),
                     GuideStep::Searched(Report::Found(_)) => self.pane = None,
                     _ => {}
                 }
@@ -316,7 +320,8 @@ impl App {
             Msg::Toggle(drawer) => {
                 self.toggle(drawer);
                 // The moment that is shared must not move on.
-                if drawer == Drawer::Share && self.drawers.contains(&drawer) && self.store.read(Player::is_playing) {
+                let is_shared = matches!(drawer, Drawer::Share | Drawer::Embed) && self.drawers.contains(&drawer);
+                if is_shared && self.store.read(Player::is_playing) {
                     self.command(ctx, Command::Pause);
                 }
                 true
@@ -326,6 +331,11 @@ impl App {
                 self.follow_with_address(ctx);
                 self.store.touch();
                 true
+            }
+            Msg::Tab(tab) => {
+                self.tab = Some(tab);
+                let figure = (tab == Tab::Figures).then(|| self.store.guided(GuidedPlayer::shown_figure));
+                self.receive(ctx, Msg::Figure(figure))
             }
             Msg::Judged(judged) => {
                 self.judged = Some(judged);
@@ -353,6 +363,9 @@ impl App {
 
     fn command(&mut self, ctx: &Context<Self>, command: Command) -> bool {
         self.stage.has_menu = false;
+        if matches!(command, Command::ShowStep(_)) {
+            self.bring_into_view(".stage");
+        }
         self.change(ctx, |run| run.apply(command))
     }
 
@@ -396,10 +409,15 @@ impl App {
     /// Requests animation frames while the run moves and is visible.
     fn follow_with_frames(&mut self, ctx: &Context<Self>) {
         match (self.store.read(is_moving), self.is_in_sight) {
-            (true, true) => self.frames.request(ctx.link().callback(Msg::Frame)),
+            (true, true) => self.request_frame(ctx),
             (true, false) => self.frames.stop(),
             (false, _) => self.frames.rest(),
         }
+    }
+
+    fn request_frame(&mut self, ctx: &Context<Self>) {
+        let rest_ms = self.store.guided_mut(GuidedPlayer::rest_ms).unwrap_or_default();
+        self.frames.request_after(rest_ms, ctx.link().callback(Msg::Frame));
     }
 
     fn frame(&mut self, ctx: &Context<Self>, now_ms: f64) -> bool {
@@ -416,7 +434,7 @@ impl App {
         let passed = self.store.guided_mut(|run| run.advance(elapsed_ms, || frame::elapsed_ms() < until_ms));
         let Ok(changes) = passed else { return self.change(ctx, |_| passed) };
         if self.store.read(is_moving) && self.is_in_sight {
-            self.frames.request(ctx.link().callback(Msg::Frame));
+            self.request_frame(ctx);
         }
         if self.store.read(Player::is_seeking) && !changes.playback {
             // While the player travels to a distant moment, nothing is drawn.
@@ -434,11 +452,12 @@ impl App {
         }
         if changes.any() {
             // A figure is drawn in one frame and shown in the next, so that neither takes long.
-            let figures = [PanelGroup::Figure, PanelGroup::Diagram];
-            let due = figures.into_iter().find(|group| draws_panels && self.turns.is_due(*group));
-            self.prepare_figures(&|group| Some(group) == due);
+            if draws_panels && self.turns.is_due(PanelGroup::Figure) {
+                self.prepare_figure();
+            } else {
+                self.show_figure();
+            }
             self.paint();
-            self.show_figures(&|group| Some(group) != due);
             report_changes(ctx, changes);
         }
         let is_time = draws_panels || has_paused;

@@ -1,44 +1,32 @@
 //! The layout of the zoo's page, which is one screen: the store's type above the stage, and beside that a column with
-//! explanations, drawers, and the guarantees or a figure.
+//! explanations, drawers and tabs.
 
-use kvs_draw::command::Command;
-use kvs_process::store::Figure;
 use yew::prelude::*;
 
 use super::turns::PanelGroup;
 use super::{App, Drawer, Msg};
 use crate::model::front::HEADLINE;
-use crate::model::guide::{GuideStep, GuidedPlayer};
-use crate::model::zoo::agreement;
+use crate::model::guide::GuideStep;
 use crate::ui::nav::nav;
-use crate::ui::panels::emphasis::with_terms;
-use crate::ui::panels::overview::Overview;
-use crate::ui::panels::store_type::TypeBar;
 use crate::ui::panels::verdict::Verdict;
-use crate::ui::panels::{anomaly, notice, transport};
+use crate::ui::panels::{anomaly, notice};
 
 impl App {
     pub(super) fn page(&self, ctx: &Context<Self>) -> Html {
-        let send = ctx.link().callback(Msg::Command);
-        let config = self.store.read(|player| player.config().clone());
-        let is_allowed = self.store.guided(|run| run.explained.is_some() && run.player.anomaly().is_none());
         html! {
-            <div class={classes!("page", "lab", is_allowed.then_some("allowed"))}>
+            <div class={classes!("page", "lab", self.allowed_class())}>
                 { nav("Zoo") }
                 { notice::notice(self.notice.as_ref(), ctx.link().callback(|()| Msg::Notice(None))) }
                 <main>
                     <div class="about">
-                        <TypeBar {config} send={send.clone()} />
-                        { self.opener(ctx, Drawer::Options) }
+                        { self.type_bar(ctx) }
+                        <div class="about-openers">
+                            { self.opener(ctx, Drawer::Embed) }{ self.opener(ctx, Drawer::Options) }
+                        </div>
                     </div>
                     { self.stage(ctx) }
-                    <div class="verdict-line">{ self.verdict(ctx) }</div>
-                    <div class="controls">
-                        { self.turns.show(PanelGroup::Time, || html! {
-                            <transport::Transport store={self.store.clone()} send={send.clone()} />
-                        }) }
-                        { self.openers(ctx) }
-                    </div>
+                    { self.verdict_line(ctx) }
+                    <div class="controls">{ self.transport(ctx) }{ self.openers(ctx) }</div>
                     <div class="side">
                         { self.anomaly_card(ctx) }
                         { self.open_drawers(ctx) }
@@ -48,56 +36,6 @@ impl App {
                 </main>
             </div>
         }
-    }
-
-    /// Returns the guarantees or a figure, below the buttons that choose between them.
-    fn tabs(&self, ctx: &Context<Self>) -> Html {
-        let (chosen, figure, is_explained) =
-            self.store.guided(|run| (run.figure, run.shown_figure(), run.explained.is_some()));
-        let tab = |testid: &'static str, title: &'static str, shows: Option<Figure>| {
-            html! {
-                <button aria-pressed={(chosen == shows).to_string()} data-testid={testid}
-                    onclick={ctx.link().callback(move |_: MouseEvent| Msg::Figure(shows))}>{ title }</button>
-            }
-        };
-        html! { <>
-            <div class="tabs">
-                { tab("show-overview", "Guarantees", None) }{ tab("show-figure", "Figures", Some(figure)) }
-            </div>
-            if chosen.is_some() {
-                { self.figure_frame(ctx) }
-            } else {
-                { self.turns.show(PanelGroup::Overview, || html! {
-                    <Overview store={self.store.clone()} judged={self.judged.clone()}
-                        on_step={ctx.link().callback(Msg::Step)} />
-                }) }
-            }
-            if chosen.is_some() || is_explained { { self.time_bar(ctx) } }
-        </> }
-    }
-
-    /// Returns the line above the picture: what it shows, or what the reader can do in it.
-    pub(super) fn caption(&self, ctx: &Context<Self>) -> Html {
-        let words = |run: &GuidedPlayer| match (run.caption(), agreement(&run.player)) {
-            _ if self.inspects() => "Click a server to look inside. Its menu still has the faults.".into(),
-            (Some(caption), _) => caption,
-            (_, agreement) if run.player.world().cuts().next().is_some() => {
-                agreement.unwrap_or_default() + " Click a cut link, or the ✕ on a wall, to heal it."
-            }
-            (_, Some(agreement)) => agreement,
-            (_, None) => "Draw a partition. Click a server to crash it, or a message to hold it.".into(),
-        };
-        self.turns.show(PanelGroup::Caption, || {
-            let onclick = ctx.link().callback(|_: MouseEvent| Msg::Command(Command::RestoreReplaced));
-            html! {
-                <div class="note">
-                    <p data-testid="caption">{ with_terms(&self.store.guided(words)) }</p>
-                    if self.store.guided(|run| run.example().is_some()) {
-                        <button data-testid="leave-example" {onclick}>{ "Back to your run" }</button>
-                    }
-                </div>
-            }
-        })
     }
 
     /// Returns the dare on the front page.

@@ -12,8 +12,7 @@ use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Element, Event};
 use yew::prelude::*;
 
-use super::turns::PanelGroup;
-use super::{App, Drawer, Msg, Place};
+use super::{App, Drawer, Msg};
 use crate::model::guide::GuidedPlayer;
 use crate::ui::canvas::Canvas;
 use crate::ui::focus::{InputDevice, focus_on};
@@ -126,7 +125,7 @@ impl App {
         let onfocusin = link.batch_callback(|event: FocusEvent| Some(Msg::Gesture(Gesture::Focus(part_of(&event)?))));
         html! {
             <div class="stage" data-testid="stage">
-                if matches!(ctx.props().place, Place::Page(_)) && !self.has_scene() { { self.caption(ctx) } }
+                if self.store.guided(|run| run.is_zoo) { { self.caption(ctx) } }
                 <div class="canvas" ref={self.stage.canvas.node.clone()} {onclick} {onpointerdown} {onpointermove}
                     onpointerup={release.clone()} onpointerleave={release} {onpointercancel} {onkeydown} {onfocusin}>
                 </div>
@@ -213,6 +212,10 @@ impl App {
             _ if self.stage.has_menu => return self.select(Selection::Nothing, false),
             _ => Selection::Nothing,
         };
+        if matches!(part, Part::Button(_)) && self.store.guided(|run| run.is_zoo) {
+            // On a phone, the sentence of each step may be above the window.
+            self.bring_into_view(".stage");
+        }
         if selection == Selection::Nothing {
             let input = self.store.guided(|run| part.input(&run.player, &run.direction()));
             return self.act(ctx, input);
@@ -277,22 +280,16 @@ impl App {
         }
     }
 
-    /// Draws the figures of some groups, without showing them yet.
-    pub(super) fn prepare_figures(&mut self, groups: &dyn Fn(PanelGroup) -> bool) {
-        self.store.guided(|run| {
-            let own = (PanelGroup::Figure, &mut self.figure, Some(run.shown_figure()));
-            for (group, canvas, figure) in [own, (PanelGroup::Diagram, &mut self.time, None)] {
-                if groups(group) && !run.player.is_seeking() {
-                    canvas.prepare(figure, run, &self.pointed);
-                }
-            }
-        });
+    /// Draws the figure, without showing it yet.
+    pub(super) fn prepare_figure(&mut self) {
+        if !self.store.read(Player::is_seeking) {
+            self.store.guided(|run| self.figure.prepare(run, &self.pointed));
+        }
     }
 
-    /// Shows the figures of some groups, if they are prepared.
-    pub(super) fn show_figures(&mut self, groups: &dyn Fn(PanelGroup) -> bool) {
-        let both = [(PanelGroup::Figure, &mut self.figure), (PanelGroup::Diagram, &mut self.time)].into_iter();
-        let shown = both.filter(|(group, _)| groups(*group)).try_for_each(|(_, figure)| figure.canvas.show());
+    /// Shows the figure, if it is prepared.
+    pub(super) fn show_figure(&mut self) {
+        let shown = self.figure.canvas.show();
         self.report(shown);
     }
 

@@ -23,8 +23,10 @@ pub(super) enum PanelGroup {
     Figure,
     /// The buttons of the ring.
     Shards,
-    /// The space-time diagram.
-    Diagram,
+    /// The steps of the request that is followed.
+    Request,
+    /// The buttons below the stage.
+    Experiments,
     Drawer(Drawer),
     /// The link from a chapter to the page, which takes long to compute.
     Origin,
@@ -55,13 +57,13 @@ impl Turns {
     /// Whether the next rendering changes this group.
     pub(super) fn is_due(&self, group: PanelGroup) -> bool {
         let turn = match group {
-            PanelGroup::Drawer(Drawer::Share) | PanelGroup::Origin | PanelGroup::Comparison => {
+            PanelGroup::Drawer(Drawer::Share | Drawer::Embed) | PanelGroup::Origin | PanelGroup::Comparison => {
                 return !self.are_in_turn.get() || self.number.is_multiple_of(LINK_EVERY);
             }
             PanelGroup::Time | PanelGroup::Messages | PanelGroup::Drawer(Drawer::Events) => 0,
             PanelGroup::Figure | PanelGroup::Shards | PanelGroup::Overview => 1,
-            PanelGroup::Verdict | PanelGroup::Drawer(_) => 2,
-            PanelGroup::Diagram | PanelGroup::Caption => 3,
+            PanelGroup::Verdict | PanelGroup::Experiments | PanelGroup::Drawer(_) => 2,
+            PanelGroup::Request | PanelGroup::Caption => 3,
         };
         !self.are_in_turn.get() || self.number % TURNS == turn
     }

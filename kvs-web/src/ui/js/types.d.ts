@@ -1,5 +1,7 @@
 /** How a run starts: the attributes of a `<kvs-zoo>` element. */
 export interface Start {
+  /** The whole zoo with its type bar, opened with the story of this store. It takes the place of `store`. */
+  preset?: string;
   /** A store of the zoo, such as "replicated", or the path of a file, such as "mine.rs". */
   store?: string;
   /** The texts of the files that the store or the schedule names, by their paths: see `namedFiles`. */
@@ -20,6 +22,15 @@ export interface Start {
   /** The playback speed: "1/10", "2". */
   speed?: string | number;
   autoplay?: boolean;
+}
+
+/** A mistake in a scene, or in a file that it names. Lines and columns count from 1. */
+export interface Mistake {
+  /** The path of the file, as the scene names it; null for the scene itself. */
+  file: string | null;
+  line: number;
+  column: number;
+  message: string;
 }
 
 export interface State {

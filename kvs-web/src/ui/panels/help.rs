@@ -12,6 +12,11 @@ pub fn help(config: &ClusterConfig, on_close: Callback<()>) -> Html {
             <h3>{ "What you can click" }</h3>
             <ul>
                 <li><b>{ "A part of the type" }</b>{ ": repeat your requests and faults in another store." }</li>
+                <li>
+                    <b>{ "A button below a person" }</b>
+                    { ": send that request, and follow it through the store. Back and Next go one message at a time. A \
+                       fault on the way changes the rest of its path." }
+                </li>
                 <li><b>{ "A person" }</b>{ ": send another request than those of the buttons." }</li>
                 <li><b>{ "A link" }</b>{ ": cut it, or heal it. A stroke across the cluster draws a partition." }</li>
                 <li>
@@ -22,7 +27,7 @@ pub fn help(config: &ClusterConfig, on_close: Callback<()>) -> Html {
                     <b>{ "A message" }</b>
                     { ": drop, duplicate or hold it, or deliver it now. Time waits while you point at it." }
                 </li>
-                <li><b>{ "The time bar below a figure" }</b>{ ": go to that moment, or drag to rewind." }</li>
+                <li><b>{ "The time axis of a figure" }</b>{ ": go to that moment, or drag to rewind." }</li>
             </ul>
             <p>
                 { "You can go back without losing anything. If you then change something, a new run starts from there, \

@@ -23,6 +23,10 @@ pub fn inside(player: &Player, node: NodeId) -> Html {
         (Some(slot), None) => format!("slot {slot}, log time {}", state.log_time),
         (Some(slot), Some(due)) => format!("slot {slot}, log time {}; the next value expires at {due}", state.log_time),
     };
+    let snapshot = match server.status().log.and_then(|mut log| log.next()).map(|entry| entry.index) {
+        Some(first) if first > 1 => format!("Its log begins at slot {first}. A snapshot replaces the slots before."),
+        _ => "No snapshot replaces a part of its log yet.".into(),
+    };
     let counts = [
         ("done", metrics.done),
         ("refused", metrics.refused),
@@ -51,6 +55,8 @@ pub fn inside(player: &Player, node: NodeId) -> Html {
         <div data-testid="machine">
             <h4>{ "Store" }</h4>
             <ul class="plain"><li>{ kept }</li><li>{ time }</li></ul>
+            <h4>{ "Snapshot" }</h4>
+            <ul class="plain"><li>{ snapshot }</li></ul>
             if config.metrics_enabled {
                 <h4>{ "Metrics" }</h4>
                 <ul class="plain">

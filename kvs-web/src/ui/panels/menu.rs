@@ -23,8 +23,10 @@ fn closest(target: Option<EventTarget>, selector: &str) -> Option<Element> {
 fn place(event: &MouseEvent) -> Option<()> {
     let button = closest(event.target(), "button")?;
     let area = button.get_bounding_client_rect();
-    let style = format!("--left:{}px;--top:{}px", area.left(), area.bottom());
-    button.next_element_sibling()?.set_attribute("style", &style).ok()
+    // A strict content security policy forbids style attributes.
+    let style = button.next_element_sibling()?.unchecked_ref::<HtmlElement>().style();
+    style.set_property("--left", &format!("{}px", area.left())).ok()?;
+    style.set_property("--top", &format!("{}px", area.bottom())).ok()
 }
 
 fn close_when_chosen(event: &MouseEvent) -> Option<()> {

@@ -10,7 +10,14 @@ use crate::ui::shared_player::SharedPlayer;
 pub struct OptionsProps {
     pub store: SharedPlayer,
     pub send: Callback<Command>,
+    /// Whether the reader is searching for a failure. She needs the safety options then.
+    pub is_for_search: bool,
 }
+
+/// The group of the options that put a bug into the store.
+const SAFETY: &str = "Safety";
+/// The groups that are folded until the reader opens them, or has changed one of their options.
+const FOLDED: [&str; 3] = [SAFETY, "Disks", "Load"];
 
 /// Shows all options of the store. A change repeats the run.
 #[component]
@@ -43,6 +50,16 @@ pub fn Options(props: &OptionsProps) -> Html {
                 None => groups.push((option.group, vec![row])),
             }
         }
+        let group = |(title, rows): (&'static str, Vec<Html>)| {
+            if !FOLDED.contains(&title) {
+                return html! { <fieldset><legend>{ title }</legend>{ for rows }</fieldset> };
+            }
+            let has_change = config.changes_since(&usual).any(|(option, _)| option.group == title);
+            let open = has_change || (title == SAFETY && props.is_for_search);
+            html! { <details {open} data-group={title}><summary>{ title }</summary>{ for rows }</details> }
+        };
+        groups.sort_by_key(|(title, _)| FOLDED.contains(title));
+        let groups: Html = groups.into_iter().map(group).collect();
         let reset = props.send.reform(move |_: MouseEvent| Command::Compose(Box::new(usual.clone())));
         html! {
             <section class="panel options" aria-label="Options" data-testid="options">
@@ -53,11 +70,7 @@ pub fn Options(props: &OptionsProps) -> Html {
                         { "Reset to defaults" }
                     </button>
                 </p>
-                <div class="groups">
-                    { for groups.into_iter().map(|(group, rows)| html! {
-                        <fieldset><legend>{ group }</legend>{ for rows }</fieldset>
-                    }) }
-                </div>
+                <div class="groups">{ groups }</div>
             </section>
         }
     })

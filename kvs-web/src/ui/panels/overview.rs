@@ -11,9 +11,9 @@ use super::emphasis::with_terms;
 use super::term::term;
 use crate::model::guide::{GuideStep, GuidedPlayer};
 use crate::model::work::{GuaranteeResult, Verdicts};
+use crate::model::zoo::examples::written_example;
 use crate::model::zoo::guarantees::{availability, fine_print, given, lacking, search_against};
 use crate::model::zoo::numbers::{Numbers, REQUESTS_MAX};
-use crate::model::zoo::parts::StoreType;
 use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Team;
@@ -69,7 +69,8 @@ pub fn Overview(props: &OverviewProps) -> Html {
     }
 }
 
-/// Runs workers while the returned state is [`Showing::Searching`], and has the page play what they find.
+/// When the returned state becomes [`Showing::Searching`], has the page play a written run, or else one that workers
+/// find.
 #[hook]
 fn use_search(config: &ClusterConfig, on_step: &Callback<GuideStep>) -> UseStateHandle<Showing> {
     let showing = use_state_eq(|| Showing::Idle);
@@ -78,7 +79,7 @@ fn use_search(config: &ClusterConfig, on_step: &Callback<GuideStep>) -> UseState
     let (setter, config, on_step) = (showing.setter(), config.clone(), on_step.clone());
     let goal = if let Showing::Searching(goal) = *showing { Some(goal) } else { None };
     use_effect_with(goal, move |goal| {
-        let team = goal.map(|goal| {
+        let team = goal.and_then(|goal| {
             let on_report = move |report| match report {
                 Report::Found(found) => {
                     setter.set(Showing::Idle);
@@ -91,8 +92,12 @@ fn use_search(config: &ClusterConfig, on_step: &Callback<GuideStep>) -> UseState
                 Report::Refused(why) => setter.set(Showing::Nothing(goal, sentence(&why))),
                 _ => {}
             };
-            Team::search(&search_against(goal, &config), on_report.clone())
-                .map_err(|why| on_report(Report::Refused(why)))
+            if let Some(written) = written_example(goal, &config, library()) {
+                on_report(Report::Found(written));
+                return None;
+            }
+            let team = Team::search(&search_against(goal, &config), on_report.clone());
+            team.map_err(|why| on_report(Report::Refused(why))).ok()
         });
         move || drop(team)
     });
@@ -103,7 +108,7 @@ fn use_search(config: &ClusterConfig, on_step: &Callback<GuideStep>) -> UseState
 fn steps(run: &GuidedPlayer) -> Option<Html> {
     let steps = run.example()?.steps(run.player.now());
     Some(html! { <>
-        <h2>{ "The smallest run that was found" }</h2>
+        <h2>{ "A run that shows it" }</h2>
         <ol>{ for steps.map(|step| html! { <li>{ with_terms(step) }</li> }) }</ol>
     </> })
 }
@@ -148,10 +153,7 @@ type Bar = (u64, u64, String);
 fn numbers(run: &mut GuidedPlayer) -> Option<Html> {
     let (now, store) = (Numbers::of(&run.player)?, run.player.config());
     let before = run.before.as_mut().and_then(|before| before.numbers(&run.player));
-    let difference = run.before.as_ref().map(|before| {
-        let types = StoreType::of(before.config(), library().catalog()).zip(StoreType::of(store, library().catalog()));
-        types.and_then(|(old, new)| old.difference_from(&new)).unwrap_or_else(|| "the old options".into())
-    });
+    let difference = run.before.as_ref().map(|before| before.name.replace('`', ""));
     let row = |title: &'static str, bar_of: fn(Numbers) -> Bar| {
         let bars = [("now", Some(bar_of(now))), ("before", before.map(bar_of))];
         let full = bars.iter().filter_map(|(_, bar)| bar.as_ref()).fold(1, |most, (_, full, _)| most.max(*full));
@@ -170,7 +172,7 @@ fn numbers(run: &mut GuidedPlayer) -> Option<Html> {
     Some(html! { <>
         <h2>
             if is_cut_short { { format!("The first {REQUESTS_MAX} requests") } } else { { "In this run" } }
-            if let Some(difference) = difference { <small>{ "grey: with " }{ difference }</small> }
+            if let Some(difference) = difference { <small>{ "gray: with " }{ difference }</small> }
         </h2>
         <dl data-testid="numbers">
             { row("Answered", |it| share(it.answered, it.requests)) }

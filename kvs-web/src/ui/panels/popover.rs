@@ -3,7 +3,6 @@ use kvs_draw::player::Player;
 use kvs_draw::stage::Point;
 use kvs_draw::{Selection, disk_view};
 use kvs_process::process::NodeId;
-use kvs_process::store::GivenNames;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::time::Span;
 use kvs_sim::world::MessageStatus;
@@ -12,7 +11,6 @@ use web_sys::HtmlElement;
 use yew::prelude::*;
 
 use super::operations::Operations;
-use super::value_of;
 use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
@@ -46,11 +44,6 @@ pub fn Popover(props: &PopoverProps) -> Html {
         _ => None,
     });
     let Some((title, actions)) = body else { return html! {} };
-    // The texts of a scene use the names of its author.
-    let renamed = match props.selected {
-        Selection::Node(node) if props.store.guided(|run| run.reading.is_none()) => Some(node),
-        _ => None,
-    };
     let class = classes!("popover", if y > 55 { "above" } else { "below" });
     html! {
         <div {class} ref={popover} role="group" aria-label={title.clone()} data-testid="popover">
@@ -62,7 +55,6 @@ pub fn Popover(props: &PopoverProps) -> Html {
             if let Some(onclick) = props.on_inspect.clone() {
                 <button class="quiet" data-testid="look-inside" {onclick}>{ "Look inside" }</button>
             }
-            if let Some(node) = renamed { { props.store.read(|player| name_field(player, node, &props.send)) } }
         </div>
     }
 }
@@ -160,27 +152,6 @@ fn timers(player: &Player, node: NodeId, send: &Callback<Command>) -> Vec<Html> 
         }
     }
     buttons
-}
-
-/// Returns the field that gives a node another name.
-fn name_field(player: &Player, node: NodeId, send: &Callback<Command>) -> Html {
-    let standard = player.names().standard(node).to_owned();
-    let mut others = String::new();
-    for (other, name) in player.config().names.iter() {
-        if !other.eq_ignore_ascii_case(&standard) {
-            others += &[other, ":", name, ","].concat();
-        }
-    }
-    let onchange = send.reform(move |event: Event| Command::SetOption {
-        name: GivenNames::OPTION,
-        value: format!("{others}{standard}:{}", value_of(&event).trim()),
-    });
-    html! {
-        <label class="name">{ "Rename" }
-            <input data-testid="node-name" maxlength="12"
-                placeholder={player.names().name(node).to_owned()} {onchange} />
-        </label>
-    }
 }
 
 /// Returns the button that changes the speed of a server's clock: to half, to double, and back.

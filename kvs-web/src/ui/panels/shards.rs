@@ -1,5 +1,6 @@
 use kvs_draw::command::Command;
 use kvs_draw::keyspace::{Keyspace, standing_by};
+use kvs_draw::player::statements;
 use kvs_sim::Input;
 use yew::prelude::*;
 
@@ -13,7 +14,12 @@ pub fn shards(store: &SharedPlayer, send: &Callback<Command>) -> Html {
     let shown =
         store.read(|player| Keyspace::new(player).map(|keyspace| (keyspace, standing_by(player), joins(player))));
     let Some((keyspace, waiting, joins)) = shown else { return html! {} };
-    let fill = send.reform(|_: MouseEvent| Command::Input(Input::Fill(FILL)));
+    let filled = store.clone();
+    let fill = send.reform(move |_: MouseEvent| {
+        // At the usual speed, the puts would take minutes. With a fault, the run may never settle.
+        let at_once = filled.read(|player| statements::command(player, &format!("fill {FILL}; settle")));
+        at_once.unwrap_or(Command::Input(Input::Fill(FILL)))
+    });
     let moves = keyspace.moves().unwrap_or_else(|| match keyspace.dots.len() {
         0 => "No keys yet.".into(),
         1 => "1 key, with one owner.".into(),

@@ -14,18 +14,20 @@ use crate::ui::library;
 pub struct TypeBarProps {
     pub config: ClusterConfig,
     pub send: Callback<Command>,
+    /// Opens the store of this name. Without it, the presets are links.
+    pub on_open: Option<Callback<&'static str>>,
 }
 
 impl PartialEq for TypeBarProps {
     fn eq(&self, other: &Self) -> bool {
-        // `send` is new in every render, and always does the same.
+        // The callbacks are new in every render, and always do the same.
         self.config == other.config
     }
 }
 
 /// Shows the presets, and below them the store's type. A store that has none shows its description.
 #[component]
-pub fn TypeBar(TypeBarProps { config, send }: &TypeBarProps) -> Html {
+pub fn TypeBar(TypeBarProps { config, send, on_open }: &TypeBarProps) -> Html {
     let (copied, copy) = use_copied();
     let contents = if let Some(own) = StoreType::of(config, library().catalog()) {
         let program = own.program();
@@ -37,16 +39,24 @@ pub fn TypeBar(TypeBarProps { config, send }: &TypeBarProps) -> Html {
     } else {
         html! { <p>{ config.introduction().0 }</p> }
     };
-    html! { <>{ presets(config) }<div class="type-bar">{ contents }</div></> }
+    html! { <>{ presets(config, on_open.as_ref()) }<div class="type-bar">{ contents }</div></> }
 }
 
-/// Returns the links to the named stores. Each has its own address, so that Back returns to the one before.
-fn presets(shown: &ClusterConfig) -> Html {
+/// Returns the named stores. On the page, each has its own address, so that Back returns to the one before.
+fn presets(shown: &ClusterConfig, on_open: Option<&Callback<&'static str>>) -> Html {
     // "Sharded Raft" is also the store behind the shards of other protocols.
     let fits_title = shown.info().protocols.is_none() || shown.protocol.part() == shown.with_defaults().protocol.part();
     let link = |name: &'static str, label: Html| {
         let current = (fits_title && name == shown.name()).then_some("true");
-        html! { <a class="button" href={format!("#{name}")} aria-current={current} data-store={name}>{ label }</a> }
+        match on_open {
+            Some(on_open) => html! {
+                <button class="button" aria-current={current} data-store={name}
+                    onclick={on_open.reform(move |_: MouseEvent| name)}>{ label }</button>
+            },
+            None => html! {
+                <a class="button" href={format!("#{name}")} aria-current={current} data-store={name}>{ label }</a>
+            },
+        }
     };
     let (mut built_in, mut others) = (Vec::new(), Vec::new());
     for store in library().catalog().stores().iter().filter(|store| PRESETS.iter().all(|(name, _)| *name != store.name))
@@ -59,7 +69,9 @@ fn presets(shown: &ClusterConfig) -> Html {
     }
     let more = html! { <>
         { for built_in }
-        if !others.is_empty() { <details><summary>{ "Other stores of this site" }</summary>{ for others }</details> }
+        if !others.is_empty() && on_open.is_none() {
+            <details><summary>{ "Other stores of this site" }</summary>{ for others }</details>
+        }
     </> };
     let first = PRESETS.iter().filter(|(name, _)| library().catalog().find(name).is_some());
     html! {

@@ -25,6 +25,9 @@ pub struct TimeControlsProps {
     pub can_step_back: bool,
     pub speed: Speed,
     pub on_action: Callback<TimeAction>,
+    /// Whether a step is one of a request's path, and not a single event.
+    #[prop_or_default]
+    pub is_on_path: bool,
     /// The time of a failure, which gets a mark on the slider.
     #[prop_or_default]
     pub failure: Option<Time>,
@@ -60,17 +63,19 @@ pub fn TimeControls(props: &TimeControlsProps) -> Html {
     };
     let (icon, word, title) =
         if props.is_playing { ("❚❚", " Pause", "Pause (Space)") } else { ("▶︎", " Play", "Play (Space)") };
+    let (step_word, step_title) =
+        if props.is_on_path { ("Next", "Next step of the request (→)") } else { ("Step", "One step forward (→)") };
     // A slider needs a range, even before anything has happened.
     let end_us = end.as_us().max(1);
     let failure_percent = props.failure.map(|time| time.as_us() as f64 / end_us as f64 * 100.0);
     html! {
-        <section class="transport" aria-label="Time">
+        <section class={classes!("transport", props.is_on_path.then_some("on-path"))} aria-label="Time">
             <div class="row">
                 <button class="primary play" data-testid={id("play")} {title} aria-label={title}
                     onclick={on_click(TimeAction::TogglePlay)}>{ icon }<span class="word">{ word }</span></button>
                 <IconButton id={id("step-back")} icon={STEP_BACK} word="Back" title="One step back (←)"
                     disabled={!props.can_step_back} onclick={on_click(TimeAction::StepBack)} />
-                <IconButton id={id("step")} icon={STEP} word="Step" title="One step forward (→)"
+                <IconButton id={id("step")} icon={STEP} word={step_word} title={step_title}
                     onclick={on_click(TimeAction::StepForward)} />
                 <label class="speed">
                     <select data-testid={id("speed")} aria-label="Speed" onchange={on_speed}>

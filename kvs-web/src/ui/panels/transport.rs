@@ -32,7 +32,8 @@ pub fn Transport(props: &TransportProps) -> Html {
         let said = announcer.borrow_mut().say(player, frame::elapsed_ms()).to_owned();
         html! {
             <TimeControls now={player.now()} end={player.horizon()} is_playing={player.is_playing()}
-                can_step_back={player.can_step_back()} speed={player.speed()} {on_action}>
+                can_step_back={player.can_step_back()} speed={player.speed()} {on_action}
+                is_on_path={player.followed().is_some()}>
                 <p class="sr-only" aria-live="polite" data-testid="said">{ said }</p>
                 <span class="grow"></span>
                 <IconButton id="undo" icon="↶" word="Undo" title="Undo your last action (u)"

@@ -11,6 +11,7 @@ use yew::prelude::*;
 
 use super::checking::use_judgement;
 use crate::model::work::{Checked, Verdicts};
+use crate::model::zoo::guarantees::{availability, given};
 use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
@@ -30,14 +31,12 @@ pub fn Verdict(props: &VerdictProps) -> Html {
     use_effect_with(judged.clone(), move |judged| judged.iter().cloned().for_each(|judged| on_judged.emit(judged)));
     props.store.read(|player| {
         let checked = judged.as_ref().filter(|judged| judged.is_about(player)).map(|judged| &judged.checked);
-        let is_linearizable = |checked: &Checked| {
-            checked.of(Guarantee::Linearizability).is_some_and(|it| it.is_claimed && it.holds == Some(true))
-        };
-        let (class, sign, words) = match checked.map(|checked| (trouble(checked, player), is_linearizable(checked))) {
+        let (class, sign, words) = match checked {
             None => ("", "", "Checking this run…".into()),
-            Some((Some(words), _)) => ("trouble", "✕ ", sentence(&words)),
-            Some((None, true)) => ("fine", "✓ ", "Linearizable so far.".into()),
-            Some((None, false)) => ("fine", "✓ ", "Its guarantees hold so far.".into()),
+            Some(checked) if let Some(words) = trouble(checked, player) => ("trouble", "✕ ", sentence(&words)),
+            Some(checked) if let Some(words) = ended(checked, player) => ("ended", "– ", sentence(&words)),
+            Some(checked) if is_linearizable(checked) => ("fine", "✓ ", "Linearizable so far.".into()),
+            Some(_) => ("fine", "✓ ", "Its guarantees hold so far.".into()),
         };
         html! {
             <p class="verdict">
@@ -52,6 +51,23 @@ pub fn Verdict(props: &VerdictProps) -> Html {
             </p>
         }
     })
+}
+
+fn is_linearizable(checked: &Checked) -> bool {
+    checked.of(Guarantee::Linearizability).is_some_and(|result| result.is_claimed && result.holds == Some(true))
+}
+
+/// Says that a fault has ended guarantees of the store. None if none has.
+fn ended(checked: &Checked, player: &Player) -> Option<String> {
+    let claims = given(player.config());
+    let faults: Vec<_> = claims.iter().filter_map(|claim| checked.of(claim.guarantee)?.ended_by.first()).collect();
+    let given = claims.len() + usize::from(availability(player.config()).is_some());
+    let which = match faults.len() {
+        ended if ended < given => "some of its guarantees",
+        1 => "its only guarantee",
+        _ => "all its guarantees",
+    };
+    Some(format!("{} has ended {which}", faults.first()?))
 }
 
 /// Says what has become of the latest request. Before the first one, it may suggest an experiment.

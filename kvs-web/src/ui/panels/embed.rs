@@ -1,0 +1,54 @@
+//! The drawer that takes the zoo into a chapter: as one tag, or as a picture of a request's path.
+
+use kvs_lesson::scene::Still;
+use yew::prelude::*;
+
+use super::clipboard::{download, use_copied};
+use crate::model::snippet;
+use crate::ui::shared_player::SharedPlayer;
+
+#[derive(Properties, PartialEq)]
+pub struct EmbedPanelProps {
+    pub store: SharedPlayer,
+}
+
+/// Offers the tag of the zoo as it is now, and the picture.
+#[component]
+pub fn EmbedPanel(props: &EmbedPanelProps) -> Html {
+    let (copied, copy) = use_copied();
+    let tag = props.store.guided(|run| {
+        let link = (!run.is_opening()).then(|| run.link());
+        snippet::zoo(run.player.config().name(), link.as_deref())
+    });
+    let copy_tag = copy.reform({
+        let tag = tag.clone();
+        move |_: MouseEvent| (tag.clone(), "Tag copied.")
+    });
+    let has_path = props.store.read(|player| player.followed().is_some());
+    let store = props.store.clone();
+    let save_path = move |_: MouseEvent| {
+        if let Some(svg) = store.guided(|run| Still::of_path(&run.player, &run.direction())) {
+            download("request.svg", &svg);
+        }
+    };
+    html! {
+        <section class="panel share" aria-labelledby="embed-title">
+            <h2 id="embed-title">{ "Embed the zoo" }</h2>
+            <p class="hint">
+                { "This tag shows the zoo in your page, with its type bar and this run. The guide says " }
+                <a href="book/reference/embedding.html#the-files-of-the-element">{ "where its script comes from" }</a>
+                { ". In " }<a href="book/reference/embedding.html#mdx-in-three-steps">{ "MDX" }</a>
+                { ", you need only the second line." }
+            </p>
+            <pre data-testid="zoo-tag">{ tag }</pre>
+            <div class="verbs">
+                <button class="primary" data-testid="copy-zoo-tag" onclick={copy_tag}>{ "Copy the tag" }</button>
+                <button data-testid="save-path" disabled={!has_path} onclick={save_path}>
+                    { "Save the path as SVG" }
+                </button>
+            </div>
+            { copied }
+            if !has_path { <p class="hint">{ "For a picture of its path, send a request first." }</p> }
+        </section>
+    }
+}
