@@ -24,6 +24,7 @@ const COMMANDS = {
     const { html, paths } = await draw(path, live);
     console.error(`Publish these beside your page: ${paths.join(", ")}. Paste this into the page:\n`);
     console.log(html);
+    console.error("\nDocusaurus and Gatsby publish no files beside a page. There, use the plugin kvs-zoo/remark.");
     if (live) console.error("\nThis has not played the puzzle, or tried the ideas. `kvs scenes` does that.");
     if (live) console.error("Browsers play it only from a server, not from a file. Try it with: npx http-server");
   },

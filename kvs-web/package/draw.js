@@ -1,16 +1,11 @@
 // `kvs-zoo draw`: from a schedule to its pictures, and the HTML that shows them.
-import { copyFileSync, existsSync, fstatSync, mkdirSync, readFileSync, readdirSync } from "node:fs";
-import { statSync, writeFileSync } from "node:fs";
+//
+// That HTML is valid MDX, too: each tag is closed, and none has a `style`.
+import { existsSync, fstatSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { UsageError } from "./error.js";
-import init, { Run, namedFiles } from "./playground.js";
-
-/** The files that the element loads. */
-const OF_ELEMENT = /^(kvs-zoo\.(js|css)|playground.*\.(js|wasm|txt)|stills\.json|licenses\.txt)$/;
-/** The most characters of the text that replaces a picture. */
-const ALT_MAX = 500;
-
-const here = (name) => new URL(name, import.meta.url);
+import { Run } from "./playground.js";
+import { altOf, copyElement, loadProgram, readNamedFiles } from "./program.js";
 
 /**
  * Writes the pictures of a schedule beside it: one for a column of text, and one for phones. With `isLive`, also copies
@@ -27,15 +22,14 @@ export async function draw(path, isLive) {
   writeFileSync(narrow, run.storySvg(375));
   const picture = [
     "<picture>",
-    `  <source media="(max-width: 540px)" srcset="${addressOf(narrow)}">`,
-    `  <img src="${addressOf(wide)}" style="max-width: 100%" alt="${altOf(svg)}">`,
+    `  <source media="(max-width: 540px)" srcSet="${addressOf(narrow)}" />`,
+    `  <img src="${addressOf(wide)}" width="100%" alt="${altOf(svg)}" />`,
     "</picture>",
   ].join("\n");
   if (!isLive) return { html: withCaption(picture, svg), paths: [wide, narrow] };
 
   const folder = join(dirname(path), "kvs");
-  mkdirSync(folder, { recursive: true });
-  for (const name of readdirSync(here("."))) if (OF_ELEMENT.test(name)) copyFileSync(here(name), join(folder, name));
+  copyElement(folder);
   // In Markdown, `<div>` begins a block of HTML.
   const element = `<div><kvs-zoo src="${addressOf(path)}"><noscript>\n${picture}\n</noscript></kvs-zoo></div>`;
   const html = `<script type="module" src="kvs/kvs-zoo.js"></script>\n${element}`;
@@ -47,11 +41,11 @@ async function runOf(path) {
   const bytes = readFileSync(path);
   // Windows PowerShell writes UTF-16.
   const schedule = new TextDecoder(bytes[0] === 0xff ? "utf-16le" : "utf-8").decode(bytes);
-  await init({ module_or_path: readFileSync(here("playground_bg.wasm")) });
+  await loadProgram();
   try {
-    const [names, beside] = [namedFiles(schedule), (name) => join(dirname(path), name)];
-    const files = Object.fromEntries(names.map((name) => [name, readFileSync(beside(name), "utf8")]));
-    return { run: new Run({ schedule, files }), named: names.map(beside) };
+    const folder = dirname(path);
+    const files = readNamedFiles(schedule, folder);
+    return { run: new Run({ schedule, files }), named: Object.keys(files).map((name) => join(folder, name)) };
   } catch (error) {
     const advice = /: expected .*, found /.test(error.message) ? " To see what happens, leave out that `expect`." : "";
     throw new UsageError(`${path}: ${error.message}${advice}`);
@@ -69,13 +63,8 @@ const addressOf = (path) => encodeURIComponent(basename(path));
 /** Puts the title of a picture below it, if it has one. */
 function withCaption(picture, svg) {
   const title = /<svg[^>]*><title>([^<]*)</.exec(svg)?.[1];
-  return title ? `<figure style="margin: 1em 0">\n${picture}\n<figcaption>${title}</figcaption>\n</figure>` : picture;
-}
-
-/** Returns the first sentences of a picture's description, escaped for an attribute. */
-function altOf(svg) {
-  const [first, ...sentences] = /aria-label="([^"]*)"/.exec(svg)[1].split(/(?<=\.)\s+/);
-  let alt = first;
-  while (sentences.length && alt.length + sentences[0].length < ALT_MAX) alt += ` ${sentences.shift()}`;
-  return alt;
+  if (!title) return picture;
+  // In MDX, a brace begins an expression.
+  const caption = title.replaceAll("{", "&#123;").replaceAll("}", "&#125;");
+  return `<figure>\n${picture}\n<figcaption>${caption}</figcaption>\n</figure>`;
 }

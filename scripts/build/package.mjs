@@ -6,9 +6,11 @@ import { GALLERY } from "./stills.mjs";
 import { esbuild, read, readFiles, root, run, writeFiles } from "./tools.mjs";
 
 const FROM_PAGE = /^(playground|kvs-zoo\.(css|d\.ts)|add-stills\.mjs|stills\.json|licenses\.txt)/;
+const SCENES = "book/src/scenes";
+const LATTICES = "book/code/src/lattices";
 const COPIED = [
   ...["LICENSE-MIT", "LICENSE-APACHE"],
-  ...["README.md", "command.js", "draw.js", "error.js", "offline.js"].map((name) => `kvs-web/package/${name}`),
+  ...readdirSync(join(root, "kvs-web/package")).map((name) => `kvs-web/package/${name}`),
   ...["kvs-sim/src/schedule/language.md", "book/src/reference/options.md"],
 ];
 
@@ -26,6 +28,17 @@ for (const [named, contents] of page) {
   if (FROM_PAGE.test(name))
     files.set(name, name.endsWith(".js") ? String(contents).replaceAll(checksum, "") : contents);
 }
+
+// Authors can adapt the book's scenes. Their stores are compiled into the program, so each also comes as one file.
+for (const name of readdirSync(join(root, SCENES), { recursive: true }).filter((name) => /\.(kvs|rs)$/.test(name))) {
+  files.set(`scenes/${name}`, read(`${SCENES}/${name}`));
+}
+for (const [name, contents] of readFiles(join(root, LATTICES))) files.set(`stores/lattices/${name}`, contents);
+const program = await import(
+  `data:text/javascript;base64,${Buffer.from(files.get("playground.js")).toString("base64")}`
+);
+await program.default({ module_or_path: files.get("playground_bg.wasm") });
+for (const [name, text] of program.programs()) files.set(`stores/${name}`, text);
 
 const { packages: crates } = JSON.parse(await run("cargo", "metadata", "--format-version=1", "--no-deps"));
 const manifest = {

@@ -37,6 +37,9 @@ test("the tarball has everything that a page needs, and licenses", () => {
     "stills.json",
     "language.md",
     "options.md",
+    "scenes/stale_read.kvs",
+    "stores/raft.rs",
+    "stores/lattices/cart.rs",
   ]) {
     assert.ok(names.includes(name), `${name} is not in ${names.join(", ")}`);
   }
@@ -48,7 +51,7 @@ test("the tarball has everything that a page needs, and licenses", () => {
 const installed = (name) => join(project, "node_modules/kvs-zoo", name);
 
 /** Returns the files that some HTML refers to. */
-const addressesIn = (html) => [...html.matchAll(/ src(?:set)?="([^"]+)"/g)].map(([, address]) => address);
+const addressesIn = (html) => [...html.matchAll(/ src(?:Set)?="([^"]+)"/g)].map(([, address]) => address);
 
 test("the three steps of the README put a figure into a post", () => {
   const steps = /## A figure in three steps\n.*?\*\*3\..*?\n/s;
@@ -63,7 +66,7 @@ test("the three steps of the README put a figure into a post", () => {
   writeFileSync(join(post, "story.kvs"), story);
   const packed = command.replace("npx kvs-zoo", `npx --yes ${relative(post, join(project, filename))}`);
   const html = run("sh", "-c", `cd "${post}" && ${packed}`);
-  assert.match(html, /^<figure.* alt="A stale read\. [^"]+">\n<\/picture>\n<figcaption>A stale read<\/figcaption>/s);
+  assert.match(html, /^<figure.* alt="A stale read\. [^"]+" \/>\n<\/picture>\n<figcaption>A stale read<\/figcaption>/s);
   assert.deepEqual(addressesIn(html), ["story-narrow.svg", "story.svg"]);
   for (const [name, width] of [
     ["story.svg", 720],
@@ -126,6 +129,37 @@ test("an invalid command prints an error and exits with 2", () => {
     assert.deepEqual([status, stdout], [2, ""], words.join(" "));
     assert.match(stderr, why);
   }
+});
+
+/** Runs the plugin on a page that has one block in line 10. Returns the nodes of the page. */
+async function withPlugin(value, meta = null) {
+  const { default: kvsZoo } = await import(installed("remark.js"));
+  const block = { type: "code", lang: "kvs", meta, value, position: { start: { line: 10, column: 1 } } };
+  const tree = { type: "root", children: [block] };
+  await kvsZoo({ staticFolder: join(project, "static") })()(tree, { path: join(project, "page.mdx") });
+  return tree.children;
+}
+
+test("the plugin turns the block of the README into a scene, and loads the element", async () => {
+  const steps = /## MDX in three steps\n.*?a line of your file\./s;
+  const [ofReadme] = steps.exec(readFileSync(installed("README.md"), "utf8"));
+  const reference = readFileSync(resolve(import.meta.dirname, "../../book/src/reference/embedding.md"), "utf8");
+  assert.equal(steps.exec(reference)[0], ofReadme);
+  const [, schedule] = /```kvs\n(.*?)\n```/s.exec(ofReadme);
+
+  const [scene, loading] = await withPlugin(schedule);
+  assert.deepEqual([scene.name, scene.attributes[0].value], ["kvs-zoo", schedule]);
+  assert.equal(loading.data.estree.body[0].source.value, "kvs-zoo/load");
+  assert.ok(existsSync(join(project, "static/kvs/playground_bg.wasm")));
+  const [picture, ...others] = await withPlugin(schedule, "still");
+  assert.deepEqual([picture.children[0].name, others], ["img", []]);
+});
+
+test("the plugin names the line of a mistake in the page", async () => {
+  await assert.rejects(withPlugin("put x=1 expect ok\nget y expect 1"), /page\.mdx:12: expected 1, found none/);
+  await assert.rejects(withPlugin("put x=1", "stil"), /page\.mdx:10: .*not `kvs stil`/);
+  const wonAtOnce = 'zoo local\nput x=1 expect ok\ntask "Wait."\ngoal Berlin x = 1\ndone "Done."\nrun 1s';
+  await assert.rejects(withPlugin(wonAtOnce), /page\.mdx:13: /);
 });
 
 test("add-stills.mjs gives a page its picture", () => {

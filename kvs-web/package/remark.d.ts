@@ -1,0 +1,9 @@
+export interface Options {
+  /** The folder whose files the site serves as they are. The element is copied into its folder `kvs`. */
+  staticFolder?: string;
+  /** Whether the ideas of a hole are left untested. They take some seconds each. */
+  quick?: boolean;
+}
+
+/** Copies the element into the site, and returns the remark plugin: `remarkPlugins: [kvsZoo()]`. */
+export default function kvsZoo(options?: Options): () => (tree: any, file: any) => Promise<void>;

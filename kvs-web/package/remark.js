@@ -1,0 +1,90 @@
+// The remark plugin for MDX: turns each fenced block `kvs` into a checked scene with its still picture.
+import { join, resolve } from "node:path";
+import { compile } from "./block.js";
+import { namedFiles } from "./playground.js";
+import { copyElement, loadProgram } from "./program.js";
+
+/**
+ * Copies the element into the site, and returns the plugin: `remarkPlugins: [kvsZoo()]`. The copy is made at once,
+ * because a site generator looks at its static files before it compiles a page.
+ *
+ * @param {object} [options]
+ * @param {string} [options.staticFolder] The folder whose files the site serves as they are. The default is `static`.
+ * @param {boolean} [options.quick] Whether the ideas of a hole are left untested. They take some seconds each.
+ */
+export default function kvsZoo({ staticFolder = "static", quick = false } = {}) {
+  copyElement(join(staticFolder, "kvs"));
+  return function plugin(tree) {
+    if (tree?.type === "root") throw new Error("kvs-zoo: write `kvsZoo()` in `remarkPlugins`, with the parentheses.");
+    return (tree, file) => transform(tree, file, quick);
+  };
+}
+
+async function transform(tree, file, quick) {
+  const imports = [];
+  for (const node of [...descendants(tree)].filter(({ type, lang }) => type === "code" && lang === "kvs")) {
+    const kind = node.meta?.trim() ?? "";
+    const block = { schedule: node.value, kind, page: resolve(file.path), line: node.position.start.line, quick };
+    await loadProgram();
+    let compiled;
+    if (namedFiles(block.schedule).length === 0) {
+      compiled = await compile(block);
+    } else {
+      const name = `kvsBlock${imports.length}`;
+      const query = Buffer.from(JSON.stringify(block)).toString("base64url");
+      // The loader ignores the file after it, so any will do.
+      imports.push(importOf(`!!kvs-zoo/block-loader.js?${query}!kvs-zoo/load`, name));
+      compiled = { src: member(name, "src"), alt: member(name, "alt"), files: member(name, "files") };
+    }
+    Object.assign(node, elementOf(block, compiled));
+  }
+  const hasElement = [...descendants(tree)].some(({ type, name }) => type.startsWith("mdxJsx") && name === "kvs-zoo");
+  if (hasElement) imports.push(importOf("kvs-zoo/load"));
+  tree.children.push(...imports);
+}
+
+function* descendants(node) {
+  for (const child of node.children ?? []) {
+    yield child;
+    yield* descendants(child);
+  }
+}
+
+/** Returns the element that stands for a block. */
+function elementOf({ schedule, kind }, { src, alt, files }) {
+  if (kind) return element("p", {}, [element("img", { src, alt })]);
+  // The picture shows how the run ends, so it is only for paper, and for readers without scripts.
+  const withoutScripts = element("noscript", {}, [element("img", { src, alt })]);
+  // Docusaurus makes images lazy, and a hidden one would then never be loaded.
+  const onPaper = element("img", { src, alt, hidden: null, loading: "eager" });
+  return element("kvs-zoo", { schedule, files }, [withoutScripts, onPaper]);
+}
+
+// ---- the nodes of MDX
+
+function element(name, values, children = []) {
+  const attributes = Object.entries(values).map(([name, value]) => ({ type: "mdxJsxAttribute", name, value }));
+  return { type: "mdxJsxFlowElement", name, attributes, children };
+}
+
+const identifier = (name) => ({ type: "Identifier", name });
+const program = (statement) => ({ estree: { type: "Program", sourceType: "module", body: [statement] } });
+
+/** Returns the value `{object.property}` of an attribute. */
+function member(object, property) {
+  const expression = { type: "MemberExpression", object: identifier(object), property: identifier(property) };
+  const data = program({ type: "ExpressionStatement", expression });
+  return { type: "mdxJsxAttributeValueExpression", value: `${object}.${property}`, data };
+}
+
+/** Returns `import name from "source"`, or without a name `import "source"`. */
+function importOf(source, name) {
+  const specifiers = name ? [{ type: "ImportDefaultSpecifier", local: identifier(name) }] : [];
+  const statement = {
+    type: "ImportDeclaration",
+    specifiers,
+    attributes: [],
+    source: { type: "Literal", value: source },
+  };
+  return { type: "mdxjsEsm", value: "", data: program(statement) };
+}
