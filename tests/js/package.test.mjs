@@ -141,7 +141,7 @@ async function withPlugin(value, meta = null) {
 }
 
 test("the plugin turns the block of the README into a scene, and loads the element", async () => {
-  const steps = /## MDX in three steps\n.*?a line of your file\./s;
+  const steps = /## MDX in three steps\n.*?another line of your file\./s;
   const [ofReadme] = steps.exec(readFileSync(installed("README.md"), "utf8"));
   const reference = readFileSync(resolve(import.meta.dirname, "../../book/src/reference/embedding.md"), "utf8");
   assert.equal(steps.exec(reference)[0], ofReadme);

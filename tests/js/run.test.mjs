@@ -90,7 +90,7 @@ test("invalid calls throw a one-sentence error and change nothing", () => {
   const before = run.link;
   const cases = [
     [() => new Run({ store: "elephant" }), /There is no store `elephant`; there are local, /],
-    [() => new Run({ colour: "red" }), /There is no attribute `colour`; there are store, /],
+    [() => new Run({ colour: "red" }), /There is no attribute `colour`; there are preset, store, /],
     [() => new Run({ seed: [1] }), /`seed` must be a text, a number or true or false/],
     [() => run.load({ options: "replicas=9000" }), /from 1 to 1000/],
     [() => run.input("jump"), /Line 1, column 1: expected a statement/],
