@@ -41,12 +41,15 @@ impl Opening {
     /// Plays the opening of a store up to its caption. None if the store has none.
     pub fn of(store: &Store, catalog: &Catalog) -> Option<Self> {
         let mut schedule = Schedule::parse(store.opening, catalog).ok()?;
-        let whole = play_within(RunLimits::PAGE, &schedule, &mut ()).recording;
         let first = schedule.lines.iter().position(|line| matches!(line.statement, Statement::Say(_)))?;
         let mut captions = Vec::new();
+        let mut solution = Vec::new();
         for line in schedule.lines.split_off(first) {
-            if let Statement::Say(caption) = line.statement {
-                captions.push(caption);
+            match line.statement {
+                Statement::Say(caption) => captions.push(caption),
+                Statement::Act(input) => solution.push(input),
+                Statement::Call { client, call, .. } => solution.push(Input::Call { client, call }),
+                _ => {}
             }
         }
         schedule.config.name_by_site();
@@ -54,8 +57,6 @@ impl Opening {
         if outcome.failure.is_some() {
             return None;
         }
-        let solution = whole.inputs().iter().skip(outcome.recording.inputs().len());
-        let solution = solution.map(|(_, input)| input.clone()).collect();
         let start =
             Start { figure: schedule.front.figure, autoplay: true, ..Start::new(outcome.recording, outcome.end) };
         Some(Self { start, front: schedule.front, caption: captions.join(" "), solution })
