@@ -56,7 +56,6 @@ impl Cost {
         let client = config.client_ids().next()?;
 
         let mut player = Player::new(Recording::new(config.clone(), 1));
-        player.set_follows(true);
         // With its first request, a client may have to look for the leader.
         for op in [put("milk"), measured] {
             let _later = player.apply(Command::Seek(player.now() + PAUSE)).ok()?;
@@ -64,7 +63,8 @@ impl Cost {
             let call = Call { op: request(&op, plain_client, &plain, config), to: None };
             let _called = player.apply(Command::Input(Input::Call { client, call: call.into() })).ok()?;
         }
-        let path = player.followed()?.path;
+        player.set_follows(true);
+        let path = player.follow_last_call(player.now())?;
         path.latency().map(|_| Self::of_path(path))
     }
 
