@@ -101,7 +101,7 @@ pub struct PathStep {
     pub urgency: Urgency,
     /// The answers that the receiver has with this one, if it has asked several servers.
     pub answers: Option<AnswerCount>,
-    /// Who does what, in a few short sentences. Requests and values stand between backticks.
+    /// The caption of the step, in a few short sentences. Requests and values are in backticks.
     pub sentence: String,
     /// The purpose of the message, and the facts that its receiver has reported. It may be empty.
     pub detail: String,

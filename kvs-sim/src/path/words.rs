@@ -364,7 +364,7 @@ impl<'a> Narrator<'a> {
         match self.coordination(path) {
             Coordination::Answers { count: AnswerCount { got, of, .. }, .. } if got < of && 2 * got > of => {
                 let consequence = if response.is_confirmation() {
-                    format!("whoever asks {got} of them later meets one that knows of this write")
+                    format!("a later request that asks {got} of them reaches one that has this write")
                 } else {
                     format!("one of these knows of each write that {got} of them have taken")
                 };

@@ -37,9 +37,8 @@ pub fn written_example(guarantee: Guarantee, config: &ClusterConfig, library: &L
     texts.find_map(|(_, text)| retell_example(text, guarantee, config, library))
 }
 
-/// Returns the run in a store, if its sentences are true there: it has replicas and shards if they speak of
-/// some, all inputs are possible, all requests get the same
-/// replies, and the checker agrees that the guarantee is broken.
+/// Returns the run in a store, if its sentences are true there: it has replicas and shards if they speak of some, all
+/// inputs are possible, all requests get the same replies, and the checker agrees that the guarantee is broken.
 fn retell_example(text: &str, guarantee: Guarantee, config: &ClusterConfig, library: &Library) -> Option<FoundRun> {
     let scene = Scene::new(&Schedule::parse(text, library.catalog()).ok()?, library).ok()?;
     let (own, own_end) = scene.first_run();
