@@ -3,9 +3,11 @@
 //! A [`Time`] is a point in time: the simulation's own time, or the reading of a node's wall clock, which can be wrong
 //! and can be set. An [`Instant`] is a reading of a node's monotonic clock. The types are separate so that **a timeout
 //! can't be measured with a clock that can be set**: leases and timeouts use instants.
+//!
+//! The operators are those of `std::time`, but a result that is out of range stops at the nearest limit.
 
 use core::fmt;
-use core::ops::{Add, AddAssign, Sub};
+use core::ops::{Add, AddAssign, Div, Mul, Sub, SubAssign};
 use core::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -102,37 +104,72 @@ impl From<Duration> for Span {
     }
 }
 
-impl Add<Span> for Time {
-    type Output = Self;
-    fn add(self, span: Span) -> Self {
-        Self(self.0.saturating_add(span.0))
+/// Implements `+`, `-`, `+=` and `-=` with a [`Span`] on the right.
+macro_rules! shift_by_span {
+    ($($Type:ident),*) => {$(
+        impl Add<Span> for $Type {
+            type Output = Self;
+            fn add(self, span: Span) -> Self {
+                Self(self.0.saturating_add(span.0))
+            }
+        }
+
+        impl Sub<Span> for $Type {
+            type Output = Self;
+            fn sub(self, span: Span) -> Self {
+                Self(self.0.saturating_sub(span.0))
+            }
+        }
+
+        impl AddAssign<Span> for $Type {
+            fn add_assign(&mut self, span: Span) {
+                *self = *self + span;
+            }
+        }
+
+        impl SubAssign<Span> for $Type {
+            fn sub_assign(&mut self, span: Span) {
+                *self = *self - span;
+            }
+        }
+    )*};
+}
+
+shift_by_span!(Time, Instant, Span);
+
+impl Sub for Time {
+    type Output = Span;
+    fn sub(self, earlier: Self) -> Span {
+        self.since(earlier)
     }
 }
 
-impl Add<Span> for Instant {
-    type Output = Self;
-    fn add(self, span: Span) -> Self {
-        Self(self.0.saturating_add(span.0))
+impl Sub for Instant {
+    type Output = Span;
+    fn sub(self, earlier: Self) -> Span {
+        self.since(earlier)
     }
 }
 
-impl AddAssign<Span> for Time {
-    fn add_assign(&mut self, span: Span) {
-        *self = *self + span;
+impl Mul<u32> for Span {
+    type Output = Self;
+    fn mul(self, times: u32) -> Self {
+        self.saturating_mul(times.into())
     }
 }
 
-impl Add for Span {
-    type Output = Self;
-    fn add(self, other: Self) -> Self {
-        Self(self.0.saturating_add(other.0))
+impl Mul<Span> for u32 {
+    type Output = Span;
+    fn mul(self, span: Span) -> Span {
+        span * self
     }
 }
 
-impl Sub for Span {
+/// Rounds down to whole microseconds. Panics if `parts` is 0.
+impl Div<u32> for Span {
     type Output = Self;
-    fn sub(self, other: Self) -> Self {
-        Self(self.0.saturating_sub(other.0))
+    fn div(self, parts: u32) -> Self {
+        Self(self.0 / u64::from(parts))
     }
 }
 
