@@ -1,4 +1,4 @@
-// The part of `kvs_zoo` with which a file composes and describes its store, in the language of `std.rs`.
+// The part of `kvs_zoo` with which a file composes and describes its store, in the language of `README.md`.
 //
 // `src/store/file` calls the functions `entry_…`, and knows the order of these fields and variants.
 
@@ -61,9 +61,9 @@ impl<P> Servers<P> {
     pub fn replicas(self, replicas: u32) -> Self { Self { replicas, ..self } }
     pub fn routing<R>(self, routing: R) -> Self { Self { routing: routing.routing(), ..self } }
     pub fn retries(self, retries: u32) -> Self { self.option("retries", retries) }
-    pub fn retry_after(self, timeout: Duration) -> Self { self.option("retry-after", Span(timeout.0)) }
+    pub fn retry_after(self, timeout: Duration) -> Self { self.option("retry-after", Span::from(timeout)) }
     pub fn latency(self, min: Duration, max: Duration) -> Self {
-        self.option("latency-min", Span(min.0)).option("latency-max", Span(max.0))
+        self.option("latency-min", Span::from(min)).option("latency-max", Span::from(max))
     }
     pub fn option(mut self, name: &str, value: impl Display) -> Self {
         let option = (name.to_owned(), value.to_string());
@@ -146,7 +146,7 @@ struct StatusHead(
 
 impl ServerStatus {
     pub fn new(role: ServerRole) -> Self { Self { role: Some(role), leads: role.is_leading(), ..Self::default() } }
-    pub fn in_term(self, term: impl Into<u64>) -> Self { Self { term: Some(Term::Election(term as u64)), ..self } }
+    pub fn in_term(self, term: impl Into<u64>) -> Self { Self { term: Some(Term::Election(term.into())), ..self } }
     pub fn with_fields(self, fields: fn() -> Vec<Field>) -> Self { Self { fields: Some(fields), ..self } }
     pub fn with_log(self, entries: impl IntoIterator<Item = LogEntry>, applied: usize) -> Self {
         self.with_log_after(0, entries, applied as u64)
@@ -165,7 +165,7 @@ impl LogEntry {
     pub fn of(id: RequestId, op: KVSOperation) -> Self { Self { command: LogCommand::Request(id, op), term: None } }
     pub fn no_op() -> Self { Self { command: LogCommand::Nothing, term: None } }
     pub fn custom<T>(command: &T) -> Self { Self { command: LogCommand::Custom(debug(command)), term: None } }
-    pub fn in_term(mut self, term: impl Into<u64>) -> Self { self.term = Some(Term::Election(term as u64)); self }
+    pub fn in_term(mut self, term: impl Into<u64>) -> Self { self.term = Some(Term::Election(term.into())); self }
 }
 
 enum FieldValue { Text(String), Server(NodeId), Term(Term), Entry(LogEntry) }

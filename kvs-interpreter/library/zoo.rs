@@ -1,6 +1,11 @@
-// The covered part of `kvs_zoo`, in the language of `std.rs`.
+// The covered part of `kvs_zoo`, in the language that `README.md` describes.
 //
-// Each type has the encoding of the real one. A function without a body is in `src/store/host.rs`.
+// Each type has the encoding of the real one.
+
+// The parser knows the members of these two.
+trait Process {}
+trait Crdt {}
+pub trait Merge { pub fn merge(&mut self, other: &Self) -> bool; }
 
 type ProcessState = Process::Self;
 type ProcessMessage = Process::Message;
@@ -44,7 +49,8 @@ impl Context<ProcessState> {
     pub fn wall_clock(&self) -> Time;
     pub fn random_below(&mut self, bound: u32) -> u32;
     pub fn rule(&mut self, rule: Process::Rule, applies: bool) -> bool;
-    pub fn set_timer(&mut self, timer: ProcessTimer, after: impl Into<Span>);
+    fn start_timer(&mut self, timer: ProcessTimer, after: Span);
+    pub fn set_timer(&mut self, timer: ProcessTimer, after: impl Into<Span>) { self.start_timer(timer, after.into()) }
     pub fn cancel_timer(&mut self, timer: ProcessTimer);
     pub fn save<T: Serialize>(&mut self, state: &T);
     pub fn load<T: Deserialize>(&mut self) -> Option<T>;
@@ -83,7 +89,6 @@ impl NodeId { pub fn index(self) -> usize { self.0 as usize } }
 
 // Microseconds.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Display)] struct Span(u64);
-#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)] struct Duration(u64);
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)] struct Instant(u64);
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)] struct Time(u64);
 
@@ -94,34 +99,48 @@ impl Span {
     pub fn from_secs(secs: u64) -> Self { Self(secs).saturating_mul(1_000_000) }
     pub fn as_us(self) -> u64 { self.0 }
     pub fn saturating_mul(self, times: u64) -> Self { Self(self.0.checked_mul(times).unwrap_or(u64::MAX)) }
-    pub fn add(self, other: Self) -> Self { Self(self.0.saturating_add(other.0)) }
-    pub fn sub(self, other: Self) -> Self { Self(self.0.saturating_sub(other.0)) }
 }
 
-impl Duration {
-    pub fn from_millis(ms: u64) -> Self { Self(Span::from_ms(ms).0) }
-    pub fn from_secs(secs: u64) -> Self { Self(Span::from_secs(secs).0) }
-}
-
-impl Instant {
-    pub const START: Self = Self(0);
-    pub fn since(self, earlier: Self) -> Span { Span(self.0.saturating_sub(earlier.0)) }
-    pub fn add(self, span: Span) -> Self { Self(self.0.saturating_add(span.0)) }
-}
-
+impl Instant { pub const START: Self = Self(0); }
+impl Instant | Time { pub fn since(self, earlier: Self) -> Span { Span(self.0.saturating_sub(earlier.0)) } }
 impl Time {
     pub const ZERO: Self = Self(0);
     pub fn from_us(us: u64) -> Self { Self(us) }
     pub fn as_us(self) -> u64 { self.0 }
-    pub fn since(self, earlier: Self) -> Span { Span(self.0.saturating_sub(earlier.0)) }
-    pub fn add(self, span: Span) -> Self { Self(self.0.saturating_add(span.0)) }
 }
+
+impl From<Duration> for Span {
+    fn from(duration: Duration) -> Self { Self(duration.as_micros().min(u64::MAX as u128) as u64) }
+}
+impl Add<Span> for Span | Instant | Time {
+    type Output = Self;
+    fn add(self, span: Span) -> Self { Self(self.0.saturating_add(span.0)) }
+}
+impl Sub<Span> for Span | Instant | Time {
+    type Output = Self;
+    fn sub(self, span: Span) -> Self { Self(self.0.saturating_sub(span.0)) }
+}
+impl Sub for Instant | Time { type Output = Span; fn sub(self, earlier: Self) -> Span { self.since(earlier) } }
+impl Mul<u32> for Span { type Output = Self; fn mul(self, times: u32) -> Self { self.saturating_mul(times as u64) } }
+impl Div<u32> for Span { type Output = Self; fn div(self, parts: u32) -> Self { Self(self.0 / parts as u64) } }
+impl AddAssign<Span> for Span | Instant | Time { fn add_assign(&mut self, span: Span) { *self = *self + span } }
+impl SubAssign<Span> for Span | Instant | Time { fn sub_assign(&mut self, span: Span) { *self = *self - span } }
+impl Mul<Span> for u32 { type Output = Span; fn mul(self, span: Span) -> Span { span * self } }
 
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Display)] struct Key(String);
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Display)] struct Value(String);
 
-impl Key { pub fn as_str(&self) -> &str { &self.0 } }
-impl Value { pub fn as_str(&self) -> &str { &self.0 } }
+#[derive(Clone, PartialEq, Eq)] struct TooLong;
+
+impl Key { pub const CHARS_MAX: u32 = 64; }
+impl Value { pub const CHARS_MAX: u32 = 256; }
+impl Key | Value {
+    pub fn as_str(&self) -> &str { &self.0 }
+    pub fn abridged(text: &str) -> Self { Self(text.chars().take(Self::CHARS_MAX as usize).collect()) }
+    pub fn new(text: &str) -> Result<Self, TooLong> {
+        Some(Self::abridged(text)).filter(|it| it.0 == text).ok_or(TooLong)
+    }
+}
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)] struct ClientId { pub node: NodeId, pub session: u32 }
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Display)]
@@ -197,20 +216,26 @@ impl VectorClock {
         if is_new { self.0.insert(replica, count); }
         is_new
     }
-    pub fn merge(&mut self, other: &Self) -> bool { other.iter().filter(|it| self.raise(it.0, it.1)).count() > 0 }
     pub fn is_empty(&self) -> bool { self.0.is_empty() }
     pub fn iter(&self) -> Iterator<(ReplicaId, u64)> { self.0.into_iter() }
     pub fn covers(&self, dot: Dot) -> bool { dot.count <= self.get(dot.replica) }
     pub fn has_seen(&self, other: &Self) -> bool { other.iter().all(|(replica, count)| count <= self.get(replica)) }
     pub fn happened_before(&self, other: &Self) -> bool { self < other }
     pub fn is_concurrent(&self, other: &Self) -> bool { !(self <= other || self >= other) }
-    pub fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+}
+
+impl Merge for VectorClock {
+    fn merge(&mut self, other: &Self) -> bool { other.iter().filter(|it| self.raise(it.0, it.1)).count() > 0 }
+}
+
+impl PartialOrd for VectorClock {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
         if self.is_concurrent(other) { None } else { Some((self >= other).cmp(&(self <= other))) }
     }
-    pub fn ge(&self, other: &Self) -> bool { self.has_seen(other) }
-    pub fn le(&self, other: &Self) -> bool { other.has_seen(self) }
-    pub fn gt(&self, other: &Self) -> bool { self.has_seen(other) && !other.has_seen(self) }
-    pub fn lt(&self, other: &Self) -> bool { other > self }
+    fn ge(&self, other: &Self) -> bool { self.has_seen(other) }
+    fn le(&self, other: &Self) -> bool { other.has_seen(self) }
+    fn gt(&self, other: &Self) -> bool { self.has_seen(other) && !other.has_seen(self) }
+    fn lt(&self, other: &Self) -> bool { other > self }
 }
 
 type CrdtState = Crdt::Self;
@@ -222,17 +247,17 @@ type CrdtState = Crdt::Self;
 #[derive(Clone, Default, PartialEq, Eq)] struct MapUnion<K, V>(pub BTreeMap<K, V>);
 #[derive(Clone, Default, PartialEq, Eq)] struct DomPair<K, V> { pub clock: K, pub value: V }
 
-impl<T: Ord> Max<T> {
-    pub fn merge(&mut self, other: &Self) -> bool { other.0 > self.0 && { *self = *other; true } }
+impl<T: Ord> Merge for Max<T> {
+    fn merge(&mut self, other: &Self) -> bool { other.0 > self.0 && { *self = *other; true } }
 }
-impl<A, B> Pair<A, B> {
-    pub fn merge(&mut self, other: &Self) -> bool { self.0.merge(&other.0) | self.1.merge(&other.1) }
+impl<A, B> Merge for Pair<A, B> {
+    fn merge(&mut self, other: &Self) -> bool { self.0.merge(&other.0) | self.1.merge(&other.1) }
 }
-impl<T: Ord> SetUnion<T> {
-    pub fn merge(&mut self, other: &Self) -> bool { other.0.iter().filter(|it| self.0.insert(**it)).count() > 0 }
+impl<T: Ord> Merge for SetUnion<T> {
+    fn merge(&mut self, other: &Self) -> bool { other.0.iter().filter(|it| self.0.insert(**it)).count() > 0 }
 }
-impl<K: Ord, V> MapUnion<K, V> {
-    pub fn merge(&mut self, other: &Self) -> bool {
+impl<K: Ord, V> Merge for MapUnion<K, V> {
+    fn merge(&mut self, other: &Self) -> bool {
         let old = *self;
         for (key, value) in other.0 {
             if let Some(mine) = self.0.get_mut(&key) { mine.merge(&value); } else { self.0.insert(key, value); }
@@ -240,8 +265,8 @@ impl<K: Ord, V> MapUnion<K, V> {
         *self != old
     }
 }
-impl<K, V> DomPair<K, V> {
-    pub fn merge(&mut self, other: &Self) -> bool {
+impl<K, V> Merge for DomPair<K, V> {
+    fn merge(&mut self, other: &Self) -> bool {
         if self.clock > other.clock { return false; }
         if self.clock < other.clock { *self = *other; return true; }
         self.clock.merge(&other.clock) | self.value.merge(&other.value)

@@ -1,7 +1,7 @@
 //! Help for a reader who types: completions, and the fix for a slip.
 //!
 //! Both check only the function at the cursor or the error. The checker guesses fixes from names and types. A guess
-//! becomes advice only if the text gets past the error with it.
+//! becomes advice only if the text gets past the error with it. Otherwise a likely one is put as a question.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -26,19 +26,21 @@ pub(crate) fn complete(files: &[File], text: &str, offset: usize) -> Option<Vec<
 
 /// Returns an error of the text with a place in it, and with its fix if a small change mends it.
 pub(crate) fn with_advice(files: &[File], text: &str, mut error: Error) -> Error {
+    let further = core::mem::take(&mut error.further);
     error.message += &advice(files, text, &error).unwrap_or_default();
+    error.further = further.into_iter().map(|error| with_advice(files, text, error)).collect();
     error.or_at(Position::START)
 }
 
 /// Returns the words to add to an error of the text, if a small change mends it.
-pub(crate) fn advice(files: &[File], text: &str, error: &Error) -> Option<String> {
+fn advice(files: &[File], text: &str, error: &Error) -> Option<String> {
     let file = File::parse(text, Origin::Reader).ok()?;
     let function = file.function_at(error.position())?;
     let findings = Checker::examine(files, &file, function, Purpose::Advise)?;
     if findings.error.as_ref() != Some(error) {
         return None;
     }
-    findings.fixes.iter().take(GUESSES_MAX).find_map(|fix| {
+    let proven = findings.fixes.iter().take(GUESSES_MAX).find_map(|fix| {
         let ([before, _, rest], [_, kept, _]) = (split(text, fix.replaced)?, split(text, fix.kept)?);
         let new = fix.template.replace('…', kept);
         let changed = [before, &new, rest].concat();
@@ -47,6 +49,11 @@ pub(crate) fn advice(files: &[File], text: &str, error: &Error) -> Option<String
         let is_short = kept.len() <= QUOTE_MAX && !kept.contains('\n');
         gets_past(&next, after(Position::START, changed.get(..changed.len() - untouched)?))
             .then(|| fix.advice.replace('…', if is_short { &new } else { &fix.template }))
+    });
+    proven.or_else(|| {
+        let fix = findings.fixes.iter().find(|fix| fix.is_likely)?;
+        let [_, kept, _] = split(text, fix.kept)?;
+        Some(format!("; did you mean `{}`?", fix.template.replace('…', kept)))
     })
 }
 

@@ -2,6 +2,7 @@
 
 use alloc::boxed::Box;
 use alloc::string::String;
+use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
@@ -15,23 +16,63 @@ pub struct Error {
     pub column: u32,
     /// One sentence, without a capital and a full stop.
     pub message: String,
+    /// Some further mistakes of the same text, in its order. They have no further ones themselves.
+    pub further: Box<[Self]>,
 }
+
+/// The most mistakes that are shown at once.
+const ERRORS_MAX: usize = 5;
+const ANNOTATIONS_NEEDED: &str = "type annotations needed; write the type out, as in `let x: u32`";
 
 pub(crate) type Result<T> = core::result::Result<T, Error>;
 
 impl Error {
+    /// Returns a mistake at the beginning of a line.
+    pub fn in_line(line: u32, message: impl Into<String>) -> Self {
+        Position { line, column: 1 }.error(message)
+    }
+
+    /// Returns this mistake, and then the [`further`](Self::further) ones.
+    pub fn all(&self) -> impl Iterator<Item = &Self> {
+        [self].into_iter().chain(&self.further)
+    }
+
+    /// Returns the first of these mistakes in the text, with some of the others. A line gets only one.
+    pub(crate) fn first_of(errors: Vec<Self>) -> Option<Self> {
+        let mut sorted: Vec<Self> = Vec::new();
+        for error in errors {
+            if sorted.len() < ERRORS_MAX
+                && let Err(index) = sorted.binary_search_by_key(&error.line, |known| known.line)
+            {
+                sorted.insert(index, error);
+            }
+        }
+        let mut sorted = sorted.into_iter();
+        let first = sorted.next()?;
+        Some(Self { further: sorted.collect(), ..first })
+    }
+
+    /// Whether it is sure to remain when an earlier mistake in its function is mended.
+    pub(crate) fn is_independent(&self) -> bool {
+        self.message != ANNOTATIONS_NEEDED
+    }
+
     pub(crate) fn position(&self) -> Position {
         Position { line: self.line, column: self.column }
     }
 
     /// Moves an error in code that the reader can't see to the place where the reader's code calls it.
     pub(crate) fn or_at(self, caller: Position) -> Self {
-        if self.line == Position::HIDDEN.line { caller.error(self.message) } else { self }
+        if self.line == Position::HIDDEN.line {
+            Self { line: caller.line, column: caller.column, ..self }
+        } else {
+            self
+        }
     }
 }
 
 /// A place in the reader's text.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Position {
     pub(crate) line: u32,
     pub(crate) column: u32,
@@ -43,13 +84,22 @@ impl Position {
     pub(crate) const START: Self = Self { line: 1, column: 1 };
 
     pub(crate) fn error(self, message: impl Into<String>) -> Error {
-        Error { line: self.line, column: self.column, message: message.into() }
+        Error { line: self.line, column: self.column, message: message.into(), further: Box::default() }
+    }
+
+    pub(crate) fn annotations_needed(self) -> Error {
+        self.error(ANNOTATIONS_NEEDED)
     }
 
     /// Refuses something that may well be Rust.
     pub(crate) fn not_covered(self, what: &str) -> Error {
         self.error(format!("the interpreter doesn't cover {what}"))
     }
+}
+
+/// Returns words such as "1 field" or "2 fields".
+pub(crate) fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
 /// A part of the reader's text, up to just before `end`.
@@ -84,6 +134,10 @@ impl Trap {
 
     pub(crate) fn not_covered(what: &str) -> Self {
         Position::HIDDEN.not_covered(what).into()
+    }
+
+    pub(crate) fn large_u128() -> Self {
+        Self::not_covered("a `u128` of 2¹²⁷ or more")
     }
 
     /// Refuses to use that much time or memory.

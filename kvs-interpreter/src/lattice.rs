@@ -9,15 +9,16 @@ use core::ops::Range;
 use core::sync::atomic::{AtomicUsize, Ordering};
 
 use kvs_process::model::ReplicaId;
-use kvs_process::store::Names;
+use kvs_process::store::{FileNotes, Names};
 use once_cell::race::OnceBox;
 
 use crate::assist;
 use crate::check::{Checker, library};
-use crate::error::{Error, Position, Result, Trap, Trapping};
+use crate::error::{Error, Position, Result, Trap};
+use crate::file_tests::file_notes;
 use crate::layout::Layout;
-use crate::machine::{self, Host, Outcome};
-use crate::program::{FunctionId, HostCall, OwnLines, Program};
+use crate::machine::{self, NoHost, Outcome};
+use crate::program::{FunctionId, OwnLines, Program};
 use crate::suggestion::Completion;
 use crate::syntax::{File, Origin};
 use crate::trace::{LineValues, Trace};
@@ -31,13 +32,13 @@ pub(crate) const NO_SERVER: &str =
 /// The signature and the body of each [`Entry`]. The checks follow them.
 const ENTRIES: [&str; 9] = [
     "() -> Crdt::Self { Default::default() }",
-    "() -> Vec<(String, Crdt::Update)> { type Own = Crdt::Self; Own::updates() }",
+    "() -> Vec<(String, Crdt::Update)> { CrdtState::updates() }",
     "(mut value: Crdt::Self, update: &Crdt::Update, node: u32, incarnation: u32, epoch: u32) -> Crdt::Self {
         value.update(update, Replica { id: ReplicaId { node: NodeId(node), incarnation, epoch } });
         value
     }",
     "(mut mine: Crdt::Self, theirs: &Crdt::Self) -> (Crdt::Self, bool) {
-        let has_changed = mine.merge(theirs);
+        let has_changed = Merge::merge(&mut mine, theirs);
         (mine, has_changed)
     }",
     "(value: &Crdt::Self) -> String { value.label() }",
@@ -93,7 +94,9 @@ pub struct LatticeListing {
 impl LatticeListing {
     /// Whether a text, which may have mistakes, is meant as a value that merges, and not as a `Process`.
     pub fn is_lattice(text: &str) -> bool {
-        let implements = |name| text.lines().any(|line| line.trim_start().starts_with(&format!("impl {name} for ")));
+        let heads =
+            || text.lines().filter_map(|line| Some(line.trim_start().strip_prefix("impl")?.split_once(" for ")?.0));
+        let implements = |name| heads().any(|head| head.rsplit([' ', ':']).next() == Some(name));
         !implements("Process") && (implements("Crdt") || implements("Merge"))
     }
 
@@ -139,7 +142,7 @@ pub enum Operation<S> {
 pub struct Lattice {
     code: Code,
     text: String,
-    has_tests: bool,
+    notes: FileNotes,
     has_reading: bool,
     checks: Vec<String>,
     updates: Vec<(String, Value)>,
@@ -153,9 +156,9 @@ impl Lattice {
     ///
     /// # Errors
     ///
-    /// Returns the first mistake, or the first part that the interpreter doesn't cover.
+    /// Returns the mistakes, the parts that the interpreter doesn't cover, or the places at which tests fail.
     pub fn new(listing: LatticeListing, text: &str, own_lines: &[Range<u32>], checks: Vec<String>) -> Result<Self> {
-        Self::checked(Some(&File::parse(listing.text, Origin::Module)?), text, own_lines, checks)
+        Self::checked(Some(&File::parse(listing.text, Origin::Reader)?), text, own_lines, checks)
     }
 
     /// Checks a file that is no change of a listing.
@@ -169,15 +172,20 @@ impl Lattice {
 
     fn checked(original: Option<&File>, text: &str, own_lines: &[Range<u32>], checks: Vec<String>) -> Result<Self> {
         let files = files()?;
-        let checked = File::parse(text, Origin::Reader).and_then(|edited| {
-            edited.expect_fixed(&original.unwrap_or(&edited).fixed)?;
+        let checked = File::parse(text, Origin::Reader).and_then(|mut edited| {
+            match original {
+                Some(original) => edited.expect_fixed(&original.fixed)?,
+                None => expect_whole_lattice(&edited)?,
+            }
+            edited.stands_alone = original.is_none();
             Ok((Code::new(&edited, &checks, OwnLines(own_lines.into()), false)?, edited))
         });
         let (code, file) = checked.map_err(|error| assist::with_advice(files, text, error))?;
+        let notes = file_notes(files, text, &code.program)?;
         let mut lattice = Self {
             code,
             text: text.into(),
-            has_tests: file.has_tests,
+            notes,
             has_reading: file.functions.iter().any(|function| function.name == "reading"),
             checks,
             updates: Vec::new(),
@@ -192,9 +200,9 @@ impl Lattice {
         Ok(lattice)
     }
 
-    /// Whether the text has `#[test]` functions. They don't run.
-    pub fn has_tests(&self) -> bool {
-        self.has_tests
+    /// Returns what a verdict should say about the text, such as that its tests pass.
+    pub fn notes(&self) -> &FileNotes {
+        &self.notes
     }
 
     /// Returns the names of the updates.
@@ -291,7 +299,8 @@ impl Lattice {
         }
         let mut lines: Vec<LineValues> = Vec::new();
         for (entry, arguments) in calls {
-            let Outcome { result, visits, .. } = machine::run(program, entries[entry as usize], arguments, &mut NoHost);
+            let mut host = self.host_for(&arguments);
+            let Outcome { result, visits, .. } = machine::run(program, entries[entry as usize], arguments, &mut host);
             let trace = Trace { program, visits, is_complete: !result.is_err_and(|trap| trap.is_limit) };
             for line in trace.lines(trace.own_calls().pop(), "NoServer", &|_, _, _| Vec::new(), Printer::new(names)) {
                 if let Err(index) = lines.binary_search_by_key(&line.line, |known| known.line) {
@@ -326,8 +335,19 @@ impl Lattice {
         Ok(self.call(entry, arguments)?.some().as_ref().map(text_of))
     }
 
+    /// Lets the arguments of a call decide the order of hash maps. So a call is still a pure function, but two replicas
+    /// that merge each other's states see different orders.
+    fn host_for(&self, arguments: &[Value]) -> NoHost {
+        if !self.notes.has_hash_order {
+            return NoHost::default();
+        }
+        let fingerprint = Value::from(arguments.to_vec()).fingerprint(0, &mut Fuel::full()).unwrap_or_default();
+        NoHost { hash_seed: u32::try_from(fingerprint >> u32::BITS).unwrap_or_default() }
+    }
+
     fn call(&self, entry: usize, arguments: Vec<Value>) -> Result<Value> {
-        let outcome = machine::run(&self.code.program, self.code.entries[entry], arguments, &mut NoHost);
+        let mut host = self.host_for(&arguments);
+        let outcome = machine::run(&self.code.program, self.code.entries[entry], arguments, &mut host);
         self.work.fetch_add(Fuel::full().left() - outcome.fuel.left(), Ordering::Relaxed);
         outcome.result.map_err(|trap| self.error_of(trap))
     }
@@ -372,8 +392,7 @@ impl Code {
             names.push(format!("entry_{index}"));
             text.extend(["fn ", &names[index], &function]);
         }
-        let mut callers = File::parse(&text, Origin::Module)?;
-        callers.functions.iter_mut().for_each(|function| function.is_public = function.owner.is_some());
+        let callers = File::parse(&text, Origin::Library)?;
 
         let mut checker = Checker::new(&files()?.iter().chain([&callers, file]).collect::<Vec<_>>())?;
         checker.observe(own_lines, is_traced);
@@ -382,12 +401,29 @@ impl Code {
     }
 }
 
+/// Checks that a file has the functions that only the interpreter asks for, and nothing that it would skip.
+fn expect_whole_lattice(file: &File) -> Result<()> {
+    let needed = [
+        ("updates", "`fn updates() -> Vec<(String, Update)>`, which lists the updates to try, each with a name"),
+        ("label", "`fn label(&self) -> String`, which shows a value in a few words"),
+    ];
+    if !file.implements("Crdt") {
+        return Err(Position::START.error("a value that merges needs an `impl Crdt`, beside its `impl Merge`"));
+    }
+    for (name, what) in needed {
+        if file.functions.iter().all(|function| function.name != name) {
+            return Err(Position::START.error(format!("without a compiler, the type of `impl Crdt` also needs {what}")));
+        }
+    }
+    file.skipped.clone().map_or(Ok(()), Err)
+}
+
 /// Returns the files that all texts share.
-fn files() -> Result<&'static [File]> {
+pub(crate) fn files() -> Result<&'static [File]> {
     static FILES: OnceBox<Vec<File>> = OnceBox::new();
     let parse = || {
         let mut files = library()?;
-        files.push(File::parse(NO_SERVER, Origin::Module)?);
+        files.push(File::parse(NO_SERVER, Origin::Library)?);
         Ok(Box::new(files))
     };
     FILES.get_or_try_init(parse).map(Vec::as_slice)
@@ -395,13 +431,4 @@ fn files() -> Result<&'static [File]> {
 
 fn text_of(value: &Value) -> String {
     shortened(value.text().unwrap_or_default(), TEXT_MAX)
-}
-
-/// The outside of a text that has no `Context`.
-pub(crate) struct NoHost;
-
-impl Host for NoHost {
-    fn call(&mut self, _: HostCall, _: &[Value], _: &Arc<Layout>, _: &mut Fuel) -> Trapping<Value> {
-        Err(Trap::invalid())
-    }
 }

@@ -16,8 +16,10 @@ use crate::value::{Fuel, Tag, Value};
 #[derive(Clone, Debug)]
 pub(crate) enum Layout {
     Integer(Integer),
+    Char,
     Text,
-    List(Box<Layout>),
+    /// The items, and their number if the type says it.
+    List(Box<Layout>, Option<u32>),
     /// A struct or a tuple.
     Struct(Variant),
     Enum(Vec<Variant>),
@@ -25,6 +27,8 @@ pub(crate) enum Layout {
     Mutable(Box<Layout>),
     /// A closure or an iterator, which has none either.
     Opaque,
+    /// A type with an `impl` of the trait that the layout is made for. The function with this index calls it.
+    Own(usize),
 }
 
 #[derive(Clone, Debug)]
@@ -33,7 +37,7 @@ pub(crate) struct Variant {
     pub(crate) at: Position,
     /// The tag of its values.
     pub(crate) tag: Tag,
-    /// The tag in their encoding. It differs only in a [projection](Layout::project).
+    /// The tag in their encoding. It differs if it is written out, and in a [projection](Layout::project).
     pub(crate) encoded_tag: Tag,
     pub(crate) is_default: bool,
     /// Whether the store defines its type without deriving `Debug`.
@@ -50,21 +54,6 @@ pub(crate) struct Field {
 }
 
 impl Layout {
-    /// Returns the value of a derived `Default`.
-    pub(crate) fn default_value(&self, fuel: &mut Fuel) -> Trapping<Value> {
-        fuel.burn(1)?;
-        let variant = match self {
-            Self::Integer(_) => return Ok(Value::Number(0)),
-            Self::Text => return Ok(Value::Text("".into())),
-            Self::List(_) => return Ok(Vec::new().into()),
-            Self::Struct(variant) => variant,
-            Self::Enum(variants) => variants.iter().find(|variant| variant.is_default).ok_or_else(Trap::invalid)?,
-            Self::Mutable(_) | Self::Opaque => return Err(Trap::invalid()),
-        };
-        let fields = variant.fields.iter().map(|field| field.layout.default_value(fuel));
-        Ok(Value::data(variant.tag, fields.collect::<Trapping<_>>()?))
-    }
-
     pub(crate) fn encode(&self, value: &Value, fuel: &mut Fuel) -> Trapping<Vec<u8>> {
         let mut bytes = Vec::new();
         self.write(value, &mut bytes, fuel)?;
@@ -80,16 +69,17 @@ impl Layout {
         fuel.burn(1)?;
         match self {
             Self::Integer(integer) => write_integer(*integer, value.number()?, bytes),
+            Self::Char => write_text(value.char()?.encode_utf8(&mut [0; 4]), bytes),
             Self::Text => {
-                let text = value.text()?;
-                fuel.burn(text.len())?;
-                write_integer(Integer::Usize, text.len() as i128, bytes);
-                bytes.extend_from_slice(text.as_bytes());
+                fuel.burn(value.text()?.len())?;
+                write_text(value.text()?, bytes);
             }
-            Self::List(layout) => {
+            Self::List(layout, length) => {
                 // The fuel measures the memory of a value, and a short list can keep that of a long one.
                 fuel.burn(value.spare_capacity() / 4)?;
-                write_integer(Integer::Usize, value.parts().len() as i128, bytes);
+                if length.is_none() {
+                    write_integer(Integer::Usize, value.parts().len() as i128, bytes);
+                }
                 for item in value.parts() {
                     layout.write(item, bytes, fuel)?;
                 }
@@ -100,7 +90,7 @@ impl Layout {
                 write_integer(Integer::U32, variant.encoded_tag.into(), bytes);
                 variant.write(value, bytes, fuel)?;
             }
-            Self::Mutable(_) | Self::Opaque => {
+            Self::Mutable(_) | Self::Opaque | Self::Own(_) => {
                 return Err(Trap::not_covered("keeping a `&mut`, a closure or an iterator after a step"));
             }
         }
@@ -112,17 +102,20 @@ impl Layout {
         fuel.burn(1).ok()?;
         let variant = match self {
             Self::Integer(integer) => return read_integer(*integer, bytes).map(Value::Number),
-            Self::Text => {
-                let text = (0..read_integer(Integer::Usize, bytes)?).map(|_| bytes.next()).collect::<Option<_>>()?;
-                return Some(Value::Text(String::from_utf8(text).ok()?.into()));
-            }
-            Self::List(layout) => {
-                let items = (0..read_integer(Integer::Usize, bytes)?).map(|_| layout.decode(bytes, fuel));
+            Self::Char => return Some(read_text(bytes)?.parse::<char>().ok()?.into()),
+            Self::Text => return Some(Value::Text(read_text(bytes)?.into())),
+            Self::List(layout, length) => {
+                let length =
+                    length.map_or_else(|| read_integer(Integer::Usize, bytes), |length| Some(length.into()))?;
+                let items = (0..length).map(|_| layout.decode(bytes, fuel));
                 return items.collect::<Option<Vec<_>>>().map(Value::from);
             }
             Self::Struct(variant) => variant,
-            Self::Enum(variants) => with_tag(variants, read_integer(Integer::U32, bytes)?)?,
-            Self::Mutable(_) | Self::Opaque => return None,
+            Self::Enum(variants) => {
+                let tag = read_integer(Integer::U32, bytes)?;
+                variants.iter().find(|variant| i128::from(variant.encoded_tag) == tag)?
+            }
+            Self::Mutable(_) | Self::Opaque | Self::Own(_) => return None,
         };
         let fields = variant.fields.iter().map(|field| field.layout.decode(bytes, fuel));
         Some(Value::data(variant.tag, fields.collect::<Option<_>>()?))
@@ -147,12 +140,21 @@ impl Layout {
         }
     }
 
-    /// Whether its values can contain a `&mut`.
-    pub(crate) fn has_mutable(&self) -> bool {
+    /// Whether its values can be read as they are, because no part is a `&mut` or has [its own](Self::Own) code.
+    pub(crate) fn is_plain(&self) -> bool {
         match self {
-            Self::Mutable(_) => true,
-            Self::List(item) => item.has_mutable(),
-            _ => self.variants().iter().any(|variant| variant.fields.iter().any(|field| field.layout.has_mutable())),
+            Self::Mutable(_) | Self::Own(_) => false,
+            Self::List(item, _) => item.is_plain(),
+            _ => self.variants().iter().all(|variant| variant.fields.iter().all(|field| field.layout.is_plain())),
+        }
+    }
+
+    /// Returns the struct or the variant of a value.
+    pub(crate) fn variant_of(&self, value: &Value) -> Option<&Variant> {
+        match self {
+            Self::Struct(variant) => Some(variant),
+            Self::Enum(variants) => with_tag(variants, value.number().ok()?),
+            _ => None,
         }
     }
 
@@ -160,8 +162,8 @@ impl Layout {
     pub(crate) fn is_same(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Integer(own), Self::Integer(theirs)) => own == theirs,
-            (Self::Text, Self::Text) => true,
-            (Self::List(own), Self::List(theirs)) => own.is_same(theirs),
+            (Self::Char, Self::Char) | (Self::Text, Self::Text) => true,
+            (Self::List(own, own_length), Self::List(theirs, length)) => own_length == length && own.is_same(theirs),
             (Self::Struct(own), Self::Struct(theirs)) => own.is_same(theirs),
             (Self::Enum(own), Self::Enum(theirs)) => {
                 own.len() == theirs.len() && own.iter().zip(theirs).all(|(own, theirs)| own.is_same(theirs))
@@ -178,8 +180,10 @@ impl Layout {
     pub(crate) fn project(&self, original: &Self, is_total: bool) -> Result<Self> {
         match (self, original) {
             (Self::Integer(own), Self::Integer(theirs)) if own == theirs => Ok(self.clone()),
-            (Self::Text, Self::Text) => Ok(Self::Text),
-            (Self::List(own), Self::List(theirs)) => Ok(Self::List(own.project(theirs, is_total)?.into())),
+            (Self::Char, Self::Char) | (Self::Text, Self::Text) => Ok(self.clone()),
+            (Self::List(own, own_length), Self::List(theirs, length)) if length.is_none() || own_length == length => {
+                Ok(Self::List(own.project(theirs, is_total)?.into(), *length))
+            }
             (Self::Struct(own), Self::Struct(theirs)) => Ok(Self::Struct(own.project(theirs, is_total)?)),
             (Self::Enum(variants), Self::Enum(originals)) => {
                 let mut projected = Vec::new();
@@ -202,7 +206,8 @@ impl Layout {
 impl Variant {
     fn is_same(&self, other: &Self) -> bool {
         let mut fields = self.fields.iter().zip(&other.fields);
-        (&self.name, self.tag, self.fields.len()) == (&other.name, other.tag, other.fields.len())
+        (&self.name, self.tag, self.encoded_tag) == (&other.name, other.tag, other.encoded_tag)
+            && self.fields.len() == other.fields.len()
             && fields.all(|(own, theirs)| own.name == theirs.name && own.layout.is_same(&theirs.layout))
     }
 
@@ -224,42 +229,54 @@ impl Variant {
                 Err(error) => return Err(error),
             }
         }
-        Ok(Self { name: self.name.clone(), encoded_tag: original.tag, fields, ..*self })
+        Ok(Self { name: self.name.clone(), encoded_tag: original.encoded_tag, fields, ..*self })
     }
 }
 
-pub(crate) fn with_tag(variants: &[Variant], tag: i128) -> Option<&Variant> {
+fn with_tag(variants: &[Variant], tag: i128) -> Option<&Variant> {
     variants.iter().find(|variant| i128::from(variant.tag) == tag)
 }
 
 /// The bit of a byte that says that the number goes on.
 const MORE: u8 = 0x80;
 
+fn write_text(text: &str, bytes: &mut Vec<u8>) {
+    write_integer(Integer::Usize, text.len() as i128, bytes);
+    bytes.extend_from_slice(text.as_bytes());
+}
+
+fn read_text(bytes: &mut dyn Iterator<Item = u8>) -> Option<String> {
+    let text = (0..read_integer(Integer::Usize, bytes)?).map(|_| bytes.next()).collect::<Option<_>>()?;
+    String::from_utf8(text).ok()
+}
+
 /// Writes one byte as it is, and a wider number in groups of seven bits. A sign becomes the lowest bit.
-fn write_integer(integer: Integer, mut number: i128, bytes: &mut Vec<u8>) {
+fn write_integer(integer: Integer, number: i128, bytes: &mut Vec<u8>) {
+    let mut bits = number.cast_unsigned();
     if integer.bits() > 8 {
         if integer.is_signed() {
-            number = (number << 1) ^ (number >> 127);
+            bits = ((number << 1) ^ (number >> 127)).cast_unsigned();
         }
-        while number >= MORE.into() {
-            bytes.push(number.to_le_bytes()[0] | MORE);
-            number >>= 7;
+        while bits >= MORE.into() {
+            bytes.push(bits.to_le_bytes()[0] | MORE);
+            bits >>= 7;
         }
     }
-    bytes.push(number.to_le_bytes()[0]);
+    bytes.push(bits.to_le_bytes()[0]);
 }
 
 fn read_integer(integer: Integer, bytes: &mut dyn Iterator<Item = u8>) -> Option<i128> {
     if integer.bits() == 8 {
-        return Some(integer.wrap(bytes.next()?.into()));
+        return integer.wrap(bytes.next()?.into());
     }
-    let mut number = 0;
+    let mut bits = 0;
     for shift in (0..integer.bits()).step_by(7) {
         let byte = bytes.next()?;
-        number |= i128::from(byte & !MORE) << shift;
+        bits |= u128::from(byte & !MORE) << shift;
         if byte & MORE == 0 {
+            let mut number = bits.cast_signed();
             if integer.is_signed() {
-                number = (number >> 1) ^ -(number & 1);
+                number = (bits >> 1).cast_signed() ^ -(number & 1);
             }
             return integer.contains(number).then_some(number);
         }

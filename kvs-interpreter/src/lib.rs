@@ -6,7 +6,8 @@
 //! a [`Lattice`] runs its text.
 //!
 //! This is no general Rust: the book's page "The Rust that you can type" says what it covers. **A program that rustc
-//! accepts means the same here, or is refused.** The converse doesn't hold, because there is no borrow checker.
+//! accepts means the same here, or is refused.** The converse doesn't hold: the checker finds the common mistakes with
+//! moves, but it is no borrow checker.
 //!
 //! ```text
 //! text ─ syntax ─▶ syntax tree ─ check ─▶ program ─ machine ─▶ values ─ layout ─▶ bytes ─▶ the compiled types
@@ -17,6 +18,7 @@
 //! - Values are copied on write. A `&T` is a copy of the value, because nothing can change while it is borrowed. A
 //!   `&mut T` is the address of a variable, or of a part of one.
 //! - The folder `library` has the covered parts of `std` and of `kvs-zoo`, in the Rust that this crate interprets.
+//! - `file_tests` runs the `#[test]` functions of a whole file.
 //! - `assist` has the editor's completions, and finds the fix that an error names.
 //! - `store` converts states and messages into the compiled types. So statuses, labels and invariants exist once.
 //!   For a file without such types, `store::file` interprets those, too.
@@ -34,6 +36,7 @@ extern crate std;
 mod assist;
 mod check;
 mod error;
+mod file_tests;
 mod integer;
 mod lattice;
 mod layout;

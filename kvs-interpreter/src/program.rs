@@ -8,7 +8,7 @@ use core::ops::{Range, RangeInclusive};
 
 use strum::EnumString;
 
-use crate::error::Position;
+use crate::error::{Error, Position};
 use crate::integer::{Arithmetic, Integer};
 use crate::layout::Layout;
 use crate::value::{Comparison, Tag, Value};
@@ -32,9 +32,18 @@ pub(crate) struct Program {
     pub(crate) callees: Vec<FunctionId>,
     /// The type of each arithmetic operation and cast.
     pub(crate) integers: Vec<Integer>,
+    /// The function for each comparison. None if no `impl` takes part in it, so that the machine can do it alone.
+    pub(crate) comparisons: Vec<Option<FunctionId>>,
     pub(crate) own_lines: OwnLines,
     /// Empty unless the program is traced.
     pub(crate) probes: Vec<Probe>,
+}
+
+impl Program {
+    /// Whether it goes through a `HashMap` or a `HashSet`, and so may depend on their order.
+    pub(crate) fn has_hash_order(&self) -> bool {
+        self.functions.iter().any(|function| matches!(function, Function::Host(HostCall::HashSeed, _)))
+    }
 }
 
 /// The lines that the reader has written.
@@ -60,6 +69,8 @@ pub(crate) enum Function {
     /// With the layout of its last type parameter.
     Native(Native, Layout),
     Host(HostCall, Arc<Layout>),
+    /// It has this mistake, and traps if it is called.
+    Broken(Error),
 }
 
 pub(crate) enum Expr {
@@ -86,7 +97,11 @@ pub(crate) enum Expr {
         operand: Box<Expr>,
         integer: usize,
     },
-    Compare(Comparison, Box<[Expr; 2]>),
+    Compare {
+        comparison: Comparison,
+        operands: Box<[Expr; 2]>,
+        function: usize,
+    },
     Call {
         callee: usize,
         arguments: Vec<Expr>,
@@ -216,36 +231,42 @@ pub(crate) enum Pattern {
     Either(Vec<Pattern>),
 }
 
-/// The functions that `library/std.rs` declares without a body.
+/// The functions that `library/std` declares without a body.
 #[derive(Clone, Copy, EnumString)]
 #[strum(serialize_all = "snake_case")]
 pub(crate) enum Native {
-    #[strum(serialize = "identity", serialize = "clone", serialize = "from", serialize = "into", serialize = "to_vec")]
+    #[strum(serialize = "identity", serialize = "clone", serialize = "from", serialize = "to_vec")]
     Identity,
-    Default,
-    Cmp,
     Panic,
+    NotCovered,
+    Encode,
+    Decode,
+    LengthOf,
+
+    Default,
+    Eq,
+    PartialCmp,
+    Cmp,
     Display,
     Debug,
     DebugPretty,
-    Concat,
-    Encode,
-    Decode,
-    MinValue,
-    MaxValue,
-    Fit,
-    CheckedAdd,
-    CheckedSub,
-    CheckedMul,
-    WrappingAdd,
-    WrappingSub,
-    WrappingMul,
-    AsBytes,
+    DebugLenient,
+    HashedBytes,
+    SipHash,
+
+    #[strum(disabled)]
+    Integer(IntegerNative),
+    #[strum(disabled)]
+    Text(TextNative),
+
     Len,
     Between,
     Push,
     ReplaceBetween,
-    SearchKey,
+    Locate,
+    LocateEqual,
+    Shuffled,
+
     Iter,
     Numbers,
     FromFn,
@@ -262,7 +283,83 @@ pub(crate) enum Native {
     Duplicate,
 }
 
-/// The functions that `library/zoo.rs` declares without a body. They are all that a program can do to the outside.
+/// Those of `library/std/number.rs`.
+#[derive(Clone, Copy, EnumString)]
+#[strum(serialize_all = "snake_case")]
+pub(crate) enum IntegerNative {
+    MinValue,
+    MaxValue,
+    WidthOf,
+    CountSetBits,
+    Fit,
+    CheckedAdd,
+    CheckedSub,
+    CheckedMul,
+    WrappingAdd,
+    WrappingSub,
+    WrappingMul,
+}
+
+/// Those of `library/std/text.rs`.
+#[derive(Clone, Copy, EnumString)]
+#[strum(serialize_all = "snake_case")]
+pub(crate) enum TextNative {
+    IsAlphabetic,
+    IsNumeric,
+    IsWhitespace,
+    IsUppercase,
+    IsLowercase,
+    Concat,
+    AsBytes,
+    #[strum(serialize = "checked_utf8")]
+    CheckedUtf8,
+    CharList,
+    Substring,
+    MatchRanges,
+    ToUppercase,
+    ToLowercase,
+}
+
+/// A trait whose `impl` blocks a native function has to call.
+#[derive(Clone, Copy)]
+pub(crate) struct Overridable {
+    pub(crate) of_trait: &'static str,
+    /// The function of the library that calls the `impl` for one type.
+    pub(crate) adapter: &'static str,
+}
+
+impl Native {
+    pub(crate) fn named(name: &str) -> Option<Self> {
+        name.parse().or_else(|_| name.parse().map(Self::Integer)).or_else(|_| name.parse().map(Self::Text)).ok()
+    }
+
+    pub(crate) fn overridable(self) -> Option<Overridable> {
+        let (of_trait, adapter) = match self {
+            Self::Default => ("Default", "own_default"),
+            Self::Eq | Self::LocateEqual => ("PartialEq", "own_eq"),
+            Self::PartialCmp => ("PartialOrd", "own_partial_cmp"),
+            Self::Cmp | Self::Locate => ("Ord", "own_cmp"),
+            Self::Display => ("Display", "own_display"),
+            Self::Debug | Self::DebugLenient => ("Debug", "own_debug"),
+            Self::DebugPretty => ("Debug", "own_debug_pretty"),
+            Self::HashedBytes => ("Hash", "own_hash"),
+            _ => return None,
+        };
+        Some(Overridable { of_trait, adapter })
+    }
+
+    /// Whether it needs a layout only to find the parts that it can't compare as they are.
+    pub(crate) fn compares(self) -> bool {
+        matches!(self, Self::Eq | Self::PartialCmp | Self::Cmp | Self::Locate | Self::LocateEqual)
+    }
+
+    /// Whether it needs a layout although it isn't [overridable](Self::overridable).
+    pub(crate) fn needs_layout(self) -> bool {
+        matches!(self, Self::Integer(_) | Self::Encode | Self::Decode | Self::LengthOf)
+    }
+}
+
+/// The functions without a body that are all that a program can do to the outside. Most are in `library/zoo.rs`.
 #[derive(Clone, Copy, PartialEq, Eq, EnumString)]
 #[strum(serialize_all = "snake_case")]
 pub(crate) enum HostCall {
@@ -273,10 +370,12 @@ pub(crate) enum HostCall {
     Now,
     WallClock,
     RandomBelow,
+    HashSeed,
     Rule,
     SendMessage,
     SendReply,
     SendRedirect,
+    #[strum(serialize = "start_timer")]
     SetTimer,
     CancelTimer,
     Save,

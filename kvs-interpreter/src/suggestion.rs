@@ -44,10 +44,16 @@ pub(crate) struct Fix {
     pub(crate) kept: Span,
     /// The end of the error's sentence, in which `…` stands for the new code.
     pub(crate) advice: &'static str,
+    /// Whether it is worth a question even if the code has a further mistake behind it.
+    pub(crate) is_likely: bool,
 }
 
 impl Fix {
     pub(crate) fn new(replaced: Span, template: &str) -> Self {
-        Self { replaced, template: template.into(), kept: replaced, advice: ": write `…`" }
+        Self { replaced, template: template.into(), kept: replaced, advice: "; write `…`", is_likely: false }
+    }
+
+    pub(crate) fn likely(replaced: Span, template: &str) -> Self {
+        Self { is_likely: true, ..Self::new(replaced, template) }
     }
 }

@@ -3,21 +3,20 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::cmp::Ordering;
+use core::hash::Hasher;
 use core::ops::Range;
 
+use siphasher::sip::SipHasher13;
 use strum::Display;
 
 use crate::error::{Trap, Trapping};
 
-/// The number of a variant of an enum. Structs and tuples have 0.
-pub(crate) type Tag = u32;
-
-/// The tag of `std::cmp::Reverse`, the only type whose order is not the derived one.
-pub(crate) const REVERSE: Tag = Tag::MAX;
+/// The discriminant of a variant of an enum. Structs and tuples have 0.
+pub(crate) type Tag = i64;
 
 #[derive(Clone, Debug)]
 pub(crate) enum Value {
-    /// An integer, or the tag of a value without fields, such as `true` or `None`.
+    /// An integer, a character, or the tag of a value without fields, such as `true` or `None`.
     Number(i128),
     Text(Arc<str>),
     /// A struct, a tuple or a variant, with its fields in the order of their declaration.
@@ -135,6 +134,15 @@ impl Value {
         Ok(usize::try_from(self.number()?).unwrap_or(usize::MAX))
     }
 
+    pub(crate) fn char(&self) -> Trapping<char> {
+        char::from_u32(self.to()?).ok_or_else(Trap::invalid)
+    }
+
+    /// Returns the bytes of a list.
+    pub(crate) fn bytes(&self) -> Trapping<Vec<u8>> {
+        self.parts().iter().map(Self::to).collect()
+    }
+
     pub(crate) fn is_true(&self) -> bool {
         matches!(self, Self::Number(1))
     }
@@ -162,6 +170,12 @@ impl Value {
             Self::Slice(items, range) => &items[range.clone()],
             Self::Number(_) | Self::Text(_) | Self::Handle(_) => &[],
         }
+    }
+
+    /// Returns the number of its parts, or of the bytes of a text.
+    #[inline]
+    pub(crate) fn len(&self) -> usize {
+        if let Self::Text(text) = self { text.len() } else { self.parts().len() }
     }
 
     #[inline]
@@ -215,12 +229,31 @@ impl Value {
         self.compare(other, fuel).is_ok_and(Ordering::is_eq)
     }
 
+    /// Returns a number that is the same for equal values, and otherwise as good as random for each seed.
+    pub(crate) fn fingerprint(&self, seed: u32, fuel: &mut Fuel) -> Trapping<u64> {
+        let mut hasher = SipHasher13::new_with_keys(seed.into(), 0);
+        self.feed(&mut hasher, fuel)?;
+        Ok(hasher.finish())
+    }
+
+    fn feed(&self, hasher: &mut SipHasher13, fuel: &mut Fuel) -> Trapping<()> {
+        fuel.burn(1)?;
+        match self {
+            Self::Number(_) | Self::Data(..) => hasher.write(&self.number()?.to_le_bytes()),
+            Self::Text(text) => {
+                fuel.burn(text.len())?;
+                hasher.write(text.as_bytes());
+            }
+            Self::List(_) | Self::Slice(..) | Self::Handle(_) => {}
+        }
+        self.parts().iter().try_for_each(|part| part.feed(hasher, fuel))
+    }
+
     /// Compares two values of one type, as `#[derive(Ord)]` does.
     pub(crate) fn compare(&self, other: &Self, fuel: &mut Fuel) -> Trapping<Ordering> {
         fuel.burn(1)?;
         match (self, other) {
             (Self::Text(own), Self::Text(theirs)) => fuel.burn(own.len()).map(|()| own.cmp(theirs)),
-            (Self::Data(REVERSE, own), _) => compare_parts(other.parts(), own, fuel),
             (Self::Data(tag, own), Self::Data(same, theirs)) if tag == same => compare_parts(own, theirs, fuel),
             (Self::List(_) | Self::Slice(..), _) => compare_parts(self.parts(), other.parts(), fuel),
             _ => Ok(self.number()?.cmp(&other.number()?)),
@@ -250,6 +283,25 @@ impl From<bool> for Value {
 impl From<usize> for Value {
     fn from(number: usize) -> Self {
         Self::Number(number as i128)
+    }
+}
+
+impl From<char> for Value {
+    fn from(sign: char) -> Self {
+        Self::Number(u32::from(sign).into())
+    }
+}
+
+impl From<&str> for Value {
+    fn from(text: &str) -> Self {
+        Self::Text(text.into())
+    }
+}
+
+/// The variants of the library's `Ordering` have the tags 0, 1 and 2.
+impl From<Ordering> for Value {
+    fn from(order: Ordering) -> Self {
+        Self::Number(order as i128 + 1)
     }
 }
 

@@ -91,14 +91,14 @@ impl LatticeType {
     pub(crate) fn store(self: &Arc<Self>, info: StoreInfo) -> Result<Store, Error> {
         let count = u32::try_from(self.code.updates().len()).unwrap_or(u32::MAX);
         if count == 0 {
-            return Err(Error { line: 1, column: 1, message: "`updates` must return an update".into() });
+            return Err(Error::in_line(1, "`updates` must return an update"));
         }
         let initial = Interpreted::new(self, self.code.bottom()?, History::default());
         let mut config = Backend::GOSSIP.config();
         let of_type = self.clone();
         use_crdt(&mut config, initial.into_stored(), move |random| of_type.request(random.below(count) as usize));
         config.custom.has_interpreted_values = true;
-        config.custom.has_skipped_tests = self.code.has_tests();
+        config.custom.file = self.code.notes().clone();
         Ok(Store::new(info, config))
     }
 

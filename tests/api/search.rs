@@ -119,7 +119,7 @@ fn a_long_run_reaches_the_compaction() {
 
 #[test]
 fn a_pass_names_what_was_not_tested() {
-    let untested = |summary: Summary| summary.untested.iter().map(|it| it.what).collect::<Vec<_>>();
+    let untested = |summary: Summary| summary.untested.into_iter().map(|untested| untested.what).collect::<Vec<_>>();
     let summary = hunt(&alone(servers::<IGNORES_DELETES>())).runs(30).check_all().unwrap();
     assert!(summary.to_string().contains("with_deletes()"), "{summary}");
     assert_eq!(untested(summary), ["progress", "deletes", "retries"]);

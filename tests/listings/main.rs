@@ -154,7 +154,7 @@ fn new_fields_and_messages_leave_the_checks_in_force() {
 #[test]
 fn a_text_cannot_hide_from_the_checks() {
     for (old, new, words) in [
-        ("show::status(self)", "ServerStatus::default()", "what describes or checks a server"),
+        ("show::status(self)", "ServerStatus::default()", "describes or checks a server"),
         ("voted_for: Option<NodeId>,", "vote: Option<NodeId>,", "read `voted_for`"),
         ("enum Role {", "enum Role { Secret,", "a new variant"),
     ] {

@@ -266,9 +266,9 @@ fn an_error_a_panic_and_a_hostile_text_are_shown_at_the_readers_line() {
                    fn merge(a: &Count, _: &Count) -> Count { a.clone() } \
                    fn like(count: &mut Count, _: usize) { *count = vec![0; 30_000]; }";
     for (scene, code, words) in [
-        ("merge/average", "mine.larger(theirs)", "has no `larger`"),
+        ("merge/average", "mine.larger(theirs)", "no method named `larger`"),
         ("merge/average", "mine - theirs", "overflows"),
-        ("merge/average", "let [it] = std::array::from_fn(|_| mine); it", "list the indexes"),
+        ("merge/average", "(mine as f64 / 2.0) as u32", "doesn't cover floating-point"),
         ("merge/average", "loop {}", "doesn't end"),
         ("merge/average", "merge(theirs, mine)", "recursion"),
         ("calm/gift", "cart.milk / cart.eggs > 1", "divides by zero"),

@@ -133,9 +133,10 @@ fn the_lattice_breaks_a_law_until_it_is_mended() {
     let bench = test(&text, None).unwrap();
     let replay = bench.test().unwrap().replay().unwrap();
     assert!(replay.headline.starts_with("**Merge is not commutative.**"), "{}", replay.headline);
-    let with_test = text.replace("other.items.len() > before", "true") + "#[test]\nfn fails() { panic!() }\n";
+    let with_test =
+        text.replace("other.items.len() > before", "true") + "#[test]\nfn a() {}\n#[test]\nfn b() { 1.5; }\n";
     let tested = test(&with_test, None).err().unwrap();
-    assert!(tested.contains("Not tested: the `#[test]` functions"), "{tested}");
+    assert!(tested.contains("1 test of the file passed. Not tested: the test `b`"), "{tested}");
     let compiled = hunt(&KVSServer::<lattice::List, _, _>::new(Gossip::default(), Sticky));
     assert!(matches!(compiled.check(Guarantee::Convergence), Err(Error::Failed(_))));
 }

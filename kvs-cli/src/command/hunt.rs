@@ -253,7 +253,7 @@ impl RandomRuns {
                 let undecided: u32 = summary.undecided.values().sum();
                 let per_second = f64::from(summary.runs + summary.unclaimed + undecided) / took.as_secs_f64().max(1e-3);
                 log(format_args!("{summary}\n  that took {took:.1?}: {per_second:.0} runs a second"));
-                let untested: Vec<&str> = summary.untested.iter().map(|untested| untested.what).collect();
+                let untested: Vec<&str> = summary.untested.iter().map(|untested| untested.what.as_str()).collect();
                 let json = json!({
                     "runs": summary.runs, "unclaimed": summary.unclaimed, "undecided": undecided, "seed": null,
                     "setting": summary.setting(), "checked": summary.checked(), "untested": untested,

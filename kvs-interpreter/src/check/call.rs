@@ -1,20 +1,18 @@
-//! Paths, calls, and the lookup of methods.
+//! Paths and calls.
 
 use alloc::vec::Vec;
 
 use super::items::Item;
+use super::lookup::{Named, Wanted};
 use super::names::Namespace;
-use super::place::{Access, Typed};
-use super::types::{BOOL, Head, ITERATOR, MUTABLE, OPTION, RANGE, RESULT, SHARED, Type};
+use super::place::Typed;
+use super::traits::Trait;
+use super::types::{Head, ITERATOR, Type, USIZE};
 use super::{Checker, Instance};
 use crate::error::{Error, Position, Result};
 use crate::program::{Closure, Expr};
-use crate::syntax::{
-    self, ExprKind, Function, FunctionKind, Mutability, Path, Root, Segment, TypeKind, Variant, is_handler,
-};
-
-/// The traits whose functions a path can name, as in `Default::default()`.
-const TRAITS: [&str; 8] = ["Clone", "Default", "From", "Into", "Ord", "PartialEq", "PartialOrd", "ToOwned"];
+use crate::syntax::{self, ExprKind, Function, FunctionKind, Path, Segment, TypeKind, Variant};
+use crate::value::Value;
 
 /// A function or a constructor, with the types of one call.
 pub(super) struct Callee<'a> {
@@ -36,80 +34,126 @@ impl Callee<'_> {
             CalleeKind::Constructor(variant) => variant.fields.is_empty(),
         }
     }
-}
 
-/// Whether a function is in an `impl<T> T`, with which the library stands in for a trait.
-pub(super) fn is_blanket(function: &Function) -> bool {
-    function.generics.names.iter().any(|name| Some(name.as_str()) == function.owner_name())
+    /// Returns its signature as the type of a function.
+    pub(super) fn into_type(mut self) -> Type {
+        self.parameters.push(self.result);
+        Head::Function.of(&self.parameters)
+    }
 }
 
 /// Paths.
 impl<'a> Checker<'a> {
-    pub(super) fn resolve(&mut self, path: &Path, at: Position) -> Result<Callee<'a>> {
-        let (name, scope) = (path.last.name.as_str(), self.body.scope.clone());
-        if path.as_name().is_some()
-            && let Some(variant) = self.imported_variant(name, at)?
+    /// Finds a function, a constant, a struct or a variant.
+    pub(super) fn resolve(&mut self, path: &'a Path, wanted: Wanted, at: Position) -> Result<Callee<'a>> {
+        let Some(owner) = &path.owner else { return self.resolve_name(path, wanted, at) };
+        let name = path.last.name.as_str();
+        let scope = self.body.scope.clone();
+        if scope.parameter(&owner.name).is_none()
+            && let Some(Named::Trait(of)) = self.find(path, &owner.name, Wanted::Type, scope.is_library, at)?
         {
-            return Ok(variant);
+            let own_type = self.types.fresh();
+            return self.resolve_in_trait(&own_type, of, owner, &path.last, at);
         }
-        let owner = match (&path.owner, name) {
-            (Some(owner), _) if TRAITS.contains(&owner.name.as_str()) => self.types.fresh(),
-            (Some(owner), _) => self.named_type(owner, path.root, &scope, at, 0)?,
-            (None, "true" | "false") => BOOL.plain(),
-            (None, "Some" | "None") => OPTION.of(&self.types.several(1)),
-            (None, "Ok" | "Err") => RESULT.of(&self.types.several(2)),
-            (None, _) => return self.resolve_name(path, at),
-        };
+        let qualifying = owner.qualifying_trait();
+        let owner = self.named_type(path, owner, &scope, at, 0)?;
+        if let Some(bound) = qualifying
+            && let (Some(of), TypeKind::Path(written)) = (self.bound_trait(bound, scope.is_library)?, &*bound.kind)
+        {
+            return self.resolve_in_trait(&owner, of, &written.last, &path.last, at);
+        }
         if let Some(definition) = self.items.definition(owner.head)
             && let Some(variant) = definition.variants.iter().find(|variant| variant.name == name)
         {
             self.apply_turbofish(&owner.arguments, &path.last)?;
-            return self.constructor(owner, variant);
+            return self.constructor(owner, variant, at);
         }
         let Some(callee) = self.associated_function(&owner, name, at)? else {
             self.note_unknown(name, path.last.at, Namespace::Associated(&owner));
-            return Err(self.lacks(&owner, name, at));
+            let is_enum = self.items.definition(owner.head).is_some_and(|definition| definition.is_enum);
+            let kind =
+                if is_enum { "variant, associated function, or constant" } else { "associated function or constant" };
+            return Err(self.lacks(&owner, kind, name, at));
         };
         self.with_turbofish(callee, &path.last)
     }
 
-    /// Finds a function, a constant or a struct.
-    fn resolve_name(&mut self, Path { root, last, .. }: &Path, at: Position) -> Result<Callee<'a>> {
-        let (name, scope) = (&last.name, self.body.scope.clone());
-        let sees_private = scope.is_library || *root == Root::Expansion;
-        let function = self.items.functions(name).find(|Item { syntax, is_library }| {
-            syntax.owner.is_none() && (syntax.is_public || sees_private) && (*is_library || scope.sees_store(*root))
-        });
-        if let Some(function) = function {
-            let arguments = self.types.several(function.syntax.generics.names.len());
-            let callee = self.callee(Instance { function, arguments, at })?;
-            return self.with_turbofish(callee, last);
-        }
-        if let Ok(ty) = self.named_type(last, *root, &scope, at, 0)
-            && let Some(definition) = self.items.definition(ty.head)
-            && !definition.is_enum
-        {
-            return self.constructor(ty, &definition.variants[0]);
-        }
-        if *root == Root::Variables {
-            self.note_unknown(name, last.at, Namespace::Scope);
-            return Err(at.error(format!("nothing has the name `{name}` here")));
-        }
-        Err(at.error(format!("there is no `{name}`, or the interpreter doesn't cover it")))
+    /// Finds a function such as `Default::default`. `owner` is the segment with the trait, and `own_type` its `Self`.
+    fn resolve_in_trait(
+        &mut self,
+        own_type: &Type,
+        of: Trait<'a>,
+        owner: &'a Segment,
+        last: &'a Segment,
+        at: Position,
+    ) -> Result<Callee<'a>> {
+        let Some(function) = self.items.functions(&last.name).find(|function| function.syntax.is_in(of.block)) else {
+            return Err(at.not_covered(&format!("`{}::{}`", of.name, last.name)));
+        };
+        let instance = self.fresh_instance(function, at);
+        self.expect(own_type, &instance.arguments[0], at)?;
+        self.apply_turbofish(&instance.arguments[1..], owner)?;
+        let callee = self.callee(instance)?;
+        self.with_turbofish(callee, last)
     }
 
-    pub(super) fn constructor(&mut self, result: Type, variant: &'a Variant) -> Result<Callee<'a>> {
+    fn resolve_name(&mut self, path: &'a Path, wanted: Wanted, at: Position) -> Result<Callee<'a>> {
+        let name = path.last.name.as_str();
+        let scope = self.body.scope.clone();
+        let mut named = self.find(path, name, wanted, scope.is_library, at)?;
+        if named.is_none() {
+            // A struct without its braces gets a better error later.
+            named = self.find(path, name, Wanted::Type, scope.is_library, at)?;
+        }
+        match named {
+            Some(Named::Function(function)) => {
+                let instance = self.fresh_instance(function, at);
+                let callee = self.callee(instance)?;
+                return self.with_turbofish(callee, &path.last);
+            }
+            Some(Named::Variant(id, variant)) => {
+                let arguments = self.types.several(self.items.definitions[id].syntax.generics.names.len());
+                self.apply_turbofish(&arguments, &path.last)?;
+                return self.constructor(Head::Named(id).of(&arguments), variant, at);
+            }
+            _ => {}
+        }
+        if matches!(named, Some(Named::Definition(_) | Named::Alias(_))) || scope.parameter(name).is_some() {
+            let ty = self.named_type(path, &path.last, &scope, at, 0)?;
+            if let Some(definition) = self.items.definition(ty.head).filter(|definition| !definition.is_enum) {
+                return self.constructor(ty, &definition.variants[0], at);
+            }
+        }
+        self.note_unknown(name, path.last.at, Namespace::Scope);
+        let kind = match wanted {
+            // rustc lists all kinds of item that such a name could be.
+            _ if name.starts_with(char::is_uppercase) => "",
+            Wanted::Function => "function ",
+            _ => "value ",
+        };
+        Err(at.error(format!("cannot find {kind}`{name}` in this scope")))
+    }
+
+    pub(super) fn constructor(&mut self, result: Type, variant: &'a Variant, at: Position) -> Result<Callee<'a>> {
+        if self.items.is_own(result.head) && !result.arguments.is_empty() {
+            self.body.constructed.push((result.clone(), at));
+        }
         Ok(Callee { kind: CalleeKind::Constructor(variant), parameters: self.field_types(&result, variant)?, result })
+    }
+
+    /// Returns a function whose types are all still to be inferred.
+    pub(super) fn fresh_instance(&mut self, function: Item<'a, Function>, at: Position) -> Instance<'a> {
+        Instance { function, arguments: self.types.several(function.syntax.generics.names.len()), at }
     }
 
     pub(super) fn callee(&mut self, instance: Instance<'a>) -> Result<Callee<'a>> {
         let scope = self.scope_of(&instance)?;
         let (parameters, result) = self.signature(instance.function.syntax, &scope)?;
-        self.demand_bounds(instance.function.syntax, &scope, instance.at)?;
+        self.demand_bounds(&instance.function.syntax.generics, &scope, instance.at)?;
         Ok(Callee { kind: CalleeKind::Function(instance), parameters, result })
     }
 
-    fn with_turbofish(&mut self, callee: Callee<'a>, segment: &Segment) -> Result<Callee<'a>> {
+    pub(super) fn with_turbofish(&mut self, callee: Callee<'a>, segment: &'a Segment) -> Result<Callee<'a>> {
         if let CalleeKind::Function(Instance { function, arguments, .. }) = &callee.kind {
             let inherited = function.syntax.owner.as_ref().map_or(0, |owner| owner.generics.names.len());
             self.apply_turbofish(&arguments[inherited..], segment)?;
@@ -117,7 +161,7 @@ impl<'a> Checker<'a> {
         Ok(callee)
     }
 
-    fn apply_turbofish(&mut self, parameters: &[Type], segment: &Segment) -> Result<()> {
+    fn apply_turbofish(&mut self, parameters: &[Type], segment: &'a Segment) -> Result<()> {
         for (parameter, argument) in parameters.iter().zip(&segment.arguments) {
             let ty = self.written(argument)?;
             self.expect(&ty, parameter, argument.at)?;
@@ -125,70 +169,33 @@ impl<'a> Checker<'a> {
         Ok(())
     }
 
-    fn lacks(&self, owner: &Type, name: &str, at: Position) -> Error {
-        let doubt = if self.items.is_own(owner.head) { "" } else { ", or the interpreter doesn't cover it" };
-        at.error(format!("`{}` has no `{name}`{doubt}", self.show(owner)))
-    }
-
-    /// Returns the functions of `impl` blocks that have this name, with fresh type variables. Each comes with the type
-    /// of its `self`, or else with the type of its block.
-    fn candidates(&mut self, name: &str, by_receiver: bool, at: Position) -> Result<Vec<(Instance<'a>, Type)>> {
-        let mut candidates = Vec::new();
-        self.types.charge_for_search(self.items.functions.len());
-        for function in self.items.functions(name).collect::<Vec<_>>() {
-            let Function { owner: Some(owner), kind, parameters, generics, is_public, .. } = function.syntax else {
-                continue;
-            };
-            // Where the library calls `max` or `default`, it means that of the trait.
-            let is_visible = if self.body.scope.is_library {
-                function.is_library || function.syntax.describes || is_handler(name) || name == "merge"
-            } else {
-                *is_public
-            };
-            if is_visible && (*kind == FunctionKind::Method || !by_receiver) {
-                let instance = Instance { function, arguments: self.types.several(generics.names.len()), at };
-                let scope = self.scope_of(&instance)?;
-                candidates
-                    .push((instance, self.ty(if by_receiver { &parameters[0].1 } else { &owner.ty }, &scope, 0)?));
-            }
+    /// Returns the error for a type without an item of some `kind`, such as "method".
+    pub(super) fn lacks(&self, owner: &Type, kind: &str, name: &str, at: Position) -> Error {
+        if self.items.is_library_type(owner.head, "Instant") && matches!(name, "now" | "elapsed") {
+            return at.not_covered("the machine's clock; a server has `cx.now()`");
         }
-        Ok(candidates)
-    }
-
-    /// Whether a function of an `impl<T: Bound> T` is there for this type.
-    fn applies_to(&self, function: &Function, ty: &Type) -> bool {
-        let ty = self.types.deep(ty);
-        function.owner.iter().flat_map(|owner| &owner.generics.bounds).all(|(_, bound)| match &*bound.kind {
-            TypeKind::Path(path) => self.implements(&ty, &path.last.name),
-            _ => true,
-        })
-    }
-
-    pub(super) fn associated_function(&mut self, owner: &Type, name: &str, at: Position) -> Result<Option<Callee<'a>>> {
-        for (instance, ty) in self.candidates(name, false, at)? {
-            let function = instance.function.syntax;
-            // The function of a trait has no known type yet, and so would fit any block.
-            let may_fit = match owner.head {
-                Head::Variable(_) => is_blanket(function) && self.applies_to(function, &BOOL.plain()),
-                _ => !is_blanket(function) || self.applies_to(function, owner),
-            };
-            if may_fit && self.types.unify(owner, &ty) {
-                return self.callee(instance).map(Some);
-            }
-        }
-        Ok(None)
+        // `std` gives these two to types that haven't asked for them.
+        let is_sure = self.items.is_own(owner.head) && !matches!(name, "borrow" | "try_from");
+        let doubt = if is_sure { "" } else { ", or the interpreter doesn't cover it" };
+        at.error(format!("no {kind} named `{name}` found for `{}`{doubt}", self.show(owner)))
     }
 
     /// Checks a path that isn't called. A function becomes a closure.
-    pub(super) fn path(&mut self, path: &Path, at: Position) -> Result<Typed<'a>> {
-        if let Some(variable) = path.as_name().and_then(|name| self.variable(name)) {
-            return Ok(variable);
+    pub(super) fn path(&mut self, path: &'a Path, at: Position) -> Result<Typed<'a>> {
+        if let Some(name) = path.as_name() {
+            if let Some(variable) = self.variable(name, at) {
+                return Ok(variable);
+            }
+            if let Some(Type { head: Head::Length(length), .. }) = self.body.scope.parameter(name) {
+                return Ok(Typed::value(Expr::Constant(Value::Number((*length).into())), USIZE.plain()));
+            }
         }
-        let callee = self.resolve(path, at)?;
+        let callee = self.resolve(path, Wanted::Value, at)?;
         if callee.is_constant() {
             return self.finish_call(callee, Vec::new(), at);
         }
-        let (slots, mut types) = (callee.parameters.len(), callee.parameters.clone());
+        let slots = callee.parameters.len();
+        let mut types = callee.parameters.clone();
         let Typed { expr: body, ty, .. } = self.finish_call(callee, (0..slots).map(Expr::Variable).collect(), at)?;
         types.push(ty);
         let closure = Closure { first_argument: 0, slots, captures: Some(Vec::new()), body };
@@ -206,20 +213,22 @@ impl<'a> Checker<'a> {
     ) -> Result<Typed<'a>> {
         let at = function.at;
         if let ExprKind::Path(path) = &*function.kind
-            && path.as_name().and_then(|name| self.variable(name)).is_none()
+            && !self.body.variables.iter().any(|variable| Some(variable.name) == path.as_name())
         {
-            let callee = self.resolve(path, at)?;
+            let callee = self.resolve(path, Wanted::Function, at)?;
             if callee.is_constant() {
-                return Err(at.error(format!("`{}` is no function: leave out the parentheses", path.last.name)));
+                return Err(
+                    at.error(format!("expected function, found `{}`; leave out the parentheses", path.last.name))
+                );
             }
             self.take_hint(&callee.result, hint);
             let arguments = self.arguments(given, &callee.parameters, at)?;
             return self.finish_call(callee, arguments, at);
         }
         let mut closure = self.infer(function)?;
-        self.follow_references(&mut closure)?;
+        self.follow_pointers(&mut closure)?;
         let (Head::Function, [parameters @ .., result]) = (closure.ty.head, &*closure.ty.arguments) else {
-            return Err(at.error(format!("expected a function, but this is `{}`", self.show(&closure.ty))));
+            return Err(at.error(format!("expected function, found `{}`", self.show(&closure.ty))));
         };
         let arguments = self.arguments(given, parameters, at)?;
         Ok(Typed::value(Expr::CallClosure(closure.expr.into(), arguments), result.clone()))
@@ -265,102 +274,27 @@ impl<'a> Checker<'a> {
         }
     }
 
-    pub(super) fn method_call(
+    /// Calls a function of the library with values that are checked already. It may be one of a trait.
+    pub(super) fn library_call(
         &mut self,
-        written: &'a syntax::Expr,
-        method: &Segment,
-        given: &'a [syntax::Expr],
-        hint: &Type,
+        function: Item<'a, Function>,
+        values: Vec<Typed<'a>>,
         at: Position,
     ) -> Result<Typed<'a>> {
-        let receiver = self.infer(written)?;
-        let owner = self.known(&self.peeled(&receiver.ty), at)?;
-        if method.name == "into_iter" && given.is_empty() && !self.items.is_own(owner.head) {
-            return self.iterator_over(receiver, at);
+        let instance = self.fresh_instance(function, at);
+        let callee = self.callee(instance)?;
+        let mut arguments = Vec::new();
+        for (value, parameter) in values.into_iter().zip(&callee.parameters) {
+            arguments.push(self.coerce(value, parameter, at)?);
+            // The first value may leave only one `impl`, to whose type the next one is then coerced.
+            self.solve()?;
         }
-        let (callee, receiver) = self.method(receiver, &method.name, at).inspect_err(|_| {
-            self.guess_method(written, &owner, method);
-            self.note_unknown(&method.name, at, Namespace::Members(&owner));
-        })?;
-        let callee = self.with_turbofish(callee, method)?;
-        self.take_hint(&callee.result, hint);
-        let mut arguments = self.arguments(given, &callee.parameters[1..], at)?;
-        arguments.insert(0, receiver);
         self.finish_call(callee, arguments, at)
     }
 
-    /// Calls the method that an operator or a loop stands for.
-    pub(super) fn operator_call(
-        &mut self,
-        receiver: Typed<'a>,
-        name: &str,
-        operand: Option<Typed<'a>>,
-        at: Position,
-    ) -> Result<Typed<'a>> {
-        let (callee, receiver) = self.method(receiver, name, at)?;
-        let arguments = match (operand, &callee.parameters[1..]) {
-            (None, []) => vec![receiver],
-            (Some(operand), [ty]) => vec![receiver, self.coerce(operand, ty, at)?],
-            _ => return Err(at.error(format!("`{name}` of this type takes other arguments"))),
-        };
-        self.finish_call(callee, arguments, at)
-    }
-
-    /// Applies `IntoIterator`.
-    pub(super) fn iterator_over(&mut self, mut items: Typed<'a>, at: Position) -> Result<Typed<'a>> {
-        let ty = self.known(&items.ty, at)?;
-        match ty.head {
-            ITERATOR => Ok(Typed::value(items.expr, ty)),
-            MUTABLE if self.types.head(ty.inner()) == ITERATOR => {
-                self.dereference(&mut items);
-                Ok(Typed::value(items.expr, items.ty))
-            }
-            MUTABLE => self.operator_call(items, "iter_mut", None, at),
-            SHARED => self.operator_call(items, "iter", None, at),
-            _ => self.operator_call(items, "into_iter", None, at),
-        }
-    }
-
-    /// Finds a method, and returns it with its `self` (The Rust Reference, "Method-call expressions"). It tries the
-    /// receiver, a `&` and a `&mut` to it, and then the same with its target.
-    pub(super) fn method(&mut self, mut receiver: Typed<'a>, name: &str, at: Position) -> Result<(Callee<'a>, Expr)> {
-        let candidates = self.candidates(name, true, at)?;
-        let (mut owner, mut is_range_in_place) = (None, false);
-        loop {
-            let ty = self.known(&receiver.ty, at)?;
-            for borrow in [None, Some(Mutability::Shared), Some(Mutability::Mutable)] {
-                let adjusted = borrow.map_or_else(|| ty.clone(), |mutability| Head::Reference(mutability).around(&ty));
-                let Some(instance) = self.pick(&candidates, &adjusted) else { continue };
-                if is_range_in_place && borrow == Some(Mutability::Mutable) {
-                    return Err(at.not_covered("advancing a range in a variable: add `.into_iter()` to the range"));
-                }
-                if let Some(mutability) = borrow {
-                    receiver = self.borrow(receiver, mutability, at)?;
-                }
-                return Ok((self.callee(instance)?, receiver.expr));
-            }
-            if !matches!(ty.head, Head::Reference(_)) {
-                owner.get_or_insert(ty.clone());
-            }
-            if ty.head == RANGE {
-                is_range_in_place = receiver.access != Access::Temporary;
-                receiver = self.iterator_over(receiver, at)?;
-            } else if !self.dereference(&mut receiver) {
-                return Err(self.lacks(&owner.unwrap_or(ty), name, at));
-            }
-        }
-    }
-
-    /// Returns the first candidate whose `self` can have this type.
-    fn pick(&mut self, candidates: &[(Instance<'a>, Type)], receiver: &Type) -> Option<Instance<'a>> {
-        for (instance, ty) in candidates {
-            let function = instance.function.syntax;
-            let is_borrowed = matches!(ty.head, Head::Reference(_)) && ty.head == receiver.head;
-            let owner = if is_borrowed { receiver.inner() } else { receiver };
-            if (!is_blanket(function) || self.applies_to(function, owner)) && self.types.unify(receiver, ty) {
-                return Some(instance.clone());
-            }
-        }
-        None
+    /// Returns a function that one of the library's traits declares.
+    pub(super) fn trait_function(&self, name: &str, at: Position) -> Result<Item<'a, Function>> {
+        let is_declared = |function: &Item<'a, Function>| Trait::declaring(*function).is_some_and(|of| of.is_library);
+        self.items.functions(name).find(is_declared).ok_or_else(|| at.not_covered("this operator for this type"))
     }
 }

@@ -3,10 +3,11 @@
 use alloc::vec::Vec;
 use core::mem::{replace, take};
 
+use super::moves::{Moved, PlaceId};
 use super::pattern::{has_choice, has_ref_mut};
 use super::place::Typed;
 use super::types::{BOOL, Head, ITERATOR, MUTABLE, OPTION, RESULT, Type};
-use super::{Checker, Variable};
+use super::{Checker, Purpose, Variable};
 use crate::error::{Error, Position, Result, Span};
 use crate::program::{Arm, Closure, Expr, Pattern, RETURN, Role, Slot};
 use crate::suggestion::Fix;
@@ -19,11 +20,13 @@ pub(super) struct Target<'a> {
     is_loop: bool,
     ty: Type,
     is_used: bool,
+    /// The moves on the ways to the jumps so far.
+    moved: Moved,
 }
 
 impl Target<'_> {
     fn unnamed(ty: &Type) -> Self {
-        Self { name: None, is_loop: false, ty: ty.clone(), is_used: false }
+        Self { name: None, is_loop: false, ty: ty.clone(), is_used: false, moved: Moved::UNREACHABLE }
     }
 }
 
@@ -47,9 +50,10 @@ impl<'a> Checker<'a> {
         at: Position,
     ) -> Result<Expr> {
         let outer = self.body.variables.len();
+        self.expect_no_hidden_variable(at)?;
         let mut steps = Vec::new();
         for statement in statements {
-            let step = self.statement(statement);
+            let step = self.statement_or_error(statement);
             let (step, probes) = (self.recover(step, Expr::UNIT)?, self.probe_declared());
             steps.push(if probes.is_empty() { step } else { Expr::Block(vec![step, Expr::Block(probes)]) });
         }
@@ -64,13 +68,45 @@ impl<'a> Checker<'a> {
         Ok(if steps.len() == 1 { steps.remove(0) } else { Expr::Block(steps) })
     }
 
+    /// A variable is found before any item here. In Rust, an item of the block at `at` would hide it.
+    fn expect_no_hidden_variable(&self, at: Position) -> Result<()> {
+        let has_items = at != Position::HIDDEN && self.items.modules.iter().any(|module| module.id == at);
+        match self.body.variables.iter().find(|variable| has_items && self.items.named(at, variable.name).is_some()) {
+            Some(Variable { name, .. }) => Err(at.not_covered(&format!("an item that hides the variable `{name}`"))),
+            None => Ok(()),
+        }
+    }
+
     fn missing_value(&mut self, last: Option<&Statement>, expected: &Type, mut at: Position) -> Error {
         if let Some(Statement::Expr { expr, .. }) = last {
             let semicolon = Span { start: expr.span.end, end: syntax::after(expr.span.end, ";") };
-            self.guess(Fix { advice: ": remove the `;`", ..Fix::new(semicolon, "") });
+            self.guess(Fix { advice: "; remove the `;`", ..Fix::new(semicolon, "") });
             at = expr.at;
         }
-        at.error(format!("this block must end with a value of `{}`", self.show(expected)))
+        at.error(format!("mismatched types: expected `{}`, found `()`", self.show(expected)))
+    }
+
+    /// Goes on after a mistake in a statement that declares nothing, so that the reader sees several at once.
+    fn statement_or_error(&mut self, statement: &'a Statement) -> Result<Expr> {
+        if self.purpose != Purpose::Run || self.body.scope.is_library || matches!(statement, Statement::Let { .. }) {
+            return self.statement(statement);
+        }
+        let variables = self.body.variables.len();
+        let closures = self.body.closures.len();
+        let targets = self.body.targets.len();
+        match self.statement(statement) {
+            Err(error) if !self.types.is_exhausted() && (error.is_independent() || !self.body.has_errors) => {
+                self.errors.push(error);
+                self.body.has_errors = true;
+                self.body.variables.truncate(variables);
+                self.body.closures.truncate(closures);
+                self.body.targets.truncate(targets);
+                // The statement may have been a `return`, so the block needs no value.
+                self.body.diverges = true;
+                Ok(Expr::UNIT)
+            }
+            result => result,
+        }
     }
 
     fn statement(&mut self, statement: &'a Statement) -> Result<Expr> {
@@ -79,7 +115,7 @@ impl<'a> Checker<'a> {
             Statement::Expr { expr, has_semicolon: false } => self.check(expr, &Type::unit()),
             Statement::Let { pattern, ty, value: None, .. } => {
                 let (first, ty) = (self.body.variables.len(), self.written(ty)?);
-                self.pattern(pattern, &ty)?;
+                self.pattern(pattern, &ty, None)?;
                 // They get their values by assignment.
                 for variable in &mut self.body.variables[first..] {
                     variable.is_mutable = true;
@@ -89,17 +125,27 @@ impl<'a> Checker<'a> {
             Statement::Let { pattern, ty, value: Some(value), otherwise } => {
                 let value = self.annotated(value, ty, has_ref_mut(pattern))?;
                 let Some(otherwise) = otherwise else { return self.destructure(value, pattern) };
+                let before = self.body.moves.moved.clone();
                 let (leave, true) = self.branch(otherwise, &Type::unit())? else {
-                    return Err(otherwise.at.error("the `else` of a `let` must leave, for example with `return`"));
+                    return Err(otherwise
+                        .at
+                        .error("`else` clause of `let...else` does not diverge; end it with `return`"));
                 };
+                self.body.moves.moved = before;
                 let (value, pattern) = self.matched(value, pattern)?;
+                self.body.moves.commit();
                 Ok(Expr::branch(Expr::Matches(value.into(), pattern.into()), Expr::UNIT, leave))
             }
         }
     }
 
     /// Checks the value of a `let`. It isn't coerced if the pattern needs its place.
-    fn annotated(&mut self, value: &'a syntax::Expr, annotation: &syntax::Type, is_place: bool) -> Result<Typed<'a>> {
+    fn annotated(
+        &mut self,
+        value: &'a syntax::Expr,
+        annotation: &'a syntax::Type,
+        is_place: bool,
+    ) -> Result<Typed<'a>> {
         let ty = self.written(annotation)?;
         if is_place || matches!(*annotation.kind, TypeKind::Inferred) {
             let place = self.infer(value)?;
@@ -110,7 +156,9 @@ impl<'a> Checker<'a> {
     }
 
     fn destructure(&mut self, value: Typed<'a>, pattern: &'a syntax::Pattern) -> Result<Expr> {
-        Ok(match self.matched(value, pattern)? {
+        let matched = self.matched(value, pattern)?;
+        self.body.moves.commit();
+        Ok(match matched {
             (value, Pattern::Bind(slot)) => Expr::set(slot, value),
             (value, checked) => Expr::Let(value.into(), checked.into(), pattern.at),
         })
@@ -130,7 +178,16 @@ impl<'a> Checker<'a> {
     pub(super) fn branch(&mut self, expr: &'a syntax::Expr, expected: &Type) -> Result<(Expr, bool)> {
         let before = take(&mut self.body.diverges);
         let probes = self.probe_declared();
+        self.body.moves.commit();
         Ok((self.check(expr, expected)?.after(probes), replace(&mut self.body.diverges, before)))
+    }
+
+    /// Checks code that may not run, and has no alternative.
+    pub(super) fn optional(&mut self, expr: &'a syntax::Expr, expected: &Type) -> Result<Expr> {
+        let skipped = self.body.moves.moved.clone();
+        let (expr, _) = self.branch(expr, expected)?;
+        self.body.moves.moved.join(skipped);
+        Ok(expr)
     }
 
     pub(super) fn conditional(
@@ -142,13 +199,21 @@ impl<'a> Checker<'a> {
         at: Position,
     ) -> Result<Expr> {
         if otherwise.is_none() && !self.is_completing() && !self.types.unify(expected, &Type::unit()) {
-            return Err(at.error(format!("this `if` needs an `else` with a value of `{}`", self.show(expected))));
+            return Err(
+                at.error(format!("`if` may be missing an `else` clause with a value of `{}`", self.show(expected)))
+            );
         }
         let outer = self.body.variables.len();
-        let (condition, (then, first_diverges)) = (self.check(condition, &BOOL.plain())?, self.branch(then, expected)?);
+        let condition = self.check(condition, &BOOL.plain())?;
+        let before = self.body.moves.moved.clone();
+        let (then, first_diverges) = self.branch(then, expected)?;
+        let after_then = replace(&mut self.body.moves.moved, before);
         self.body.variables.truncate(outer);
-        let Some(otherwise) = otherwise else { return Ok(Expr::branch(condition, then, Expr::UNIT)) };
-        let (otherwise, second_diverges) = self.branch(otherwise, expected)?;
+        let (otherwise, second_diverges) = match otherwise {
+            Some(otherwise) => self.branch(otherwise, expected)?,
+            None => (Expr::UNIT, false),
+        };
+        self.body.moves.moved.join(after_then);
         self.body.diverges |= first_diverges && second_diverges;
         Ok(Expr::branch(condition, then, otherwise))
     }
@@ -162,13 +227,19 @@ impl<'a> Checker<'a> {
     ) -> Result<Expr> {
         let mut value = self.infer(value)?;
         let ty = self.types.shallow(&value.ty);
+        let place = value.place;
+        self.note_match(place, arms.iter().map(|arm| &arm.pattern));
         let is_borrowed = ty.head != MUTABLE && arms.iter().any(|arm| has_ref_mut(&arm.pattern));
         if is_borrowed {
-            value = self.borrow(value, Mutability::Mutable, at)?;
+            value = self.borrow(Typed { place: None, ..value }, Mutability::Mutable, at)?;
         }
-        let (mut checked, mut all_diverge) = (Vec::new(), true);
+        let mut checked = Vec::new();
+        let mut all_diverge = true;
+        let before = self.body.moves.leave();
         for arm in arms {
-            let (mut arm, diverges) = self.arm(arm, &ty, expected)?;
+            let after_others = replace(&mut self.body.moves.moved, before.clone());
+            let (mut arm, diverges) = self.arm(arm, &ty, place, expected)?;
+            self.body.moves.moved.join(after_others);
             if is_borrowed {
                 arm.alternatives = arm.alternatives.into_iter().map(|it| Pattern::Deref(it.into())).collect();
             }
@@ -195,7 +266,9 @@ impl<'a> Checker<'a> {
             return Err(at.error(format!("`{}` has more variants: add `_ => …` as the last arm", definition.name)));
         }
         match definition.variants.iter().find(|variant| !tags.contains(&variant.tag)) {
-            Some(missing) => Err(at.error(format!("this `match` has no arm for `{}`", missing.name))),
+            Some(missing) => {
+                Err(at.error(format!("non-exhaustive patterns: `{}::{}` not covered", definition.name, missing.name)))
+            }
             None => Ok(()),
         }
     }
@@ -204,6 +277,7 @@ impl<'a> Checker<'a> {
         &mut self,
         syntax::Arm { lines, pattern, guard, body }: &'a syntax::Arm,
         ty: &Type,
+        place: Option<PlaceId>,
         expected: &Type,
     ) -> Result<(Arm, bool)> {
         let has_inner_choice = match &*pattern.kind {
@@ -214,14 +288,14 @@ impl<'a> Checker<'a> {
             return Err(pattern.at.not_covered("a guard on variables of a `|` inside a pattern"));
         }
         let outer = self.body.variables.len();
-        let alternatives = match self.pattern(pattern, ty)? {
+        let alternatives = match self.pattern(pattern, ty, place)? {
             Pattern::Either(alternatives) => alternatives,
             only => vec![only],
         };
-        let guard = match guard {
-            Some(guard) => Some(self.branch(guard, &BOOL.plain())?.0),
-            None => None,
-        };
+        // The pattern moves its values only after the guard.
+        let pending = take(&mut self.body.moves.pending);
+        let guard = guard.as_ref().map(|guard| self.optional(guard, &BOOL.plain())).transpose()?;
+        self.body.moves.pending.extend(pending);
         let (mut body, diverges) = self.branch(body, expected)?;
         if let Some(lines) = lines {
             body = self.probe_statement(lines, body, expected);
@@ -236,7 +310,9 @@ impl<'a> Checker<'a> {
     pub(super) fn labeled(&mut self, name: &'a str, block: &'a syntax::Expr, expected: &Type) -> Result<Expr> {
         self.body.targets.push(Target { name: Some(name), ..Target::unnamed(expected) });
         let (block, _) = self.branch(block, expected)?;
-        self.body.targets.pop();
+        if let Some(target) = self.body.targets.pop() {
+            self.body.moves.moved.join(target.moved);
+        }
         Ok(Expr::Labeled(self.body.targets.len(), block.into()))
     }
 
@@ -250,18 +326,29 @@ impl<'a> Checker<'a> {
         let (outer, label) = (self.body.variables.len(), self.body.targets.len());
         let ty = if items.is_some() { Type::unit() } else { self.types.fresh() };
         let (mut steps, mut round) = (Vec::new(), Vec::new());
+        // A `for` may end before its first round.
+        let mut moved = Moved::UNREACHABLE;
+        let mut start = self.body.moves.progress(self.body.slots);
         if let Some((pattern, items)) = items {
-            let (iterator, item, item_type) = (self.new_slot(), self.new_slot(), self.types.fresh());
             let collection = self.infer(items)?;
             let items = self.iterator_over(collection, items.at)?;
-            steps.push(Expr::set(iterator, self.coerce(items, &ITERATOR.around(&item_type), at)?));
+            let item_type = self.types.fresh();
+            let items = self.coerce(items, &ITERATOR.around(&item_type), at)?;
+            moved = self.body.moves.moved.clone();
+            start = self.body.moves.progress(self.body.slots);
+            let iterator = self.new_slot();
+            let item = self.new_slot();
+            steps.push(Expr::set(iterator, items));
             let bind = self.declare(pattern, item, &item_type)?.unwrap_or(Expr::UNIT);
             round.push(Expr::branch(Expr::Next { iterator, item }, bind, Expr::Break(label, Expr::UNIT.into())));
         }
-        self.body.targets.push(Target { name, is_loop: true, ty: ty.clone(), is_used: items.is_some() });
+        self.body.targets.push(Target { name, is_loop: true, ty: ty.clone(), is_used: items.is_some(), moved });
         self.body.targets.push(Target::unnamed(&Type::unit()));
         let (pass, _) = self.branch(body, &Type::unit())?;
         round.push(Expr::Labeled(label + 1, self.probe(Role::Pass, at.line, pass, &Type::unit()).into()));
+        self.body.moves.moved.join(take(&mut self.body.targets[label + 1].moved));
+        self.body.moves.repeat(&start);
+        self.body.moves.moved = take(&mut self.body.targets[label].moved);
         self.body.diverges |= !self.body.targets[label].is_used;
         self.body.targets.truncate(label);
         self.body.variables.truncate(outer);
@@ -282,7 +369,7 @@ impl<'a> Checker<'a> {
         };
         let label = self.body.targets.iter().rposition(is_meant).ok_or_else(|| at.error("this is in no such loop"))?;
         let Some(value) = value else {
-            self.body.diverges = true;
+            self.jump(label + 1);
             return Ok(Expr::Break(label + 1, Expr::UNIT.into()));
         };
         self.leave(label, value)
@@ -291,11 +378,12 @@ impl<'a> Checker<'a> {
     pub(super) fn leave_function(&mut self, value: &'a syntax::Expr, whole: &syntax::Expr) -> Result<Expr> {
         let result = self.body.targets[RETURN].ty.clone();
         self.leave(RETURN, value).map_err(|error| match &*value.kind {
-            syntax::ExprKind::Tuple(parts) if parts.is_empty() => whole
-                .at
-                .error(format!("the result here is `{}`: write such a value after `return`", self.show(&result))),
+            syntax::ExprKind::Tuple(parts) if parts.is_empty() => whole.at.error(format!(
+                "`return;` in a function whose return type is not `()`; write a `{}` after it",
+                self.show(&result)
+            )),
             syntax::ExprKind::Path(_) | syntax::ExprKind::Integer(..) => {
-                self.guess(Fix { advice: ": write `…` without a value", ..Fix::new(whole.span, "return") });
+                self.guess(Fix { advice: "; write `…` without a value", ..Fix::new(whole.span, "return") });
                 error
             }
             _ => error,
@@ -304,29 +392,59 @@ impl<'a> Checker<'a> {
 
     fn leave(&mut self, label: usize, value: &'a syntax::Expr) -> Result<Expr> {
         let value = self.check(value, &self.body.targets[label].ty.clone())?;
-        self.body.targets[label].is_used = true;
-        self.body.diverges = true;
+        self.jump(label);
         Ok(Expr::Break(label, value.into()))
+    }
+
+    fn jump(&mut self, label: usize) {
+        let target = &mut self.body.targets[label];
+        target.is_used = true;
+        target.moved.join(self.body.moves.leave());
+        self.body.diverges = true;
     }
 
     pub(super) fn question_mark(&mut self, operand: &'a syntax::Expr, at: Position) -> Result<Typed<'a>> {
         let value = self.infer(operand)?;
         let ty = self.known(&value.ty, at)?;
+        self.consume(&value);
         let (success, returned) = match ty.head {
             OPTION => (1, OPTION.around(&self.types.fresh())),
-            RESULT => (0, RESULT.of(&[self.types.fresh(), ty.arguments[1].clone()])),
-            _ => return Err(at.error(format!("`?` needs an `Option` or a `Result`, but this is `{}`", self.show(&ty)))),
+            RESULT => (0, RESULT.of(&self.types.several(2))),
+            _ => {
+                let ty = self.show(&ty);
+                return Err(
+                    at.error(format!("the `?` operator can only be applied to an `Option` or a `Result`, not `{ty}`"))
+                );
+            }
         };
         if !self.types.unify(&returned, &self.body.targets[RETURN].ty) {
-            return Err(at.error(format!("this `?` needs a function that returns `{}`", self.show(&returned))));
+            let returned = self.show(&returned);
+            return Err(at.error(format!("the `?` operator can only be used in a function that returns `{returned}`")));
         }
         let slot = self.new_slot();
+        let mut failure = Expr::Variable(slot);
+        if let ([_, error], [_, wanted]) = (&*ty.arguments, &*returned.arguments) {
+            failure = self.converted_error(slot, error, wanted, at)?;
+        }
         let arm = |pattern, body| Arm { alternatives: vec![pattern], guard: None, body };
         let arms = vec![
             arm(Pattern::Data(success, vec![(0, Pattern::Bind(slot))]), Expr::Variable(slot)),
-            arm(Pattern::Bind(slot), Expr::Break(RETURN, Expr::Variable(slot).into())),
+            arm(Pattern::Bind(slot), Expr::Break(RETURN, failure.into())),
         ];
         Ok(Typed::value(Expr::Match(value.expr.into(), arms, at), ty.inner().clone()))
+    }
+
+    /// Returns the `Err` that a `?` returns for the one in a slot.
+    fn converted_error(&mut self, slot: Slot, error: &Type, wanted: &Type, at: Position) -> Result<Expr> {
+        // The error of `parse` is unknown until a later line tells what is parsed.
+        let may_differ = self.resolved(error)?.head.is_unknown() && !self.types.head(wanted).is_unknown();
+        if !may_differ && self.types.unify(error, wanted) {
+            return Ok(Expr::Variable(slot));
+        }
+        let error = Typed::value(Expr::Field(Expr::Variable(slot).into(), 0), error.clone());
+        let converted = self.library_call(self.trait_function("from", at)?, vec![error], at)?;
+        self.expect(&converted.ty, wanted, at)?;
+        Ok(Expr::Data(1, vec![(0, converted.expr)], None))
     }
 }
 
@@ -347,8 +465,9 @@ impl<'a> Checker<'a> {
             steps.extend(self.declare(pattern, first + index, ty)?);
         }
         let outer_targets = replace(&mut self.body.targets, vec![Target::unnamed(result)]);
-        steps.push(self.branch(body, result)?.0);
+        let body = self.optional(body, result);
         self.body.targets = outer_targets;
+        steps.push(body?);
         self.body.variables.truncate(outer);
         Ok(if steps.len() == 1 { steps.remove(0) } else { Expr::Block(steps) })
     }

@@ -3,11 +3,11 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
+use super::Checker;
 use super::items::Item;
 use super::names::Namespace;
 use super::types::{Head, MUTABLE, OPTION, SHARED, STR, STRING, Type, VEC};
-use super::{Body, Checker, Instance};
-use crate::error::{Error, Position, Result, Span};
+use crate::error::{Error, Position, Result, Span, counted};
 use crate::suggestion::{Completion, CompletionKind, Fix};
 use crate::syntax::{self, CURSOR, ExprKind, File, Operator, Segment, after};
 
@@ -41,11 +41,8 @@ impl<'a> Checker<'a> {
 
     fn findings_in(mut self, syntax: &'a syntax::Function) -> Option<Findings> {
         self.types.limit_to_one_function();
-        let (function, arguments) =
-            (Item { syntax, is_library: false }, self.types.several(syntax.generics.names.len()));
-        let scope = self.scope_of(&Instance { function, arguments, at: syntax.at }).ok()?;
-        let (parameters, result) = self.signature(syntax, &scope).ok()?;
-        self.body = Body { scope, ..Body::default() };
+        let instance = self.fresh_instance(Item { syntax, is_library: false }, syntax.at);
+        let (parameters, result) = self.begin_function(instance).ok()?;
         let body = self.function_body(&syntax.parameters, &parameters, syntax.body.as_ref()?, &result);
         let error = body.and_then(|_| self.solve_finally()).err();
         (!self.types.is_exhausted()).then_some(Findings { error, ..self.findings })
@@ -72,9 +69,9 @@ impl<'a> Checker<'a> {
 }
 
 /// Names.
-impl Checker<'_> {
+impl<'a> Checker<'a> {
     /// Notes that the lookup of a name has failed: it is the cursor, or a slip.
-    pub(super) fn note_unknown(&mut self, name: &str, at: Position, namespace: Namespace<'_>) {
+    pub(super) fn note_unknown(&mut self, name: &str, at: Position, namespace: Namespace<'_, 'a>) {
         match self.purpose {
             Purpose::Complete if name == CURSOR => self.findings.completions = self.names(namespace),
             // A single letter resembles all others.
@@ -83,7 +80,7 @@ impl Checker<'_> {
         }
     }
 
-    fn guess_name(&mut self, name: &str, span: Span, namespace: Namespace<'_>) {
+    fn guess_name(&mut self, name: &str, span: Span, namespace: Namespace<'_, 'a>) {
         match namespace {
             Namespace::Scope => {
                 self.findings.fixes.clear();
@@ -105,7 +102,7 @@ impl Checker<'_> {
         };
         for Completion { label, kind, .. } in self.names(namespace) {
             if label == translation || is_similar(name, &label) {
-                let advice = if label == name { ": write `…`" } else { "; did you mean `…`?" };
+                let advice = if label == name { "; write `…`" } else { "; did you mean `…`?" };
                 self.guess(Fix { advice, ..Fix::new(span, &label) });
                 if kind == CompletionKind::Method {
                     self.guess(Fix { advice, ..Fix::new(span, &format!("{label}()")) });
@@ -117,7 +114,7 @@ impl Checker<'_> {
     /// Guesses that a name lacks `self.`, `cx.` or its enum.
     fn guess_owner(&mut self, name: &str, span: Span) {
         for owner in ["self", "cx"] {
-            let Some(variable) = self.variable(owner) else { continue };
+            let Some(variable) = self.variable(owner, span.start) else { continue };
             if self.names(Namespace::Members(&variable.ty)).iter().any(|member| member.label == name) {
                 self.guess(Fix::new(span, &format!("{owner}.…")));
             }
@@ -125,7 +122,7 @@ impl Checker<'_> {
         }
         for Item { syntax, .. } in self.items.definitions.iter().rev() {
             if syntax.is_enum && syntax.name != "Rule" && syntax.variants.iter().any(|variant| variant.name == name) {
-                self.findings.fixes.push(Fix::new(span, &format!("{}::…", syntax.name)));
+                self.findings.fixes.push(Fix::likely(span, &format!("{}::…", syntax.name)));
             }
         }
     }
@@ -133,8 +130,8 @@ impl Checker<'_> {
     /// Guesses that a name is that of a field of a field.
     fn guess_inner_field(&mut self, name: &str, span: Span, prefix: &str, owner: &Type) {
         for (outer, ty) in self.fields(owner) {
-            if self.fields(&ty).iter().any(|(inner, _)| inner == name) {
-                self.guess(Fix::new(span, &format!("{prefix}{outer}.…")));
+            if self.has_field(&ty, name) {
+                self.guess(Fix::likely(span, &format!("{prefix}{outer}.…")));
             }
         }
     }
@@ -147,11 +144,11 @@ impl Checker<'_> {
         let span = span_of(name, *at);
         if self.fields(owner).iter().any(|(field, _)| field == name) {
             let fix = Fix::new(Span { end: after(span.end, "()"), ..span }, name);
-            self.guess(Fix { advice: ": write the field `…` without parentheses", ..fix });
+            self.guess(Fix { advice: "; write the field `…` without parentheses", ..fix });
         }
         if self.items.functions(name).any(|it| !it.is_library && it.syntax.owner.is_none()) {
             let fix = Fix::new(Span { start: receiver.span.start, ..span }, name);
-            self.guess(Fix { advice: ": call `…` as a plain function", ..fix });
+            self.guess(Fix { advice: "; call `…` as a plain function", ..fix });
         }
         if self.items.functions(name).any(|it| it.syntax.owner_name() == Some("Iterator")) {
             self.guess(Fix::new(span, "iter().…"));
@@ -183,7 +180,7 @@ impl Checker<'_> {
                 let is_borrowed = expected.inner().head == SHARED;
                 match (found.head == SHARED, is_borrowed) {
                     (false, true) => format!("Some(&{operand})"),
-                    (true, false) if self.implements(&target, "Copy") => "Some(*…)".into(),
+                    (true, false) if self.is_copy(&target) => "Some(*…)".into(),
                     (true, false) => format!("Some({receiver}.clone())"),
                     _ => "Some(…)".into(),
                 }
@@ -192,7 +189,7 @@ impl Checker<'_> {
             (OPTION, OPTION) => format!("{receiver}.as_ref()"),
             (SHARED, STRING) if target.head == STR => format!("{receiver}.to_owned()"),
             (_, VEC) if target.head != VEC => format!("{receiver}.to_vec()"),
-            (Head::Reference(_), _) if self.implements(&expected, "Copy") => {
+            (Head::Reference(_), _) if self.is_copy(&expected) => {
                 self.guess(Fix::new(expr.span, "*…"));
                 "**…".into()
             }
@@ -208,7 +205,7 @@ impl Checker<'_> {
     fn guess_statement(&mut self, expr: &syntax::Expr) {
         self.guess(Fix::new(expr.span, "return …;"));
         if matches!(*expr.kind, ExprKind::Call(..) | ExprKind::Method(..)) {
-            self.guess(Fix { advice: ": end it with `;`", ..Fix::new(expr.span, "…;") });
+            self.guess(Fix { advice: "; end it with `;`", ..Fix::new(expr.span, "…;") });
         }
     }
 
@@ -234,26 +231,26 @@ impl Checker<'_> {
         while let ExprKind::Binary(Operator::Assign, first, _) = &*left.kind {
             (at, left) = (left.at, first);
         }
-        self.guess(Fix { advice: ": to compare, write `…`", ..Fix::new(span_of("=", at), "==") });
+        self.guess(Fix { advice: "; to compare, write `…`", ..Fix::new(span_of("=", at), "==") });
         if let ExprKind::Call(..) = *left.kind {
-            self.guess(Fix { advice: ": to match, write `…`", ..Fix::new(left.span, "let …") });
+            self.guess(Fix { advice: "; to match, write `…`", ..Fix::new(left.span, "let …") });
         }
         at.error("expected a condition, but `=` assigns a value")
     }
 
     /// Returns the error for a call with the wrong number of arguments.
     pub(super) fn wrong_arguments(&self, given: &[syntax::Expr], types: &[Type], at: Position) -> Error {
-        let context = self.items.definition_id("Context", false).map(Head::Named);
-        let takes_cx = types.last().is_some_and(|ty| Some(self.referent(ty).head) == context);
+        let takes_cx = types.last().is_some_and(|ty| self.items.is_library_type(self.referent(ty).head, "Context"));
         let has_cx = given.iter().any(|it| matches!(&*it.kind, ExprKind::Path(path) if path.as_name() == Some("cx")));
         let advice = match (takes_cx, has_cx) {
-            (true, false) if given.len() + 1 == types.len() => ": add `cx` at the end".into(),
-            (false, true) if given.len() == types.len() + 1 => ": leave out `cx`".into(),
+            (true, false) if given.len() + 1 == types.len() => "; add `cx` at the end".into(),
+            (false, true) if given.len() == types.len() + 1 => "; leave out `cx`".into(),
             _ if types.is_empty() => String::new(),
-            _ => format!(": `{}`", self.show(&Head::Tuple.of(types))),
+            _ => format!("; it needs `{}`", self.show(&Head::Tuple.of(types))),
         };
-        let plural = if types.len() == 1 { "" } else { "s" };
-        at.error(format!("this takes {} argument{plural}, not {}{advice}", types.len(), given.len()))
+        let [taken, supplied] = [types.len(), given.len()].map(|count| counted(count, "argument"));
+        let verb = if given.len() == 1 { "was" } else { "were" };
+        at.error(format!("this function takes {taken} but {supplied} {verb} supplied{advice}"))
     }
 }
 

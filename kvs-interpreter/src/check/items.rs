@@ -1,17 +1,24 @@
-//! The types and functions of all files by name, and the meaning of a type as it is written.
+//! The items of all files, and the checks of those that have no code.
 
-use alloc::string::{String, ToString};
+use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
-use super::names::Namespace;
-use super::types::{ARRAY, DEQUE, DefinitionId, Head, ITERATOR, MUTABLE, SHARED, SLICE, STR, STRING, Type, VEC};
-use super::{Checker, Instance};
-use crate::error::{Error, Position, Result};
-use crate::layout::{self, Layout};
-use crate::syntax::{self, Definition, File, Function, Import, Origin, Root, Segment, TypeKind, Variant};
+use super::Checker;
+use super::lookup::Named;
+use super::traits::{Trait, TraitImpl};
+use super::types::{BOOL, DefinitionId, Head, OPTION, RESULT, Type};
+use crate::error::{Position, Result, Span};
+use crate::syntax::{Alias, Definition, File, Function, Impl, ImplKind, Import, Module, ModuleId, Origin, ROOT};
 
-/// The most types in a file. Each lookup goes through all of them.
-const TYPES_MAX: usize = 200;
+/// The most types and `impl` blocks in a file. Some lookups go through all of them.
+const TYPES_MAX: usize = 400;
+
+/// Each derive that needs another trait, with that trait.
+const SUPERTRAITS: [(&str, &str); 5] =
+    [("Copy", "Clone"), ("Eq", "PartialEq"), ("PartialOrd", "PartialEq"), ("Ord", "Eq"), ("Ord", "PartialOrd")];
+
+/// The module that has all items of the library.
+pub(super) const LIBRARY: ModuleId = Position::HIDDEN;
 
 pub(super) struct Item<'a, T> {
     pub(super) syntax: &'a T,
@@ -26,77 +33,132 @@ impl<T> Clone for Item<'_, T> {
 
 impl<T> Copy for Item<'_, T> {}
 
-/// The items of the library, and then those of the store. Searches begin at the end, so a later item hides an earlier
-/// one.
+/// The items of the library, and then those of the store.
 #[derive(Default)]
 pub(super) struct Items<'a> {
     pub(super) definitions: Vec<Item<'a, Definition>>,
-    pub(super) aliases: Vec<Item<'a, (String, syntax::Type)>>,
+    pub(super) aliases: Vec<Item<'a, Alias>>,
     pub(super) functions: Vec<Item<'a, Function>>,
+    /// The `impl` blocks of traits.
+    pub(super) impls: Vec<TraitImpl<'a>>,
+    pub(super) modules: Vec<&'a Module>,
     /// Those of the reader's file.
     pub(super) imports: &'a [Import],
-    /// Whether that file is a whole store. Then no `impl` is hidden in compiled code.
+    public_items: &'a [(ModuleId, Span)],
+    /// See [`File::stands_alone`].
     pub(super) is_whole: bool,
-}
-
-/// The names of types at some place.
-#[derive(Clone, Default)]
-pub(super) struct Scope<'a> {
-    pub(super) is_library: bool,
-    /// The type parameters and `Self`.
-    pub(super) parameters: Vec<(&'a str, Type)>,
-}
-
-impl<'a> Scope<'a> {
-    fn new(is_library: bool, names: &'a [String], arguments: &[Type]) -> Self {
-        Self { is_library, parameters: names.iter().map(String::as_str).zip(arguments.iter().cloned()).collect() }
-    }
-
-    /// Whether a path with this root can name an item of the store.
-    pub(super) fn sees_store(&self, root: Root) -> bool {
-        root == Root::Store || (root == Root::Variables && !self.is_library)
-    }
+    names: BTreeMap<(ModuleId, &'a str), Named<'a>>,
 }
 
 impl<'a> Items<'a> {
     pub(super) fn new(files: &[&'a File]) -> Result<Self> {
-        let (mut items, mut names) = (Self::default(), Vec::new());
+        let mut items = Self::default();
         for file in files {
-            let is_library = file.origin == Origin::Library;
-            items.definitions.extend(file.types.iter().map(|syntax| Item { syntax, is_library }));
-            items.aliases.extend(file.aliases.iter().map(|syntax| Item { syntax, is_library }));
-            items.functions.extend(file.functions.iter().map(|syntax| Item { syntax, is_library }));
-            if file.origin == Origin::Reader {
-                items.imports = &file.imports;
-            }
-            if !is_library {
-                if file.types.len() + file.aliases.len() > TYPES_MAX {
-                    return Err(Position::START.not_covered("so many types"));
-                }
-                names.extend(file.types.iter().map(|it| (None, &it.name, it.at)));
-                names.extend(file.aliases.iter().map(|(name, ty)| (None, name, ty.at)));
-                names.extend(file.functions.iter().map(|it| (it.owner_name(), &it.name, it.at)));
+            items.add(file)?;
+        }
+        for head in [BOOL, OPTION, RESULT] {
+            let Head::Named(id) = head else { continue };
+            for variant in &items.definitions[id].syntax.variants {
+                items.names.insert((LIBRARY, &variant.name), Named::Variant(id, variant));
             }
         }
-        for (index, (owner, name, at)) in names.iter().enumerate() {
-            if names[..index].iter().any(|earlier| earlier.0 == *owner && earlier.1 == *name) {
-                return Err(at.not_covered(&format!("two items with the name `{name}`")));
-            }
-        }
-        items.is_whole = items.definition_id("Servers", false).is_some();
         Ok(items)
     }
 
+    fn add(&mut self, file: &'a File) -> Result<()> {
+        let is_library = file.origin == Origin::Library;
+        if !is_library {
+            expect_few_types(file)?;
+            expect_distinct_methods(file)?;
+        }
+        if file.origin == Origin::Reader {
+            self.imports = &file.imports;
+            self.public_items = &file.public_items;
+            self.is_whole = file.stands_alone;
+        }
+        self.modules.extend(&file.modules);
+        let module_of = |module| if is_library { LIBRARY } else { module };
+        for syntax in &file.types {
+            self.define(module_of(syntax.module), &syntax.name, Named::Definition(self.definitions.len()), syntax.at)?;
+            self.definitions.push(Item { syntax, is_library });
+        }
+        for syntax in &file.aliases {
+            let alias = Item { syntax, is_library };
+            self.aliases.push(alias);
+            if syntax.owner.is_none() {
+                self.define(module_of(syntax.module), &syntax.name, Named::Alias(alias), syntax.at)?;
+            }
+        }
+        for syntax in &file.functions {
+            let function = Item { syntax, is_library };
+            self.functions.push(function);
+            if syntax.owner.is_none() {
+                self.define(module_of(syntax.module), &syntax.name, Named::Function(function), syntax.at)?;
+            }
+        }
+        for block in &file.impls {
+            if let ImplKind::Trait { name, module, .. } = &block.kind {
+                self.define(module_of(*module), name, Named::Trait(Trait { name, block, is_library }), block.at)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn define(&mut self, module: ModuleId, name: &'a str, named: Named<'a>, at: Position) -> Result<()> {
+        match self.names.insert((module, name), named) {
+            Some(_) => Err(at.not_covered(&format!("two items with the name `{name}`"))),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns the item that a module itself defines under this name.
+    pub(super) fn named(&self, module: ModuleId, name: &str) -> Option<Named<'a>> {
+        let names: &BTreeMap<(ModuleId, &str), Named<'a>> = &self.names;
+        names.get(&(module, name)).copied()
+    }
+
+    /// Returns the modules and the blocks with items that have this place, innermost first.
+    pub(super) fn modules_around(&self, at: Position) -> impl Iterator<Item = &'a Module> {
+        self.modules.iter().copied().filter(move |module| module.span.contains(at))
+    }
+
+    /// Whether code at `user` may use the item at `item`, which is in this module.
+    pub(super) fn is_visible(&self, module: ModuleId, item: Position, user: Position) -> bool {
+        module == ROOT
+            || self.modules_around(user).any(|around| around.id == module)
+            || self.public_items.iter().any(|(parent, span)| *parent == module && span.contains(item))
+    }
+
+    /// Returns all functions with this name, those of the store first.
     pub(super) fn functions(&self, name: &str) -> impl Iterator<Item = Item<'a, Function>> {
         self.functions.iter().rev().filter(move |function| function.syntax.name == name).copied()
     }
 
-    fn alias(&self, name: &str, sees_store: bool) -> Option<Item<'a, (String, syntax::Type)>> {
-        self.aliases.iter().rfind(|alias| alias.syntax.0 == name && (sees_store || alias.is_library)).copied()
+    /// Returns a function of the library that is in no `impl`.
+    pub(super) fn library_function(&self, name: &str) -> Result<Item<'a, Function>> {
+        match self.named(LIBRARY, name) {
+            Some(Named::Function(function)) => Ok(function),
+            _ => Err(Position::HIDDEN.error(format!("the library has no function `{name}`"))),
+        }
     }
 
-    pub(super) fn definition_id(&self, name: &str, sees_store: bool) -> Option<DefinitionId> {
-        self.definitions.iter().rposition(|it| it.syntax.name == name && (sees_store || it.is_library))
+    /// Whether this is the library's type with that name.
+    pub(super) fn is_library_type(&self, head: Head, name: &str) -> bool {
+        !self.is_own(head) && self.definition(head).is_some_and(|definition| definition.name == name)
+    }
+
+    /// Returns an alias such as `Process::Message`.
+    pub(super) fn exported(&self, name: &str) -> Option<Item<'a, Alias>> {
+        match self.named(ROOT, name).or_else(|| self.named(LIBRARY, name))? {
+            Named::Alias(alias) => Some(alias),
+            _ => None,
+        }
+    }
+
+    /// Returns an associated type of an `impl` or a trait.
+    pub(super) fn associated_type(&self, block: &Impl, name: &str) -> Option<&'a Alias> {
+        let is_in_block = |alias: &Alias| alias.owner.as_deref().is_some_and(|owner| core::ptr::eq(owner, block));
+        self.aliases.iter().map(|alias| alias.syntax).find(|alias| is_in_block(alias) && alias.name == name)
     }
 
     pub(super) fn definition(&self, head: Head) -> Option<&'a Definition> {
@@ -109,223 +171,75 @@ impl<'a> Items<'a> {
     }
 
     pub(super) fn process_position(&self) -> Position {
-        self.alias("Process::Self", true).map_or(Position::START, |alias| alias.syntax.1.at)
+        let aliases = ["Process::Self", "Crdt::Self"].map(|name| self.exported(name));
+        aliases.into_iter().flatten().find(|alias| !alias.is_library).map_or(Position::START, |alias| alias.syntax.at)
     }
 }
 
-fn unknown_type(name: &str, at: Position) -> Error {
-    match name {
-        "HashMap" | "HashSet" => {
-            at.not_covered(&format!("`{name}`, whose order is random: use `{}`", name.replace("Hash", "BTree")))
-        }
-        _ => at.error(format!("there is no type `{name}`, or the interpreter doesn't cover it")),
+fn expect_few_types(file: &File) -> Result<()> {
+    if file.types.len() + file.aliases.len() + file.impls.len() + file.modules.len() > TYPES_MAX {
+        return Err(Position::START.not_covered("so many types, modules and `impl` blocks"));
     }
+    Ok(())
 }
 
-impl<'a> Checker<'a> {
-    /// Returns the type that is written in the current function.
-    pub(super) fn written(&mut self, ty: &syntax::Type) -> Result<Type> {
-        self.ty(ty, &self.body.scope.clone(), 0)
-    }
-
-    pub(super) fn ty(&mut self, ty: &syntax::Type, scope: &Scope<'_>, depth: u32) -> Result<Type> {
-        if !self.types.may_visit(depth) {
-            return Err(ty.at.not_covered("a type that is so large, or contains itself"));
-        }
-        match &*ty.kind {
-            TypeKind::Inferred => Ok(self.types.fresh()),
-            TypeKind::Reference(kind, target) => {
-                Ok(Head::Reference(*kind).around(&self.ty(target, scope, depth + 1)?))
-            }
-            TypeKind::Tuple(parts) => Ok(Head::Tuple.of(&self.all_types(parts, scope, depth)?)),
-            TypeKind::Function(parts) => Ok(Head::Function.of(&self.all_types(parts, scope, depth)?)),
-            TypeKind::Path(path) if let Some(owner) = &path.owner => {
-                self.associated_type(&owner.name, &path.last.name, ty.at, depth)
-            }
-            TypeKind::Path(path) => self.named_type(&path.last, path.root, scope, ty.at, depth),
-        }
-    }
-
-    pub(super) fn all_types(&mut self, types: &[syntax::Type], scope: &Scope<'_>, depth: u32) -> Result<Vec<Type>> {
-        types.iter().map(|ty| self.ty(ty, scope, depth + 1)).collect()
-    }
-
-    /// Returns an associated type. Only `Process` and `Crdt` have any.
-    fn associated_type(&mut self, owner: &str, name: &str, at: Position, depth: u32) -> Result<Type> {
-        let of_trait = if owner == "Crdt" || name == "Update" { "Crdt" } else { "Process" };
-        match self.items.alias(&format!("{of_trait}::{name}"), true) {
-            Some(alias) => self.ty(&alias.syntax.1, &Scope::default(), depth + 1),
-            None => Err(at.not_covered(&format!("a type `{name}` that is not in `impl {of_trait}`"))),
-        }
-    }
-
-    pub(super) fn named_type(
-        &mut self,
-        Segment { at: name_at, name, arguments }: &Segment,
-        root: Root,
-        scope: &Scope<'_>,
-        at: Position,
-        depth: u32,
-    ) -> Result<Type> {
-        if let Some((_, ty)) = scope.parameters.iter().find(|(parameter, _)| parameter == name) {
-            return Ok(ty.clone());
-        }
-        if let Ok(integer) = name.parse() {
-            return Ok(Head::Integer(integer).plain());
-        }
-        let id = self.items.definition_id(name, scope.sees_store(root));
-        if let Some(Item { syntax: (_, ty), is_library }) = self.items.alias(name, scope.sees_store(root))
-            && (id.is_none() || !is_library)
-        {
-            return self.ty(ty, &Scope::new(is_library, &[], &[]), depth + 1);
-        }
-        let Some(id) = id else {
-            if root == Root::Variables {
-                self.note_unknown(name, *name_at, Namespace::Types);
-            }
-            return Err(unknown_type(name, at));
+/// Checks that no method hides another one of the same type.
+fn expect_distinct_methods(file: &File) -> Result<()> {
+    let is_inherent = |block: &Impl| {
+        matches!(block.kind, ImplKind::Inherent) && block.generics.bounds.is_empty() && !block.ty.has_arguments()
+    };
+    for (index, function) in file.functions.iter().enumerate() {
+        let Some(block) = &function.owner else { continue };
+        let is_rival = |earlier: &Function| {
+            let has_same_type = earlier.module == function.module && earlier.owner_name() == function.owner_name();
+            earlier.is_in(block)
+                || (has_same_type && is_inherent(block) && earlier.owner.as_deref().is_some_and(is_inherent))
         };
-        let count = self.items.definitions[id].syntax.parameters.len();
-        match arguments.len() {
-            0 => Ok(Head::Named(id).of(&self.types.several(count))),
-            given if given == count => Ok(Head::Named(id).of(&self.all_types(arguments, scope, depth)?)),
-            given => Err(at.error(format!("the number of types that `{name}` takes is {count}, not {given}"))),
+        if file.functions[..index].iter().any(|earlier| earlier.name == function.name && is_rival(earlier)) {
+            return Err(function.at.error(format!("duplicate definitions with name `{}`", function.name)));
         }
     }
+    Ok(())
+}
 
-    pub(super) fn scope_of(&mut self, Instance { function, arguments, .. }: &Instance<'a>) -> Result<Scope<'a>> {
-        let mut scope = Scope::new(function.is_library, &function.syntax.generics.names, arguments);
-        if let Some(owner) = &function.syntax.owner {
-            let ty = self.ty(&owner.ty, &scope, 0)?;
-            scope.parameters.push(("Self", ty));
-        }
-        Ok(scope)
-    }
-
-    /// Returns the types of the parameters, and of the result.
-    pub(super) fn signature(&mut self, function: &Function, scope: &Scope<'_>) -> Result<(Vec<Type>, Type)> {
-        let parameters = function.parameters.iter().map(|(_, ty)| self.ty(ty, scope, 0)).collect::<Result<_>>()?;
-        Ok((parameters, self.ty(&function.result, scope, 0)?))
-    }
-
-    /// Returns the types of the fields of one variant of `owner`.
-    pub(super) fn field_types(&mut self, owner: &Type, variant: &Variant) -> Result<Vec<Type>> {
-        let names = self.items.definition(owner.head).map_or(&[][..], |definition| &definition.parameters);
-        let scope = Scope::new(!self.items.is_own(owner.head), names, &owner.arguments);
-        self.types.charge_for_search(variant.fields.len() * self.items.definitions.len());
-        variant.fields.iter().map(|field| self.ty(&field.ty, &scope, 0)).collect()
-    }
-
+impl Checker<'_> {
     /// Checks that the store's types are finite, and that their fields allow their derives.
     pub(super) fn check_definitions(&mut self) -> Result<()> {
         for id in 0..self.items.definitions.len() {
-            let Item { syntax: definition, is_library: false } = self.items.definitions[id] else { continue };
-            let ty = Head::Named(id).plain();
-            self.layout(&ty, 0).map_err(|error| error.or_at(definition.at))?;
-            let has_default = definition.variants.iter().any(|variant| variant.is_default);
-            if self.implements(&ty, "Default") && !has_default {
-                return Err(definition.at.error("to derive `Default`, mark one variant with `#[default]`"));
-            }
-            for variant in &definition.variants {
-                for (field, ty) in variant.fields.iter().zip(self.field_types(&ty, variant)?) {
-                    for name in definition.derives.iter().filter(|name| *name != "Default" || variant.is_default) {
-                        self.expect_trait(&ty, name, field.ty.at)?;
-                    }
-                }
+            if !self.items.definitions[id].is_library {
+                self.check_definition(id)?;
             }
         }
         Ok(())
     }
 
-    /// Returns the layout of a type of the library.
-    pub(crate) fn layout_of(&mut self, name: &str) -> Result<Layout> {
-        let (name, at) = (Segment::new(Position::HIDDEN, name), self.items.process_position());
-        let ty = self.named_type(&name, Root::Library, &Scope::default(), at, 0).map_err(|error| error.or_at(at))?;
-        self.layout(&ty, 0)
-    }
-
-    pub(super) fn layout(&mut self, ty: &Type, depth: u32) -> Result<Layout> {
-        // A layout stays in memory, so it counts as many looks.
-        self.types.charge(30);
-        if !self.types.may_visit(depth) {
-            return Err(Position::HIDDEN.not_covered("a type that is so large, or contains itself"));
+    fn check_definition(&mut self, id: DefinitionId) -> Result<()> {
+        let definition = self.items.definitions[id].syntax;
+        let ty = Head::Named(id).of(&self.types.several(definition.generics.names.len()));
+        // A generic type may need other arguments than `()`. It is checked again wherever a value of it is made.
+        let example = Head::Named(id).of(&vec![Type::unit(); definition.generics.names.len()]);
+        if let Err(error) = self.layout(&example)
+            && (definition.generics.names.is_empty() || self.types.is_exhausted())
+        {
+            return Err(error.or_at(definition.at));
         }
-        match ty.head {
-            Head::Integer(integer) => Ok(Layout::Integer(integer)),
-            SHARED => self.layout(ty.inner(), depth + 1),
-            STR | STRING => Ok(Layout::Text),
-            SLICE | ARRAY | VEC | DEQUE => Ok(Layout::List(self.layout(ty.inner(), depth + 1)?.into())),
-            MUTABLE => Ok(Layout::Mutable(self.layout(ty.inner(), depth + 1)?.into())),
-            ITERATOR | Head::Function => Ok(Layout::Opaque),
-            Head::Variable(_) | Head::IntegerVariable(_) => {
-                Err(Position::HIDDEN.error("a type here lacks its argument, as in `Option<u32>`"))
+        let has_default = definition.variants.iter().any(|variant| variant.is_default);
+        if definition.derives("Default") && !has_default {
+            return Err(definition.at.error("to derive `Default`, mark one variant with `#[default]`"));
+        }
+        for (derive, needed) in SUPERTRAITS {
+            if definition.derives(derive) {
+                self.expect_trait(&ty, self.library_trait(needed)?, definition.at)?;
             }
-            Head::Tuple => {
-                let (name, fields) = (String::new(), Vec::new());
-                let tuple = Variant { at: Position::HIDDEN, name, tag: 0, is_default: true, fields };
-                Ok(Layout::Struct(self.variant_layout(&tuple, &ty.arguments, depth)?))
-            }
-            Head::Named(id) => {
-                let (definition, mut variants) = (self.items.definitions[id].syntax, Vec::new());
-                let has_own_debug = self.items.is_own(ty.head) && definition.derives.iter().all(|it| it != "Debug");
-                for variant in &definition.variants {
-                    let types = self.field_types(ty, variant)?;
-                    let layout = self.variant_layout(variant, &types, depth).map_err(|it| it.or_at(variant.at))?;
-                    variants.push(layout::Variant { has_own_debug, ..layout });
+        }
+        for variant in &definition.variants {
+            let types = self.field_types(&ty, variant)?;
+            for name in definition.derives.iter().filter(|name| *name != "Default" || variant.is_default) {
+                for (field, ty) in variant.fields.iter().zip(&types) {
+                    self.expect_trait(ty, self.library_trait(name)?, field.ty.at)?;
                 }
-                Ok(if definition.is_enum { Layout::Enum(variants) } else { Layout::Struct(variants.remove(0)) })
             }
         }
-    }
-
-    fn variant_layout(&mut self, variant: &Variant, types: &[Type], depth: u32) -> Result<layout::Variant> {
-        let mut fields = Vec::new();
-        for (index, ty) in types.iter().enumerate() {
-            let name = variant.fields.get(index).map_or_else(|| index.to_string(), |field| field.name.clone());
-            fields.push(layout::Field { name, index, layout: self.layout(ty, depth + 1)? });
-        }
-        let Variant { at, tag, is_default, .. } = *variant;
-        Ok(layout::Variant {
-            name: variant.name.clone(),
-            at,
-            tag,
-            encoded_tag: tag,
-            is_default,
-            has_own_debug: false,
-            fields,
-        })
-    }
-
-    /// Returns a type as a reader would write it.
-    pub(super) fn show(&self, ty: &Type) -> String {
-        const PARTS_MAX: usize = 30;
-        self.show_parts(ty, &mut { PARTS_MAX })
-    }
-
-    fn show_parts(&self, ty: &Type, left: &mut usize) -> String {
-        if *left == 0 {
-            return "…".into();
-        }
-        *left -= 1;
-        let ty = self.types.shallow(ty);
-        let mut parts: Vec<String> = ty.arguments.iter().map(|inner| self.show_parts(inner, left)).collect();
-        let inner = parts.join(", ");
-        match ty.head {
-            Head::Variable(_) => "_".into(),
-            Head::IntegerVariable(_) => "{integer}".into(),
-            Head::Integer(integer) => integer.to_string(),
-            SHARED => format!("&{inner}"),
-            MUTABLE => format!("&mut {inner}"),
-            SLICE => format!("[{inner}]"),
-            ARRAY => format!("[{inner}; _]"),
-            ITERATOR => format!("impl Iterator<Item = {inner}>"),
-            Head::Tuple => format!("({inner})"),
-            Head::Function => {
-                let result = parts.pop().unwrap_or_default();
-                format!("fn({}) -> {result}", parts.join(", "))
-            }
-            Head::Named(id) if parts.is_empty() => self.items.definitions[id].syntax.name.clone(),
-            Head::Named(id) => format!("{}<{inner}>", self.items.definitions[id].syntax.name),
-        }
+        Ok(())
     }
 }

@@ -1,43 +1,65 @@
 //! Resolves names, infers types, and turns syntax trees into a [`Program`], in one pass over each function.
 //!
 //! Inference is unification, from left to right. As in rustc, the type of a value must be known where a field or a
-//! method of it is used. There are no traits: a generic function is checked anew for each choice of its types, and
-//! `bounds` knows the few bounds that inference and the derives need. So only the used part of the library is checked.
+//! method of it is used. Unlike in rustc, a generic function is checked anew for each choice of its types. So only the
+//! used part of the library is checked, and a generic function that nothing calls isn't checked at all.
+//!
+//! `lookup` finds the item for a path, and `written` the type. `call` finds methods, `bounds` collects and meets the
+//! demands of generic code, and `traits` chooses the `impl` that runs. `moves` watches for mistakes of ownership.
 
 mod bounds;
 mod call;
 mod control;
 mod examine;
 mod expression;
-mod imports;
 mod items;
+mod layout;
+mod lookup;
+mod method;
+mod moves;
 mod names;
 mod operator;
 mod pattern;
 mod place;
 mod probe;
+mod traits;
 mod types;
+mod written;
 
 use alloc::vec::Vec;
+use core::mem::take;
 
 use self::bounds::Obligation;
 use self::control::{ClosureScope, Target};
 pub(crate) use self::examine::{Findings, Purpose};
-use self::items::{Item, Items, Scope};
+use self::items::{Item, Items};
+use self::moves::Moves;
+use self::operator::Compared;
 use self::probe::Probing;
-use self::types::{BOOL, Head, Type, Unifier};
-use crate::error::{Position, Result};
+use self::types::{BOOL, Head, Parameter, Type, Unifier};
+use self::written::Scope;
+use crate::error::{Error, Position, Result};
 use crate::integer::Integer;
 use crate::layout::Layout;
-use crate::program::{Expr, Function, FunctionId, Program, Slot};
+use crate::program::{Expr, Function, FunctionId, Native, Program, Slot};
 use crate::syntax::{self, File, Origin};
 
 /// The most functions in a program. A generic function that calls itself can ask for any number.
-const INSTANCES_MAX: usize = 2_000;
+const INSTANCES_MAX: usize = 4_000;
 
 /// Parses the library.
 pub(crate) fn library() -> Result<Vec<File>> {
-    let texts = [include_str!("../../library/std.rs"), include_str!("../../library/zoo.rs")];
+    let texts = [
+        include_str!("../../library/std/types.rs"),
+        include_str!("../../library/std/traits.rs"),
+        include_str!("../../library/std/number.rs"),
+        include_str!("../../library/std/option.rs"),
+        include_str!("../../library/std/text.rs"),
+        include_str!("../../library/std/iterator.rs"),
+        include_str!("../../library/std/list.rs"),
+        include_str!("../../library/std/map.rs"),
+        include_str!("../../library/zoo.rs"),
+    ];
     texts.into_iter().map(|text| File::parse(text, Origin::Library)).collect()
 }
 
@@ -51,6 +73,8 @@ pub(crate) struct Checker<'a> {
     probing: Probing<'a>,
     purpose: Purpose,
     findings: Findings,
+    /// The mistakes so far, in the order in which they were found.
+    errors: Vec<Error>,
 }
 
 /// A function with a choice of its types.
@@ -66,9 +90,13 @@ struct Instance<'a> {
 #[derive(Default)]
 struct Body<'a> {
     scope: Scope<'a>,
+    /// Whether this is one of the library's functions `entry_…`, which may call any method of the reader's types.
+    is_entry: bool,
     /// The variables in scope, innermost last.
     variables: Vec<Variable<'a>>,
     slots: usize,
+    /// The place of the expression whose check has ended last.
+    at: Position,
     /// The number of expressions around the current one.
     depth: u32,
     /// The function or closure, and the loops and blocks in it that the current expression can leave.
@@ -76,11 +104,19 @@ struct Body<'a> {
     closures: Vec<ClosureScope>,
     /// Whether the code since the beginning of this branch always leaves it.
     diverges: bool,
+    /// Whether the check has gone on after a mistake.
+    has_errors: bool,
     obligations: Vec<Obligation<'a>>,
+    /// The bounds of the function's own type parameters.
+    assumptions: Vec<Obligation<'a>>,
+    moves: Moves,
     /// The next entries of the program's tables, whose types may still be open.
     callees: Vec<Instance<'a>>,
     integers: Vec<(Type, Position)>,
+    comparisons: Vec<Compared>,
     literals: Vec<(i128, Type, Position)>,
+    /// The store's generic types of which the function makes values.
+    constructed: Vec<(Type, Position)>,
 }
 
 #[derive(Clone)]
@@ -94,9 +130,20 @@ struct Variable<'a> {
 impl<'a> Checker<'a> {
     /// Checks the types of these files, of which the [`library`] is first.
     pub(crate) fn new(files: &[&'a File]) -> Result<Self> {
-        let (types, program, body, probing, purpose, findings) = Default::default();
-        let mut checker =
-            Self { items: Items::new(files)?, types, instances: Vec::new(), program, body, probing, purpose, findings };
+        let mut checker = Self {
+            items: Items::new(files)?,
+            types: Unifier::default(),
+            instances: Vec::new(),
+            program: Program::default(),
+            body: Body::default(),
+            probing: Probing::default(),
+            purpose: Purpose::Run,
+            findings: Findings::default(),
+            errors: Vec::new(),
+        };
+        for file in files {
+            checker.add_impls(file)?;
+        }
         checker.check_definitions()?;
         // Mistakes are reported in the order of the text, also in functions that nothing calls.
         for file in files.iter().rev().filter(|file| file.origin != Origin::Library) {
@@ -115,9 +162,13 @@ impl<'a> Checker<'a> {
 
     /// The same, with the place that gets the blame if that function doesn't fit the reader's.
     pub(crate) fn entry_at(&mut self, name: &str, at: Position) -> Result<FunctionId> {
-        let function = self.items.functions(name).find(|it| !it.syntax.is_public && it.syntax.owner.is_none());
-        let function = function.ok_or_else(|| at.error(format!("there is no function `{name}`")))?;
+        let function = self.items.library_function(name).map_err(|error| error.or_at(at))?;
         self.require(Instance { function, arguments: Vec::new(), at })
+    }
+
+    /// Returns the reader's function whose name is at this place, unless it is generic.
+    pub(crate) fn function_named_at(&self, at: Position) -> Option<FunctionId> {
+        self.instances.iter().position(|instance| instance.function.syntax.at == at)
     }
 
     /// Returns the layout of the result of an [`entry`](Self::entry).
@@ -125,19 +176,40 @@ impl<'a> Checker<'a> {
         let instance = self.instances[entry].clone();
         let scope = self.scope_of(&instance)?;
         let (_, result) = self.signature(instance.function.syntax, &scope)?;
-        self.layout(&result, 0)
+        self.layout(&result)
     }
 
     /// Checks all functions.
     pub(crate) fn finish(mut self) -> Result<Program> {
-        while let Some(instance) = self.instances.get(self.program.functions.len()).cloned() {
-            let function = self.function(&instance);
-            if self.types.is_exhausted() {
-                return Err(instance.at.not_covered("types as large as those of this function"));
-            }
-            self.program.functions.push(function.map_err(|error| error.or_at(instance.at))?);
-        }
+        self.check_functions()?;
+        Error::first_of(self.errors).map_or(Ok(self.program), Err)
+    }
+
+    /// The same, but a function with a mistake is an error only when it is called.
+    pub(crate) fn finish_despite_errors(mut self) -> Result<Program> {
+        self.check_functions()?;
         Ok(self.program)
+    }
+
+    fn check_functions(&mut self) -> Result<()> {
+        while let Some(instance) = self.instances.get(self.program.functions.len()).cloned() {
+            let earlier_errors = self.errors.len();
+            let checked = self.function(&instance);
+            if self.types.is_exhausted() {
+                let too_large = instance.at.not_covered("types as large as those of this function");
+                return Err(self.errors.drain(..earlier_errors).next().unwrap_or(too_large));
+            }
+            self.errors.extend(checked.as_ref().err().cloned());
+            for error in &mut self.errors[earlier_errors..] {
+                *error = error.clone().or_at(instance.at);
+            }
+            let function = match self.errors.get(earlier_errors) {
+                Some(error) => Function::Broken(error.clone()),
+                None => checked?,
+            };
+            self.program.functions.push(function);
+        }
+        Ok(())
     }
 
     fn require(&mut self, new: Instance<'a>) -> Result<FunctionId> {
@@ -157,29 +229,61 @@ impl<'a> Checker<'a> {
     fn function(&mut self, instance: &Instance<'a>) -> Result<Function> {
         let syntax = instance.function.syntax;
         let Some(block) = &syntax.body else { return self.built_in(instance) };
-        let scope = self.scope_of(instance)?;
-        let (parameters, result) = self.signature(syntax, &scope)?;
-        if parameters.iter().chain([&result]).any(|ty| self.types.finished(ty) != *ty) {
+        let earlier_errors = self.errors.len();
+        let (parameters, result) = self.begin_function(instance.clone())?;
+        if parameters.iter().chain([&result]).any(|ty| self.types.finished(ty) != self.types.deep(ty)) {
             return Err(syntax.at.error("a signature must have all of its types, as in `Option<u32>`"));
         }
-        self.body = Body { scope, ..Body::default() };
-        let body = self.function_body(&syntax.parameters, &parameters, block, &result)?;
+        let checked = self.function_body(&syntax.parameters, &parameters, block, &result);
+        // After a mistake, types are missing, and an error about that would be false.
+        if let Some(first) = self.errors.get(earlier_errors).cloned() {
+            self.errors.extend(checked.err().filter(Error::is_independent));
+            return Ok(Function::Broken(first));
+        }
+        let body = checked?;
         self.solve_finally()?;
+        let ownership_errors = self.ownership_errors();
+        self.errors.extend(ownership_errors);
         self.fill_tables(instance.at)?;
         let body = self.observe_function(syntax, body, &result)?;
         Ok(Function::Interpreted { slots: self.body.slots, body })
     }
 
+    /// Prepares the check of a function's body. Returns the types of its parameters, and of its result.
+    fn begin_function(&mut self, mut instance: Instance<'a>) -> Result<(Vec<Type>, Type)> {
+        let Item { syntax, is_library } = instance.function;
+        let is_entry = is_library && syntax.name.starts_with("entry_");
+        self.body = Body { is_entry, moves: Moves::new(syntax.at != Position::HIDDEN), ..Body::default() };
+        self.probing.begin_function();
+        if !is_library {
+            for (index, ty) in (0..u8::MAX).zip(&mut instance.arguments) {
+                ty.parameter = Some(Parameter(index));
+            }
+        }
+        let mut scope = self.scope_of(&instance)?;
+        if !is_library {
+            scope = self.assume_bounds(&syntax.generics, scope, instance.at)?;
+        }
+        let signature = self.signature(syntax, &scope);
+        self.body.scope = scope;
+        signature
+    }
+
     fn built_in(&mut self, Instance { function, arguments, at }: &Instance<'a>) -> Result<Function> {
         let name = &function.syntax.name;
-        let layout = match arguments.last() {
-            Some(ty) => self.layout(ty, 0)?,
-            None => Layout::Opaque,
+        let native = Native::named(name);
+        let layout = match (arguments.last(), native.and_then(Native::overridable)) {
+            (Some(ty), Some(overridable)) => self.layout_for(ty, overridable, *at)?,
+            (Some(ty), None) if native.is_none_or(Native::needs_layout) => self.layout(ty)?,
+            _ => Layout::Opaque,
         };
-        match (name.parse(), name.parse()) {
-            (Ok(native), _) => Ok(Function::Native(native, layout)),
-            (_, Ok(call)) => Ok(Function::Host(call, layout.into())),
-            _ => Err(at.error(format!("`{name}` has no body"))),
+        match (native, name.parse()) {
+            _ if !function.is_library => Err(at.error(format!("not all trait items implemented, missing: `{name}`"))),
+            // Comparing is faster without a layout.
+            (Some(native), _) if native.compares() && layout.is_plain() => Ok(Function::Native(native, Layout::Opaque)),
+            (Some(native), _) => Ok(Function::Native(native, layout)),
+            (None, Ok(call)) => Ok(Function::Host(call, layout.into())),
+            (None, Err(_)) => Err(at.not_covered(&format!("`{name}` for this type"))),
         }
     }
 
@@ -189,23 +293,42 @@ impl<'a> Checker<'a> {
             if let Head::Integer(integer) = self.types.finished(ty).head
                 && !integer.contains(*number)
             {
-                return Err(at.error(format!("{number} doesn't fit into `{integer}`")));
+                return Err(at.error(format!("literal out of range for `{integer}`")));
             }
         }
         for (ty, at) in &self.body.integers {
             self.program.integers.push(match self.types.finished(ty).head {
                 Head::Integer(integer) => integer,
                 BOOL => Integer::U8,
-                _ => return Err(at.error(format!("expected an integer, but this is `{}`", self.show(ty)))),
+                _ => return Err(at.error(format!("mismatched types: expected integer, found `{}`", self.show(ty)))),
             });
         }
-        for Instance { function, arguments, at } in core::mem::take(&mut self.body.callees) {
-            let arguments = arguments.iter().map(|ty| self.types.finished(ty)).collect();
-            let id =
-                self.require(Instance { function, arguments, at: if at == Position::HIDDEN { caller } else { at } })?;
+        // Dropping a value of a type that contains itself could take any amount of stack.
+        for (ty, at) in take(&mut self.body.constructed) {
+            self.layout(&self.types.finished(&ty)).map_err(|error| error.or_at(at))?;
+        }
+        for compared in take(&mut self.body.comparisons) {
+            let function = self.comparing_function(compared)?;
+            let id = function.map(|function| self.require_call(function, caller)).transpose()?;
+            self.program.comparisons.push(id);
+        }
+        for callee in take(&mut self.body.callees) {
+            let id = self.require_call(callee, caller)?;
             self.program.callees.push(id);
         }
         Ok(())
+    }
+
+    fn require_call(&mut self, mut callee: Instance<'a>, caller: Position) -> Result<FunctionId> {
+        if callee.at == Position::HIDDEN {
+            callee.at = caller;
+        }
+        let callee = self.dispatch(self.finished(&callee))?;
+        self.require(callee)
+    }
+
+    fn finished(&self, instance: &Instance<'a>) -> Instance<'a> {
+        Instance { arguments: instance.arguments.iter().map(|ty| self.types.finished(ty)).collect(), ..*instance }
     }
 
     fn emit_call(&mut self, callee: Instance<'a>, arguments: Vec<Expr>) -> Expr {
@@ -229,7 +352,7 @@ impl<'a> Checker<'a> {
         if self.types.unify(found, expected) {
             return Ok(());
         }
-        Err(at.error(format!("expected `{}`, but this is `{}`", self.show(expected), self.show(found))))
+        Err(at.error(format!("mismatched types: expected `{}`, found `{}`", self.show(expected), self.show(found))))
     }
 
     /// Returns a type whose head is known, if anything so far tells it.
@@ -243,7 +366,7 @@ impl<'a> Checker<'a> {
     fn known(&mut self, ty: &Type, at: Position) -> Result<Type> {
         let ty = self.resolved(ty)?;
         if ty.head.is_unknown() {
-            return Err(at.error("the type of this value isn't known here: write it out, as in `let x: u32`"));
+            return Err(at.annotations_needed());
         }
         Ok(ty)
     }

@@ -4,24 +4,28 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::mem::take;
 
-use super::call::{Callee, CalleeKind, is_blanket};
+use super::call::{Callee, CalleeKind};
 use super::items::Item;
+use super::method::is_blanket;
 use super::place::Typed;
 use super::types::{Head, Type};
 use super::{Checker, Instance};
 use crate::error::Position;
 use crate::program::Expr;
 use crate::suggestion::{Completion, CompletionKind};
-use crate::syntax::{FunctionKind, PatternKind, Variant};
+use crate::syntax::{FunctionKind, ImplKind, PatternKind, Variant};
 
 /// The longest list of names.
 const NAMES_MAX: usize = 300;
 /// The library's names for operators and for types that Rust writes with signs.
-const INTERNALS: [&str; 6] = ["add", "sub", "not", "Slice", "Array", "Range"];
+const INTERNALS: [&str; 4] = ["not", "Slice", "Array", "Range"];
+/// The library's traits whose functions a reader would have to import, or writes as operators.
+const UNOFFERED_TRAITS: [&str; 11] =
+    ["Add", "Sub", "Mul", "Div", "Rem", "Bit", "Hash", "Debug", "Display", "FromStr", "TryFrom"];
 
 /// The names among which one is looked up.
 #[derive(Clone, Copy)]
-pub(super) enum Namespace<'t> {
+pub(super) enum Namespace<'t, 'a> {
     /// Those that can stand alone in an expression.
     Scope,
     Types,
@@ -30,7 +34,7 @@ pub(super) enum Namespace<'t> {
     /// Those after a `::`.
     Associated(&'t Type),
     /// Those between the braces of a struct or a variant.
-    Fields(&'t Type, &'t Variant),
+    Fields(&'t Type, &'a Variant),
 }
 
 /// Adds a name, unless an earlier one hides it, or it belongs to the book's switches.
@@ -43,7 +47,7 @@ fn offer(names: &mut Vec<Completion>, label: &str, kind: CompletionKind, detail:
 }
 
 impl<'a> Checker<'a> {
-    pub(super) fn names(&mut self, namespace: Namespace<'_>) -> Vec<Completion> {
+    pub(super) fn names(&mut self, namespace: Namespace<'_, 'a>) -> Vec<Completion> {
         let mut names = Vec::new();
         match namespace {
             Namespace::Scope => {
@@ -63,7 +67,7 @@ impl<'a> Checker<'a> {
             Namespace::Associated(owner) => {
                 let definition = self.items.definition(owner.head).filter(|definition| definition.is_enum);
                 for variant in definition.iter().flat_map(|definition| &definition.variants) {
-                    if let Ok(callee) = self.constructor(owner.clone(), variant) {
+                    if let Ok(callee) = self.constructor(owner.clone(), variant, Position::HIDDEN) {
                         self.offer_callee(&mut names, &callee);
                     }
                 }
@@ -90,7 +94,11 @@ impl<'a> Checker<'a> {
         }
     }
 
-    fn variant_fields(&mut self, owner: &Type, variant: &Variant) -> Vec<(String, Type)> {
+    pub(super) fn has_field(&mut self, owner: &Type, name: &str) -> bool {
+        self.fields(owner).iter().any(|(field, _)| field == name)
+    }
+
+    fn variant_fields(&mut self, owner: &Type, variant: &'a Variant) -> Vec<(String, Type)> {
         let fields = variant.fields.iter().zip(self.field_types(owner, variant).unwrap_or_default());
         fields.filter(|(field, _)| field.is_public).map(|(field, ty)| (field.name.clone(), ty)).collect()
     }
@@ -110,29 +118,35 @@ impl<'a> Checker<'a> {
         }
         for Item { syntax, is_library } in self.items.definitions.iter().rev() {
             // The types that only the library needs derive nothing.
-            if !(*is_library && (syntax.derives.is_empty() || INTERNALS.contains(&syntax.name.as_str()))) {
+            let is_internal =
+                syntax.derives.is_empty() || syntax.name.contains('_') || INTERNALS.contains(&syntax.name.as_str());
+            if !(*is_library && is_internal) {
                 offer(names, &syntax.name, CompletionKind::Type, if syntax.is_enum { "enum" } else { "struct" }.into());
             }
         }
-        for Item { syntax: (name, _), is_library } in &self.items.aliases {
-            if !is_library && !name.contains("::") {
-                offer(names, name, CompletionKind::Type, "type".into());
+        for Item { syntax, is_library } in &self.items.aliases {
+            if !is_library && syntax.owner.is_none() && !syntax.name.contains("::") {
+                offer(names, &syntax.name, CompletionKind::Type, "type".into());
             }
         }
     }
 
-    /// Tries each function as a call would. Those that stand in for traits come last.
-    fn offer_functions(&mut self, names: &mut Vec<Completion>, namespace: Namespace<'_>) {
+    /// Tries each function as a call would. Those of traits come last.
+    fn offer_functions(&mut self, names: &mut Vec<Completion>, namespace: Namespace<'_, 'a>) {
         let (waiting, mark, at) = (take(&mut self.body.obligations), self.types.mark(), Position::HIDDEN);
         let (of_traits, inherent): (Vec<_>, _) = self.items.functions.iter().partition(|it| is_blanket(it.syntax));
         for function @ Item { syntax, is_library } in [inherent, of_traits].concat() {
             let name = syntax.name.as_str();
-            let is_internal = INTERNALS.contains(&name) || (name == "index" && syntax.parameters.len() > 1);
+            let is_internal = match syntax.owner.as_ref().map(|owner| &owner.kind) {
+                Some(ImplKind::Of(_)) => continue,
+                Some(ImplKind::Trait { name, .. }) => UNOFFERED_TRAITS.iter().any(|start| name.starts_with(start)),
+                _ => INTERNALS.contains(&name) || (name == "index" && syntax.parameters.len() > 1),
+            };
             let callee = match namespace {
                 _ if syntax.describes || (is_library && (is_internal || !syntax.is_public)) => continue,
                 Namespace::Scope if !is_library && syntax.owner.is_none() => {
-                    let arguments = self.types.several(syntax.generics.names.len());
-                    self.callee(Instance { function, arguments, at }).ok()
+                    let instance = self.fresh_instance(function, at);
+                    self.callee(instance).ok()
                 }
                 Namespace::Members(owner) => {
                     let receiver = Typed::value(Expr::UNIT, owner.clone());

@@ -26,6 +26,15 @@ pub(super) struct Probing<'a> {
     layouts: Vec<(Type, Arc<Layout>)>,
 }
 
+impl Probing<'_> {
+    /// Forgets what is left of a function that had a mistake.
+    pub(super) fn begin_function(&mut self) {
+        self.marked.clear();
+        self.declared.clear();
+        self.types.clear();
+    }
+}
+
 impl<'a> Checker<'a> {
     /// Lets the program report when it reaches these lines, and all its values if it `is_traced`.
     pub(crate) fn observe(&mut self, own_lines: OwnLines, is_traced: bool) {
@@ -127,7 +136,6 @@ impl<'a> Checker<'a> {
         let line = function.at.line;
         let body = body.after(self.mark(line..=line, line).into_iter().collect());
         let body = self.probe(Role::Function(function.name.clone()), line, body, result);
-        self.probing.marked.clear();
         let first = self.program.probes.len() - self.probing.types.len();
         for (index, ty) in take(&mut self.probing.types).iter().enumerate() {
             self.program.probes[first + index].layout = self.shared_layout(self.types.finished(ty))?;
@@ -139,7 +147,7 @@ impl<'a> Checker<'a> {
         if let Some((_, layout)) = self.probing.layouts.iter().find(|(known, _)| *known == ty) {
             return Ok(layout.clone());
         }
-        let layout = Arc::new(self.layout(&ty, 0)?);
+        let layout = Arc::new(self.layout(&ty)?);
         self.probing.layouts.push((ty, layout.clone()));
         Ok(layout)
     }

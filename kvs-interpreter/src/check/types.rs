@@ -10,7 +10,7 @@ use crate::syntax::Mutability;
 /// The index of a struct or an enum among those of all files.
 pub(super) type DefinitionId = usize;
 
-// The first types of `library/std.rs`, in its order.
+// The first types of `library/std/types.rs`, in its order.
 pub(super) const BOOL: Head = Head::Named(0);
 pub(super) const OPTION: Head = Head::Named(1);
 pub(super) const RESULT: Head = Head::Named(2);
@@ -23,6 +23,8 @@ pub(super) const DEQUE: Head = Head::Named(8);
 pub(super) const ITERATOR: Head = Head::Named(9);
 pub(super) const RANGE: Head = Head::Named(10);
 pub(super) const ORDERING: Head = Head::Named(11);
+pub(super) const CHAR: Head = Head::Named(12);
+pub(super) const BOX: Head = Head::Named(13);
 
 pub(super) const USIZE: Head = Head::Integer(Integer::Usize);
 pub(super) const SHARED: Head = Head::Reference(Mutability::Shared);
@@ -34,10 +36,28 @@ const DEPTH_MAX: u32 = 24;
 const WORK_MAX: u32 = 5_000_000;
 
 /// A type such as `Vec<Entry>`: its outermost part, and the types inside.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(super) struct Type {
     pub(super) head: Head,
     pub(super) arguments: Rc<[Type]>,
+    /// The type parameter of the current function that it stands for. rustc knows only the bounds of a parameter, and
+    /// so finds other methods for it than for the same type written out.
+    pub(super) parameter: Option<Parameter>,
+}
+
+impl PartialEq for Type {
+    fn eq(&self, other: &Self) -> bool {
+        self.head == other.head && self.arguments == other.arguments
+    }
+}
+
+/// The index of a type parameter.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Parameter(pub(super) u8);
+
+impl Parameter {
+    /// Stands for an associated type of any parameter.
+    pub(super) const PROJECTED: Self = Self(u8::MAX);
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,6 +67,8 @@ pub(super) enum Head {
     /// The same for an integer literal.
     IntegerVariable(usize),
     Integer(Integer),
+    /// The length of an array, which is its second argument.
+    Length(u32),
     Named(DefinitionId),
     Reference(Mutability),
     Tuple,
@@ -56,7 +78,7 @@ pub(super) enum Head {
 
 impl Head {
     pub(super) fn of(self, arguments: &[Type]) -> Type {
-        Type { head: self, arguments: arguments.into() }
+        Type { head: self, arguments: arguments.into(), parameter: None }
     }
 
     pub(super) fn around(self, inner: &Type) -> Type {
@@ -117,7 +139,7 @@ impl Unifier {
 
     /// Counts the search for a name in a list of this length.
     pub(super) fn charge_for_search(&self, length: usize) {
-        self.charge(u32::try_from(length / 4).unwrap_or(WORK_MAX));
+        self.charge(u32::try_from(length / 16).unwrap_or(WORK_MAX));
     }
 
     /// Leaves a tenth of the work of a program, because the editor checks a function several times.
@@ -155,7 +177,8 @@ impl Unifier {
         self.substitute(ty, false, 0)
     }
 
-    /// Returns a type without variables. An open integer is an `i32`, as in Rust, and any other open type is `()`.
+    /// Returns a type without variables and parameters. An open integer is an `i32`, as in Rust, and any other
+    /// open type is `()`.
     pub(super) fn finished(&self, ty: &Type) -> Type {
         self.substitute(ty, true, 0)
     }
@@ -166,9 +189,12 @@ impl Unifier {
             _ if !self.may_visit(depth) => Type::unit(),
             Head::Variable(_) if closes => Type::unit(),
             Head::IntegerVariable(_) if closes => Head::Integer(Integer::I32).plain(),
-            _ if ty.arguments.is_empty() => ty,
             head => {
-                Type { head, arguments: ty.arguments.iter().map(|it| self.substitute(it, closes, depth + 1)).collect() }
+                let mut arguments = ty.arguments;
+                if !arguments.is_empty() {
+                    arguments = arguments.iter().map(|inner| self.substitute(inner, closes, depth + 1)).collect();
+                }
+                Type { head, arguments, parameter: if closes { None } else { ty.parameter } }
             }
         }
     }

@@ -165,7 +165,7 @@ impl Machine<'_> {
         self.descend()?;
         let count = match *self.iterator(handle)? {
             Iter::Items(_, ref indexes) => indexes.len() as i128,
-            Iter::Numbers(ref numbers) => numbers.end - numbers.start,
+            Iter::Numbers(ref numbers) => numbers.end.saturating_sub(numbers.start),
             Iter::Map { inner, .. } | Iter::Rev(inner) => self.remaining(inner)?,
             Iter::Skip { inner, count } => self.remaining(inner)? - count as i128,
             Iter::Peeked { inner, ref item } => i128::from(item.some().is_some()) + self.remaining(inner)?,

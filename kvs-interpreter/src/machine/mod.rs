@@ -1,19 +1,22 @@
 //! Runs a [`Program`] by walking its tree. A machine lasts for one step of a server.
 
+mod derived;
 mod iterator;
 mod native;
 mod pattern;
 mod probe;
+mod text;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::iter::repeat_n;
 use core::mem::replace;
 
 use self::iterator::Iter;
 use crate::error::{Position, Trap, Trapping};
 use crate::integer::{Arithmetic, Integer};
 use crate::layout::Layout;
-use crate::program::{Closure, Expr, Function, FunctionId, HostCall, Label, Program, Slot};
+use crate::program::{Closure, Expr, Function, FunctionId, HostCall, Label, Native, Program, Slot};
 use crate::trace::Visit;
 use crate::value::{Fuel, Tag, Value};
 
@@ -31,6 +34,19 @@ pub(crate) trait Host {
     fn called_from(&mut self, _line: u32) {}
 }
 
+/// The outside of code that has no `Context`.
+#[derive(Default)]
+pub(crate) struct NoHost {
+    /// It decides the order of hash maps.
+    pub(crate) hash_seed: u32,
+}
+
+impl Host for NoHost {
+    fn call(&mut self, call: HostCall, _: &[Value], _: &Arc<Layout>, _: &mut Fuel) -> Trapping<Value> {
+        if call == HostCall::HashSeed { Ok(Value::Number(self.hash_seed.into())) } else { Err(Trap::invalid()) }
+    }
+}
+
 /// The end of a [`run`].
 pub(crate) struct Outcome {
     pub(crate) result: Trapping<Value>,
@@ -42,12 +58,23 @@ pub(crate) struct Outcome {
     pub(crate) visits: Vec<Visit>,
 }
 
-/// Calls a function.
+/// Calls a function with the fuel of one step.
 pub(crate) fn run(program: &Program, function: FunctionId, arguments: Vec<Value>, host: &mut dyn Host) -> Outcome {
+    run_with(Fuel::full(), program, function, arguments, host)
+}
+
+pub(crate) fn run_with(
+    fuel: Fuel,
+    program: &Program,
+    function: FunctionId,
+    arguments: Vec<Value>,
+    host: &mut dyn Host,
+) -> Outcome {
+    let fuel_at_start = fuel.left();
     let mut machine = Machine {
         program,
         host,
-        fuel: Fuel::full(),
+        fuel,
         depth: 0,
         stack: arguments,
         frame: Frame { start: 0, number: 0 },
@@ -65,7 +92,7 @@ pub(crate) fn run(program: &Program, function: FunctionId, arguments: Vec<Value>
     };
     let result = machine.call(function, 0);
     let Machine { fuel, last_own_line, costliest_loop: (at, burned), visits, .. } = machine;
-    let is_loop_to_blame = 2 * burned > Fuel::full().left() - fuel.left();
+    let is_loop_to_blame = 2 * burned > fuel_at_start - fuel.left();
     Outcome {
         result: result.map_err(|trap| if trap.is_limit && is_loop_to_blame { trap.moved_to(at) } else { trap }),
         fuel,
@@ -195,12 +222,16 @@ impl<'a> Machine<'a> {
                 compute(self.program.integers[*integer], *operator, left.number()?, right.number()?, *at)?
             }
             Expr::Cast { operand, integer } => {
-                Value::Number(self.program.integers[*integer].wrap(self.evaluate(operand)?.number()?))
+                let number = self.evaluate(operand)?.number()?;
+                Value::Number(self.program.integers[*integer].wrap(number).ok_or_else(Trap::large_u128)?)
             }
-            Expr::Compare(comparison, operands) => {
-                let (left, right) = self.both(operands)?;
-                comparison.holds(left.compare(&right, &mut self.fuel)?).into()
-            }
+            Expr::Compare { comparison, operands, function } => match self.program.comparisons[*function] {
+                Some(function) => self.call_with(function, &operands[..], Position::HIDDEN)?,
+                None => {
+                    let (left, right) = self.both(operands)?;
+                    comparison.holds(left.compare(&right, &mut self.fuel)?).into()
+                }
+            },
             Expr::Call { callee, arguments, at } => self.call_with(self.program.callees[*callee], arguments, *at)?,
             Expr::Closure(code) => self.capture(code)?,
             Expr::CallClosure(closure, arguments) => {
@@ -272,12 +303,17 @@ impl<'a> Machine<'a> {
 
     fn data(&mut self, tag: Tag, fields: &'a [(usize, Expr)], base: Option<&'a Expr>) -> Flow {
         self.fuel.burn(fields.len())?;
+        if fields.is_empty() && base.is_none() {
+            return Ok(Value::Number(tag.into()));
+        }
         let Some(base) = base else {
-            let mut parts = vec![Value::UNIT; fields.len()];
+            // Filling the shared slice in place saves an allocation.
+            let mut shared: Arc<[Value]> = repeat_n(Value::UNIT, fields.len()).collect();
+            let parts = Arc::make_mut(&mut shared);
             for (index, field) in fields {
                 parts[*index] = self.evaluate(field)?;
             }
-            return Ok(Value::data(tag, parts));
+            return Ok(Value::Data(tag, shared));
         };
         let values = fields.iter().map(|(_, field)| self.evaluate(field)).collect::<Flow<Vec<_>>>()?;
         let mut data = self.evaluate(base)?;
@@ -291,6 +327,7 @@ impl<'a> Machine<'a> {
 fn compute(integer: Integer, operator: Arithmetic, left: i128, right: i128, at: Position) -> Trapping<Value> {
     let message = match (integer.apply(operator, left, right), operator) {
         (Some(result), _) => return Ok(Value::Number(result)),
+        (None, _) if integer.may_be_too_large(operator) => return Err(Trap::large_u128().or_at(at)),
         (None, Arithmetic::Add) => format!("{left} + {right} overflows `{integer}`"),
         (None, Arithmetic::Sub) => format!("{left} - {right} overflows `{integer}`"),
         (None, _) if right == 0 => "this divides by zero".into(),
@@ -399,6 +436,10 @@ impl<'a> Machine<'a> {
 /// Calls.
 impl<'a> Machine<'a> {
     fn call_with(&mut self, function: FunctionId, arguments: &'a [Expr], at: Position) -> Flow {
+        // This is `clone`, the most frequent of all calls.
+        if let (Function::Native(Native::Identity, _), [argument]) = (&self.program.functions[function], arguments) {
+            return self.evaluate(argument);
+        }
         let start = self.stack.len();
         for argument in arguments {
             let value = self.evaluate(argument).inspect_err(|_| self.stack.truncate(start))?;
@@ -408,6 +449,12 @@ impl<'a> Machine<'a> {
             self.calling_line = at.line;
         }
         Ok(self.call(function, start).map_err(|trap| self.blame(trap, at))?)
+    }
+
+    fn call_with_values(&mut self, function: FunctionId, arguments: &[&Value]) -> Trapping<Value> {
+        let start = self.stack.len();
+        self.stack.extend(arguments.iter().copied().cloned());
+        self.call(function, start)
     }
 
     /// Moves a trap in code that the reader hasn't written to the reader's call of it.
@@ -441,6 +488,7 @@ impl<'a> Machine<'a> {
                 self.host.called_from(self.calling_line);
                 result.inspect(|_| self.host_calls += 1)
             }
+            Function::Broken(error) => Err(error.clone().into()),
         };
         self.stack.truncate(start);
         result

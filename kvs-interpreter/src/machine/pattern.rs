@@ -15,7 +15,7 @@ impl<'a> Machine<'a> {
         if self.test(value, pattern)? {
             return Ok(Value::UNIT);
         }
-        Err(Trap::from(at.error("this pattern doesn't match all values: use `if let`, or add an `else`")).into())
+        Err(Trap::from(at.error("refutable pattern in local binding; use `if let`, or add an `else`")).into())
     }
 
     /// Returns the body of the first arm that matches.
@@ -31,7 +31,7 @@ impl<'a> Machine<'a> {
                 }
             }
         }
-        Err(Trap::from(at.error("this `match` has no arm for one of its values")).into())
+        Err(Trap::from(at.error("non-exhaustive patterns: this `match` has no arm for one of its values")).into())
     }
 
     /// `address` is that of the value, if it was reached through a `&mut`.

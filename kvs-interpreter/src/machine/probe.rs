@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use super::{Exit, Flow, Machine};
 use crate::error::{Trap, Trapping};
-use crate::layout::{Layout, with_tag};
+use crate::layout::Layout;
 use crate::program::{Expr, RETURN, Role};
 use crate::trace::{Visit, children};
 use crate::value::Value;
@@ -53,7 +53,7 @@ impl<'a> Machine<'a> {
     #[inline(never)]
     fn end_visit(&mut self, index: usize, value: &Value, address: Option<usize>) {
         let probe = &self.program.probes[self.visits[index].probe];
-        let (end, copy) = (self.visits.len(), self.with_targets(value, &probe.layout).unwrap_or(Value::UNSET));
+        let (end, copy) = (self.visits.len(), self.made_plain(value, &probe.layout).unwrap_or(Value::UNSET));
         let visit = &mut self.visits[index];
         (visit.end, visit.calls.end, visit.value, visit.address) = (end, self.host_calls, copy, address);
         if let Role::Assignment | Role::Call(_) | Role::Method(_) = probe.role {
@@ -61,30 +61,5 @@ impl<'a> Machine<'a> {
                 self.visits[operand].value_after = self.value_at(self.visits[operand].address);
             }
         }
-    }
-
-    /// Returns a value in which each `&mut` is replaced by its target.
-    pub(super) fn with_targets(&mut self, value: &Value, layout: &Layout) -> Trapping<Value> {
-        if !layout.has_mutable() {
-            return Ok(value.clone());
-        }
-        self.fuel.burn(value.parts().len())?;
-        let mut parts = Vec::new();
-        let variant = match layout {
-            Layout::Mutable(target) => return self.with_targets(&self.load(value.handle()?)?.clone(), target),
-            Layout::List(layout) => {
-                for item in value.parts() {
-                    parts.push(self.with_targets(item, layout)?);
-                }
-                return Ok(parts.into());
-            }
-            Layout::Struct(variant) => variant,
-            Layout::Enum(variants) => with_tag(variants, value.number()?).ok_or_else(Trap::invalid)?,
-            _ => return Err(Trap::invalid()),
-        };
-        for field in &variant.fields {
-            parts.push(self.with_targets(value.part(field.index)?, &field.layout)?);
-        }
-        Ok(Value::data(variant.tag, parts))
     }
 }

@@ -21,6 +21,9 @@ use crate::machine::Host;
 use crate::program::HostCall;
 use crate::value::{Fuel, Value};
 
+/// The number of orders that a server's hash maps can have. It draws one when it first goes through a map.
+const HASH_SEEDS: u32 = 1_000;
+
 pub(super) struct Step<'a, 'b> {
     pub(super) code: &'a Arc<Code>,
     pub(super) cx: &'a mut Context<'b, Interpreted>,
@@ -40,6 +43,10 @@ impl Host for Step<'_, '_> {
         self.first_effect = cx.effect_count();
         let result = match (kind, arguments) {
             (HostCall::RandomBelow, [_, bound]) => Value::Number(cx.random_below(bound.to()?).into()),
+            (HostCall::HashSeed, _) => {
+                let seed = *self.usage.hash_seed.get_or_insert_with(|| cx.random_below(HASH_SEEDS));
+                Value::Number(seed.into())
+            }
             (HostCall::Rule, [_, rule, applies]) => {
                 let (switch, _) = cx.options().rules.get(rule.index()?).ok_or_else(Trap::invalid)?;
                 (applies.is_true() && switch.is_none_or(|switch| cx.apply_rule(switch))).into()
@@ -157,7 +164,7 @@ pub(super) fn write_file(disk: &mut Disk, kind: HostCall, arguments: &[Value], f
     match (kind, arguments) {
         (HostCall::Append, [_, file, bytes]) => {
             fuel.burn(bytes.parts().len())?;
-            disk.append(file_name(file)?, &bytes.parts().iter().map(Value::to).collect::<Trapping<Vec<_>>>()?);
+            disk.append(file_name(file)?, &bytes.bytes()?);
         }
         (HostCall::Remove, [_, file]) => disk.remove(file_name(file)?),
         (HostCall::Truncate, [_, file]) => disk.truncate(file_name(file)?),

@@ -41,6 +41,8 @@ pub(super) struct Usage {
     output: usize,
     /// The timers that are running.
     timers: Vec<Value>,
+    /// The number that decides the order of its hash maps, once it has drawn one.
+    pub(super) hash_seed: Option<u32>,
 }
 
 impl Usage {

@@ -34,6 +34,7 @@ pub use self::text::Listing;
 use self::text::{Describer, whole_library};
 use crate::assist;
 use crate::error::Error;
+use crate::file_tests::file_notes;
 use crate::suggestion::Completion;
 
 /// Returns the store of a file that has no compiled twin. Its name is `path`, and it is [`editable`].
@@ -43,12 +44,14 @@ use crate::suggestion::Completion;
 ///
 /// # Errors
 ///
-/// Returns the first mistake, or the first part that the interpreter doesn't cover.
+/// Returns the mistakes, the parts that the interpreter doesn't cover, or the places at which its `#[test]` functions
+/// fail.
 pub fn load(path: &str, text: &str) -> Result<Store, Error> {
     let listing = Listing::of_file(path, text);
     let (program, info) = (Program::new(listing, text, &[])?, StoreInfo::named(listing.path));
     let Describer::File(file) = &program.code.describer else { unreachable!("this listing has no twin") };
     let mut defaults = file::compose(&program, file, info)?;
+    defaults.custom.file = file_notes(whole_library()?, text, &program.code.program)?;
     defaults.protocol = AnyProtocol::new(Editable { original: defaults.protocol, listing, program: Some(program) });
     Ok(Store::new(info, defaults))
 }

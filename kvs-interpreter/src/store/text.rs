@@ -194,9 +194,11 @@ impl Code {
     }
 
     fn checked(listing: &'static Listing, text: &str, own_lines: OwnLines, is_traced: bool) -> Result<Self> {
-        let (file, original) = (File::parse(text, Origin::Reader)?, listing.original()?);
+        let mut file = File::parse(text, Origin::Reader)?;
+        file.stands_alone = listing.twin.is_none();
+        let original = listing.original()?;
         file.expect_fixed(&original.fixed)?;
-        if listing.twin.is_none() {
+        if file.stands_alone {
             Description::expect_store(&file, text)?;
         }
         let has_own_items =

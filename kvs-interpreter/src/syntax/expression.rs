@@ -1,11 +1,10 @@
 //! The grammar of expressions and statements. Operators are parsed by precedence climbing.
 
-use alloc::string::String;
 use alloc::vec::Vec;
 
 use super::lexer::{Kind, Token};
 use super::parser::Parser;
-use super::{Arm, BlockLines, Closure, Expr, ExprKind, Operator, Path, Root, Statement, TypeKind};
+use super::{Arm, BlockLines, Closure, Expr, ExprKind, Operator, Statement, TypeKind};
 use crate::error::{Position, Result};
 use crate::integer::Arithmetic;
 use crate::value::Comparison;
@@ -181,8 +180,8 @@ impl Parser<'_> {
 /// Operands.
 impl Parser<'_> {
     fn primary(&mut self, brace: Brace) -> Result<ExprKind> {
-        let Token { kind, text, at } = self.peek();
-        if matches!(kind, Kind::Number | Kind::Text) {
+        let Token { text, at, .. } = self.peek();
+        if self.is_at_literal() {
             Ok(*self.literal()?.kind)
         } else if self.is_at_control() {
             Ok(*self.control()?.kind)
@@ -206,9 +205,9 @@ impl Parser<'_> {
             Ok(ExprKind::Break(self.lifetime(), self.operand_or_unit(at, brace)?))
         } else if self.eat("continue") {
             Ok(ExprKind::Continue(self.lifetime()))
-        } else if self.is_at_name() || self.is_at_gap() {
+        } else if self.is_at_path() || self.is_at_gap() {
             self.named(brace)
-        } else if matches!(text, "<" | "::" | "const") {
+        } else if matches!(text, "<<" | "const") {
             Err(at.not_covered(&format!("an expression that begins with `{text}`")))
         } else {
             Err(self.expected("an expression"))
@@ -219,43 +218,20 @@ impl Parser<'_> {
         if self.has_operand(brace) { self.above(Precedence::Lowest, brace) } else { Ok(Expr::unit(at)) }
     }
 
-    pub(super) fn literal(&mut self) -> Result<Expr> {
-        let sign = if self.eat("-") { -1 } else { 1 };
-        let Token { kind, text, at } = self.advance();
-        if kind == Kind::Text {
-            return Ok(Expr::new(at, ExprKind::Text(unescape(text, at)?)));
-        }
-        if self.is_at(".") && self.ahead(1).kind != Kind::Word {
-            return Err(at.not_covered("floating-point numbers"));
-        }
-        let text = text.replace('_', "");
-        let (digits, suffix) = text.split_at(text.find(['u', 'i']).unwrap_or(text.len()));
-        let number = match digits.split_at_checked(2) {
-            Some(("0x", digits)) => u64::from_str_radix(digits, 16),
-            Some(("0o", digits)) => u64::from_str_radix(digits, 8),
-            Some(("0b", digits)) => u64::from_str_radix(digits, 2),
-            _ => digits.parse(),
-        };
-        match (number, suffix.parse().ok()) {
-            (Ok(number), integer) if integer.is_some() || suffix.is_empty() => {
-                Ok(Expr::new(at, ExprKind::Integer(sign * i128::from(number), integer)))
-            }
-            _ => Err(at.not_covered("other numbers than integers of up to 64 bits")),
-        }
-    }
-
-    /// Parses `a, b, c]` or `item; count]`.
+    /// Parses `a, b, c]` or `item; length]`.
     pub(super) fn array(&mut self, at: Position, closing: char) -> Result<Expr> {
-        let (mut items, mut is_repeated) = (Vec::new(), false);
+        let mut items = Vec::new();
         while !self.eat_sign(closing) {
-            items.push(self.expression()?);
-            if items.len() == 1 && self.eat(";") {
-                is_repeated = true;
-            } else {
-                self.comma(closing)?;
+            let item = self.expression()?;
+            if items.is_empty() && self.eat(";") {
+                let length = self.expression()?;
+                self.expect(closing.encode_utf8(&mut [0]))?;
+                return Ok(Expr::new(at, ExprKind::Repeat(item, length)));
             }
+            items.push(item);
+            self.comma(closing)?;
         }
-        Ok(if is_repeated { Expr::library_call(at, "repeated", items) } else { Expr::new(at, ExprKind::Array(items)) })
+        Ok(Expr::new(at, ExprKind::Array(items)))
     }
 
     /// Parses a variable, a path, a struct or a macro.
@@ -273,7 +249,7 @@ impl Parser<'_> {
                 base = Some(self.expression()?);
             } else {
                 let (at, name) = (self.at(), self.name()?);
-                let shorthand = Expr::new(at, ExprKind::Path(Path::new(Root::Variables, &name)));
+                let shorthand = Expr::variable(at, &name);
                 fields.push((name, if self.eat(":") { self.expression()? } else { shorthand }));
             }
             self.comma('}')?;
@@ -332,7 +308,7 @@ impl Parser<'_> {
         self.expect("{")?;
         let mut arms = Vec::new();
         while !self.eat("}") {
-            self.attributes()?;
+            self.inner_attributes()?;
             let (pattern, guard) = (self.pattern()?, self.guard()?);
             self.expect("=>")?;
             let (body, is_complete) = self.nested(Self::statement_expression)?;
@@ -362,10 +338,14 @@ impl Parser<'_> {
     }
 
     pub(super) fn block(&mut self) -> Result<Expr> {
+        self.in_module(None, Self::statements)
+    }
+
+    /// Parses the braces of a block.
+    fn statements(&mut self) -> Result<Expr> {
         let at = self.at();
         self.expect("{")?;
         let (mut statements, mut tail, mut lines) = (Vec::new(), None, Vec::new());
-        let outer_imports = core::mem::take(&mut self.open_imports);
         while !self.eat("}") {
             let attributes = self.attributes()?;
             if self.eat(";") || self.nested(|parser| parser.item(attributes))? {
@@ -387,8 +367,6 @@ impl Parser<'_> {
                 return Err(self.expected("`;`"));
             }
         }
-        self.close_imports(at);
-        self.open_imports = outer_imports;
         let lines = BlockLines { inside: at.line + 1..self.previous_line(), statements: lines };
         Ok(self.spanning(at, Expr::new(at, ExprKind::Block(statements, tail, lines))))
     }
@@ -405,21 +383,4 @@ impl Parser<'_> {
         self.expect(";")?;
         Ok(Statement::Let { pattern, ty, value, otherwise })
     }
-}
-
-/// Returns the content of a string literal.
-pub(super) fn unescape(literal: &str, at: Position) -> Result<String> {
-    let (mut text, mut signs) = (String::new(), literal[1..literal.len() - 1].chars());
-    while let Some(sign) = signs.next() {
-        text.push(match sign {
-            '\\' => match signs.next() {
-                Some('n') => '\n',
-                Some('t') => '\t',
-                Some(escaped @ ('\\' | '"' | '\'')) => escaped,
-                _ => return Err(at.not_covered("this escape in a string")),
-            },
-            _ => sign,
-        });
-    }
-    Ok(text)
 }

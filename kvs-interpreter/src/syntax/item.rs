@@ -1,53 +1,35 @@
-//! The grammar of items: types, functions, constants and `impl` blocks.
+//! The grammar of a file: its items, modules, imports and tests.
 
-use alloc::string::{String, ToString};
+use alloc::string::String;
 use alloc::vec::Vec;
+use core::mem::replace;
 
+use super::attribute::Attributes;
 use super::lexer::Kind;
-use super::parser::{LIBRARY_MODULES, Parser};
-use super::{
-    Definition, Field, File, Function, FunctionKind, Generics, Impl, Import, Origin, Pattern, PatternKind, Root,
-    Segment, Type, TypeKind, Variant, is_handler,
-};
-use crate::error::{Error, Position, Result};
-use crate::value::{REVERSE, Tag};
+use super::parser::Parser;
+use super::{File, Import, Module, Origin, ROOT, Test};
+use crate::error::{Error, Position, Result, Span};
 
-const GENERICS_MAX: usize = 16;
-const IMPORTS_MAX: usize = 32;
+/// The most names that a file imports. Each lookup goes through all of them.
+const IMPORTS_MAX: usize = 200;
 
-/// Whether a method only describes or checks a server.
-fn describes(method: &str, of_trait: &str) -> bool {
-    match of_trait {
-        "Process" => matches!(method, "status" | "values" | "actions" | "describe" | "describe_timer"),
-        _ => method == "invariant",
-    }
-}
-
-/// Whether a method never runs as text.
-fn is_skipped(method: &str, of_trait: &str) -> bool {
-    match of_trait {
-        "Process" => !is_handler(method) && !describes(method, of_trait),
-        "Crdt" => !matches!(method, "update" | "reading" | "invariant" | "check_updates"),
-        _ => false,
-    }
-}
-
-#[derive(Default)]
-pub(super) struct Attributes {
-    derives: Vec<String>,
-    is_default: bool,
-    is_public: bool,
-    pub(super) has_pub: bool,
-    is_test: bool,
-}
+const ITEM_KEYWORDS: [&str; 9] = ["use", "mod", "struct", "enum", "type", "fn", "const", "impl", "trait"];
 
 impl Parser<'_> {
     pub(super) fn file(mut self) -> Result<File> {
+        self.items_until("")?;
+        if self.file.implements("Process") {
+            self.export_generic_process();
+        }
+        Ok(self.file)
+    }
+
+    /// Parses items up to a token with this text. The end of the file has the empty one.
+    fn items_until(&mut self, end: &str) -> Result<()> {
         loop {
             let attributes = self.attributes()?;
-            if self.peek().kind == Kind::End {
-                self.close_imports(Position::START);
-                return self.finish();
+            if self.is_at(end) || self.peek().kind == Kind::End {
+                return Ok(());
             }
             if !self.item(attributes)? {
                 return Err(self.expected("`fn`, `struct` or another item"));
@@ -55,272 +37,143 @@ impl Parser<'_> {
         }
     }
 
-    /// A function inside another one is known everywhere here, so it would hide an import of the same name.
-    fn finish(self) -> Result<File> {
-        for Function { owner, name, at, .. } in &self.file.functions {
-            if owner.is_none() && self.imports.contains(&name.as_str()) {
-                return Err(at.not_covered("a function with the name of an import"));
-            }
-        }
-        Ok(self.file)
-    }
-
-    /// Parses the attributes and the visibility before an item.
-    pub(super) fn attributes(&mut self) -> Result<Attributes> {
-        let mut attributes = Attributes::default();
-        while self.eat("#") {
-            self.eat("!");
-            self.expect("[")?;
-            let name = self.advance();
-            match name.text {
-                "derive" => {
-                    self.expect("(")?;
-                    attributes.derives.extend(self.list(')', |parser| Ok(parser.path(false)?.last.name))?);
-                }
-                "default" => attributes.is_default = true,
-                "allow" | "expect" | "doc" | "inline" | "must_use" | "track_caller" | "ignore" | "should_panic" => {}
-                "test" => attributes.is_test = true,
-                "cfg" if self.ahead(1).text == "test" => attributes.is_test = true,
-                other => return Err(name.at.not_covered(&format!("the attribute `{other}`"))),
-            }
-            self.skip_to(&["]"]);
-            self.advance();
-        }
-        let has_pub = self.eat("pub");
-        if has_pub && matches!(self.ahead(1).text, "crate" | "super") && self.eat("(") {
-            self.advance();
-            self.expect(")")?;
-        }
-        attributes.has_pub = has_pub;
-        attributes.is_public = has_pub || self.file.origin != Origin::Library;
-        Ok(attributes)
-    }
-
     /// Adds the next item to the file. Returns false if no item begins here.
     pub(super) fn item(&mut self, attributes: Attributes) -> Result<bool> {
+        if self.skip_if_off(&attributes)? {
+            return Ok(true);
+        }
+        let start = self.at();
+        let has_pub = attributes.has_pub;
         match self.peek().text {
-            // Only cargo runs tests.
-            "use" | "mod" | "fn" if attributes.is_test => {
-                self.file.has_tests = true;
-                self.skip_to_end_of_item();
-            }
-            _ if attributes.is_test => return Err(self.at().not_covered("`cfg` here")),
             "use" => self.import()?,
-            "mod" if self.ahead(2).text == ";" => {
-                self.skip_item(self.index, self.at().not_covered("a store in several files"));
-            }
-            "mod" => return Err(self.at().not_covered("modules inside a file")),
+            "mod" => self.module()?,
             "struct" | "enum" => self.definition(attributes)?,
-            "type" => self.alias("")?,
-            "fn" | "const" => self.function(None, attributes.is_public)?,
+            "type" => self.alias(None)?,
+            "fn" if attributes.is_test => self.test(attributes),
+            "fn" | "const" | "static" => self.function(None, attributes.is_public)?,
             "impl" => self.impl_block()?,
+            "trait" => self.trait_block(attributes.is_public)?,
             "rules" | "options" if self.ahead(1).text == "!" => self.settings()?,
             _ => return Ok(false),
+        }
+        self.module_has_items = true;
+        if has_pub {
+            self.file.public_items.push((self.module, self.since(start)));
         }
         Ok(true)
     }
 
-    /// Skips a `use`, since all names but those of variants are known everywhere. One that renames is refused.
-    fn import(&mut self) -> Result<()> {
-        let root = if LIBRARY_MODULES.contains(&self.ahead(1).text) { Root::Library } else { Root::Store };
-        while !self.is_at(";") && self.peek().kind != Kind::End {
-            let token = self.advance();
-            if token.text.starts_with(char::is_uppercase) && self.eat("::") {
-                self.import_variants(root, &Segment::new(token.at, token.text))?;
-            }
-            // The modules on the way to a name aren't imported.
-            if !self.is_at("::") {
-                self.imports.push(token.text);
-            }
-            match token.text {
-                "as" => return Err(token.at.not_covered("`use` with `as`")),
-                "btree_map" => return Err(token.at.not_covered("`btree_map`: use `.entry(key).or_insert(…)`")),
-                _ => {}
-            }
+    /// Skips an item that a `cfg` leaves out. Returns whether it has done so.
+    pub(super) fn skip_if_off(&mut self, attributes: &Attributes) -> Result<bool> {
+        if !attributes.is_off {
+            return Ok(false);
         }
-        self.expect(";")
+        if !ITEM_KEYWORDS.contains(&self.peek().text) {
+            return Err(self.at().not_covered("`cfg` here"));
+        }
+        self.skip_to_end_of_item();
+        Ok(true)
     }
 
-    /// Parses the `*`, the name or the list after `use Enum::`.
-    fn import_variants(&mut self, root: Root, owner: &Segment) -> Result<()> {
-        let is_list = self.eat("{");
-        while !(is_list && self.eat("}")) {
-            let variant = if self.eat("*") { None } else { Some(self.name()?) };
-            if self.is_at("as") {
-                return Err(self.at().not_covered("`use` with `as`"));
-            }
-            if self.file.imports.len() + self.open_imports.len() >= IMPORTS_MAX {
-                return Err(owner.at.not_covered("so many imports of variants"));
-            }
-            let index = if variant.is_some() { 0 } else { self.open_imports.len() };
-            self.open_imports
-                .insert(index, Import { root, owner: owner.clone(), variant, scope: self.since(owner.at) });
-            if !is_list {
-                break;
-            }
-            self.comma('}')?;
-        }
-        Ok(())
-    }
-
-    /// Ends the scope of the imports of the block or the file that has begun at `start`.
-    pub(super) fn close_imports(&mut self, start: Position) {
-        let scope = self.since(start);
-        self.file.imports.extend(self.open_imports.drain(..).map(|import| Import { scope, ..import }));
-    }
-
-    fn alias(&mut self, prefix: &str) -> Result<()> {
-        self.expect("type")?;
-        let (at, name) = (self.at(), self.name()?);
-        if !self.generics(Generics::default())?.names.is_empty() {
-            return Err(at.not_covered("type parameters on an alias"));
-        }
-        self.expect("=")?;
-        let ty = self.ty()?;
-        self.file.aliases.push(([prefix, &name].concat(), ty));
-        self.expect(";")
-    }
-
-    fn definition(&mut self, Attributes { derives, has_pub, .. }: Attributes) -> Result<()> {
-        let is_enum = self.advance().text == "enum";
-        let (at, name, parameters) = (self.at(), self.name()?, self.generics(Generics::default())?.names);
-        let is_library = self.file.origin == Origin::Library;
-        if !parameters.is_empty() && !is_library {
-            return Err(at.not_covered("type parameters on a struct or an enum"));
-        }
-        let variants = if is_enum {
-            self.variants()?
-        } else {
-            let (tag, fields) = (if is_library && name == "Reverse" { REVERSE } else { 0 }, self.fields(false)?);
-            self.eat(";");
-            vec![Variant { at, name: name.clone(), tag, is_default: true, fields }]
-        };
-        self.file.types.push(Definition { at, name, has_pub, is_enum, parameters, derives, variants });
-        Ok(())
-    }
-
-    fn variants(&mut self) -> Result<Vec<Variant>> {
-        self.expect("{")?;
-        let (mut variants, mut tag): (_, Tag) = (Vec::new(), 0);
-        while !self.eat("}") {
-            let is_default = self.attributes()?.is_default;
-            let (at, name, fields) = (self.at(), self.name()?, self.fields(true)?);
-            if self.eat("=") {
-                match self.advance().text.parse() {
-                    Ok(number) if self.file.origin == Origin::Library => tag = number,
-                    _ => return Err(at.not_covered("numbers for variants")),
-                }
-            }
-            variants.push(Variant { at, name, tag, is_default, fields });
-            tag += 1;
-            self.comma('}')?;
-        }
-        Ok(variants)
-    }
-
-    fn fields(&mut self, is_variant: bool) -> Result<Vec<Field>> {
-        let mut fields = Vec::new();
-        let closing = match self.peek().text {
-            "{" => '}',
-            "(" => ')',
-            _ => return Ok(fields),
-        };
-        self.advance();
-        while !self.eat_sign(closing) {
-            let is_public = self.attributes()?.is_public || is_variant;
-            let mut name = fields.len().to_string();
-            if closing == '}' {
-                name = self.name()?;
-                self.expect(":")?;
-            }
-            fields.push(Field { name, is_public, ty: self.ty()? });
-            self.comma(closing)?;
-        }
-        Ok(fields)
-    }
-
-    /// Adds the parameters in `<…>`, if there are any.
-    fn generics(&mut self, mut generics: Generics) -> Result<Generics> {
-        if self.eat("<") {
-            while !self.eat_sign('>') {
-                if self.is_at("const") {
-                    return Err(self.at().not_covered("constants as parameters of types"));
-                }
-                if self.is_at_name() {
-                    generics.names.push(self.peek().text.into());
-                }
-                self.predicate(&mut generics)?;
-                self.comma('>')?;
-            }
-        }
-        Ok(generics)
-    }
-
-    /// Parses `T` or `T: Bounds`.
-    fn predicate(&mut self, generics: &mut Generics) -> Result<()> {
-        let ty = if self.lifetime().is_some() { None } else { Some(self.ty()?) };
-        if self.eat(":") {
-            for bound in self.bounds()? {
-                generics.bounds.extend(ty.clone().zip(Some(bound)));
-            }
-        }
-        // Each function gets a copy of those of its block.
-        if generics.names.len() + generics.bounds.len() > GENERICS_MAX {
-            return Err(self.at().not_covered("so many type parameters and bounds"));
-        }
-        Ok(())
-    }
-
-    fn impl_block(&mut self) -> Result<()> {
+    /// Parses a test. One that can't be parsed is skipped, so that the others can still run.
+    fn test(&mut self, attributes: Attributes) {
         let start = self.index;
-        self.expect("impl")?;
-        let (generics, name, mut ty) = (self.generics(Generics::default())?, self.peek().text, self.ty()?);
-        let of_trait = if self.is_at("for") { name } else { "" };
-        if self.eat("for") {
-            if !matches!(name, "Process" | "Merge" | "Crdt") {
-                let what = "an `impl` of this trait: write a plain method, unless you can derive it";
-                self.skip_item(start, self.tokens[start].at.not_covered(what));
+        let module = self.module;
+        let name = self.ahead(1);
+        let error = self.function(None, true).err();
+        if error.is_some() {
+            self.index = start;
+            self.module = module;
+            self.generics = None;
+            self.skip_to_end_of_item();
+        }
+        let Attributes { is_ignored, expected_panic, .. } = attributes;
+        self.file.tests.push(Test { at: name.at, name: name.text.into(), is_ignored, expected_panic, error });
+    }
+
+    fn module(&mut self) -> Result<()> {
+        let start = self.index;
+        let at = self.advance().at;
+        let name = self.name()?;
+        if self.is_at(";") {
+            let span = Span { start: at, end: at };
+            self.file.modules.push(Module { id: ROOT, name: Some(name), parent: self.module, span });
+            self.skip_item(start, at.not_covered("a store in several files"));
+            return Ok(());
+        }
+        self.in_module(Some(name), |parser| {
+            parser.expect("{")?;
+            parser.nested(|parser| parser.items_until("}"))?;
+            parser.expect("}")
+        })
+    }
+
+    /// Parses the braces of a module or a block, whose items are local to it.
+    pub(super) fn in_module<T>(&mut self, name: Option<String>, parse: impl Fn(&mut Self) -> Result<T>) -> Result<T> {
+        // Other files have no positions, so all of their items are at the top level.
+        if self.file.origin != Origin::Reader {
+            return parse(self);
+        }
+        let id = self.at();
+        let parent = replace(&mut self.module, id);
+        let parent_has_items = replace(&mut self.module_has_items, name.is_some());
+        let parsed = parse(self)?;
+        self.module = parent;
+        if replace(&mut self.module_has_items, parent_has_items) {
+            self.file.modules.push(Module { id, name, parent, span: self.since(id) });
+        }
+        Ok(parsed)
+    }
+
+    fn import(&mut self) -> Result<()> {
+        self.expect("use")?;
+        self.eat("::");
+        self.import_tree(Vec::new())?;
+        self.expect(";")
+    }
+
+    /// Parses the rest of a `use`, after the names in `path`.
+    fn import_tree(&mut self, mut path: Vec<String>) -> Result<()> {
+        let at = self.at();
+        loop {
+            if self.eat("*") {
+                return self.add_import(at, path, None);
+            }
+            if self.eat("{") {
+                while !self.eat("}") {
+                    self.nested(|parser| parser.import_tree(path.clone()))?;
+                    self.comma('}')?;
+                }
                 return Ok(());
             }
-            ty = self.ty()?;
-            if name != "Merge" {
-                self.file.aliases.push((format!("{name}::Self"), ty.clone()));
+            let name = self.name()?;
+            if name != "self" || path.is_empty() {
+                path.push(name);
             }
+            if !self.eat("::") {
+                let name = if self.eat("as") { Some(self.name()?) } else { path.last().cloned() };
+                return self.add_import(at, path, name);
+            }
+            self.expect_short_path(&path)?;
         }
-        let owner = Impl { generics, ty };
-        self.expect("{")?;
-        while !self.eat("}") {
-            // Skipping an item takes no token at the end of the text, so this loop would never end.
-            if self.peek().kind == Kind::End {
-                return Err(self.expected("`}`"));
-            }
-            let is_public = self.attributes()?.is_public;
-            let (start, method) = (self.index, self.ahead(1).text);
-            if !of_trait.is_empty() && self.is_at("type") {
-                self.alias(&format!("{of_trait}::"))?;
-            } else if is_skipped(method, of_trait) {
-                let why = format!("`{of_trait}` has no method `{method}`, or the interpreter doesn't cover it");
-                self.skip_item(start, self.at().error(why));
-            } else {
-                let (describes, first) = (describes(method, of_trait), self.file.functions.len());
-                self.function(Some(owner.clone()), is_public)?;
-                if describes {
-                    self.file.functions[first..].iter_mut().for_each(|function| function.describes = true);
-                    self.note_fixed(start);
-                }
-            }
+    }
+
+    fn add_import(&mut self, at: Position, path: Vec<String>, name: Option<String>) -> Result<()> {
+        if self.file.imports.len() >= IMPORTS_MAX {
+            return Err(at.not_covered("so many imports"));
         }
+        self.file.imports.push(Import { at, module: self.module, path, name });
         Ok(())
     }
 
     /// Skips the item that begins with the token `start`. The error is for a file that can't do without it.
-    fn skip_item(&mut self, start: usize, error: Error) {
+    pub(super) fn skip_item(&mut self, start: usize, error: Error) {
         self.skip_to_end_of_item();
         self.file.skipped.get_or_insert(error);
         self.note_fixed(start);
     }
 
-    fn skip_to_end_of_item(&mut self) {
+    pub(super) fn skip_to_end_of_item(&mut self) {
         self.skip_to(&["{", ";"]);
         if self.advance().text == "{" {
             self.skip_to(&["}"]);
@@ -333,87 +186,5 @@ impl Parser<'_> {
     pub(super) fn note_fixed(&mut self, start: usize) {
         let text = self.tokens[start..self.index].iter().map(|token| token.text).collect();
         self.file.fixed.push((self.tokens[start].at, text));
-    }
-
-    fn function(&mut self, owner: Option<Impl>, is_public: bool) -> Result<()> {
-        let is_constant = self.eat("const") && !self.is_at("fn");
-        if !is_constant {
-            self.expect("fn")?;
-        }
-        let (at, name) = (self.at(), self.name()?);
-        let generics = self.generics(owner.as_ref().map(|owner| owner.generics.clone()).unwrap_or_default())?;
-        let (kind, parameters, result) = (FunctionKind::Plain, Vec::new(), Type::new(at, TypeKind::Tuple(Vec::new())));
-        let mut function =
-            Function { at, name, is_public, describes: false, kind, owner, generics, parameters, result, body: None };
-        if is_constant {
-            self.constant(&mut function)?;
-        } else {
-            self.signature(&mut function)?;
-            if !(self.file.origin == Origin::Library && self.eat(";")) {
-                function.body = Some(self.block()?);
-            }
-        }
-        if self.depth == 0 && self.is_at_gap() {
-            self.index += 1;
-        }
-        self.file.functions.push(function);
-        Ok(())
-    }
-
-    fn constant(&mut self, function: &mut Function) -> Result<()> {
-        // A pattern would take it for a new variable.
-        if !function.name.starts_with(char::is_uppercase) {
-            return Err(function.at.not_covered("a constant whose name doesn't begin with a capital"));
-        }
-        function.kind = FunctionKind::Constant;
-        self.expect(":")?;
-        function.result = self.ty()?;
-        self.expect("=")?;
-        function.body = Some(self.expression()?);
-        self.expect(";")
-    }
-
-    fn signature(&mut self, function: &mut Function) -> Result<()> {
-        self.expect("(")?;
-        if let Some(receiver) = self.receiver() {
-            function.kind = FunctionKind::Method;
-            function.parameters.push(receiver);
-            self.comma(')')?;
-        }
-        self.generics = Some(core::mem::take(&mut function.generics));
-        while !self.eat(")") {
-            let pattern = self.alternative()?;
-            self.expect(":")?;
-            function.parameters.push((pattern, self.ty()?));
-            self.comma(')')?;
-        }
-        function.generics = self.generics.take().unwrap_or_default();
-        if self.eat("->") {
-            function.result = self.ty()?;
-        }
-        if self.eat("where") {
-            while !self.is_at("{") && !self.is_at(";") {
-                self.predicate(&mut function.generics)?;
-                self.eat(",");
-            }
-        }
-        Ok(())
-    }
-
-    /// Parses `self` as a parameter, if it is there.
-    fn receiver(&mut self) -> Option<(Pattern, Type)> {
-        let (start, at) = (self.index, self.at());
-        let mut ty = Type::named(at, "Self");
-        if self.eat("&") {
-            self.lifetime();
-            ty = Type::new(at, TypeKind::Reference(self.mutability(), ty));
-        }
-        let is_mutable = self.eat("mut");
-        if !self.eat("self") {
-            self.index = start;
-            return None;
-        }
-        let binding = PatternKind::Binding { name: "self".into(), is_mutable, by_reference: None, inner: None };
-        Some((Pattern::new(at, binding), ty))
     }
 }

@@ -10,12 +10,16 @@ const LENGTH_MAX: usize = 64 * 1024;
 const WORD_MAX: usize = 80;
 
 /// The operators of several characters, longest first.
-const OPERATORS: &str = "..= <<= >>= :: -> => == != <= >= && || .. += -= *= /= %= &= |= ^= << >>";
+const OPERATORS: [&str; 23] = [
+    "..=", "<<=", ">>=", "::", "->", "=>", "==", "!=", "<=", ">=", "&&", "||", "..", "+=", "-=", "*=", "/=", "%=",
+    "&=", "|=", "^=", "<<", ">>",
+];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
     Word,
     Number,
+    Char,
     Text,
     Lifetime,
     /// Each character of an operator is a token, because `>>` can also close two lists. Its text is the longest
@@ -79,26 +83,25 @@ pub(crate) fn after(mut at: Position, text: &str) -> Position {
 
 fn token(first: char, text: &str, at: Position) -> Result<(Kind, usize)> {
     let word = word_length(text);
-    match first {
-        _ if word > WORD_MAX => Err(at.not_covered("a name that is so long")),
-        '0'..='9' => Ok((Kind::Number, word)),
-        'b' | 'c' | 'r' if word == 1 && text[1..].starts_with(['"', '\'', '#']) => {
-            Err(at.not_covered("raw strings and byte strings"))
+    if word > WORD_MAX {
+        return Err(at.not_covered("a name that is so long"));
+    }
+    let (prefix, rest) = text.split_at(word);
+    let unclosed = || at.error("this string has no closing `\"`");
+    match (prefix, rest.chars().next()) {
+        ("" | "b", Some('"')) => Ok((Kind::Text, word + quoted_length(rest).ok_or_else(unclosed)?)),
+        ("" | "b", Some('\'')) => {
+            let (kind, length) = apostrophe(rest).ok_or_else(|| at.error("unterminated character literal"))?;
+            Ok((kind, word + length))
         }
-        _ if word > 0 => Ok((Kind::Word, word)),
-        '"' => Ok((Kind::Text, string_length(text).ok_or_else(|| at.error("this string has no closing `\"`"))?)),
-        '\'' => {
-            let length = 1 + word_length(&text[1..]);
-            if length == 1 || text[length..].starts_with('\'') {
-                return Err(at.not_covered("the type `char`"));
-            }
-            Ok((Kind::Lifetime, length))
+        ("r", Some('#')) if word_length(&rest[1..]) > 0 => Ok((Kind::Word, "r#".len() + word_length(&rest[1..]))),
+        ("r" | "br", Some('"' | '#')) => Ok((Kind::Text, word + raw_length(rest).ok_or_else(unclosed)?)),
+        ("", Some('(' | ')' | '{' | '}' | ',' | ';')) => Ok((Kind::Sign, 1)),
+        ("", _) if first.is_ascii_punctuation() => {
+            Ok((Kind::Sign, OPERATORS.into_iter().find(|operator| text.starts_with(operator)).map_or(1, str::len)))
         }
-        '(' | ')' | '{' | '}' | ',' | ';' => Ok((Kind::Sign, 1)),
-        _ if first.is_ascii_punctuation() => {
-            Ok((Kind::Sign, OPERATORS.split(' ').find(|operator| text.starts_with(operator)).map_or(1, str::len)))
-        }
-        _ => Err(at.error(format!("Rust has no sign `{first}`"))),
+        ("", _) => Err(at.error(format!("Rust has no sign `{first}`"))),
+        _ => Ok((if first.is_ascii_digit() { Kind::Number } else { Kind::Word }, word)),
     }
 }
 
@@ -106,15 +109,31 @@ fn word_length(text: &str) -> usize {
     text.find(|sign: char| !sign.is_alphanumeric() && sign != '_').unwrap_or(text.len())
 }
 
-fn string_length(text: &str) -> Option<usize> {
-    let mut index = 1;
-    loop {
-        match text.as_bytes().get(index)? {
-            b'"' => return Some(index + 1),
-            b'\\' => index += 2,
-            _ => index += 1,
-        }
+/// Returns the kind and the length of the token at a `'`.
+fn apostrophe(text: &str) -> Option<(Kind, usize)> {
+    let length = 1 + word_length(&text[1..]);
+    if length > 1 && !text[length..].starts_with('\'') {
+        return Some((Kind::Lifetime, length));
     }
+    Some((Kind::Char, quoted_length(text)?))
+}
+
+/// Returns the length of the literal at a `"` or a `'`.
+fn quoted_length(text: &str) -> Option<usize> {
+    let bytes = text.as_bytes();
+    let mut index = 1;
+    while *bytes.get(index)? != bytes[0] {
+        index += if bytes[index] == b'\\' { 2 } else { 1 };
+    }
+    Some(index + 1)
+}
+
+/// Returns the length of a raw string after its `r`.
+fn raw_length(text: &str) -> Option<usize> {
+    let quoted = text.trim_start_matches('#');
+    let hashes = &text[..text.len() - quoted.len()];
+    let end = ["\"", hashes].concat();
+    Some(2 * end.len() + quoted.strip_prefix('"')?.find(&end)?)
 }
 
 /// Block comments nest.

@@ -3,12 +3,13 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::expression::unescape;
-use super::lexer::Kind;
 use super::parser::Parser;
-use super::{Arm, Expr, ExprKind, Mutability, Operator, Path, Pattern, PatternKind, Root};
+use super::{Arm, Expr, ExprKind, Operator, Pattern, PatternKind, Segment};
 use crate::error::{Position, Result};
 use crate::value::Comparison;
+
+/// The variable with both sides of an `assert_eq!`. No reader can write this name.
+const SIDES: &str = "compared values";
 
 impl Parser<'_> {
     /// Parses what follows `name!`.
@@ -22,15 +23,17 @@ impl Parser<'_> {
         self.advance();
         // As in a debug build, debug assertions count.
         match name.strip_prefix("debug_").unwrap_or(name) {
-            "vec" => Ok(Expr::library_call(at, "new_vec", vec![self.array(at, closing)?])),
+            "vec" => self.vec(at, closing),
             "matches" => self.matches(at, closing),
-            "format" => self.format(at, closing),
+            "format" => self.format(at, closing, ""),
+            "write" => self.write(at, closing, ""),
+            "writeln" => self.write(at, closing, "\n"),
             "panic" | "unreachable" | "todo" | "unimplemented" => {
-                self.panic(format!("it reaches `{name}!`"), at, closing)
+                self.panic(vec![Expr::string(at, &format!("it reaches `{name}!`"))], at, closing)
             }
-            "assert" => self.assertion(None, at, closing),
-            "assert_eq" => self.assertion(Some(Comparison::Eq), at, closing),
-            "assert_ne" => self.assertion(Some(Comparison::Ne), at, closing),
+            "assert" => self.assertion(at, closing),
+            "assert_eq" => self.comparing_assertion(Comparison::Eq, at, closing),
+            "assert_ne" => self.comparing_assertion(Comparison::Ne, at, closing),
             // Only a trace shows their output.
             "dbg" => self.dbg(at, closing),
             "print" | "println" | "eprint" | "eprintln" | "note" => self.print(at, closing),
@@ -38,8 +41,19 @@ impl Parser<'_> {
         }
     }
 
-    fn format_argument(&mut self) -> Result<Expr> {
-        if self.ahead(1).text == "=" { Err(self.at().not_covered("arguments with names")) } else { self.expression() }
+    fn vec(&mut self, at: Position, closing: char) -> Result<Expr> {
+        let array = self.array(at, closing)?;
+        Ok(match *array.kind {
+            ExprKind::Repeat(item, count) => Expr::library_call(at, "repeated", vec![item, count]),
+            items => Expr::library_call(at, "new_vec", vec![Expr::new(at, items)]),
+        })
+    }
+
+    fn write(&mut self, at: Position, closing: char, line_end: &str) -> Result<Expr> {
+        let output = self.expression()?;
+        self.comma(closing)?;
+        let text = self.format(at, closing, line_end)?.borrowed();
+        Ok(Expr::new(at, ExprKind::Method(output, Segment::new(at, "write_str"), vec![text])))
     }
 
     fn matches(&mut self, at: Position, closing: char) -> Result<Expr> {
@@ -57,27 +71,41 @@ impl Parser<'_> {
         Ok(Expr::new(at, ExprKind::Match(value, vec![yes, no])))
     }
 
-    fn assertion(&mut self, comparison: Option<Comparison>, at: Position, closing: char) -> Result<Expr> {
-        let mut condition = self.expression()?;
-        if let Some(comparison) = comparison {
-            self.expect(",")?;
-            condition = Expr::new(at, ExprKind::Binary(Operator::Compare(comparison), condition, self.expression()?));
-        }
+    fn assertion(&mut self, at: Position, closing: char) -> Result<Expr> {
+        let condition = self.expression()?;
         self.comma(closing)?;
-        let failure = self.panic("the assertion fails".into(), at, closing)?;
+        let failure = self.panic(vec![Expr::string(at, "the assertion fails")], at, closing)?;
         Ok(Expr::new(at, ExprKind::If(condition, Expr::unit(at), Some(failure))))
     }
 
-    /// The message of a panic is quoted as it is written. No program can observe it.
-    fn panic(&mut self, mut message: String, at: Position, closing: char) -> Result<Expr> {
-        if self.peek().kind == Kind::Text {
-            let text = unescape(self.peek().text, at)?;
-            message = if at == Position::HIDDEN { text } else { format!("{message}: {text}") };
+    /// Expands `assert_eq!` or `assert_ne!`. Each side is evaluated once, and is in the message.
+    fn comparing_assertion(&mut self, comparison: Comparison, at: Position, closing: char) -> Result<Expr> {
+        let left = self.expression()?;
+        self.expect(",")?;
+        let sides = Expr::new(at, ExprKind::Tuple(vec![left.borrowed(), self.expression()?.borrowed()]));
+        self.comma(closing)?;
+        let side = |index: &str| Expr::new(at, ExprKind::Field(Expr::variable(Position::HIDDEN, SIDES), index.into()));
+        let [left, right] = ["0", "1"].map(|index| Expr::new(at, ExprKind::Deref(side(index))));
+        let condition = Expr::new(at, ExprKind::Binary(Operator::Compare(comparison), left, right));
+        let words = Expr::library_call(at, "failed_comparison", vec![side("0"), side("1")]);
+        let body = Expr::new(at, ExprKind::If(condition, Expr::unit(at), Some(self.panic(vec![words], at, closing)?)));
+        let arm = Arm { lines: None, pattern: Pattern::variable(Position::HIDDEN, SIDES, false), guard: None, body };
+        Ok(Expr::new(at, ExprKind::Match(sides, vec![arm])))
+    }
+
+    /// Returns a panic whose message has these strings, and then the macro's own message.
+    fn panic(&mut self, mut words: Vec<Expr>, at: Position, closing: char) -> Result<Expr> {
+        if !self.eat_sign(closing) {
+            words.push(Expr::string(at, ": "));
+            // A reader never sees the library's macros.
+            if at == Position::HIDDEN {
+                words.clear();
+            }
+            words.push(self.format(at, closing, "")?);
         }
-        self.list(closing, Self::format_argument)?;
-        let call = Expr::library_call(at, "panic", vec![Expr::new(at, ExprKind::Text(message))]);
+        let message = Expr::library_call(at, "concat", vec![Expr::new(at, ExprKind::Array(words)).borrowed()]);
         // The `return` tells the checker that nothing follows.
-        Ok(Expr::new(at, ExprKind::Return(call)))
+        Ok(Expr::new(at, ExprKind::Return(Expr::library_call(at, "panic", vec![message.borrowed()]))))
     }
 
     fn dbg(&mut self, at: Position, closing: char) -> Result<Expr> {
@@ -86,62 +114,5 @@ impl Parser<'_> {
             values = vec![Expr::new(at, ExprKind::Tuple(values))];
         }
         Ok(Expr::library_call(at, "dbg", values))
-    }
-
-    /// The arguments are evaluated, but not formatted.
-    fn print(&mut self, at: Position, closing: char) -> Result<Expr> {
-        let pieces = if self.eat_sign(closing) { Vec::new() } else { self.pieces(at, closing)? };
-        let pairs = pieces.into_iter().map(|(format, value)| {
-            Expr::new(at, ExprKind::Tuple(vec![Expr::new(at, ExprKind::Text(format.into())), value]))
-        });
-        Ok(Expr::library_call(at, "print", vec![Expr::new(at, ExprKind::Tuple(pairs.collect()))]))
-    }
-
-    fn format(&mut self, at: Position, closing: char) -> Result<Expr> {
-        let pieces = self.pieces(at, closing)?.into_iter();
-        let texts = pieces.map(|(format, value)| Expr::library_call(at, format, vec![value])).collect();
-        Ok(Expr::library_call(at, "concat", vec![Expr::new(at, ExprKind::Array(texts))]))
-    }
-
-    /// Parses a format string and its arguments. Returns a reference to each piece, after the name of the library's
-    /// function that formats it.
-    fn pieces(&mut self, at: Position, closing: char) -> Result<Vec<(&'static str, Expr)>> {
-        if self.peek().kind != Kind::Text {
-            return Err(self.expected("a string"));
-        }
-        let template = unescape(self.advance().text, at)?;
-        self.comma(closing)?;
-        let mut arguments = self.list(closing, Self::format_argument)?.into_iter();
-        let refusal = || at.not_covered("other formats than `{}`, `{:?}` and `{:#?}`, each with an argument or a name");
-        let borrowed = |piece| Expr::new(at, ExprKind::Borrow(Mutability::Shared, piece));
-        let literal = |text: &str| ("display", borrowed(Expr::new(at, ExprKind::Text(text.into()))));
-        let (mut pieces, mut rest) = (Vec::new(), template.as_str());
-        while let Some(brace) = rest.find(['{', '}']) {
-            if rest[brace + 1..].starts_with(&rest[brace..=brace]) {
-                pieces.push(literal(&rest[..=brace]));
-                rest = &rest[brace + 2..];
-                continue;
-            }
-            let (inside, after) =
-                rest[brace..].strip_prefix('{').and_then(|it| it.split_once('}')).ok_or_else(refusal)?;
-            let (name, format) = match inside.split_once(':').unwrap_or((inside, "")) {
-                (name, "") => (name, "display"),
-                (name, "?") => (name, "debug"),
-                (name, "#?") => (name, "debug_pretty"),
-                _ => return Err(refusal()),
-            };
-            let value = match name {
-                "" => arguments.next().ok_or_else(refusal)?,
-                _ if name.starts_with(char::is_numeric) => return Err(refusal()),
-                _ => Expr::new(at, ExprKind::Path(Path::new(Root::Variables, name))),
-            };
-            pieces.extend([literal(&rest[..brace]), (format, borrowed(value))]);
-            rest = after;
-        }
-        if let Some(unused) = arguments.next() {
-            return Err(unused.at.error("the string has no `{}` for this argument"));
-        }
-        pieces.push(literal(rest));
-        Ok(pieces)
     }
 }

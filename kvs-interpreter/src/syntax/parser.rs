@@ -1,11 +1,13 @@
 //! The parser's place in the tokens, and the grammar of paths, types and patterns.
 
 use alloc::string::String;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use super::lexer::{Kind, Token, after};
 use super::{
-    Expr, ExprKind, File, Generics, Import, Mutability, Path, Pattern, PatternKind, Root, Segment, Type, TypeKind,
+    Expr, ExprKind, File, Generics, ModuleId, Mutability, Path, Pattern, PatternKind, ROOT, Root, Segment, Type,
+    TypeKind,
 };
 use crate::error::{Error, Position, Result, Span};
 use crate::integer::Integer;
@@ -13,11 +15,15 @@ use crate::integer::Integer;
 /// The limit of the parser's recursion, and of a chain of operators.
 const DEPTH_MAX: u32 = 80;
 const TYPE_TOKENS_MAX: usize = 100;
+const PATH_MAX: usize = 10;
 
-const KEYWORDS: &str = "as break const continue else enum fn for if impl in let loop match mod move mut pub ref return \
-                        struct type use where while";
-const KEYWORDS_NOT_COVERED: [&str; 8] = ["async", "await", "dyn", "extern", "macro_rules", "static", "trait", "unsafe"];
-pub(super) const LIBRARY_MODULES: [&str; 8] = ["std", "core", "alloc", "cmp", "iter", "mem", "kvs_zoo", "postcard"];
+const KEYWORDS: [&str; 27] = [
+    "as", "break", "const", "continue", "else", "enum", "fn", "for", "if", "impl", "in", "let", "loop", "match", "mod",
+    "move", "mut", "pub", "ref", "return", "static", "struct", "trait", "type", "use", "where", "while",
+];
+const KEYWORDS_NOT_COVERED: [&str; 6] = ["async", "await", "dyn", "extern", "macro_rules", "unsafe"];
+/// The traits that are types here: see [`Parser::impl_trait`].
+const TYPE_TRAITS: [&str; 6] = ["Fn", "FnMut", "FnOnce", "Iterator", "DoubleEndedIterator", "ExactSizeIterator"];
 
 pub(super) struct Parser<'a> {
     pub(super) tokens: Vec<Token<'a>>,
@@ -25,10 +31,11 @@ pub(super) struct Parser<'a> {
     pub(super) file: File,
     /// In a list of parameters: the generics of their function, to which each `impl Trait` adds one.
     pub(super) generics: Option<Generics>,
-    /// The words of all `use` items.
-    pub(super) imports: Vec<&'a str>,
-    /// The imports of variants in the current block.
-    pub(super) open_imports: Vec<Import>,
+    /// The innermost module or block.
+    pub(super) module: ModuleId,
+    pub(super) module_has_items: bool,
+    /// Whether the items for tests are wanted.
+    pub(super) has_tests: bool,
     /// Whether the reader is typing in this text. Then a `;` may be missing.
     pub(super) has_cursor: bool,
     pub(super) depth: u32,
@@ -41,8 +48,9 @@ impl<'a> Parser<'a> {
             index: 0,
             file,
             generics: None,
-            imports: Vec::new(),
-            open_imports: Vec::new(),
+            module: ROOT,
+            module_has_items: false,
+            has_tests: false,
             has_cursor: false,
             depth: 0,
         }
@@ -191,7 +199,7 @@ impl<'a> Parser<'a> {
 
     pub(super) fn is_at_name(&self) -> bool {
         let Token { kind, text, .. } = self.peek();
-        kind == Kind::Word && !KEYWORDS.split(' ').chain(KEYWORDS_NOT_COVERED).any(|keyword| keyword == text)
+        kind == Kind::Word && !KEYWORDS.contains(&text) && !KEYWORDS_NOT_COVERED.contains(&text)
     }
 
     pub(super) fn name(&mut self) -> Result<String> {
@@ -214,41 +222,65 @@ impl<'a> Parser<'a> {
 /// Paths and types.
 impl Parser<'_> {
     pub(super) fn path(&mut self, is_type: bool) -> Result<Path> {
-        let mut path = Path { root: Root::Variables, owner: None, last: self.segment(is_type)? };
+        self.eat("::");
+        let owner = if self.is_at("<") { Some(self.qualifier()?) } else { None };
+        let mut path = Path { root: Root::Here, modules: Vec::new(), owner, last: self.segment(is_type)? };
         while self.eat("::") {
             let previous = core::mem::replace(&mut path.last, self.segment(is_type)?);
             let name = previous.name.as_str();
             if path.owner.is_some() {
                 return Err(self.at().not_covered("a path through two types"));
-            } else if name == "array" && path.last.name == "from_fn" {
-                // The type of an array has no length here.
-                return Err(previous
-                    .at
-                    .not_covered("`array::from_fn`: list the indexes, as in `[0, 1, 2].map(|i| …)`"));
-            } else if name.starts_with(char::is_uppercase) || name == "bool" || name.parse::<Integer>().is_ok() {
+            }
+            // A primitive type also has a module, as in `std::str::FromStr::from_str`.
+            let is_primitive = matches!(name, "bool" | "char" | "str") || name.parse::<Integer>().is_ok();
+            if name.starts_with(char::is_uppercase) || (is_primitive && !is_type && !self.is_at("::")) {
                 path.owner = Some(previous);
-            } else if path.root == Root::Variables {
-                path.root = if LIBRARY_MODULES.contains(&name) { Root::Library } else { Root::Store };
+            } else {
+                path.modules.push(previous.name);
+                self.expect_short_path(&path.modules)?;
             }
         }
         Ok(path)
     }
 
+    /// Parses `<Type>::` or `<Type as Trait>::`.
+    fn qualifier(&mut self) -> Result<Segment> {
+        let mut segment = Segment::new(self.advance().at, Segment::QUALIFIED);
+        segment.arguments.push(self.ty()?);
+        if self.eat("as") {
+            segment.arguments.push(self.ty()?);
+        }
+        if !self.eat_sign('>') {
+            return Err(self.expected("`>`"));
+        }
+        self.expect("::")?;
+        Ok(segment)
+    }
+
+    pub(super) fn is_at_path(&self) -> bool {
+        self.is_at_name() || self.is_at("::") || self.is_at("<")
+    }
+
+    pub(super) fn expect_short_path(&self, names: &[String]) -> Result<()> {
+        if names.len() > PATH_MAX { Err(self.at().not_covered("a path that is so long")) } else { Ok(()) }
+    }
+
     pub(super) fn segment(&mut self, is_type: bool) -> Result<Segment> {
-        let (at, name, mut arguments) = (self.at(), self.name()?, Vec::new());
+        let mut segment = Segment { is_in_type: is_type, ..Segment::new(self.at(), &self.name()?) };
         let is_turbofish = self.ahead(2).text == "<" && self.eat("::");
         if (is_type || is_turbofish) && self.eat("<") {
             while !self.eat_sign('>') {
-                if self.ahead(1).text == "=" && self.eat("Item") {
+                if self.is_at_name() && self.ahead(1).text == "=" {
+                    let name = self.name()?;
                     self.advance();
-                }
-                if self.lifetime().is_none() {
-                    arguments.push(self.ty()?);
+                    segment.bindings.push((name, self.ty()?));
+                } else if self.lifetime().is_none() {
+                    segment.arguments.push(self.ty()?);
                 }
                 self.comma('>')?;
             }
         }
-        Ok(Segment { at, name, arguments })
+        Ok(segment)
     }
 
     pub(super) fn ty(&mut self) -> Result<Type> {
@@ -271,12 +303,9 @@ impl Parser<'_> {
             let mut types = self.list(')', Self::ty)?;
             Ok(if self.was_parenthesis(types.len()) { *types.remove(0).kind } else { TypeKind::Tuple(types) })
         } else if self.eat("[") {
-            let item = self.ty()?;
-            let mut path = Path::new(Root::Library, if self.is_at(";") { "Array" } else { "Slice" });
-            path.last.arguments.push(item);
-            self.skip_to(&["]"]);
-            self.advance();
-            Ok(TypeKind::Path(path))
+            self.list_type()
+        } else if self.peek().kind == Kind::Number {
+            Ok(TypeKind::Length(Arc::new(self.literal()?)))
         } else if self.eat("fn") || self.eat("Fn") || self.eat("FnMut") || self.eat("FnOnce") {
             self.expect("(")?;
             let mut types = self.list(')', Self::ty)?;
@@ -284,20 +313,35 @@ impl Parser<'_> {
             Ok(TypeKind::Function(types))
         } else if self.eat("impl") {
             self.impl_trait()
-        } else if self.is_at_name() {
+        } else if self.is_at_path() {
             Ok(TypeKind::Path(self.path(true)?))
-        } else if matches!(self.peek().text, "!" | "*" | "<" | "::") {
+        } else if matches!(self.peek().text, "!" | "*" | "<<" | "{") {
             Err(self.at().not_covered("this kind of type"))
         } else {
             Err(self.expected("a type"))
         }
     }
 
+    /// Parses the type of a slice or an array, after its `[`.
+    fn list_type(&mut self) -> Result<TypeKind> {
+        let mut arguments = vec![self.ty()?];
+        if self.eat(";") {
+            let at = self.at();
+            let is_inferred = self.eat("_");
+            let length = if is_inferred { TypeKind::Inferred } else { TypeKind::Length(Arc::new(self.expression()?)) };
+            arguments.push(Type::new(at, length));
+        }
+        self.expect("]")?;
+        let mut path = Path::new(Root::Expansion, if arguments.len() == 1 { "Slice" } else { "Array" });
+        path.last.arguments = arguments;
+        Ok(TypeKind::Path(path))
+    }
+
     /// All closures of a signature have one type here, and so have all iterators over one type of item. Any other
     /// `impl Trait` is a type parameter without a name.
     fn impl_trait(&mut self) -> Result<TypeKind> {
         let at = self.at();
-        let is_type = matches!(self.peek().text, "Fn" | "FnMut" | "FnOnce" | "Iterator");
+        let is_type = TYPE_TRAITS.contains(&self.peek().text);
         let mut bounds = self.bounds()?;
         if is_type {
             return Ok(*bounds.remove(0).kind);
@@ -318,11 +362,20 @@ impl Parser<'_> {
                 self.advance();
             } else if self.lifetime().is_none() {
                 self.eat("?");
+                self.skip_binder();
                 bounds.push(self.ty()?);
             }
             if !self.eat("+") {
                 return Ok(bounds);
             }
+        }
+    }
+
+    /// Skips a `for<'a>`.
+    pub(super) fn skip_binder(&mut self) {
+        if self.eat("for") {
+            self.skip_to(&[">"]);
+            self.advance();
         }
     }
 }
@@ -358,9 +411,11 @@ impl Parser<'_> {
             Ok(if self.was_parenthesis(parts.len()) { *parts.remove(0).kind } else { PatternKind::Tuple(None, parts) })
         } else if self.eat("[") {
             Ok(PatternKind::Slice(self.list(']', Self::pattern)?))
+        } else if kind == Kind::Text && text.starts_with('b') {
+            Err(self.at().not_covered("a byte string in a pattern"))
         } else if kind == Kind::Text {
             Ok(PatternKind::Literal(self.literal()?))
-        } else if kind == Kind::Number || matches!(text, "-" | ".." | "..=") {
+        } else if self.is_at_literal() || matches!(text, "-" | ".." | "..=") {
             self.range_pattern()
         } else if is_path || matches!(self.ahead(1).text, "::" | "(") {
             self.path_pattern()
@@ -377,6 +432,7 @@ impl Parser<'_> {
     }
 
     fn range_pattern(&mut self) -> Result<PatternKind> {
+        let is_char = self.peek().text.starts_with('\'');
         let start = self.limit()?;
         let end = if self.eat("..=") {
             self.limit()?
@@ -388,20 +444,23 @@ impl Parser<'_> {
         if start.is_none() && end.is_none() {
             return Ok(PatternKind::Rest);
         }
-        Ok(PatternKind::Range(start.unwrap_or(i128::MIN)..=end.unwrap_or(i128::MAX)))
+        let range = start.unwrap_or(i128::MIN)..=end.unwrap_or(i128::MAX);
+        Ok(if is_char { PatternKind::CharRange(range) } else { PatternKind::Range(range) })
     }
 
-    /// Parses the number at one end of a range, if there is one.
+    /// Parses the number or the character at one end of a range, if there is one.
     fn limit(&mut self) -> Result<Option<i128>> {
         if self.is_at_name() {
             return Err(self.at().not_covered("a constant in the pattern of a range"));
         }
-        if (self.peek().kind == Kind::Number || self.is_at("-"))
-            && let ExprKind::Integer(number, _) = *self.literal()?.kind
-        {
-            return Ok(Some(number));
+        if !self.is_at_literal() && !self.is_at("-") {
+            return Ok(None);
         }
-        Ok(None)
+        Ok(match *self.literal()?.kind {
+            ExprKind::Integer(number, _) => Some(number),
+            ExprKind::Char(code) => Some(u32::from(code).into()),
+            _ => None,
+        })
     }
 
     fn path_pattern(&mut self) -> Result<PatternKind> {

@@ -6,10 +6,9 @@ use alloc::vec::Vec;
 use kvs_process::options::OptionValue;
 use kvs_process::time::Span;
 
-use super::expression::unescape;
 use super::lexer::Kind;
 use super::parser::Parser;
-use super::{Definition, ExprKind, Field, Type, Variant};
+use super::{Alias, Definition, ExprKind, Field, Generics, Type, Variant};
 use crate::error::Result;
 use crate::value::Tag;
 
@@ -44,12 +43,22 @@ impl Parser<'_> {
         let mut derives = ["Clone", "Debug", "PartialEq", "Eq"].map(String::from).to_vec();
         let variants = if is_enum {
             derives.push("Copy".into());
-            self.file.aliases.push(("Process::Rule".into(), Type::named(at, &name)));
+            self.file.aliases.push(Alias::exported("Process::Rule", Type::named(at, &name)));
             self.rules()?
         } else {
-            vec![Variant { at, name: name.clone(), tag: 0, is_default: true, fields: self.list('}', Self::option)? }]
+            vec![Variant::of_struct(at, &name, self.list('}', Self::option)?)]
         };
-        self.file.types.push(Definition { at, name, has_pub, is_enum, parameters: Vec::new(), derives, variants });
+        let generics = Generics::default();
+        self.file.types.push(Definition {
+            at,
+            module: self.module,
+            name,
+            has_pub,
+            is_enum,
+            generics,
+            derives,
+            variants,
+        });
         self.expect("}")?;
         self.note_fixed(start);
         Ok(())
@@ -61,7 +70,9 @@ impl Parser<'_> {
             if self.eat("}") {
                 return Ok(variants);
             }
-            variants.push(Variant { at: self.at(), name: self.name()?, tag, is_default: false, fields: Vec::new() });
+            let at = self.at();
+            let name = self.name()?;
+            variants.push(Variant { at, name, tag, encoded_tag: tag, is_default: false, fields: Vec::new() });
             self.expect("=")?;
             let rule = self.setting(3)?;
             self.file.settings.push(rule);
@@ -139,11 +150,6 @@ impl Parser<'_> {
             }
             _ => self.number().map(OptionValue::Count),
         }
-    }
-
-    fn text(&mut self) -> Result<String> {
-        let at = self.at();
-        if self.peek().kind == Kind::Text { unescape(self.advance().text, at) } else { Err(self.expected("a string")) }
     }
 
     fn number(&mut self) -> Result<u32> {

@@ -3,7 +3,7 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use crate::assist::{advice, complete};
+use crate::assist::{complete, with_advice};
 use crate::check::{Checker, library};
 use crate::error::Error;
 use crate::syntax::{File, Origin};
@@ -40,9 +40,8 @@ impl Store {
 
     fn error(&self, text: &str) -> Option<Error> {
         let check = |file| Checker::new(&self.files.iter().chain([&file]).collect::<Vec<_>>())?.finish();
-        let mut error = File::parse(text, Origin::Reader).and_then(check).err()?;
-        error.message.extend(advice(&self.files, text, &error));
-        Some(error)
+        let error = File::parse(text, Origin::Reader).and_then(check).err()?;
+        Some(with_advice(&self.files, text, error))
     }
 
     /// Completes at the `$`.
@@ -77,7 +76,7 @@ const SLIPS: &[(&str, &str)] = &[
     ("let a: bool = { theirs.term < 1«;¦» };", "remove the `;`"),
     ("if true { self.saved.log.pop()«¦;» }", "end it with `$`"),
     ("fn f() -> bool { if true { «false¦return false;» } true }", "write `$`"),
-    ("fn f() -> bool { return«¦ true»; }", "`bool`: write such a value after `return`"),
+    ("fn f() -> bool { return«¦ true»; }", "write a `bool` after it"),
     ("if true { «return false¦return»; }", "write `$` without a value"),
     ("if «saved¦self.saved».voted_for.is_some() { return; }", "write `$`"),
     ("if «voted_for¦self.saved.voted_for».is_some() { return; }", "write `$`"),
@@ -109,7 +108,8 @@ const SLIPS: &[(&str, &str)] = &[
     ("if self.saved.voted_for != «candidate¦Some(candidate)» { return; }", "write `$`"),
     ("self.saved.voted_for = «candidate¦Some(candidate)»;", "write `$`"),
     ("cx.servers().first() == «candidate¦Some(&candidate)»;", "write `$`"),
-    ("«cx.servers().first()¦cx.servers().first().cloned()» == Some(candidate);", "write `$`"),
+    ("cx.servers().first() == Some(«candidate¦&candidate»);", "write `$`"),
+    ("«cx.servers().first()¦cx.servers().first().cloned()» == self.saved.voted_for;", "write `$`"),
     ("if let Some(other) = &self.saved.voted_for { if «other¦*other» != candidate { return; } }", "write `$`"),
     ("cx.servers().iter().filter(|it| «it¦**it» != candidate);", "write `$`"),
     ("cx.save(«self.saved¦&self.saved»);", "write `$`"),
@@ -130,7 +130,7 @@ const SLIPS: &[(&str, &str)] = &[
     ("let a = «True¦true»;", "write `$`"),
     ("self.saved.voted_for = «null¦None»;", "did you mean `$`?"),
     ("if «theirs < mine¦theirs.term < mine.term» {}", "compare its fields, one by one or as a tuple"),
-    ("«self.role == self.role¦matches!(self.role, Role::Leader { .. })»;", "use `matches!`, or derive it"),
+    ("«self.role == self.role¦matches!(self.role, Role::Leader { .. })»;", "use `matches!`, or derive `PartialEq`"),
     ("if true { return; «¦}»", "add its `$`"),
     ("if true\n    && true {\n}\nif true { return; «¦}»", "add its `$`"),
     ("if true {\n    return;\n}\n«}¦»", "remove it, or add its `{`"),
@@ -159,12 +159,15 @@ fn an_error_names_a_fix_that_works() {
 fn a_guess_is_named_only_if_it_mends_its_slip() {
     let raft = Store::new("raft");
     for (code, end) in [
-        ("self.saved.voted_for = mine.term;", "this is `u32`"),
-        ("let a: bool = { mine.term; };", "a value of `bool`"),
-        ("let a: bool = mines;", "`mines` here"),
+        ("self.saved.voted_for = mine.term;", "found `u32`"),
+        ("let a: bool = { mine.term; };", "expected `bool`, found `()`"),
+        ("let a: bool = mines;", "`mines` in this scope"),
         ("if &mine.term == candidate {}", "is `NodeId`"),
         ("self.position + 1;", "`data`"),
         ("if theirs.lenght < mine.lenght {}", "did you mean `length`?"),
+        // These two are likely enough for a question, although the line has another mistake.
+        ("let a: bool = self.log;", "`saved.log`?"),
+        ("let a: bool = Vote;", "did you mean `Message::Vote`?"),
         ("theirs.lenght;\nnonsense;", "did you mean `length`?"),
     ] {
         let error = raft.error(&raft.with(code).0).unwrap();

@@ -1,5 +1,6 @@
 use std::cmp::{self, Ordering, Reverse};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, BinaryHeap, HashMap, HashSet, VecDeque};
+use std::ops::Bound;
 use std::time::Duration;
 use std::{iter, mem};
 
@@ -13,15 +14,20 @@ use super::same;
 
 #[test]
 fn each_public_function_is_in_a_case() {
-    let cases = concat!(include_str!("library.rs"), include_str!("idioms.rs"));
+    let cases = concat!(
+        include_str!("library.rs"),
+        include_str!("idioms.rs"),
+        include_str!("text.rs"),
+        include_str!("traits.rs"),
+    );
     let mut missing = vec![];
     for function in crate::check::library().unwrap().into_iter().flat_map(|file| file.functions) {
         let owner = function.owner_name();
         // The book's tests run these in stores, and operators call the others.
-        let is_elsewhere =
-            matches!(owner, Some("Context" | "Disk" | "RuleSet")) || ["add", "sub", "not"].contains(&&*function.name);
+        let is_elsewhere = matches!(owner, Some("Context" | "Disk" | "RuleSet")) || function.name == "not";
+        let name = function.name.strip_prefix("array_").unwrap_or(&function.name);
         let mut words = cases.split(|sign: char| !sign.is_alphanumeric() && sign != '_');
-        if function.is_public && !is_elsewhere && !words.any(|word| word == function.name) {
+        if function.is_public && !is_elsewhere && !words.any(|word| word == name) {
             missing.push(function.name);
         }
     }
@@ -162,5 +168,179 @@ same! { the_types_of_the_zoo:
             (x < y, x <= y, x > y, x >= y, rest, x.covers(Dot { replica: two, count: 2 }))
         });
         (changes, orders.to_vec(), c)
+    }
+}
+
+same! { bits_and_bytes:
+    { [0u8, 1, 6, 128, 255].map(|n| (n.count_ones(), n.count_zeros(), n.leading_zeros(), n.trailing_zeros())) }
+    { ((-2i16).count_ones(), (-2i16).leading_zeros(), u64::BITS, 9u32.ilog2(), 8u8.is_power_of_two()) }
+    { (0u8.next_power_of_two(), 5u8.next_power_of_two(), 0x81u8.rotate_left(9), (-128i8).rotate_right(1)) }
+    { 200u8.next_power_of_two() }
+    { 0u8.ilog2() }
+    { (258u16.to_be_bytes(), (-2i32).to_le_bytes(), i16::from_be_bytes([255, 254]), u32::from_le_bytes([1, 2, 0, 0])) }
+    { let bytes = vec![0, 0, 1, 2, 3]; u32::from_be_bytes(bytes[..4].try_into().unwrap()) }
+    { let bytes = vec![0, 1, 2]; u16::from_be_bytes(bytes[..].try_into().unwrap()) }
+    { [(-7, 2), (7, -2), (-7, -2), (6, 2)].map(|(a, b): (i8, i8)| (a.div_euclid(b), a.checked_rem(b), a.midpoint(b))) }
+    { (i8::MIN.abs_diff(127), i8::MIN.unsigned_abs(), 0i8.signum(), (-4i8).signum(), 1i8.is_positive()) }
+    { (3u8.checked_pow(6), (-3i8).saturating_pow(5), 255u8.overflowing_add(2), 1i8.is_negative(), 1u8.checked_rem(0)) }
+    { let wide = u64::MAX as u128 * 1_000; (wide, wide as u64, wide.saturating_sub(1), -(wide as i128), i128::MIN) }
+    { (1u128 << 100).checked_sub(1 << 101) }
+    { i128::MAX + 1 }
+    { format!("{:?}", u8::try_from(300)) }
+}
+
+same! { results:
+    {
+        let (ok, err): (Result<u8, u8>, Result<u8, u8>) = (Ok(1), Err(2));
+        [ok, err]
+            .map(|r| (r.and(Ok(5)), r.or(Ok::<_, ()>(6)), r.or_else(|e| Err(e + 1)), r.map_or_else(|e| e, |v| v + 7)))
+    }
+    {
+        let mut r: Result<u8, u8> = Err(2);
+        *r.as_mut().unwrap_err() += 1;
+        (r.as_ref().copied().is_ok(), r.expect_err("no"))
+    }
+    { Ok::<u8, u8>(1).unwrap_err() }
+    {
+        let mut seen = vec![];
+        for r in [Ok(1), Err(2)] {
+            r.inspect(|v| seen.push(*v)).inspect_err(|e| seen.push(e * 9));
+        }
+        seen
+    }
+    { [Ok(1), Err(2), Err(3)].into_iter().collect::<Result<Vec<u8>, u8>>() }
+    { ["1", "x", "3"].iter().flat_map(|text| text.parse::<u8>()).collect::<Vec<_>>() }
+    {
+        let r: Result<String, u8> = Ok("a".into());
+        (r.as_deref() == Ok("a"), r.iter().count(), r.as_ref().cloned().is_ok())
+    }
+    { (Some(Err::<u8, u8>(1)).transpose(), Ok::<Option<u8>, u8>(None).transpose(), Option::from(1)) }
+    { ([1u8, 200, 99].iter().try_fold(0u8, |sum, n| sum.checked_add(*n)), (1..3).try_fold(0, |sum, n| Some(sum + n))) }
+    { (1..9).try_for_each(|n| if n < 4 { Ok(()) } else { Err(n) }) }
+    { ([1, 2].iter().cycle().take(5).sum::<u8>(), (0..0).cycle().next()) }
+}
+
+same! { arrays_and_boxes:
+    { const N: usize = 2; #[derive(Default)] struct Clock([u32; N + 1]); Clock::default().0 }
+    { let squares: [usize; 3] = std::array::from_fn(|i| i * i); (squares, [[0u8; 2]; 2], b"a\n".to_vec()) }
+    { let mut a = [0; 2]; a.as_mut_slice().copy_from_slice(&[4, 5]); (a, a.repeat(2)) }
+    { let [a, b] = std::array::from_fn(|i| i + 1); (a, b) }
+    { let mut a = [0; 2]; a.copy_from_slice(&[4]); a }
+    { let mut v = vec![1]; v.reserve(9); v.resize_with(3, || 7); v.shrink_to_fit(); v.dedup_by(|a, b| a == b); v }
+    {
+        let mut b = Box::new((1, vec![2]));
+        b.0 += 1;
+        b.1.push(3);
+        let c = *b.clone();
+        (c, b.as_ref().0, format!("{b:?}"))
+    }
+    { let mut b: Box<u8> = 1.into(); *b.as_mut() += 1; *b += 1; Some(b).as_deref().copied() }
+    {
+        let mut h: BinaryHeap<_> = [2, 9, 4].into_iter().map(Reverse).collect();
+        h.push(Reverse(3));
+        (h.pop().unwrap().0, h.peek().unwrap().0, h.len(), h.iter().count(), h.into_sorted_vec()[0].0)
+    }
+    { let mut h = BinaryHeap::new(); h.push(1); h.clear(); (h.is_empty(), VecDeque::<u8>::with_capacity(1).len()) }
+    { let names = vec!["a".to_string()]; (names == vec!["a"], names == ["b"], ["a"] == names[..], &names == &["a"]) }
+}
+
+same! { rarer_methods:
+    { let v = vec![1, 2, 3]; (v[1..].into_iter().copied().max(), v.chunks_exact(2).count(), [[1]].concat()) }
+    { let pair: Result<[u8; 2], _> = vec![1].try_into(); pair }
+    { let mut q = VecDeque::from([2, 1, 3]); q.make_contiguous().sort(); q.range(1..).copied().collect::<Vec<_>>() }
+    { let mut h = BinaryHeap::from(vec![1]); h.extend([3]); h.into_iter().sum::<u8>() }
+    { let mut m = BTreeMap::from([(1, 2), (3, 4)]); (m.first_entry().unwrap().remove(), m.last_entry().is_some()) }
+    { const R: std::ops::RangeInclusive<u8> = 1..=3; (*R.start(), *R.end(), ('a'..='c').collect::<String>()) }
+    { let mut s = String::from("a, b"); s.retain(|c| !c.is_ascii_punctuation() && !c.is_ascii_whitespace()); s }
+    { (Duration::from_millis(100) / 3, Duration::MAX, Duration::from_nanos(7).as_nanos(), Span::from(Duration::MAX)) }
+    { Duration::MAX * 2 }
+    { let parts: (Vec<u8>, Vec<u8>) = [1, 2].iter().partition(|n| **n > 1); parts }
+    { let parts: (Vec<u8>, Vec<&bool>) = [(1, true)].iter().map(|(a, b)| (a, b)).unzip(); parts }
+}
+
+same! { maps_take_other_forms_of_their_keys:
+    {
+        let mut m = BTreeMap::from([("a".to_string(), 1)]);
+        *m.get_mut("a").unwrap() += 1;
+        (m["a"], m.contains_key("b"), m.get(&"a".to_string()).copied(), m.remove("a"))
+    }
+    { let m = HashMap::from([("a", 1)]); let key = String::from("a"); (m[key.as_str()], m[&"a"]) }
+    { let s = HashSet::from([vec![1u8]]); (s.contains(&[1u8][..]), s.contains(&vec![2])) }
+    { let m: BTreeMap<_, _> = [(1, 2)].into(); let key = &&1; m.get(key).copied() }
+    {
+        let mut m = BTreeMap::from([(1, 1), (2, 2), (3, 3)]);
+        m.range_mut(2..).for_each(|(_, v)| *v *= 2);
+        m.range((Bound::Excluded(1), Bound::Unbounded)).map(|(_, v)| *v).collect::<Vec<_>>()
+    }
+    { BTreeSet::from([1]).range((Bound::Excluded(1), Bound::Excluded(1))).count() }
+}
+
+same! { hash_maps_and_sets:
+    {
+        let mut m = HashMap::with_capacity(1);
+        for word in "a b a".split(' ') {
+            *m.entry(word).or_insert(0) += 1;
+        }
+        m.values_mut().for_each(|n| *n *= 2);
+        m.retain(|_, n| *n > 1);
+        BTreeMap::from_iter(m.drain())
+    }
+    {
+        let m: HashMap<u8, u8> = (0..20).map(|n| (n, n)).collect();
+        let mut other = HashMap::new();
+        other.extend(&m);
+        (m.keys().eq(m.values()), m.clone().into_keys().eq(m.keys().copied()), m == other, m != HashMap::new())
+    }
+    {
+        use std::collections::hash_map::Entry::{Occupied, Vacant};
+        let (mut m, mut seen) = (HashMap::new(), vec![]);
+        for key in [1, 1, 1, 2] {
+            match m.entry(key) {
+                Vacant(entry) if *entry.key() == 2 => seen.push(entry.into_key()),
+                Vacant(entry) => *entry.insert(5) += 1,
+                Occupied(mut entry) if *entry.get() == 6 => {
+                    *entry.get_mut() += 1;
+                    seen.push(entry.insert(9))
+                }
+                Occupied(entry) => seen.push(entry.remove()),
+            }
+        }
+        (seen, m.len())
+    }
+    {
+        use std::collections::btree_map::Entry;
+        let mut m = BTreeMap::new();
+        m.entry(2).or_insert_with_key(|key| key * 2);
+        if let Entry::Occupied(entry) = m.entry(2) {
+            *entry.into_mut() += 1;
+        }
+        m
+    }
+    {
+        let (a, mut b) = (HashSet::from([1, 2]), HashSet::with_capacity(1));
+        b.extend([2, 3]);
+        let sets = [&a | &b, &a & &b, &a - &b, a.symmetric_difference(&b).copied().collect()];
+        (sets.map(BTreeSet::from_iter), b.replace(3), b.drain().count(), b.is_empty())
+    }
+    { (format!("{:?}", HashMap::from([(1, 'a')])), format!("{:?}", HashSet::from(["a"]))) }
+}
+
+same! { time_has_its_operators:
+    {
+        let span = Span::from_ms(3);
+        let mut later = Instant::START + span * 3;
+        later += 2 * span;
+        later -= span / 2;
+        (later - Instant::START, Instant::START - later, later - span, Time::from_us(9) - Time::from_us(2))
+    }
+    {
+        let mut d = Duration::from_micros(500) * 3 + 2 * Duration::from_secs(1) / 4;
+        d += Duration::ZERO;
+        (d.as_micros(), d.as_millis(), (d * 9).as_secs(), (d - d).is_zero(), d.saturating_sub(d * 2).is_zero())
+    }
+    { Duration::ZERO - Duration::from_secs(1) == Duration::ZERO }
+    {
+        let long = "é".repeat(65);
+        (Key::abridged(&long), Key::new(&long).ok(), Value::new(&long).ok(), Value::CHARS_MAX)
     }
 }

@@ -1,4 +1,5 @@
 use alloc::string::{String, ToString};
+use alloc::vec::Vec;
 
 use super::interpret;
 
@@ -24,46 +25,79 @@ fn a_mistake_gets_a_sentence_at_its_line() {
         ("\n  if true {\n    if true {\n      1;\n  }\n()", "line 3: this `{` is never closed"),
         ("\n  if true {\n    1; }\n  }\n()", "line 3: this `}` closes nothing"),
         ("\ndrop((1);\n", "line 2: this `(` is never closed"),
-        ("if false {\nterm }", "line 2: nothing has the name `term` here"),
-        ("NodeId(1).id", "`NodeId` has no field `id` here, only `0`"),
+        ("if false {\nterm }", "line 2: cannot find value `term` in this scope"),
+        ("NodeId(1).id", "no field `id` on type `NodeId`, only `0`"),
         ("1u32 < 1usize", "the left side is `u32`, but the right side is `usize`"),
         ("&1u8 == 1u8", "the left side is `&u8`, but the right side is `u8`"),
-        ("struct A(u8);\nA(1) < A(2)", "line 2: `A` doesn't implement `PartialOrd`"),
-        ("struct A(u8);\n[A(1)].contains(&A(1))", "line 2: `A` doesn't implement `PartialEq`"),
-        ("struct A { a: u8 } A {};", "the field `a` needs a value here"),
-        ("let a = 1; a = 2;", "`a` can't change: declare it as `mut a`"),
-        ("let mut v = vec![1]; for n in v.iter() { *n = 2; }", "it is behind a `&`"),
-        ("let a: u8 = 256;", "256 doesn't fit into `u8`"),
-        ("fn f() -> u8 { 1; }", "must end with a value of `u8`"),
-        ("let Some(a) = Some(1) else {};", "must leave"),
-        ("\nmatch 1 { 0 => {} }", "line 2: this `match` has no arm"),
-        ("panic(\"a\");", "nothing has the name `panic`"),
+        ("struct A(u8);\n[A(1)].contains(&A(1))", "line 2: binary operation `==` cannot be applied to type `A`"),
+        ("let a = 1; a = 2;", "write `mut a`"),
+        ("let a: u8 = 256;", "literal out of range for `u8`"),
+        ("\nmatch 1 { 0 => {} }", "line 2: non-exhaustive patterns"),
         ("fn cast(value: _) -> _ { value }", "must have all of its types"),
         ("Span(1)", "private"),
+        ("Span::from(1)", "write `Span::from_ms(…)`"),
+        ("let n = 3; assert!(n == 4, \"n is {n}\")", "the assertion fails: n is 3"),
+        ("assert_eq!(vec![\"a\"], [\"b\"], \"{}\", 1)", "with [\"a\"] on the left and [\"b\"] on the right: 1"),
+        ("assert_ne!([0; 999], [0; 999])", ", …"),
+        ("[1].iter().filter(|_| true).len()", "write `.count()`"),
+        ("std::time::Instant::now();", "a server has `cx.now()`"),
     ]);
+}
+
+#[test]
+fn several_mistakes_are_shown_at_once_and_none_that_follows_from_another() {
+    let lines = |text| interpret(text).unwrap_err().error.all().map(|error| error.line).collect::<Vec<_>>();
+    assert_eq!(lines("fn f() { a; }\nfn g() -> u8 { if true { b; }\nreturn c; }\nlet d = e;\nd.len();"), [1, 2, 3, 4]);
+    assert_eq!(lines("let mut v = Vec::new();\nv.push(a);\nv[0].len();\nb;"), [2]);
+    assert_eq!(lines("let a = vec![1];\ndrop(a);\ndrop(a);\ndrop(*&vec![1]);"), [3, 4]);
+    assert_eq!(lines(&"a;\n".repeat(99)).len(), 5);
+}
+
+#[test]
+fn no_feature_is_on() {
+    assert_eq!(
+        sentence("#[cfg_attr(feature = \"a\", derive(A))] struct B; #[cfg(feature = \"a\")] struct B;"),
+        "it runs"
+    );
 }
 
 #[test]
 fn rust_that_would_mean_something_else_is_refused() {
     let texts = [
         "1.5",
-        "let t = 1; format!(\"{t}\", t = 2)",
-        "use std::cmp::max; fn f() { fn max() {} }",
-        "'a'",
+        "1e3",
+        "let a: f64;",
         "unsafe {}",
-        "Box::new(1)",
-        "std::collections::HashSet::<u8>::new()",
-        "use std::cmp::Ordering::Less as Lower;",
-        "enum E { A } struct A; use E::*; A;",
+        "std::rc::Rc::new(1);",
+        "use std::io::Result; let a: Result<u8>;",
+        "u128::MAX",
+        "(1u128 << 126) * 2",
+        "-1i8 as u128",
+        "struct A; impl Drop for A { fn drop(&mut self) {} }",
+        "struct A(u8); impl Clone for A { fn clone(&self) -> A { A(self.0 + 1) } }",
+        "struct A(u8, u8); impl Clone for A { fn clone(&self) -> A { A(self.1, self.0) } }",
+        "struct A; impl Iterator for A { fn next(&mut self) -> Option<u8> { None } fn count(self) -> usize { 1 } }",
+        "struct A; impl std::ops::Deref for A { type Target = u8; fn deref(&self) -> &u8 { &1 } }",
+        "struct A; impl PartialEq<u8> for A { fn eq(&self, _: &u8) -> bool { true } }",
+        "struct A { #[serde(skip)] a: u8 }",
+        "struct A { #[cfg(test)] a: u8 }",
+        "#[derive(Error)] struct A;",
+        "let f = || 2; { fn f() {} f() }",
+        "format!(concat!(\"a\"))",
+        "trait A { type B<'a>; }",
+        "use std::ops::*; impl Neg for NodeId {}",
+        "use std::fmt::Debug; struct A; impl A { fn f(f: &mut std::fmt::Formatter) { 1u8.fmt(f); } }",
         "#[cfg(test)] let a = 1;",
         "let mut v = vec![2, 1]; v[1..].sort();",
         "let mut n = 0; let mut f = move || n += 1;",
         "let mut r = 0..3; r.next()",
         "std::cmp::Ordering::Less as i8",
-        "enum E { A = 3 }",
-        "format!(\"{:5}\", 1)",
+        "enum E { A = 1 << 3 }",
+        "struct A; impl A { fn f(self: Box<Self>) {} }",
+        "format!(\"{:5?}\", 1)",
+        "format!(\"{:5}\", NodeId(1))",
         "format!(\"{:?}\", [1].iter())",
-        "format!(\"{:?}\", u8::try_from(300))",
+        "format!(\"{:?}\", String::from_utf8(vec![255]))",
         "std::fs::read(\"secret\");",
         "(0..5).step_by(2).rev().next()",
     ];
@@ -86,6 +120,21 @@ fn no_text_exhausts_the_time_the_memory_or_the_stack() {
         ("let mut it = (0..1).rev(); for _ in 0..9999 { it = it.rev(); } it.next()", "nest so deeply"),
         ("fn f<T>(t: T) { f((t,)) } f(1)", "types as large"),
         ("struct A(Vec<A>);", "contains itself"),
+        ("struct A<T>(T, Option<Box<A<T>>>);", "contains itself"),
+        (
+            "trait T { type X; } struct A<B: T>(Option<Box<B::X>>); impl T for u8 { type X = A<u8>; } A::<u8>(None);",
+            "large",
+        ),
+        ("trait T { type X; } impl<A: T> T for A { type X = A::X; } fn f<A: T>(_: A) {} f(1);", "large"),
+        ("const A: usize = A; [0; A];", "large"),
+        ("mod a { pub use super::b::*; } mod b { pub use super::a::*; } use a::*; c;", "cannot find"),
+        (&(0..90).fold("x;".into(), |all: String, n| format!("use m{n}::*; {all}")), "large"),
+        ("struct A; impl Default for A { fn default() -> A { Default::default() } } A::default();", "nest so deeply"),
+        ("let s = \"a\".repeat(99_999); loop { s.replace('a', &s); }", ENDLESS),
+        (
+            "struct A; impl IntoIterator for A { type IntoIter = A; fn into_iter(self) -> A { A } } for a in A {}",
+            "not an",
+        ),
         ("type A = A; let a: A;", "types as large"),
         (&format!("let a = 1; {}", "let a = (a, a);".repeat(99)), "types as large"),
         (&format!("{}1{}", "(".repeat(9999), ")".repeat(9999)), "nested so deeply"),

@@ -2,29 +2,31 @@
 
 mod editor;
 mod idioms;
+mod items;
 mod language;
 mod library;
 mod mistakes;
+mod rustc;
+mod text;
+mod traits;
 
 use alloc::vec::Vec;
 use std::panic::catch_unwind;
 
-use crate::check::{Checker, library};
+use crate::check::Checker;
 use crate::error::{Trap, Trapping};
-use crate::lattice::{NO_SERVER, NoHost};
-use crate::machine::run;
+use crate::lattice::files;
+use crate::machine::{NoHost, run};
 use crate::syntax::{File, Origin};
-use crate::value::Value;
 
 /// Returns the encoded value of the statements of a block.
 fn interpret(statements: &str) -> Trapping<Vec<u8>> {
     let text = format!("fn main() -> Vec<u8> {{ let it = {{ {statements} }}; postcard::to_allocvec(&it).unwrap() }}");
-    let mut files = library()?;
-    files.extend([File::parse(NO_SERVER, Origin::Module)?, File::parse(&text, Origin::Reader)?]);
+    let file = File::parse(&text, Origin::Reader)?;
     // A function is added to its file after those inside it, and the reader's plain functions are checked first.
-    let main = files.last().unwrap().functions.iter().filter(|it| it.generics.names.is_empty()).count() - 1;
-    let program = Checker::new(&files.iter().collect::<Vec<_>>())?.finish()?;
-    run(&program, main, Vec::new(), &mut NoHost).result?.parts().iter().map(Value::to).collect()
+    let main = file.functions.iter().filter(|it| it.generics.names.is_empty()).count() - 1;
+    let program = Checker::new(&files()?.iter().chain([&file]).collect::<Vec<_>>())?.finish()?;
+    run(&program, main, Vec::new(), &mut NoHost::default()).result?.bytes()
 }
 
 /// A text, and the compiled code that encodes its value.

@@ -7,6 +7,7 @@ use core::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use super::{Role, Trace, children};
+use crate::layout::Layout;
 use crate::value::Fuel;
 use crate::view::{Printer, View, WIDTH, shortened};
 
@@ -379,6 +380,7 @@ fn printed(printer: &mut Printer<'_>, pieces: View<'_>, width: usize) -> String 
         let (format, value) = (piece.part(0).value.text().unwrap_or_default(), piece.part(1));
         let exact = match format {
             _ if text.len() > 4 * width => break,
+            "display" if let (Layout::Char, Ok(sign)) = (value.layout, value.value.char()) => Ok(sign.into()),
             "display" => value.value.text().map(|text| shortened(text, width)),
             _ => value.debug(format == "debug_pretty" && width > WIDTH, &mut Fuel::new(4 * FULL_WIDTH)),
         };

@@ -143,6 +143,7 @@ impl<'a> Printer<'a> {
         }
         match view.layout {
             Layout::Integer(_) => self.text += &view.number().to_string(),
+            Layout::Char => self.text += &format!("{:?}", view.lenient()),
             Layout::Text => self.text.extend(["\"", &bare(view), "\""]),
             _ if view.is_opaque() => self.text.push('…'),
             _ if view.is_atom() => self.text += &self.atom(view),
@@ -181,6 +182,7 @@ impl<'a> Printer<'a> {
             "Get" => format!("get {}", self.atom(first)),
             "Delete" => format!("delete {}", self.atom(first)),
             "Cas" => format!("cas {}={}→{}", self.atom(first), self.atom(second), self.atom(third)),
+            "Duration" => Self::duration(first.number() * 1_000_000 + second.number() / 1_000),
             _ => Self::duration(first.number()),
         }
     }
@@ -282,6 +284,7 @@ impl View<'_> {
         let inner = parts.parts().map(part).collect::<Vec<_>>().join(", ");
         match (self.layout, kind) {
             (Layout::Integer(_), _) => self.number().to_string(),
+            (Layout::Char, _) => self.value.char().unwrap_or_default().into(),
             (Layout::Text, _) => Some(bare(self)).filter(|text| !text.is_empty()).unwrap_or_else(|| "\"\"".into()),
             (_, Some(Collection::List)) => format!("[{inner}]"),
             (_, Some(_)) => format!("{{{inner}}}"),

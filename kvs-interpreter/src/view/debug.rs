@@ -24,6 +24,15 @@ impl<'a> View<'a> {
         }
     }
 
+    /// Returns the beginning of the text of [`lenient`](Self::lenient), with at most this many bytes.
+    pub(crate) fn lenient_text(self, bytes_max: usize) -> String {
+        let mut output = Metered { text: String::new(), fuel: &mut Fuel::new(bytes_max), trap: None };
+        if write!(output, "{:?}", self.lenient()).is_err() {
+            output.text.push('…');
+        }
+        output.text
+    }
+
     /// Returns the text of `{}` for a type of the zoo.
     pub(crate) fn display(self, fuel: &mut Fuel) -> Trapping<String> {
         Ok(match self.library_struct() {
@@ -48,11 +57,10 @@ impl<'a> View<'a> {
 
     /// Whether its type has an unknown `Debug`, or other fields here than in the compiled program.
     fn has_other_debug(self) -> bool {
-        matches!(self.library_struct(), "Range" | "Request" | "RuleSet")
+        const INCOMPLETE: &str = "PhantomData Range Request RuleSet TooLong Utf8Error fmt_Error postcard_Error";
+        INCOMPLETE.split(' ').any(|name| name == self.library_struct())
             || self.variant().is_some_and(|variant| variant.has_own_debug)
             || self.is_opaque()
-            // The library has `()` in place of the error types of `std`.
-            || (self.name() == "Err" && self.part(0).is_unit())
     }
 }
 
@@ -92,11 +100,14 @@ impl Debug for Debugged<'_> {
         let view = self.view;
         match (view.layout, view.library_struct()) {
             (Layout::Integer(_), _) => view.number().fmt(f),
+            (Layout::Char, _) => view.value.char().unwrap_or_default().fmt(f),
+            // The machine has put the output of the type's `impl Debug` in the place of the value.
+            (Layout::Own(_), _) => f.write_str(view.value.text().unwrap_or_default()),
             (Layout::Text, _) => view.value.text().unwrap_or_default().fmt(f),
             (_, "Key" | "Value") => self.part(0).fmt(f),
             (_, "RequestId") if let Ok(id) = view.to_compiled::<RequestId>(&mut Fuel::full()) => id.fmt(f),
             (_, "ReplicaId") if let Ok(id) = view.to_compiled::<ReplicaId>(&mut Fuel::full()) => id.fmt(f),
-            (_, "Duration") => Duration::from_micros(view.part(0).value.to().unwrap_or_default()).fmt(f),
+            (_, "Duration") if let Ok(duration) = view.to_compiled::<Duration>(&mut Fuel::full()) => duration.fmt(f),
             (_, "KeyValue" | "VectorClock") => self.fmt_derived(f),
             _ if self.is_exact && view.has_other_debug() => Err(fmt::Error),
             _ if view.is_unit() => f.write_str("()"),

@@ -7,7 +7,7 @@ use serde::de::DeserializeOwned;
 
 pub(crate) use self::brief::{Printer, WIDTH, shortened};
 use crate::error::{Position, Trapping};
-use crate::layout::{Layout, Variant, with_tag};
+use crate::layout::{Layout, Variant};
 use crate::value::{Fuel, Value};
 
 /// A value of a known type. Each `&mut` in it has been replaced by its target.
@@ -38,11 +38,7 @@ impl<'a> View<'a> {
     }
 
     fn variant(self) -> Option<&'a Variant> {
-        match self.layout {
-            Layout::Struct(variant) => Some(variant),
-            Layout::Enum(variants) => with_tag(variants, self.value.number().ok()?),
-            _ => None,
-        }
+        self.layout.variant_of(self.value)
     }
 
     /// Returns the name of its struct or variant. Other values have the empty name.
@@ -77,7 +73,8 @@ impl<'a> View<'a> {
     }
 
     pub(crate) fn is_opaque(self) -> bool {
-        matches!(self.layout, Layout::Opaque) || matches!(self.library_struct(), "Context" | "Disk" | "MapEntry")
+        const OPAQUE: &str = "Context DefaultHasher Disk Formatter OccupiedEntry VacantEntry";
+        matches!(self.layout, Layout::Opaque) || OPAQUE.split(' ').any(|name| name == self.library_struct())
     }
 
     /// Whether people read it as one word, although it has parts.
@@ -97,7 +94,7 @@ impl<'a> View<'a> {
 
     pub(crate) fn part(self, index: usize) -> Self {
         let layout = match self.layout {
-            Layout::List(item) => Some(&**item),
+            Layout::List(item, _) => Some(&**item),
             _ => self.variant().and_then(|variant| Some(&variant.fields.get(index)?.layout)),
         };
         self.value.parts().get(index).zip(layout).map_or(View::ABSENT, |(value, layout)| Self::new(value, layout))
@@ -145,10 +142,10 @@ impl<'a> View<'a> {
     /// Returns the kind of a collection, and the list of its items.
     pub(crate) fn collection(self) -> Option<(Collection, Self)> {
         match self.library_struct() {
-            "BTreeMap" => Some((Collection::Map, self.part(0))),
-            "BTreeSet" => Some((Collection::Set, self.part(0).part(0))),
-            "KeyValue" | "VectorClock" => self.part(0).collection(),
-            _ => matches!(self.layout, Layout::List(_)).then_some((Collection::List, self)),
+            "BTreeMap" | "HashMap" => Some((Collection::Map, self.part(0))),
+            "BTreeSet" | "HashSet" => Some((Collection::Set, self.part(0).part(0))),
+            "BinaryHeap" | "KeyValue" | "VectorClock" => self.part(0).collection(),
+            _ => matches!(self.layout, Layout::List(..)).then_some((Collection::List, self)),
         }
     }
 
@@ -156,10 +153,10 @@ impl<'a> View<'a> {
     pub(crate) fn is_like(self, other: View<'_>, fuel: &mut Fuel) -> bool {
         match (self.layout, other.layout) {
             _ if fuel.burn(1).is_err() => false,
-            (Layout::Integer(_), Layout::Integer(_)) | (Layout::Text, Layout::Text) => {
+            (Layout::Integer(_), Layout::Integer(_)) | (Layout::Char, Layout::Char) | (Layout::Text, Layout::Text) => {
                 self.value.equals(other.value, fuel)
             }
-            (Layout::List(_), Layout::List(_)) => self.len() == other.len() && self.has_parts_of(other, fuel),
+            (Layout::List(..), Layout::List(..)) => self.len() == other.len() && self.has_parts_of(other, fuel),
             (Layout::Struct(_), Layout::Struct(_)) | (Layout::Enum(_), Layout::Enum(_)) => {
                 let (wide, narrow) = if self.len() < other.len() { (other, self) } else { (self, other) };
                 self.name() == other.name() && wide.has_parts_of(narrow, fuel)

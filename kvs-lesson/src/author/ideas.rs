@@ -74,7 +74,8 @@ impl Review {
             SourceKind::Lattice(listing) => Lattice::new(listing, text, &[], Vec::new()).map(drop),
         };
         if let SourceKind::Lattice(listing) = source.kind {
-            Lattice::of_file(listing.text, &[]).map_err(|error| Mistake::in_file(listing.path, error))?;
+            Lattice::new(listing, listing.text, &[], Vec::new())
+                .map_err(|error| Mistake::in_file(listing.path, error))?;
         }
         for (line, draft, _) in self.drafts(bench.exercise()) {
             check(&draft.text()).map_err(|error| mistake_in_draft(&error, &draft, line, &self.text))?;

@@ -48,9 +48,14 @@ impl Mistake {
         Self { file: None, line, column: 1, message: message.to_string() }
     }
 
-    /// Returns the mistake that the interpreter has found in a file.
-    pub fn in_file(path: &str, kvs_interpreter::Error { line, column, message }: kvs_interpreter::Error) -> Self {
-        Self { file: Some(path.into()), line, column, message }
+    /// Returns the mistake that the interpreter has found in a file. Each further one adds a line to the message.
+    pub fn in_file(path: &str, error: kvs_interpreter::Error) -> Self {
+        let mut first =
+            Self { file: Some(path.into()), line: error.line, column: error.column, message: error.message };
+        for further in error.further {
+            first.message = format!("{}\n{}", first.message, Self::in_file(path, further));
+        }
+        first
     }
 }
 

@@ -21,6 +21,7 @@ use crate::scene::Scene;
 use crate::share;
 use crate::share::ShareError;
 use crate::words::place_of;
+use crate::words::sentence;
 use crate::workbench::{LabTest, Reply, Stage, Submission, Tester};
 
 /// How many random runs the search of a scene tries.
@@ -155,7 +156,10 @@ impl Search {
 /// Says what a search without a failure has tested.
 fn tested(summary: &Summary) -> String {
     let mut tested = format!("{} random runs ({}). Checked: {}.", summary.runs, summary.setting(), summary.checked());
-    let untested: Vec<&str> = summary.untested.iter().map(|untested| untested.what).collect();
+    for note in summary.file_notes() {
+        tested = format!("{tested} {}", sentence(&note));
+    }
+    let untested: Vec<&str> = summary.untested.iter().map(|untested| untested.what.as_str()).collect();
     if !untested.is_empty() {
         tested = format!("{tested} Not tested: {}.", untested.join(", "));
     }

@@ -26,10 +26,22 @@ pub struct CustomParts {
     pub fixed_options: Vec<String>,
     /// Whether its values are interpreted, so that each merge costs as much as many steps.
     pub has_interpreted_values: bool,
-    /// Whether the store comes from a file with `#[test]` functions, which only cargo runs.
-    pub has_skipped_tests: bool,
+    /// Empty unless the store comes from a file that runs without a compiler.
+    pub file: FileNotes,
     /// Catches panics.
     pub guard: Option<CustomPart<dyn Guard>>,
+}
+
+/// The facts about an interpreted file that belong into the verdict of a search.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FileNotes {
+    /// The number of its `#[test]` functions that have run and passed.
+    pub passed_tests: usize,
+    /// Those that haven't run: a name such as "the test `merges`", and the reason.
+    pub skipped_tests: Vec<(String, String)>,
+    /// Whether it goes through a `HashMap` or a `HashSet`, whose order the seed of a run decides only in the
+    /// interpreter.
+    pub has_hash_order: bool,
 }
 
 /// Draws a request of a user's type.

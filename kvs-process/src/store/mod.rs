@@ -34,7 +34,7 @@ mod values;
 pub use catalog::{Catalog, CatalogError};
 pub use claims::{Claim, Guarantee};
 pub use config::ClusterConfig;
-pub use custom::{CustomParts, DrawRequest, Guard, Specification};
+pub use custom::{CustomParts, DrawRequest, FileNotes, Guard, Specification};
 pub use difference::ClaimChange;
 pub use encoded::EncodedConfig;
 pub use environment::{DiskOptions, LinkOptions, LoadOptions};

@@ -12,6 +12,9 @@ use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee};
 use crate::explore::{Coverage, Hunt, Tally, Target};
 use crate::{Recording, Runner};
 
+const HASH_ORDER: &str =
+    "each run's seed chose the order of hash maps; a compiled test needs `BTreeMap` and `BTreeSet` to repeat its runs";
+
 /// The runs and checks of a search that has passed. `Debug` prints the same lines as `Display`.
 #[derive(Clone, PartialEq, Eq)]
 #[non_exhaustive]
@@ -52,6 +55,10 @@ pub struct Summary {
     pub coverage: Coverage,
     /// The requests and checks that no run had.
     pub untested: Vec<Untested>,
+    /// For a file that is interpreted: the number of its `#[test]` functions that have passed.
+    pub passed_tests: usize,
+    /// For such a file: whether it goes through a hash map, whose order has come from the seed of each run.
+    pub has_hash_order: bool,
     /// For a saved run: whether it happened as it was saved.
     pub replayed: Option<Replayed>,
 }
@@ -60,9 +67,15 @@ pub struct Summary {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Untested {
     /// Its name, such as `deletes`.
-    pub what: &'static str,
+    pub what: String,
     /// Why not, or how a programmer gets it tested.
-    pub hint: &'static str,
+    pub hint: String,
+}
+
+impl Untested {
+    fn new(what: &str, hint: &str) -> Self {
+        Self { what: what.into(), hint: hint.into() }
+    }
 }
 
 /// Whether a saved run that passes has happened as it was saved.
@@ -85,11 +98,11 @@ impl Summary {
             let claim = claims.iter().find(|claim| claim.guarantee == guarantee).cloned();
             match tally.tested.get(&guarantee) {
                 _ if guarantee == Guarantee::Durability && hides_values(config) => {
-                    untested.push(Untested { what: "durability", hint: "it needs `Process::values`" });
+                    untested.push(Untested::new("durability", "it needs `Process::values`"));
                 }
                 Some(&runs) => guarantees.push((claim.unwrap_or_else(|| Claim::new(guarantee, &[])), runs)),
                 None => {
-                    untested.push(Untested { what: guarantee.title(), hint: "it was ended or undecided in each run" });
+                    untested.push(Untested::new(guarantee.title(), "it was ended or undecided in each run"));
                 }
             }
         }
@@ -111,8 +124,22 @@ impl Summary {
             with_progress: tally.with_progress,
             coverage: tally.coverage.clone(),
             untested,
+            passed_tests: config.custom.file.passed_tests,
+            has_hash_order: config.custom.file.has_hash_order,
             replayed: None,
         }
+    }
+
+    /// Returns the clauses about an interpreted file, such as "3 tests of the file passed".
+    pub fn file_notes(&self) -> Vec<String> {
+        let mut notes = Vec::new();
+        if self.passed_tests > 0 {
+            notes.push(format!("{} of the file passed", count(self.passed_tests, "test")));
+        }
+        if self.has_hash_order {
+            notes.push(HASH_ORDER.into());
+        }
+        notes
     }
 
     /// Lists what was checked, as in `Linearizable, invariants, progress with 1 server lost`.
@@ -175,9 +202,9 @@ fn count(number: impl fmt::Display, noun: &str) -> String {
 fn untested(hunt: &Hunt, tally: &Tally) -> Vec<Untested> {
     let config = &hunt.config;
     let mut untested = Vec::new();
-    let mut add = |what, hint| untested.push(Untested { what, hint });
-    if config.custom.has_skipped_tests {
-        add("the `#[test]` functions of the file", "only `cargo test` runs them");
+    let mut add = |what: &str, hint: &str| untested.push(Untested::new(what, hint));
+    for (tests, why) in &config.custom.file.skipped_tests {
+        add(tests, why);
     }
     if tally.served_without.is_none() {
         let hint = match hunt.demanded_progress() {
@@ -239,7 +266,7 @@ impl fmt::Display for Summary {
             write!(f, "\n  but {warning}")?;
         }
         write!(f, "\n  checked: {}\n  {}", self.checked(), self.setting())?;
-        for clause in self.coverage.clauses() {
+        for clause in self.coverage.clauses().into_iter().chain(self.file_notes()) {
             write!(f, "\n  {clause}")?;
         }
         if self.unclaimed > 0 {

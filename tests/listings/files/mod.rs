@@ -1,14 +1,17 @@
 //! A store that is one file is the same as text and compiled: in its runs, its options and its pictures.
 
 mod backup;
+mod student;
 
-use kvs_interpreter::load;
+use std::collections::BTreeSet;
+
+use kvs_interpreter::{Lattice, load};
 use kvs_process::message::{Label, Message};
 use kvs_process::store::{ClusterConfig, Testability};
-use kvs_sim::Runner;
 use kvs_sim::explore::{Hunt, RandomRun, Target};
 use kvs_sim::search::{Search, Verdict};
 use kvs_sim::world::World;
+use kvs_sim::{Recording, Runner};
 use kvs_zoo::NodeId;
 use kvs_zoo::catalog::StoreInfo;
 
@@ -78,16 +81,16 @@ fn each_mistake_in_a_file_gets_its_line() {
         ("::new(2)", "::new(99)", "`replicas` must be"),
         ("::new(2)", "::new(2).option(\"color\", 1)", "no option `color`"),
         (".with_deletes()", ".with_transactions()", "doesn't cover"),
-        ("-> Vec<Timer> {", "-> Vec<u32> { return vec![]; }\nfn other(&self) {", "no method `other`"),
-        ("const PRIMARY", "impl Default for Timer {} const PRIMARY", "plain method"),
+        ("-> Vec<Timer> {", "-> Vec<u32> { return vec![]; }\nfn other(&self) {", "method `other` is not a member"),
+        ("const PRIMARY", "impl Default for Timer {} const PRIMARY", "missing: `default`"),
         ("const PRIMARY", "mod other; const PRIMARY", "several files"),
         ("pub(crate) enum Timer", "enum Timer", "needs `pub`"),
-        ("applied: usize", "since: Time", "`Time` needs `use kvs_zoo::time::Time;`"),
+        ("applied: usize", "since: Time", "add `use kvs_zoo::time::Time;`"),
         ("applied: usize", "queue: VecDeque<u8>", "use std::collections::VecDeque;"),
         ("let (is_primary,", "struct Mine; cx.save(&vec![Mine]); let (is_primary,", "`Serialize`"),
         ("self.confirmed.clear();", "match request.op { KVSOperation::Get(_) => {} }", "add `_ =>"),
-        ("self.confirmed.clear();", "match Timer::Hurry { Timer::Hurry => {} }", "no arm for `Resend`"),
-        ("PartialEq, Serialize, Deserialize)", "PartialEq, Serialize)", "`Message` doesn't implement `Deserialize`"),
+        ("self.confirmed.clear();", "match Timer::Hurry { Timer::Hurry => {} }", "`Timer::Resend` not covered"),
+        ("PartialEq, Serialize, Deserialize)", "PartialEq, Serialize)", "`Message: Deserialize` is not satisfied"),
         ("u32 = 1_000", "u32 = LIMIT", "a number"),
         ("Servers::<Server>::new", "loop {} Servers::<Server>::new", "doesn't end"),
         ("self.data.iter().collect()", "self.date.iter().collect()", "did you mean `data`"),
@@ -162,4 +165,103 @@ fn without_code_for_drawing_cards_and_arrows_come_from_fields_and_variants() {
     let is_whole = |label: &String| label.starts_with("Log: Log [#") && label.matches('#').count() == 4;
     assert!(seen.iter().any(|(.., labels)| labels.iter().any(is_whole)), "a long message keeps its values");
     assert!(seen.iter().any(|(.., labels)| labels.iter().any(|label| label.starts_with("Stored: Stored("))));
+}
+
+const STUDENT: &str = include_str!("student.rs");
+
+fn line_of(text: &str, part: &str) -> u32 {
+    (1..).zip(text.lines()).find(|(_, line)| line.contains(part)).unwrap().0
+}
+
+#[test]
+fn a_students_store_passes_and_the_verdict_names_its_tests_and_hash_maps() {
+    let config = load("student", STUDENT).unwrap().config();
+    let search = Search { runs: 5, ..Search::new(config, Target::Claims, &[]) };
+    let Verdict::Passed(summary) = search.run(&mut |_| true) else { panic!("it fails") };
+    let summary = summary.to_string();
+    for words in ["2 tests of the file passed", "a compiled test needs `BTreeMap`", "the test `the_compiled_store_c"] {
+        assert!(summary.contains(words), "{summary}");
+    }
+    assert!(summary.contains("doesn't cover `hunt`"), "{summary}");
+}
+
+#[test]
+fn the_function_server_chooses_the_types_of_a_generic_process() {
+    let text = STUDENT
+        .replace("impl Process for Node {", "type Node = Of<Table>; impl<T: Merge> Process for Of<T> {")
+        .replace("struct Node {\n    table: Table,", "struct Of<T> {\n    table: T,")
+        .replace("type Message = Table;", "type Message = T;");
+    let [generic, plain] = [&text[..], STUDENT].map(|text| run(&load("student", text).unwrap().config(), 1));
+    assert_same(&generic, &plain, "generic");
+}
+
+#[test]
+fn a_test_that_fails_is_an_error_at_its_line() {
+    for (old, new, place, words) in [
+        ("*own.get() >= theirs", "*own.get() < theirs", "assert_eq!(node.table", "`the_later_write_wins` fails"),
+        (".expect(\"no such value\")", "", "fn a_new_node", "did not panic as expected"),
+        (
+            "assert_eq!(node.to_string(), \" 1 keys\");",
+            "assert!(Map::<u8, u8>::from_iter((0..9).zip(0..9)).keys().is_sorted());",
+            "assert_eq!(node.to_string()",
+            "`the_later_write_wins` fails",
+        ),
+    ] {
+        let error = load("student", &STUDENT.replace(old, new)).unwrap_err();
+        assert!(error.message.contains(words), "{error}");
+        assert_eq!(error.line, line_of(STUDENT, place), "{error}");
+    }
+}
+
+#[test]
+fn the_order_of_a_hash_map_repeats_with_its_seed_and_differs_between_runs_and_servers() {
+    let keys = "self.order = (0..9).map(|key| (key, ())).collect::<Map<u8, ()>>().into_keys().collect();";
+    let text = STUDENT
+        .replace("    table: Table,\n}", "    order: Vec<u8>,\n    table: Table,\n}")
+        .replace("Node { table: table(\"b\", 1) }", "Node { table: table(\"b\", 1), order: vec![] }")
+        .replace("cx.broadcast(self.table.clone());", keys);
+    let config = load("student", &text).unwrap().config();
+    let orders = |seed| {
+        let mut runner = Runner::new(Recording::new(config.clone(), seed), &mut ());
+        let mut states = BTreeSet::new();
+        for _ in 0..20 {
+            runner.step(&mut ());
+            states.extend((0..3).map(|node| format!("{:?}", runner.world().node(NodeId(node)).as_server().unwrap())));
+        }
+        states.retain(|state| !state.contains("order: []"));
+        states
+    };
+    assert_eq!(orders(1).len(), 3, "each server keeps an order of its own");
+    assert_eq!(orders(1), orders(1));
+    assert!(orders(1).is_disjoint(&orders(2)));
+}
+
+#[test]
+fn a_lattice_file_takes_the_same_rust_as_a_store() {
+    let text = "use kvs_zoo::prelude::*;
+        type ReplicaId = u32;
+        type Result<T> = std::result::Result<T, ReplicaId>;
+        #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+        pub struct Top<T>(T);
+        impl Default for Top<u8> { fn default() -> Self { Top(7) } }
+        impl<T: Ord + Copy> Merge for Top<T> {
+            fn merge(&mut self, other: &Self) -> bool { other.0 > self.0 && { self.0 = other.0; true } }
+        }
+        impl Crdt for Top<u8> {
+            type Update = u8;
+            fn update(&mut self, new: &u8, _: Replica<'_>) { self.0 = self.0.max(*new) }
+            fn random_update(_: &mut Random<'_>) -> u8 { 9 }
+        }
+        impl Top<u8> {
+            fn merge(&self) -> Result<()> { Err(0) }
+            fn updates() -> Vec<(String, u8)> { vec![(\"9\".into(), 9)] }
+            fn label(&self) -> String { self.0.to_string() }
+        }
+        #[test] fn starts_at_7() { assert_eq!(Top::<u8>::default().0, 7) }";
+    let lattice = Lattice::of_file(text, &[]).unwrap();
+    assert_eq!(lattice.label(&lattice.bottom().unwrap()).unwrap(), "7");
+    assert_eq!(lattice.notes().passed_tests, 1);
+    let with_context =
+        text.replace("type Update = u8;", "type Update = u8; fn context(&self) -> VectorClock { todo!() }");
+    assert_eq!(Lattice::of_file(&with_context, &[]).err().unwrap().line, line_of(text, "type Update"));
 }

@@ -15,9 +15,8 @@ pub(super) use self::protocol::compose;
 pub(super) use self::status::Shown;
 use crate::check::Checker;
 use crate::error::{Position, Result, Trap, Trapping};
-use crate::lattice::NoHost;
 use crate::layout::Layout;
-use crate::machine::{self, Outcome};
+use crate::machine::{self, NoHost, Outcome};
 use crate::program::{FunctionId, Program};
 use crate::syntax::{File, Function, Setting};
 use crate::value::{Fuel, Value};
@@ -41,7 +40,8 @@ impl Entry {
     }
 
     fn call(&self, program: &Program, arguments: Vec<Value>, fuel: &mut Fuel) -> Trapping<Value> {
-        let Outcome { result, fuel: rest, .. } = machine::run(program, self.function, arguments, &mut NoHost);
+        let Outcome { result, fuel: rest, .. } =
+            machine::run(program, self.function, arguments, &mut NoHost::default());
         let result = result.and_then(|value| fuel.burn(Fuel::full().left() - rest.left()).map(|()| value));
         result.map_err(|trap| trap.or_at(self.at))
     }
@@ -53,7 +53,6 @@ impl Entry {
 
 /// The parts of a file besides its steps.
 pub(super) struct Description {
-    has_tests: bool,
     settings: Vec<Setting>,
     composition: Entry,
     survives: Entry,
@@ -73,26 +72,20 @@ impl Description {
         if !file.implements("Process") {
             return Err(Position::START.error("a store needs an `impl Process` for the state of its servers"));
         }
-        file.expect_imports(text)?;
+        server_of(file)?;
+        File::expect_imports(text)?;
         file.expect_public_types()?;
         file.skipped.clone().map_or(Ok(()), Err)
     }
 
     pub(super) fn new(file: &File, checker: &mut Checker<'_>) -> Result<Self> {
-        let server = file.functions.iter().find(|function| function.name == "server" && function.owner.is_none());
-        let server = server.ok_or_else(|| {
-            Position::START.error(
-                "a store needs a function `server` that says what it guarantees, such as `pub fn server() -> \
-                 Servers<Server> { Servers::new(3).claiming(Claim::new(Guarantee::Linearizability, &[Fault::Wipe])) }`",
-            )
-        })?;
+        let server = server_of(file)?;
         checker.entry("entry_derives")?;
         let mut optional = |name, method: &str| {
             let called = file.functions.iter().find(|function| function.describes && function.name == method);
             called.map(|called| Entry::new(name, called, checker)).transpose()
         };
         Ok(Self {
-            has_tests: file.has_tests,
             settings: file.settings.clone(),
             status: optional("status", "status")?,
             fields: optional("fields", "status")?,
@@ -106,6 +99,15 @@ impl Description {
             eventually: Entry::new("eventually", server, checker)?,
         })
     }
+}
+
+fn server_of(file: &File) -> Result<&Function> {
+    file.server().ok_or_else(|| {
+        Position::START.error(
+            "a store needs a function `server` that says what it guarantees, such as `pub fn server() -> \
+             Servers<Server> { Servers::new(3).claiming(Claim::new(Guarantee::Linearizability, &[Fault::Wipe])) }`",
+        )
+    })
 }
 
 /// Returns a copy of a name that lives as long as the program, as names in compiled code do.

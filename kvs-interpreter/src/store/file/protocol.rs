@@ -71,7 +71,6 @@ pub(in crate::store) fn compose(
     ClusterConfig::add_replicas_option(&mut options, replicas);
     let store = Store::new(info, ClusterConfig::without_retries(AnyProtocol::new(protocol)).routed(routing));
     let mut store = store.with_options(&options).map_err(|why| at.error(why))?;
-    store.custom.has_skipped_tests = file.has_tests;
     store.custom.fixed_options = options.into_iter().map(|(name, _)| name).collect();
     Ok(store)
 }

@@ -176,7 +176,7 @@ impl Shown {
 }
 
 fn has_keys(pairs: &Layout) -> bool {
-    let Layout::List(pair) = pairs else { return false };
+    let Layout::List(pair, _) = pairs else { return false };
     matches!(&**pair, Layout::Struct(pair) if View::new(&Value::UNIT, &pair.fields[0].layout).library_struct() == "Key")
 }
 

@@ -1,0 +1,145 @@
+//! The code that `derive` would write. It follows the [`Layout`] of a type, and calls the `impl` of each part that has
+//! one.
+
+use alloc::string::ToString;
+use alloc::vec::Vec;
+use core::cmp::Ordering;
+
+use super::Machine;
+use crate::error::{Trap, Trapping};
+use crate::integer::Integer;
+use crate::layout::Layout;
+use crate::value::Value;
+use crate::view::View;
+
+/// The byte with which `Hash` ends a string. No string has it.
+const END_OF_TEXT: u8 = 0xFF;
+
+impl Machine<'_> {
+    pub(super) fn default_value(&mut self, layout: &Layout) -> Trapping<Value> {
+        self.fuel.burn(1)?;
+        let variant = match layout {
+            Layout::Integer(_) | Layout::Char => return Ok(Value::Number(0)),
+            Layout::Text => return Ok("".into()),
+            Layout::List(..) => return Ok(Vec::new().into()),
+            Layout::Own(function) => return self.call_with_values(*function, &[]),
+            Layout::Struct(variant) => variant,
+            Layout::Enum(variants) => variants.iter().find(|variant| variant.is_default).ok_or_else(Trap::invalid)?,
+            Layout::Mutable(_) | Layout::Opaque => return Err(Trap::invalid()),
+        };
+        let fields = variant.fields.iter().map(|field| self.default_value(&field.layout));
+        Ok(Value::data(variant.tag, fields.collect::<Trapping<_>>()?))
+    }
+
+    /// Compares two values part by part. For `PartialEq`, anything but `Equal` means that they differ.
+    pub(super) fn compare(&mut self, left: &Value, right: &Value, layout: &Layout) -> Trapping<Option<Ordering>> {
+        match layout {
+            Layout::Integer(_) | Layout::Char | Layout::Text | Layout::Opaque => {
+                left.compare(right, &mut self.fuel).map(Some)
+            }
+            Layout::Own(function) => match self.call_with_values(*function, &[left, right])?.some() {
+                Some(order) => Ok(Some(order.number()?.cmp(&Value::from(Ordering::Equal).number()?))),
+                None => Ok(None),
+            },
+            Layout::Mutable(target) => {
+                let left = self.load(left.handle()?)?.clone();
+                let right = self.load(right.handle()?)?.clone();
+                self.compare(&left, &right, target)
+            }
+            Layout::List(item, _) => self.compare_parts(left, right, &mut core::iter::repeat(&**item)),
+            Layout::Struct(_) | Layout::Enum(_) => match left.number()?.cmp(&right.number()?) {
+                Ordering::Equal => {
+                    let variant = layout.variant_of(left).ok_or_else(Trap::invalid)?;
+                    self.compare_parts(left, right, &mut variant.fields.iter().map(|field| &field.layout))
+                }
+                order => Ok(Some(order)),
+            },
+        }
+    }
+
+    fn compare_parts(
+        &mut self,
+        left: &Value,
+        right: &Value,
+        layouts: &mut dyn Iterator<Item = &Layout>,
+    ) -> Trapping<Option<Ordering>> {
+        self.fuel.burn(1)?;
+        for ((left, right), layout) in left.parts().iter().zip(right.parts()).zip(layouts) {
+            let order = self.compare(left, right, layout)?;
+            if order != Some(Ordering::Equal) {
+                return Ok(order);
+            }
+        }
+        Ok(Some(left.parts().len().cmp(&right.parts().len())))
+    }
+
+    /// Returns a value in which each `&mut` is replaced by its target, and each part with its own code by the result of
+    /// that.
+    pub(super) fn made_plain(&mut self, value: &Value, layout: &Layout) -> Trapping<Value> {
+        if layout.is_plain() {
+            return Ok(value.clone());
+        }
+        self.fuel.burn(value.parts().len())?;
+        match layout {
+            Layout::Mutable(target) => self.made_plain(&self.load(value.handle()?)?.clone(), target),
+            Layout::Own(function) => self.call_with_values(*function, &[value]),
+            Layout::List(layout, _) => {
+                let items = value.parts().iter().map(|item| self.made_plain(item, layout));
+                Ok(items.collect::<Trapping<Vec<_>>>()?.into())
+            }
+            _ => {
+                let variant = layout.variant_of(value).ok_or_else(Trap::invalid)?;
+                let fields =
+                    variant.fields.iter().map(|field| self.made_plain(value.part(field.index)?, &field.layout));
+                Ok(Value::data(variant.tag, fields.collect::<Trapping<_>>()?))
+            }
+        }
+    }
+
+    pub(super) fn debug(&mut self, value: &Value, layout: &Layout, is_pretty: bool) -> Trapping<Value> {
+        let value = self.made_plain(value, layout)?;
+        Ok(View::new(&value, layout).debug(is_pretty, &mut self.fuel)?.as_str().into())
+    }
+
+    pub(super) fn display(&mut self, value: &Value, layout: &Layout) -> Trapping<Value> {
+        let value = self.made_plain(value, layout)?;
+        let view = View::new(&value, layout);
+        let text = match (&value, view.layout) {
+            (Value::Text(_), _) => return Ok(value),
+            (_, Layout::Char) => value.char()?.to_string(),
+            (Value::Number(number), Layout::Integer(_)) => number.to_string(),
+            _ if view.is_bool() => view.name().into(),
+            _ => view.display(&mut self.fuel)?,
+        };
+        Ok(text.as_str().into())
+    }
+
+    /// Returns the bytes that `Hash` gives to a hasher on a little-endian machine.
+    pub(super) fn hashed_bytes(&mut self, value: &Value, layout: &Layout) -> Trapping<Value> {
+        let value = self.made_plain(value, layout)?;
+        let mut bytes = Vec::new();
+        self.write_hashed(View::new(&value, layout), &mut bytes)?;
+        Ok(Value::of_bytes(&bytes))
+    }
+
+    fn write_hashed(&mut self, view: View<'_>, bytes: &mut Vec<u8>) -> Trapping<()> {
+        let before = bytes.len();
+        let mut write =
+            |integer: Integer, number: i128| bytes.extend(&number.to_le_bytes()[..integer.bits() as usize / 8]);
+        match view.layout {
+            Layout::Integer(integer) => write(*integer, view.value.number()?),
+            Layout::Char => write(Integer::U32, view.value.number()?),
+            Layout::List(..) => write(Integer::Usize, view.len() as i128),
+            Layout::Enum(_) if view.is_bool() => write(Integer::U8, view.value.number()?),
+            Layout::Enum(variants) if variants.len() > 1 => write(Integer::Isize, view.value.number()?),
+            Layout::Text => bytes.extend(view.value.text()?.bytes().chain([END_OF_TEXT])),
+            Layout::Own(_) => bytes.extend(view.value.bytes()?),
+            _ => {}
+        }
+        self.fuel.burn(1 + bytes.len() - before)?;
+        if matches!(view.layout, Layout::Own(_)) {
+            return Ok(());
+        }
+        view.parts().try_for_each(|part| self.write_hashed(part, bytes))
+    }
+}

@@ -1,0 +1,516 @@
+//! Traits of the reader, and hand-written `impl` blocks of those of `std`.
+
+use std::cmp::{Ordering, Reverse};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::num::ParseIntError;
+use std::ops::{Add, AddAssign, BitAnd, BitOr, BitXor, Div, DivAssign, Mul, MulAssign, Rem, Sub, SubAssign};
+use std::str::FromStr;
+
+use super::same;
+
+same! { calls_are_dispatched_by_type:
+    {
+        trait Crdt: Clone {
+            type Value;
+            const NAME: &'static str = "any";
+            fn bottom() -> Self;
+            fn merge(&mut self, other: &Self);
+            fn value(&self) -> Self::Value;
+            fn joined(&self, other: &Self) -> Self {
+                let mut own = self.clone();
+                own.merge(other);
+                own
+            }
+        }
+        impl Crdt for u8 {
+            type Value = u32;
+            const NAME: &'static str = "max";
+            fn bottom() -> u8 { 0 }
+            fn merge(&mut self, other: &u8) { *self = *other.max(self) }
+            fn value(&self) -> u32 { *self as u32 * 1000 }
+        }
+        impl<A: Crdt, B: Crdt> Crdt for (A, B) {
+            type Value = (A::Value, B::Value);
+            fn bottom() -> Self { (A::bottom(), Crdt::bottom()) }
+            fn merge(&mut self, other: &Self) {
+                self.0.merge(&other.0);
+                Crdt::merge(&mut self.1, &other.1)
+            }
+            fn value(&self) -> Self::Value { (self.0.value(), self.1.value()) }
+        }
+        fn total<C: Crdt>(all: &[C]) -> (C::Value, &str) {
+            (all.iter().fold(C::bottom(), |a, b| a.joined(b)).value(), C::NAME)
+        }
+        (total(&[3]), total(&[(1, (2, 3)), (4, (0, 5))]).0.1.0, total(&[(1, 1)]).1)
+    }
+    {
+        trait Put<T> {
+            fn put(&self, value: T) -> u8;
+        }
+        impl Put<bool> for () {
+            fn put(&self, _: bool) -> u8 { 1 }
+        }
+        impl Put<i32> for () {
+            fn put(&self, _: i32) -> u8 { 2 }
+        }
+        impl Put<u8> for () {
+            fn put(&self, _: u8) -> u8 { 3 }
+        }
+        (().put(true), ().put(0), ().put(0u8))
+    }
+    {
+        trait Loud {
+            fn loud(&self) -> String;
+        }
+        impl<T: ToString> Loud for T {
+            fn loud(&self) -> String { self.to_string() + "!" }
+        }
+        (1.loud(), "a".loud())
+    }
+    {
+        trait Size {
+            fn size(&self) -> u8 { 1 }
+        }
+        impl Size for u8 {}
+        impl Size for bool {
+            fn size(&self) -> u8 { 2 }
+        }
+        ([1u8].iter().map(Size::size).sum::<u8>(), [true].iter().map(Size::size).sum::<u8>())
+    }
+    {
+        fn name(a: impl Into<String>, b: impl AsRef<str>, c: impl AsRef<[u8]>) -> (usize, usize, u8) {
+            (a.into().len(), b.as_ref().chars().count(), c.as_ref()[0])
+        }
+        (name("é", "é", "a"), name('c', String::from("ab"), vec![7]))
+    }
+    {
+        fn sum<T: Add<Output = T> + Default + Copy>(all: &[T]) -> T { all.iter().fold(T::default(), |a, b| a + *b) }
+        sum(&[1u8, 2])
+    }
+    {
+        fn last<I>(items: I) -> Option<I::Item>
+        where
+            I: IntoIterator,
+            I::Item: Ord,
+        {
+            items.into_iter().max()
+        }
+        last([1, 3, 2])
+    }
+}
+
+same! { generic_code_sees_only_its_bounds:
+    {
+        struct A;
+        impl A {
+            fn id(&self) -> u8 { 1 }
+        }
+        trait Id {
+            fn id(&self) -> u8;
+            fn twice(&self) -> u8 { 2 * self.id() }
+        }
+        impl Id for A {
+            fn id(&self) -> u8 { 10 + self.id() }
+        }
+        fn both<T: Id>(all: &[T]) -> (u8, u8, u8) { (all[0].id(), A.id(), T::id(&all[0])) }
+        (A.id(), A.twice(), both(&[A]))
+    }
+    {
+        trait Len {
+            fn len(&self) -> usize;
+        }
+        impl Len for String {
+            fn len(&self) -> usize { 99 }
+        }
+        fn len(text: &impl Len) -> usize { text.len() }
+        (len(&String::new()), String::new().len())
+    }
+    {
+        trait Id {
+            fn id(&self) -> u8;
+        }
+        impl Id for u8 {
+            fn id(&self) -> u8 { 1 }
+        }
+        impl Id for &u8 {
+            fn id(&self) -> u8 { 2 }
+        }
+        fn id<T: Id + Clone>(value: T) -> u8 { value.clone().id() }
+        (id(&0), id(0), (&0u8).id())
+    }
+    {
+        trait A {
+            fn f(&self) -> u8 { 1 }
+        }
+        trait B {
+            fn f(&self) -> u8 { 2 }
+        }
+        impl A for u8 {}
+        impl B for u8 {}
+        fn f(value: impl B) -> u8 { value.f() }
+        (f(0), A::f(&0))
+    }
+}
+
+same! { a_bound_says_what_the_parts_of_a_parameter_are:
+    {
+        struct S;
+        impl S {
+            fn id(&self) -> u8 { 1 }
+        }
+        trait Id {
+            fn id(&self) -> u8 { 2 }
+        }
+        impl Id for S {}
+        trait Make {
+            type Made;
+            fn make(&self) -> Self::Made;
+        }
+        impl Make for () {
+            type Made = S;
+            fn make(&self) -> S { S }
+        }
+        fn items<T: Id, I: IntoIterator<Item = T>>(all: I) -> u8 { all.into_iter().map(|item| item.id()).sum() }
+        fn parts<I: IntoIterator>(all: I) -> u8
+        where
+            I::Item: Id,
+        {
+            all.into_iter().map(|item| item.id()).sum()
+        }
+        fn called<T: Id, F: Fn() -> T>(f: F) -> u8 { f().id() }
+        fn named(all: impl IntoIterator<Item = S>, maker: impl Make<Made = S>) -> u8 {
+            all.into_iter().map(|item| item.id()).sum::<u8>() + maker.make().id()
+        }
+        fn next<I: Iterator>(mut all: I) -> u8
+        where
+            I::Item: Id,
+        {
+            all.next().unwrap().id()
+        }
+        (next([S].into_iter()), items([S]), parts(vec![S]), called(|| S), named([S], ()))
+    }
+    { fn less<T: Sub>(one: T, other: T) -> T::Output { one - other } less(3u8, 1) }
+    { trait Top { fn max(&self) -> u8 { 9 } } impl Top for u8 {} fn top(value: impl Top) -> u8 { value.max() } top(1) }
+    {
+        trait Stack {
+            fn push(&mut self, item: u8);
+            fn abs(self) -> u8
+            where
+                Self: Sized,
+            {
+                7
+            }
+        }
+        impl Stack for Vec<u8> {
+            fn push(&mut self, item: u8) {
+                Vec::push(self, item);
+                self.push(0)
+            }
+        }
+        impl Stack for u8 {
+            fn push(&mut self, _: u8) {}
+        }
+        let mut all = vec![];
+        Stack::push(&mut all, 1);
+        (all, 1u8.abs())
+    }
+}
+
+same! { derived_code_calls_the_impls_of_its_parts:
+    {
+        #[derive(Clone, Copy, PartialEq, Eq)]
+        struct Down(u8);
+        impl Ord for Down {
+            fn cmp(&self, other: &Self) -> Ordering { other.0.cmp(&self.0) }
+        }
+        impl PartialOrd for Down {
+            fn partial_cmp(&self, other: &Self) -> Option<Ordering> { Some(self.cmp(other)) }
+        }
+        #[derive(PartialEq, Eq, PartialOrd, Ord)]
+        enum Outer {
+            A(Vec<Down>),
+            B,
+        }
+        let mut all = vec![Down(1), Down(3), Down(2)];
+        all.sort();
+        let (set, mut map) = (BTreeSet::from_iter(all.clone()), BTreeMap::new());
+        map.extend(all.iter().map(|down| ((0, *down), down.0)));
+        let order = (Outer::A(vec![Down(1)]) < Outer::A(vec![Down(2)]), Outer::A(vec![]).cmp(&Outer::B).is_lt());
+        let most = (all.iter().max().unwrap().0, Down(1).max(Down(2)).0, Reverse(Down(1)) < Reverse(Down(2)));
+        (all[0].0, set.range(Down(2)..).count(), map.into_values().collect::<Vec<_>>(), order, most)
+    }
+    {
+        #[derive(PartialEq)]
+        struct Pair(u8, u8);
+        impl PartialOrd for Pair {
+            fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+                let (a, b) = (self.0.cmp(&other.0), self.1.cmp(&other.1));
+                (a == b || a.is_eq() || b.is_eq()).then_some(a.then(b))
+            }
+        }
+        [Pair(0, 2), Pair(1, 1), Pair(2, 2)].map(|pair| {
+            let (own, other) = ((pair, 0), (Pair(1, 1), 1));
+            (own < other, own >= other, own.0 <= other.0, own.0 > other.0, own.partial_cmp(&other).is_none())
+        })
+    }
+    {
+        #[derive(Clone, Eq)]
+        struct Name(u8, u8);
+        impl PartialEq for Name {
+            fn eq(&self, other: &Self) -> bool { self.1 == other.1 }
+        }
+        impl Hash for Name {
+            fn hash<H: Hasher>(&self, state: &mut H) { self.1.hash(state) }
+        }
+        let set = HashSet::from([Name(1, 1), Name(2, 1), Name(3, 2)]);
+        let is_same = set == HashSet::from([Name(0, 2), Name(9, 1)]);
+        (
+            set.len(),
+            set.get(&Name(7, 1)).unwrap().0,
+            is_same,
+            [Name(1, 5)].contains(&Name(2, 5)),
+            Some(Name(0, 0)) != None,
+        )
+    }
+    {
+        struct Term(u8);
+        impl Default for Term {
+            fn default() -> Self { Term(7) }
+        }
+        #[derive(Default)]
+        struct Node {
+            term: Term,
+            all: [Term; 2],
+            none: Option<Term>,
+        }
+        let (mut node, mut map) = (Node::default(), HashMap::<u8, Term>::new());
+        (std::mem::take(&mut node.term).0, node.all[1].0, node.none.unwrap_or_default().0, map.entry(1).or_default().0)
+    }
+    { let mut m = BTreeMap::from([(1, 2)]); (m.get_mut(&1) == Some(&mut 2), m.get_mut(&1) < Some(&mut 1)) }
+    { let (kept, given) = (Some(String::from("a")), String::from("a")); kept.as_deref() == Some(&given) }
+}
+
+same! { the_default_hasher_is_that_of_std:
+    {
+        fn hash(value: impl Hash) -> u64 {
+            let mut state = DefaultHasher::new();
+            value.hash(&mut state);
+            state.finish()
+        }
+        #[derive(Hash)]
+        enum Kind {
+            A,
+            B(i8, bool),
+        }
+        #[derive(Hash)]
+        enum Only {
+            A(char),
+        }
+        struct Own(u16);
+        impl Hash for Own {
+            fn hash<H: Hasher>(&self, state: &mut H) {
+                state.write_u8(1);
+                state.write_u32(self.0.into())
+            }
+        }
+        [
+            hash("a"),
+            hash((1u64, String::from("bc"))),
+            hash(vec![Kind::A, Kind::B(-1, true)]),
+            hash(Only::A('é')),
+            hash([Some(Own(3))]),
+            hash(BTreeSet::from([1u8])),
+        ]
+    }
+    {
+        let mut state = DefaultHasher::default();
+        state.write(b"ab");
+        state.write_u64(1);
+        state.write_usize(2);
+        state.finish()
+    }
+}
+
+same! { values_are_converted:
+    {
+        struct Id(String);
+        impl From<&str> for Id {
+            fn from(text: &str) -> Self { Id(text.into()) }
+        }
+        impl From<u8> for Id {
+            fn from(number: u8) -> Self { Id(number.to_string()) }
+        }
+        impl From<Id> for usize {
+            fn from(id: Id) -> usize { id.0.len() }
+        }
+        fn size(id: impl Into<Id>) -> usize { id.into().into() }
+        (size("abc"), size(10), size(Id::from("a")))
+    }
+    { struct Id(u8); impl Into<u8> for Id { fn into(self) -> u8 { self.0 + 1 } } let number: u8 = Id(1).into(); number }
+    {
+        #[derive(serde::Serialize)]
+        enum Bad {
+            Number,
+            Odd(u8),
+        }
+        impl From<ParseIntError> for Bad {
+            fn from(_: ParseIntError) -> Bad { Bad::Number }
+        }
+        struct Even(u8);
+        impl TryFrom<u8> for Even {
+            type Error = Bad;
+            fn try_from(n: u8) -> Result<Self, Self::Error> { if n % 2 == 0 { Ok(Even(n)) } else { Err(Bad::Odd(n)) } }
+        }
+        impl FromStr for Even {
+            type Err = Bad;
+            fn from_str(s: &str) -> Result<Even, Bad> {
+                let n: u8 = s.parse()?;
+                n.try_into()
+            }
+        }
+        ["2", "3", "x"].map(|text| text.parse::<Even>().map(|even| even.0))
+    }
+    { fn f() -> Result<u8, String> { Err("no")? } f() }
+}
+
+same! { operators_call_their_traits:
+    {
+        #[derive(Clone, Copy, serde::Serialize)]
+        struct N(u8);
+        impl Add for N {
+            type Output = N;
+            fn add(self, other: N) -> N { N(self.0.add(other.0)) }
+        }
+        impl Add<u8> for &N {
+            type Output = u8;
+            fn add(self, other: u8) -> u8 { self.0 + other + 100 }
+        }
+        impl Sub for N {
+            type Output = bool;
+            fn sub(self, other: N) -> bool { self.0.sub(other.0) == 0 }
+        }
+        impl Mul<N> for u8 {
+            type Output = N;
+            fn mul(self, other: N) -> N { N(self.mul(other.0)) }
+        }
+        impl Div<u8> for N {
+            type Output = u8;
+            fn div(self, by: u8) -> u8 { self.0.div(by) }
+        }
+        impl Rem<u8> for N {
+            type Output = u8;
+            fn rem(self, _: u8) -> u8 { 1 }
+        }
+        impl BitAnd for N {
+            type Output = u8;
+            fn bitand(self, _: N) -> u8 { 2 }
+        }
+        impl BitOr for N {
+            type Output = u8;
+            fn bitor(self, _: N) -> u8 { 3 }
+        }
+        impl BitXor for N {
+            type Output = u8;
+            fn bitxor(self, _: N) -> u8 { 4 }
+        }
+        impl AddAssign<u8> for N {
+            fn add_assign(&mut self, by: u8) { self.0.add_assign(by) }
+        }
+        impl SubAssign for N {
+            fn sub_assign(&mut self, by: N) { self.0.sub_assign(by.0) }
+        }
+        impl MulAssign<u8> for N {
+            fn mul_assign(&mut self, by: u8) { self.0 *= by }
+        }
+        impl DivAssign<u8> for N {
+            fn div_assign(&mut self, by: u8) { self.0 /= by }
+        }
+        let mut n = N(1) + N(2);
+        n += 4;
+        n -= N(1);
+        n *= 3;
+        n /= 2;
+        (n, &n + 1, n - n, 2 * n, n / 2, n % 2, n & n, n | n, n ^ n)
+    }
+}
+
+same! { own_types_are_iterators_and_collections:
+    {
+        #[derive(Clone)]
+        struct Countdown(u8);
+        impl Iterator for Countdown {
+            type Item = u8;
+            fn next(&mut self) -> Option<Self::Item> {
+                self.0 = self.0.checked_sub(1)?;
+                Some(self.0)
+            }
+        }
+        fn evens(from: u8) -> impl Iterator<Item = u8> {
+            let mut all = Countdown(from);
+            all.next();
+            all.filter(|n| n % 2 == 0)
+        }
+        fn first(mut all: impl Iterator<Item = u8>) -> Option<u8> { all.next() }
+        let mut all = Countdown(9);
+        let mut seen = vec![all.next(), all.find(|n| n % 3 == 0), all.by_ref().take(2).last(), first(&mut all)];
+        for n in &mut all {
+            seen.push(Some(n));
+            break;
+        }
+        seen.extend(all.clone().into_iter().map(Some));
+        (seen, all.size_hint(), first(all), evens(6).chain(Countdown(2)).collect::<Vec<_>>(), [1].iter().size_hint())
+    }
+    {
+        struct Bag<T>(Vec<T>);
+        struct Drain<T>(<Vec<T> as IntoIterator>::IntoIter);
+        impl<T> Iterator for Drain<T> {
+            type Item = T;
+            fn next(&mut self) -> Option<T> { self.0.next_back() }
+        }
+        impl<T> IntoIterator for Bag<T> {
+            type Item = T;
+            type IntoIter = Drain<T>;
+            fn into_iter(self) -> Drain<T> { Drain(self.0.into_iter()) }
+        }
+        impl<'a, T> IntoIterator for &'a Bag<T> {
+            type Item = &'a T;
+            type IntoIter = std::slice::Iter<'a, T>;
+            fn into_iter(self) -> Self::IntoIter { self.0.iter() }
+        }
+        impl<T> Extend<T> for Bag<T> {
+            fn extend<I: IntoIterator<Item = T>>(&mut self, items: I) { self.0.extend(items.into_iter().skip(1)) }
+        }
+        impl<T> FromIterator<T> for Bag<T> {
+            fn from_iter<I: IntoIterator<Item = T>>(items: I) -> Self {
+                let mut bag = Bag(vec![]);
+                bag.extend(items);
+                bag
+            }
+        }
+        let mut bag: Bag<u8> = (0..4).collect();
+        bag.extend(Bag(vec![7, 8]));
+        let mut seen = Vec::from_iter((&bag).into_iter().copied());
+        for item in &bag {
+            seen.push(*item);
+        }
+        (seen, bag.into_iter().collect::<Vec<_>>())
+    }
+    {
+        struct Id<T>(u8, std::marker::PhantomData<T>);
+        impl<T> Clone for Id<T> {
+            fn clone(&self) -> Self { *self }
+        }
+        impl<T> Copy for Id<T> {}
+        struct Named<T> {
+            id: Id<T>,
+            name: String,
+        }
+        impl<T> Clone for Named<T> {
+            fn clone(&self) -> Self { Named { id: self.id, name: self.name.clone() } }
+        }
+        let all = vec![Named::<Vec<u8>> { id: Id(1, std::marker::PhantomData), name: "a".into() }; 2];
+        (all.clone()[1].id.0, all[0].clone().name)
+    }
+    { (<[u8; 2]>::default(), <u8 as From<bool>>::from(true), <Vec<u8>>::new(), <u8 as Add>::add(1, 2)) }
+}
