@@ -49,12 +49,16 @@ const scrolling = EditorView.scrollHandler.of((view, { head }, { y }) => {
   return y === "start";
 });
 
-/** Returns the mark for an error: under its word, or else under the rest of its line. */
-function diagnostics(state, error) {
-  if (!(error?.line >= 1 && error.line <= state.doc.lines)) return [];
-  const line = state.doc.line(error.line);
-  const from = line.from + Math.min(Math.max(error.column - 1, indentOf(line.text)), line.length);
-  return [{ from, to: (state.wordAt(from) ?? line).to, severity: "error", message: error.message }];
+/** Returns the marks for an error and its further ones: each under its word, or else under the rest of its line. */
+function diagnostics(state, first) {
+  const errors = first ? [first, ...first.further] : [];
+  return errors
+    .filter((error) => error.line >= 1 && error.line <= state.doc.lines)
+    .map((error) => {
+      const line = state.doc.line(error.line);
+      const from = line.from + Math.min(Math.max(error.column - 1, indentOf(line.text)), line.length);
+      return { from, to: (state.wordAt(from) ?? line).to, severity: "error", message: error.message };
+    });
 }
 
 class KvsEditor extends HTMLElement {

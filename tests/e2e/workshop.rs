@@ -57,6 +57,17 @@ fn a_value_that_merges_has_a_cluster_and_its_failure_has_a_diagram() {
 }
 
 #[test]
+fn several_mistakes_are_marked_at_once_and_so_is_a_test_that_fails() {
+    let page = browse(LAPTOP);
+    page.go(&format!("{}#workshop", site()));
+    page.paste(&STORE.replace("let response", "first();\nsecond(); let response"));
+    page.says("[data-testid=code-error]", "function first");
+    page.says("[data-testid=code-error]", "function second");
+    page.paste(&format!("{STORE}#[test] fn adds() {{ assert_eq!(1 + 1, 3) }}"));
+    page.says("[data-testid=code-error]", "with 2 on the left and 3 on the right");
+}
+
+#[test]
 fn a_hostile_file_stays_text_and_ends() {
     let page = browse(LAPTOP);
     page.go(&format!("{}#workshop", site()));

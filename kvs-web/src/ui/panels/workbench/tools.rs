@@ -4,7 +4,7 @@ use std::mem;
 
 use base64ct::{Base64, Encoding};
 use gloo_timers::callback::Timeout;
-use kvs_interpreter::{Completion, LineValues};
+use kvs_interpreter::{Completion, Error, LineValues};
 use kvs_lesson::words::sentence;
 use kvs_lesson::work::Report;
 use kvs_lesson::workbench::lattice::Move;
@@ -184,13 +184,17 @@ impl Tools {
         }
     }
 
-    /// Renders the editor, and below it the error and the notice.
+    /// Renders the editor, and below it the errors and the notice.
     pub fn editor(&self, state: EditorState) -> Html {
-        let error = state.error.as_ref().map(|error| format!("Line {}: {}", error.line, sentence(&error.message)));
+        let errors = state.error.iter().flat_map(Error::all);
+        let errors: Vec<String> =
+            errors.map(|error| format!("Line {}: {}", error.line, sentence(&error.message))).collect();
+        // Several errors may not fit, and then the keyboard has to scroll them.
+        let tabindex = (errors.len() > 1).then_some("0");
         html! { <>
             <WithElement element={EDITOR}><Editor {state} on_event={self.send.reform(Action::Editor)} /></WithElement>
-            <p class="bench-error" role="status" data-testid="code-error">
-                { error.as_deref().map(with_terms) }
+            <p class="bench-error" role="status" {tabindex} data-testid="code-error">
+                { for errors.iter().map(|error| html! { <span>{ with_terms(error) }</span> }) }
                 if let Some(notice) = &self.notice { <span>{ with_terms(notice) }</span> }
             </p>
         </> }
