@@ -5,6 +5,10 @@ use kvs_interpreter::LatticeListing;
 use super::File;
 
 const TEST: &str = "no_run_of_the_workshop_fails";
+const HASH_ORDER: &str = "\
+// On the page, the seed of a run decides the order of a `HashMap` or a `HashSet`. Compiled, that order is new each
+// time, so a run that depends on it doesn't repeat. For this test, use `BTreeMap` and `BTreeSet` in their place.
+";
 /// The bytes of a block of an archive.
 const BLOCK: usize = 512;
 
@@ -57,7 +61,8 @@ fn with_test(text: &str) -> String {
         }
         _ => "hunt(&server()).check_all()".into(),
     };
-    format!("{text}\n#[test]\nfn {TEST}() {{\n    println!(\"{{}}\", {search}.unwrap());\n}}\n")
+    let warning = if text.contains("HashMap") || text.contains("HashSet") { HASH_ORDER } else { "" };
+    format!("{text}\n{warning}#[test]\nfn {TEST}() {{\n    println!(\"{{}}\", {search}.unwrap());\n}}\n")
 }
 
 /// Adds a file in the format ustar of POSIX. Its path has fewer than 100 bytes.
