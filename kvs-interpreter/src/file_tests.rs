@@ -39,11 +39,12 @@ impl From<Error> for Failure {
 /// what only cargo has, such as `hunt`.
 pub(crate) fn file_notes(library: &[File], text: &str, program: &Program) -> Result<FileNotes> {
     let mut notes = FileNotes { has_hash_order: program.has_hash_order(), ..FileNotes::default() };
+    let file = File::parse_with_tests(text);
     // Most files have no tests, and needn't be checked a second time.
-    if !text.contains("#[test]") {
+    if file.as_ref().is_ok_and(|file| file.tests.is_empty()) {
         return Ok(notes);
     }
-    let mut suite = match Suite::new(library, text) {
+    let mut suite = match file.and_then(|file| Suite::new(library, file)) {
         Ok(suite) => suite,
         Err(error) => {
             let why = format!("the interpreter can't run them; {error}");
@@ -69,8 +70,7 @@ struct Suite {
 }
 
 impl Suite {
-    fn new(library: &[File], text: &str) -> Result<Self> {
-        let mut file = File::parse_with_tests(text)?;
+    fn new(library: &[File], mut file: File) -> Result<Self> {
         file.stands_alone = true;
         let tests = core::mem::take(&mut file.tests);
         let checker = Checker::new(&library.iter().chain([&file]).collect::<Vec<_>>())?;
@@ -89,7 +89,7 @@ impl Suite {
         if let Some(error) = &test.error {
             return Err(error.clone().into());
         }
-        let function = function.ok_or_else(|| test.at.error("functions used as tests must have no type parameters"))?;
+        let function = function.ok_or_else(|| test.at.error("functions used as tests can not have any arguments"))?;
         let orders = if self.program.has_hash_order() { HASH_ORDERS } else { 1 };
         for hash_seed in 0..orders {
             let fuel = self.fuel.min(FUEL_FOR_ONE);
@@ -116,7 +116,7 @@ fn judge(test: &Test, result: Trapping<Value>, has_passed: bool) -> core::result
         }
         (Err(trap), None) => trap.error.or_at(test.at),
         (Ok(_), Some(_)) => test.at.error("it did not panic as expected"),
-        // Only the `Err` of a `Result` has this tag.
+        // A test returns `()` or a `Result`, and this is the tag of `Err`.
         (Ok(Value::Data(1, _)), None) => test.at.error("it returns an `Err`"),
         (Ok(_), None) => return Ok(()),
     };

@@ -42,6 +42,8 @@ pub(crate) struct Variant {
     pub(crate) is_default: bool,
     /// Whether the store defines its type without deriving `Debug`.
     pub(crate) has_own_debug: bool,
+    /// Whether all of its fields are [plain](Layout::is_plain). Finding that out could take longer than a step may.
+    pub(crate) is_plain: bool,
     pub(crate) fields: Vec<Field>,
 }
 
@@ -145,7 +147,7 @@ impl Layout {
         match self {
             Self::Mutable(_) | Self::Own(_) => false,
             Self::List(item, _) => item.is_plain(),
-            _ => self.variants().iter().all(|variant| variant.fields.iter().all(|field| field.layout.is_plain())),
+            _ => self.variants().iter().all(|variant| variant.is_plain),
         }
     }
 
@@ -234,7 +236,10 @@ impl Variant {
 }
 
 fn with_tag(variants: &[Variant], tag: i128) -> Option<&Variant> {
-    variants.iter().find(|variant| i128::from(variant.tag) == tag)
+    let has_tag = |variant: &&Variant| i128::from(variant.tag) == tag;
+    // A tag is the index of its variant, unless the enum writes it out.
+    let at_index = usize::try_from(tag).ok().and_then(|index| variants.get(index));
+    at_index.filter(has_tag).or_else(|| variants.iter().find(has_tag))
 }
 
 /// The bit of a byte that says that the number goes on.

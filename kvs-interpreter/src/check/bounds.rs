@@ -16,6 +16,9 @@ use crate::program::Expr;
 use crate::syntax::{self, Generics, TypeKind};
 use crate::value::Comparison;
 
+/// The work that using an `impl` counts as. Its bounds may ask for the same one again, without end.
+const WORK_PER_IMPL: u32 = 200;
+
 /// A demand such as `T: Add<u8, Output = U>`, which waits until enough is known about its types.
 #[derive(Clone)]
 pub(super) struct Obligation<'a> {
@@ -205,6 +208,10 @@ impl<'a> Checker<'a> {
 
     /// Returns false if the obligation has to wait.
     fn discharge(&mut self, obligation: &Obligation<'a>, depth: u32) -> Result<bool> {
+        self.nested(|checker| checker.discharge_inner(obligation, depth)).unwrap_or(Ok(false))
+    }
+
+    fn discharge_inner(&mut self, obligation: &Obligation<'a>, depth: u32) -> Result<bool> {
         let ty = self.types.shallow(&obligation.ty);
         let at = obligation.at;
         if !self.types.may_visit(depth) || !obligation.may_tell_types() || self.peeled(&ty).head.is_unknown() {
@@ -266,6 +273,7 @@ impl<'a> Checker<'a> {
     fn select_impl(&mut self, obligation: &Obligation<'a>, depth: u32) -> Result<bool> {
         let [only] = self.candidates_for(obligation, depth)[..] else { return Ok(false) };
         let Some(scope) = self.apply_impl(only, &obligation.types(), depth) else { return Ok(false) };
+        self.types.charge(WORK_PER_IMPL);
         let block = only.block.syntax;
         self.demand_bounds(&block.generics, &scope, obligation.at)?;
         for (name, expected) in &obligation.bindings {

@@ -111,6 +111,7 @@ impl<'a> Checker<'a> {
         }
         let Variant { at, tag, encoded_tag, is_default, .. } = *variant;
         let name = variant.name.clone();
-        Ok(layout::Variant { name, at, tag, encoded_tag, is_default, has_own_debug: false, fields })
+        let is_plain = fields.iter().all(|field| field.layout.is_plain());
+        Ok(layout::Variant { name, at, tag, encoded_tag, is_default, has_own_debug: false, is_plain, fields })
     }
 }

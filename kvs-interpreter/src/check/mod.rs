@@ -4,8 +4,8 @@
 //! method of it is used. Unlike in rustc, a generic function is checked anew for each choice of its types. So only the
 //! used part of the library is checked, and a generic function that nothing calls isn't checked at all.
 //!
-//! `lookup` finds the item for a path, and `written` the type. `call` finds methods, `bounds` collects and meets the
-//! demands of generic code, and `traits` chooses the `impl` that runs. `moves` watches for mistakes of ownership.
+//! `lookup` finds the item for a path, and `written` the type. `method` finds methods, `bounds` collects and meets
+//! the demands of generic code, and `traits` chooses the `impl` that runs. `moves` watches for mistakes of ownership.
 
 mod bounds;
 mod call;
@@ -75,6 +75,8 @@ pub(crate) struct Checker<'a> {
     findings: Findings,
     /// The mistakes so far, in the order in which they were found.
     errors: Vec<Error>,
+    /// The number of obligations and `impl` blocks that are being examined, each for the sake of the one before.
+    nesting: u32,
 }
 
 /// A function with a choice of its types.
@@ -140,6 +142,7 @@ impl<'a> Checker<'a> {
             purpose: Purpose::Run,
             findings: Findings::default(),
             errors: Vec::new(),
+            nesting: 0,
         };
         for file in files {
             checker.add_impls(file)?;
@@ -341,6 +344,14 @@ impl<'a> Checker<'a> {
     fn integer(&mut self, ty: &Type, at: Position) -> usize {
         self.body.integers.push((ty.clone(), at));
         self.program.integers.len() + self.body.integers.len() - 1
+    }
+
+    /// Examines something for the sake of a bound. Bounds can depend on themselves, so this limits the depth.
+    fn nested<T>(&mut self, examine: impl FnOnce(&mut Self) -> T) -> Option<T> {
+        self.nesting += 1;
+        let result = self.types.may_visit(self.nesting).then(|| examine(self));
+        self.nesting -= 1;
+        result
     }
 
     fn new_slot(&mut self) -> Slot {

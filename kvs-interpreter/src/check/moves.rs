@@ -22,6 +22,10 @@ pub(super) type PlaceId = usize;
 /// An index into [`Moves::moves`].
 type MoveId = usize;
 
+/// The most moves and suspect uses that are followed in one function. The work grows with their product.
+const MOVES_MAX: usize = 500;
+const USES_MAX: usize = 2_000;
+
 /// In the name of a place, this precedes a variant, which Rust has no syntax for.
 const VARIANT: &str = ".#";
 
@@ -204,7 +208,7 @@ impl Moves {
         let holder = &self.places[place].holder;
         let is_related = |id: &&MoveId| self.places[self.moves[**id].place].holder == *holder;
         let after: Vec<MoveId> = self.moved.all().iter().filter(is_related).copied().collect();
-        if !after.is_empty() {
+        if !after.is_empty() && self.uses.len() < USES_MAX {
             self.places[place].usage = Some(self.uses.len());
             self.uses.push(Use { place, kind, after });
         }
@@ -301,10 +305,9 @@ impl Checker<'_> {
             ITERATOR => matches!(moves.places[place].holder, Holder::Reference(_)),
             _ => false,
         };
-        if is_harmless {
+        if is_harmless || moves.moves.len() >= MOVES_MAX {
             return;
         }
-        self.types.charge_for_search(moves.moves.len());
         moves.moves.push(Move { place, ty: ty.clone() });
         if matches!(moves.places[place].holder, Holder::Variable(_)) {
             moves.pending.push(moves.moves.len() - 1);

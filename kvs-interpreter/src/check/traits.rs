@@ -203,7 +203,7 @@ impl<'a> Checker<'a> {
             }
             let mark = self.types.mark();
             let waiting = self.body.obligations.len();
-            if self.apply_impl(candidate, types, depth).is_some() {
+            if self.nested(|checker| checker.apply_impl(candidate, types, depth)).flatten().is_some() {
                 found.push(candidate);
             }
             self.types.undo(mark);

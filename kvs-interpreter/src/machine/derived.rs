@@ -16,8 +16,15 @@ use crate::view::View;
 const END_OF_TEXT: u8 = 0xFF;
 
 impl Machine<'_> {
+    /// Goes into a part of a value. That counts toward the depth, because the part's `impl` may come back here.
+    fn nested<T>(&mut self, visit: impl FnOnce(&mut Self) -> Trapping<T>) -> Trapping<T> {
+        self.descend()?;
+        let result = visit(self);
+        self.depth -= 1;
+        result
+    }
+
     pub(super) fn default_value(&mut self, layout: &Layout) -> Trapping<Value> {
-        self.fuel.burn(1)?;
         let variant = match layout {
             Layout::Integer(_) | Layout::Char => return Ok(Value::Number(0)),
             Layout::Text => return Ok("".into()),
@@ -27,7 +34,7 @@ impl Machine<'_> {
             Layout::Enum(variants) => variants.iter().find(|variant| variant.is_default).ok_or_else(Trap::invalid)?,
             Layout::Mutable(_) | Layout::Opaque => return Err(Trap::invalid()),
         };
-        let fields = variant.fields.iter().map(|field| self.default_value(&field.layout));
+        let fields = variant.fields.iter().map(|field| self.nested(|machine| machine.default_value(&field.layout)));
         Ok(Value::data(variant.tag, fields.collect::<Trapping<_>>()?))
     }
 
@@ -44,7 +51,7 @@ impl Machine<'_> {
             Layout::Mutable(target) => {
                 let left = self.load(left.handle()?)?.clone();
                 let right = self.load(right.handle()?)?.clone();
-                self.compare(&left, &right, target)
+                self.nested(|machine| machine.compare(&left, &right, target))
             }
             Layout::List(item, _) => self.compare_parts(left, right, &mut core::iter::repeat(&**item)),
             Layout::Struct(_) | Layout::Enum(_) => match left.number()?.cmp(&right.number()?) {
@@ -63,9 +70,8 @@ impl Machine<'_> {
         right: &Value,
         layouts: &mut dyn Iterator<Item = &Layout>,
     ) -> Trapping<Option<Ordering>> {
-        self.fuel.burn(1)?;
         for ((left, right), layout) in left.parts().iter().zip(right.parts()).zip(layouts) {
-            let order = self.compare(left, right, layout)?;
+            let order = self.nested(|machine| machine.compare(left, right, layout))?;
             if order != Some(Ordering::Equal) {
                 return Ok(order);
             }
@@ -79,18 +85,21 @@ impl Machine<'_> {
         if layout.is_plain() {
             return Ok(value.clone());
         }
-        self.fuel.burn(value.parts().len())?;
+        let part =
+            |machine: &mut Self, value: &Value, layout| machine.nested(|machine| machine.made_plain(value, layout));
         match layout {
-            Layout::Mutable(target) => self.made_plain(&self.load(value.handle()?)?.clone(), target),
+            Layout::Mutable(target) => {
+                let target_value = self.load(value.handle()?)?.clone();
+                part(self, &target_value, target)
+            }
             Layout::Own(function) => self.call_with_values(*function, &[value]),
             Layout::List(layout, _) => {
-                let items = value.parts().iter().map(|item| self.made_plain(item, layout));
+                let items = value.parts().iter().map(|item| part(self, item, layout));
                 Ok(items.collect::<Trapping<Vec<_>>>()?.into())
             }
             _ => {
                 let variant = layout.variant_of(value).ok_or_else(Trap::invalid)?;
-                let fields =
-                    variant.fields.iter().map(|field| self.made_plain(value.part(field.index)?, &field.layout));
+                let fields = variant.fields.iter().map(|field| part(self, value.part(field.index)?, &field.layout));
                 Ok(Value::data(variant.tag, fields.collect::<Trapping<_>>()?))
             }
         }

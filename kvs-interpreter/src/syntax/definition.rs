@@ -12,6 +12,8 @@ use crate::value::Tag;
 
 /// The most parameters and bounds of an item. Each function gets a copy of those of its block.
 const GENERICS_MAX: usize = 24;
+/// The most variants of an enum. Some operations on a value go through all of them.
+const VARIANTS_MAX: usize = 256;
 
 impl Parser<'_> {
     /// Parses a `type` item. In a trait, it has no type.
@@ -61,7 +63,7 @@ impl Parser<'_> {
 
     fn variants(&mut self) -> Result<Vec<Variant>> {
         self.expect("{")?;
-        let mut variants = Vec::new();
+        let mut variants: Vec<Variant> = Vec::new();
         let mut tag: Tag = 0;
         let mut encoded_tag: Tag = 0;
         while !self.eat("}") {
@@ -75,6 +77,12 @@ impl Parser<'_> {
             // The library leaves out variants, and says with a number where the real enum goes on.
             if self.file.origin == Origin::Library {
                 encoded_tag = tag;
+            }
+            if variants.len() == VARIANTS_MAX {
+                return Err(at.not_covered("so many variants"));
+            }
+            if variants.iter().any(|earlier| earlier.tag == tag) {
+                return Err(at.error(format!("discriminant value `{tag}` assigned more than once")));
             }
             variants.push(Variant { at, name, tag, encoded_tag, is_default, fields });
             tag += 1;

@@ -104,6 +104,7 @@ fn pieces(mut rest: &str, names: &[Option<String>], at: Position) -> Result<Vec<
         let source = match index {
             Some(index) if index >= names.len() => return Err(at.error("the string has more `{}` than arguments")),
             Some(index) => Source::Given(index),
+            None if name.trim().contains(' ') => return Err(at.error("invalid format string: expected a name")),
             None => Source::Variable(name.trim().into()),
         };
         pieces.extend([Piece::Literal(before.into()), Piece::Argument(source, spec.into())]);

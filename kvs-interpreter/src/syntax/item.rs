@@ -80,8 +80,11 @@ impl Parser<'_> {
         let start = self.index;
         let module = self.module;
         let name = self.ahead(1);
-        let error = self.function(None, true).err();
-        if error.is_some() {
+        let has_parameters = [2, 3].map(|distance| self.ahead(distance).text) != ["(", ")"];
+        let mut error = self.function(None, true).err();
+        if error.is_none() && has_parameters {
+            error = Some(name.at.error("functions used as tests can not have any arguments"));
+        } else if error.is_some() {
             self.index = start;
             self.module = module;
             self.generics = None;

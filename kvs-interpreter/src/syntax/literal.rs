@@ -99,5 +99,5 @@ fn escape(rest: &mut Chars<'_>) -> Option<char> {
         _ => return None,
     };
     *rest = after.chars();
-    char::from_u32(u32::from_str_radix(digits, 16).ok()?)
+    char::from_u32(u32::from_str_radix(&digits.replace('_', ""), 16).ok()?)
 }

@@ -246,7 +246,7 @@ fn hostile_texts_fit_into_the_stack_of_a_page() {
         let numbered = |code: &str, count| (0..count).map(|n| code.replace('#', &format!("{n}"))).collect::<String>();
         let mut codes = vec![
             format!("impl Position {{ {} }} mine.$f", numbered("fn f#(self){}", 2500)),
-            format!("enum E {{ {} }} {} {} $", numbered("A#,", 3000), "use E::*;".repeat(30), "None;".repeat(5000)),
+            format!("enum E {{ {} }} {} {} $", numbered("A#,", 250), "use E::*;".repeat(30), "None;".repeat(5000)),
             format!("struct S {{ {} }} fn f(s: S) {{ {} $ }}", numbered("a#:u8,", 2000), "s.b;".repeat(6000)),
             format!("let a = 1; {} a.$", "let a = (a, a);".repeat(99)),
             format!("{} $aa", numbered("let a#=1;", 3500)),

@@ -35,6 +35,7 @@ fn a_mistake_gets_a_sentence_at_its_line() {
         ("\nmatch 1 { 0 => {} }", "line 2: non-exhaustive patterns"),
         ("fn cast(value: _) -> _ { value }", "must have all of its types"),
         ("Span(1)", "private"),
+        ("enum E { A = 1, B = 1 }", "assigned more than once"),
         ("Span::from(1)", "write `Span::from_ms(…)`"),
         ("let n = 3; assert!(n == 4, \"n is {n}\")", "the assertion fails: n is 3"),
         ("assert_eq!(vec![\"a\"], [\"b\"], \"{}\", 1)", "with [\"a\"] on the left and [\"b\"] on the right: 1"),
@@ -140,6 +141,29 @@ fn no_text_exhausts_the_time_the_memory_or_the_stack() {
         (&format!("{}1{}", "(".repeat(9999), ")".repeat(9999)), "nested so deeply"),
         (&format!("1{}", "+1".repeat(9999)), "nested so deeply"),
     ]);
+}
+
+#[test]
+fn bounds_and_impls_that_depend_on_themselves_fit_into_the_stack_of_a_page() {
+    let check = || {
+        let deep = |inner: &str| format!("{}{inner}{}", "(".repeat(20), ",)".repeat(20));
+        let [ty, value] = ["A", "*self"].map(deep);
+        let with_impl = |head: &str, function: &str, call: &str| {
+            format!("#[derive(Clone, Copy)] struct A; impl {head} for A {{ {function} }} {call};")
+        };
+        let default = format!("fn default() -> A {{ let _: {ty} = Default::default(); A }}");
+        let eq = format!("fn eq(&self, _: &A) -> bool {{ {value} == {value} }}");
+        let fmt = format!("fn fmt(&self, f: &mut Formatter) -> fmt::Result {{ write!(f, \"{{:?}}\", {value}) }}");
+        let iterator = "impl Iterator for A where A::Item: Clone { fn next(&mut self) -> Option<u8> { None } }";
+        assert_sentences(&[
+            (&with_impl("Default", &default, "A::default()"), "nest so deeply"),
+            (&with_impl("PartialEq", &eq, "A == A"), "nest so deeply"),
+            (&with_impl("Debug", &fmt, "format!(\"{:?}\", A)"), "nest so deeply"),
+            (&format!("struct A; {iterator} for _ in A {{}}"), "line 1"),
+            ("struct A; impl<T: Into<A>> From<T> for A { fn from(_: T) -> A { A } } A::from(1u8);", "large"),
+        ]);
+    };
+    std::thread::Builder::new().stack_size(1 << 20).spawn(check).unwrap().join().unwrap();
 }
 
 #[test]
