@@ -52,7 +52,7 @@ impl ClientReport {
 
     fn count(&mut self, operation: &Operation) {
         let Some(ended) = &operation.ended else { return };
-        self.waited = self.waited + ended.at.since(operation.called);
+        self.waited += ended.at.since(operation.called);
         let counter = match (&ended.outcome, operation.op().is_write()) {
             (Outcome::Ok(response), _) if response.refusal().is_some() => &mut self.refused,
             (Outcome::Ok(_), false) => &mut self.reads,

@@ -156,7 +156,7 @@ impl Rerun {
             self.runner.advance_to(due, &mut ());
         }
         self.wait(after, due.time + self.patience);
-        self.delay = self.delay + self.world().now().since(due.time);
+        self.delay += self.world().now().since(due.time);
     }
 
     /// Continues until these operations have ended, but not beyond an instant.
@@ -174,7 +174,7 @@ impl Rerun {
         let is_there = |world: &World| message.find(*id, *fate, world).is_some_and(|(_, is_similar)| is_similar);
         let start = self.world().now();
         while !is_there(self.world()) && self.step((start + PATIENCE).into()) {}
-        self.delay = self.delay + self.world().now().since(start);
+        self.delay += self.world().now().since(start);
         is_there(self.world())
     }
 

@@ -105,8 +105,8 @@ fn sides(recording: &Recording) -> Vec<Vec<NodeId>> {
 fn share(history: &History, clients: &[NodeId], from: Time, until: Time) -> Share {
     let mut share = Share::default();
     for client in clients {
-        share.of = share.of + until.since(from);
-        share.served = share.served + until.since(from);
+        share.of += until.since(from);
+        share.served += until.since(from);
         // A client has one operation at a time, so these don't overlap.
         let mut operations = history.operations().iter().filter(|operation| operation.client() == *client).peekable();
         while let Some(operation) = operations.next() {
@@ -117,7 +117,7 @@ fn share(history: &History, clients: &[NodeId], from: Time, until: Time) -> Shar
             let over = operations.peek().map_or(until, |next| next.called.min(until));
             let (start, end) = (operation.called.max(from), answered.map_or(over, |ended| ended.at.min(until)));
             if !is_in_time && start < end {
-                share.served = share.served - end.since(start);
+                share.served -= end.since(start);
             }
         }
     }

@@ -83,7 +83,7 @@ impl World {
             Some(_) => Span::ZERO,
             None => return,
         };
-        slot.worked = slot.worked + time;
+        slot.worked += time;
         let done = Due::Worked { node, incarnation: slot.incarnation };
         self.queue.push(self.now.time + time, done);
     }
@@ -209,7 +209,7 @@ mod tests {
                     let (arrived, wait) = waits.arrivals.pop_front().expect("it has arrived");
                     assert_eq!(now, arrived + wait + self.service);
                     waits.requests += 1;
-                    waits.total = waits.total + wait;
+                    waits.total += wait;
                 }
                 _ => {}
             }

@@ -1,5 +1,7 @@
 //! A store as a student would write it in an editor, with traits, generic types, hash maps, modules and tests.
 
+#![allow(clippy::iter_over_hash_type, reason = "the order of a hash map is what this store is there to try")]
+
 use std::collections::HashMap as Map;
 use std::fmt;
 

@@ -27,7 +27,7 @@ pub(super) fn expect_timer_runs_on(messages: &str, script: impl Fn() -> Result<R
     while undisturbed.term(S2)? == term {
         undisturbed.expect(timeout < PATIENCE, "no progress: S2 hears from no leader, but begins no election")?;
         undisturbed.run_for(STEP)?;
-        timeout = timeout + STEP;
+        timeout += STEP;
     }
 
     let mut run = script()?;
