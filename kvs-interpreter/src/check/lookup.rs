@@ -14,25 +14,50 @@ use crate::error::{Position, Result};
 use crate::syntax::{Alias, Function, Import, Module, ModuleId, Path, ROOT, Root, Variant};
 
 /// The library's names that a whole file has to import, by their modules.
-const HOMES: [(&str, &str); 11] = [
-    ("kvs_zoo::lattice", "DomPair Dot MapUnion Max Pair ReplicaId SetUnion"),
+const HOMES: [(&str, &[&str]); 11] = [
+    ("kvs_zoo::lattice", &["DomPair", "Dot", "MapUnion", "Max", "Pair", "ReplicaId", "SetUnion"]),
     (
         "kvs_zoo::status",
-        "Ballot Color Field Label LogEntry MessageKind Routine ServerRole ServerStatus ServerValues Term",
+        &[
+            "Ballot",
+            "Color",
+            "Field",
+            "Label",
+            "LogEntry",
+            "MessageKind",
+            "Routine",
+            "ServerRole",
+            "ServerStatus",
+            "ServerValues",
+            "Term",
+        ],
     ),
-    ("kvs_zoo::time", "Time"),
-    ("kvs_zoo::values", "ClientId KVStoreError"),
-    ("std::cmp", "Ordering Reverse"),
-    ("std::collections", "BTreeSet BinaryHeap HashMap HashSet VecDeque"),
-    ("std::collections::hash_map", "Entry"),
-    ("std::fmt", "Debug Display Formatter"),
-    ("std::hash", "DefaultHasher Hash Hasher"),
-    ("std::num", "ParseIntError"),
-    ("std::str", "FromStr"),
+    ("kvs_zoo::time", &["Time"]),
+    ("kvs_zoo::values", &["ClientId", "KVStoreError"]),
+    ("std::cmp", &["Ordering", "Reverse"]),
+    ("std::collections", &["BTreeSet", "BinaryHeap", "HashMap", "HashSet", "VecDeque"]),
+    ("std::collections::hash_map", &["Entry"]),
+    ("std::fmt", &["Debug", "Display", "Formatter"]),
+    ("std::hash", &["DefaultHasher", "Hash", "Hasher"]),
+    ("std::num", &["ParseIntError"]),
+    ("std::str", &["FromStr"]),
 ];
 
 /// The names in the preludes of `std` and of the zoo that the library lacks.
-const MISSING: &str = "Cluster Drop Error KVSServer Random Seed StateMachine TryInto f32 f64 hunt size_of";
+const MISSING: [&str; 12] = [
+    "Cluster",
+    "Drop",
+    "Error",
+    "KVSServer",
+    "Random",
+    "Seed",
+    "StateMachine",
+    "TryInto",
+    "f32",
+    "f64",
+    "hunt",
+    "size_of",
+];
 /// The modules of `std` whose items only share their names with the library's.
 const FOREIGN_MODULES: [&str; 4] = ["atomic", "io", "ptr", "sync"];
 
@@ -99,7 +124,7 @@ impl<'a> Checker<'a> {
         {
             return Err(at.error(format!("cannot find `{name}` in this scope; add `use {home}::{name};`")));
         }
-        if MISSING.split(' ').any(|missing| missing == name) {
+        if MISSING.contains(&name) {
             return Err(at.not_covered(&format!("`{name}`")));
         }
         let found = search.in_library(name);
@@ -118,7 +143,7 @@ fn is_camel_case(name: &str) -> bool {
 }
 
 fn home_of(name: &str) -> Option<&'static str> {
-    let (home, _) = HOMES.iter().find(|(_, names)| names.split(' ').any(|known| known == name))?;
+    let (home, _) = HOMES.iter().find(|(_, names)| names.contains(&name))?;
     Some(home)
 }
 
@@ -266,7 +291,7 @@ impl<'a> Search<'_, 'a> {
             return None;
         }
         match self.owner(prefix, last, at)? {
-            // The library doesn't know all names of another crate's module, so it must not claim one.
+            // The library has one namespace, so a `*` finds only the names that are known to be in its module.
             Named::ForeignModule(module) if home_of(name).is_some_and(|home| home.ends_with(module)) => {
                 self.in_library(name)
             }

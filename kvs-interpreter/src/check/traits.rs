@@ -21,7 +21,8 @@ pub(super) const PASSIVE_DERIVES: [&str; 3] = ["Debug", "Serialize", "Deserializ
 /// The library's name for the trait `Iterator`, because it has a type with that name.
 pub(super) const OWN_ITERATOR: &str = "OwnIterator";
 /// The library's traits that hold for any type, or whose demands `bounds` checks by rules of its own.
-const UNIVERSAL: &str = "Borrow CopyOf DeserializeOwned From Into Send Sized SliceIndex Sync";
+const UNIVERSAL: [&str; 9] =
+    ["Borrow", "CopyOf", "DeserializeOwned", "From", "Into", "Send", "Sized", "SliceIndex", "Sync"];
 
 #[derive(Clone, Copy)]
 pub(super) struct Trait<'a> {
@@ -281,7 +282,7 @@ impl<'a> Checker<'a> {
             // A hole can't see the `impl Debug` blocks of the store's other files.
             _ if is_passive && !self.items.is_whole => return true,
             _ if is_passive => derives || !is_own,
-            _ if !DERIVES.contains(&name) => return UNIVERSAL.split(' ').any(|universal| universal == name),
+            _ if !DERIVES.contains(&name) => return UNIVERSAL.contains(&name),
             (Head::Integer(_) | Head::IntegerVariable(_) | Head::Length(_), _)
             | (SHARED | Head::Function, "Clone" | "Copy") => return true,
             (SHARED, "Default") => return matches!(self.types.head(ty.inner()), SLICE | STR),

@@ -9,15 +9,28 @@ use super::parser::Parser;
 use crate::error::Result;
 
 /// The attributes that don't change what a program does.
-const HARMLESS: &str =
-    "allow clippy cold deny deprecated doc expect forbid inline must_use non_exhaustive repr rustfmt track_caller warn";
-const DERIVES: &str = "Clone Copy Debug Default Deserialize Eq Hash Ord PartialEq PartialOrd Serialize";
+const HARMLESS: [&str; 15] = [
+    "allow",
+    "clippy",
+    "cold",
+    "deny",
+    "deprecated",
+    "doc",
+    "expect",
+    "forbid",
+    "inline",
+    "must_use",
+    "non_exhaustive",
+    "repr",
+    "rustfmt",
+    "track_caller",
+    "warn",
+];
+const DERIVES: [&str; 11] =
+    ["Clone", "Copy", "Debug", "Default", "Deserialize", "Eq", "Hash", "Ord", "PartialEq", "PartialOrd", "Serialize"];
 /// The options of `#[serde(…)]` that don't change the bytes of `postcard`.
-const HARMLESS_FOR_SERDE: &str = "alias bound default deny_unknown_fields rename rename_all transparent";
-
-fn is_among(words: &str, word: &str) -> bool {
-    words.split(' ').any(|known| known == word)
-}
+const HARMLESS_FOR_SERDE: [&str; 7] =
+    ["alias", "bound", "default", "deny_unknown_fields", "rename", "rename_all", "transparent"];
 
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each stands for one attribute")]
@@ -93,7 +106,7 @@ impl Parser<'_> {
             }
             "ignore" => attributes.is_ignored = true,
             "should_panic" => attributes.expected_panic = Some(self.expected_panic()?),
-            harmless if is_among(HARMLESS, harmless) => {}
+            harmless if HARMLESS.contains(&harmless) => {}
             other => return Err(name.at.not_covered(&format!("the attribute `{other}`"))),
         }
         Ok(())
@@ -121,7 +134,7 @@ impl Parser<'_> {
     fn derive(&mut self) -> Result<String> {
         let at = self.at();
         let name = self.path(false)?.last.name;
-        if self.file.origin == Origin::Reader && !is_among(DERIVES, &name) {
+        if self.file.origin == Origin::Reader && !DERIVES.contains(&name.as_str()) {
             return Err(at.not_covered(&format!("deriving `{name}`")));
         }
         Ok(name)
@@ -129,7 +142,7 @@ impl Parser<'_> {
 
     fn serde_option(&mut self) -> Result<()> {
         let option = self.advance();
-        if !is_among(HARMLESS_FOR_SERDE, option.text) {
+        if !HARMLESS_FOR_SERDE.contains(&option.text) {
             return Err(option.at.not_covered(&format!("`#[serde({})]`", option.text)));
         }
         self.skip_to(&[",", ")"]);

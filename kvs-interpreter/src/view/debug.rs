@@ -57,8 +57,9 @@ impl<'a> View<'a> {
 
     /// Whether its type has an unknown `Debug`, or other fields here than in the compiled program.
     fn has_other_debug(self) -> bool {
-        const INCOMPLETE: &str = "PhantomData Range Request RuleSet TooLong Utf8Error fmt_Error postcard_Error";
-        INCOMPLETE.split(' ').any(|name| name == self.library_struct())
+        const INCOMPLETE: [&str; 8] =
+            ["PhantomData", "Range", "Request", "RuleSet", "TooLong", "Utf8Error", "fmt_Error", "postcard_Error"];
+        INCOMPLETE.contains(&self.library_struct())
             || self.variant().is_some_and(|variant| variant.has_own_debug)
             || self.is_opaque()
     }

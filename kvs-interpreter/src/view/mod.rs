@@ -73,14 +73,27 @@ impl<'a> View<'a> {
     }
 
     pub(crate) fn is_opaque(self) -> bool {
-        const OPAQUE: &str = "Context DefaultHasher Disk Formatter OccupiedEntry VacantEntry";
-        matches!(self.layout, Layout::Opaque) || OPAQUE.split(' ').any(|name| name == self.library_struct())
+        const OPAQUE: [&str; 6] = ["Context", "DefaultHasher", "Disk", "Formatter", "OccupiedEntry", "VacantEntry"];
+        matches!(self.layout, Layout::Opaque) || OPAQUE.contains(&self.library_struct())
     }
 
     /// Whether people read it as one word, although it has parts.
     pub(crate) fn is_atom(self) -> bool {
-        const ATOMS: &str = "NodeId ClientId RequestId ReplicaId Dot Ballot Key Value Span Duration Instant Time";
-        self.is_operation() || ATOMS.split(' ').any(|name| name == self.library_struct())
+        const ATOMS: [&str; 12] = [
+            "NodeId",
+            "ClientId",
+            "RequestId",
+            "ReplicaId",
+            "Dot",
+            "Ballot",
+            "Key",
+            "Value",
+            "Span",
+            "Duration",
+            "Instant",
+            "Time",
+        ];
+        self.is_operation() || ATOMS.contains(&self.library_struct())
     }
 
     fn number(self) -> i128 {
