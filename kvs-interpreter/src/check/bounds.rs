@@ -297,7 +297,7 @@ impl<'a> Checker<'a> {
             _ => {}
         }
         self.known(ty, *at)?;
-        if self.candidates_for(obligation, 0).len() > 1 && obligation.may_tell_types() {
+        if obligation.may_tell_types() && self.candidates_for(obligation, 0).len() > 1 {
             return self.settle_choice(obligation);
         }
         match (obligation.of, obligation.library_name(), &obligation.arguments[..]) {
