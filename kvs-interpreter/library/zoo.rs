@@ -138,7 +138,7 @@ impl Key | Value {
     pub fn as_str(&self) -> &str { &self.0 }
     pub fn abridged(text: &str) -> Self { Self(text.chars().take(Self::CHARS_MAX as usize).collect()) }
     pub fn new(text: &str) -> Result<Self, TooLong> {
-        Some(Self::abridged(text)).filter(|it| it.0 == text).ok_or(TooLong)
+        Some(Self::abridged(text)).filter(|short| short.0 == text).ok_or(TooLong)
     }
 }
 

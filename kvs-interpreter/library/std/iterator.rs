@@ -77,7 +77,8 @@ impl<T> Iterator<T> {
         from_fn(move || if take(&mut is_first) { self.find(|item| !f(item)) } else { self.next() })
     }
     pub fn step_by(mut self, step: usize) -> Self {
-        let (mut gap, later_gap) = (0, step - 1);
+        let mut gap = 0;
+        let later_gap = step - 1;
         from_fn(move || self.nth(replace(&mut gap, later_gap)))
     }
     pub fn cycle(self) -> Self {
@@ -121,14 +122,17 @@ impl<T> Iterator<T> {
     pub fn find(&mut self, f: fn(&T) -> bool) -> Option<T> { self.filter(f).next() }
     pub fn rfind(&mut self, f: fn(&T) -> bool) -> Option<T> { self.rev().find(f) }
     pub fn find_map<U>(&mut self, f: fn(T) -> Option<U>) -> Option<U> { self.filter_map(f).next() }
-    pub fn position(&mut self, f: fn(T) -> bool) -> Option<usize> { Some(self.enumerate().find(|it| f(it.1))?.0) }
-    pub fn rposition(&mut self, f: fn(T) -> bool) -> Option<usize> { Some(self.enumerate().rfind(|it| f(it.1))?.0) }
+    pub fn position(&mut self, f: fn(T) -> bool) -> Option<usize> { Some(self.enumerate().find(|pair| f(pair.1))?.0) }
+    pub fn rposition(&mut self, f: fn(T) -> bool) -> Option<usize> {
+        Some(self.enumerate().rfind(|pair| f(pair.1))?.0)
+    }
     pub fn eq(self, other: impl IntoIterator<Item = T>) -> bool { Vec::from_iter(self) == Vec::from_iter(other) }
     pub fn ne(self, other: impl IntoIterator<Item = T>) -> bool { !self.eq(other) }
     pub fn cmp(mut self, other: impl IntoIterator<Item = T>) -> Ordering where T: Ord {
         let mut other = other.into_iter();
         loop {
-            let (own, theirs) = (self.next(), other.next());
+            let own = self.next();
+            let theirs = other.next();
             if own.is_none() || own != theirs { return own.cmp(&theirs); }
         }
     }
@@ -148,7 +152,8 @@ impl<T> Iterator<T> {
         Some(self.map(|item| (f(&item), item)).min_by(|a, b| K::cmp(&a.0, &b.0))?.1)
     }
     pub fn partition<C: FromIterator<A>, A>(self, f: fn(&T) -> bool) -> (C, C) where T: CopyOf<A> {
-        let (mut yes, mut no) = (Vec::<A>::new(), Vec::<A>::new());
+        let mut yes = Vec::<A>::new();
+        let mut no = Vec::<A>::new();
         for item in self { if f(&item) { yes.push(identity(item)) } else { no.push(identity(item)) } }
         (C::from_iter(yes), C::from_iter(no))
     }

@@ -109,7 +109,8 @@ impl<T> [T] {
     // A stable insertion sort, with a binary search.
     fn sort_by_less(&mut self, is_less: fn(&T, &T) -> bool) {
         for item in self.as_vec().drain(..) {
-            let (mut start, mut end) = (0, self.len());
+            let mut start = 0;
+            let mut end = self.len();
             while start < end {
                 let middle = (start + end) / 2;
                 if is_less(&item, &self[middle]) { end = middle } else { start = middle + 1 }

@@ -62,7 +62,7 @@ impl<K, V> HashMap<K, V> {
 // Keys that are equal by an `impl PartialEq` may be at different places.
 impl<K, V: PartialEq> PartialEq for HashMap<K, V> {
     fn eq(&self, other: &Self) -> bool {
-        self.len() == other.len() && self.0.iter().all(|it| other.get(&it.0) == Some(&it.1))
+        self.len() == other.len() && self.0.iter().all(|(key, value)| other.get(key) == Some(value))
     }
 }
 

@@ -102,10 +102,10 @@ impl str {
     pub fn starts_with(&self, pattern: impl Pattern) -> bool { self.find(pattern) == Some(0) }
     pub fn ends_with(&self, pattern: impl Pattern) -> bool { self.strip_suffix(pattern).is_some() }
     pub fn strip_prefix(&self, pattern: impl Pattern) -> Option<&str> {
-        self.split_once(pattern).filter(|it| it.0 == "").map(|it| it.1)
+        self.split_once(pattern).filter(|(before, _)| before.is_empty()).map(|(_, after)| after)
     }
     pub fn strip_suffix(&self, pattern: impl Pattern) -> Option<&str> {
-        self.rsplit_once(pattern).filter(|it| it.1 == "").map(|it| it.0)
+        self.rsplit_once(pattern).filter(|(_, after)| after.is_empty()).map(|(before, _)| before)
     }
     pub fn split_once(&self, pattern: impl Pattern) -> Option<(&str, &str)> {
         Some(self.around(self.first_match(pattern)?))
@@ -162,7 +162,7 @@ impl String {
     pub fn with_capacity(capacity: usize) -> Self { Self::new() }
     pub fn from_utf8(bytes: Vec<u8>) -> Result<Self, Utf8Error> { checked_utf8(&bytes).ok_or(Utf8Error) }
     pub fn from_iter<A: Piece>(pieces: impl IntoIterator<Item = A>) -> Self {
-        concat(&Vec::from_iter(pieces.into_iter().map(|it| display(&it))))
+        concat(&Vec::from_iter(pieces.into_iter().map(|piece| display(&piece))))
     }
     // In `std`, this returns a `Cow`.
     pub fn from_utf8_lossy(bytes: &[u8]) -> Self {
@@ -205,7 +205,7 @@ impl AsRef<[u8]> for str | String { fn as_ref(&self) -> &[u8] { self.as_bytes() 
 impl [String] | [&str] {
     pub fn concat(&self) -> String { concat(identity(self)) }
     pub fn join(&self, between: &str) -> String {
-        self.iter().map(|it| display(it)).reduce(|all, next| all + between + &next).unwrap_or_default()
+        self.iter().map(|piece| display(piece)).reduce(|all, next| all + between + &next).unwrap_or_default()
     }
 }
 

@@ -100,15 +100,20 @@ impl<'a> Events<'a> {
             let now = (entry.time, inputs);
             match &entry.what {
                 TraceEvent::Did(input) => {
-                    (is_routine, is_duplicate) = (false, matches!(input, Input::Message { fate: Fate::Duplicate, .. }));
+                    is_routine = false;
+                    is_duplicate = matches!(input, Input::Message { fate: Fate::Duplicate, .. });
                     is_input_step = true;
                 }
                 TraceEvent::Fired { node, timer } => {
-                    (is_routine, is_duplicate, is_input_step) = (false, false, false);
+                    is_routine = false;
+                    is_duplicate = false;
+                    is_input_step = false;
                     events.timers.extend(is_of_moves.then(|| (now, *node, timer.label().is_idle)));
                 }
                 TraceEvent::Delivered { id, message, .. } => {
-                    (is_routine, is_duplicate, is_input_step) = (message.is_periodic(), false, false);
+                    is_routine = message.is_periodic();
+                    is_duplicate = false;
+                    is_input_step = false;
                     events.end(*id, now, None);
                 }
                 // A held message is sent again when it is released, but it stays one arrow.
