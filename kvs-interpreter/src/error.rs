@@ -52,7 +52,7 @@ impl Error {
         Some(Self { further: sorted.collect(), ..first })
     }
 
-    /// Whether it is sure to remain when an earlier mistake in its function is mended.
+    /// Whether it would still be reported after the reader fixes an earlier mistake in the same function.
     pub(crate) fn is_independent(&self) -> bool {
         self.message != ANNOTATIONS_NEEDED
     }

@@ -35,8 +35,8 @@ impl From<Error> for Failure {
 ///
 /// # Errors
 ///
-/// Returns the places at which tests fail. A test that the interpreter can't run is no error, because it may well use
-/// what only cargo has, such as `hunt`.
+/// Returns the places at which tests fail. A test that the interpreter can't run is no error, because it may be valid
+/// and call a function that needs the compiler, such as `hunt`.
 pub(crate) fn file_notes(library: &[File], text: &str, program: &Program) -> Result<FileNotes> {
     let mut notes = FileNotes { has_hash_order: program.has_hash_order(), ..FileNotes::default() };
     let file = File::parse_with_tests(text);
