@@ -22,6 +22,8 @@ fn errors_of_rustc(bodies: &[&str]) -> Vec<Vec<String>> {
     }
     let mut rustc = Command::new("rustc")
         .args(["--edition=2024", "--crate-type=lib", "--error-format=short", "-Awarnings", "--emit=mir", "-o-", "-"])
+        // Without this option, rustc writes the names of long types into a file in the current folder.
+        .arg("--verbose")
         .stdin(Stdio::piped())
         .stdout(Stdio::null())
         .stderr(Stdio::piped())
