@@ -1,10 +1,10 @@
 //! The built-in ways to store and replicate values.
 
-use kvs_core::catalog::parts::Backend as Part;
+use kvs_core::catalog::parts::BackendKind as Part;
 use kvs_core::gossip::{Delivery, GossipConfig};
 use kvs_process::store::{AnyProtocol, ClusterConfig};
 
-use crate::blueprint::Blueprint;
+use crate::blueprint::ErasedStore;
 #[cfg(doc)]
 use crate::values::Causal;
 #[cfg(doc)]
@@ -37,7 +37,7 @@ use crate::{Crdt, StateMachine, crdt, machine};
 )]
 pub trait Backend<V>: Clone {
     #[doc(hidden)]
-    fn blueprint(&self) -> Blueprint;
+    fn blueprint(&self) -> ErasedStore;
 }
 
 /// One server, with everything in memory unless it has a [`journal`](crate::KVSServer::journal).
@@ -45,8 +45,8 @@ pub trait Backend<V>: Clone {
 pub struct Local;
 
 impl Backend<KeyValue> for Local {
-    fn blueprint(&self) -> Blueprint {
-        Blueprint::of(Part::LOCAL.config())
+    fn blueprint(&self) -> ErasedStore {
+        ErasedStore::of(Part::LOCAL.config())
     }
 }
 
@@ -70,10 +70,10 @@ impl Gossip {
 }
 
 impl<V: Crdt> Backend<V> for Gossip {
-    fn blueprint(&self) -> Blueprint {
+    fn blueprint(&self) -> ErasedStore {
         let delivery = if self.is_causal { Delivery::Causal } else { Delivery::Eventual };
         let protocol = AnyProtocol::new(GossipConfig { delivery, ..GossipConfig::default() });
-        crdt::add_to::<V>(Blueprint::of(ClusterConfig { protocol, ..Part::GOSSIP.config() }))
+        crdt::add_to::<V>(ErasedStore::of(ClusterConfig { protocol, ..Part::GOSSIP.config() }))
     }
 }
 
@@ -85,8 +85,8 @@ macro_rules! ordered {
         pub struct $Name;
 
         impl<M: StateMachine> Backend<M> for $Name {
-            fn blueprint(&self) -> Blueprint {
-                machine::replicated::add_to::<M>(Blueprint::of($part.config()))
+            fn blueprint(&self) -> ErasedStore {
+                machine::replicated::add_to::<M>(ErasedStore::of($part.config()))
             }
         }
     )*};
@@ -120,8 +120,8 @@ ordered! {
 pub struct Abd;
 
 impl Backend<KeyValue> for Abd {
-    fn blueprint(&self) -> Blueprint {
-        Blueprint::of(Part::ABD.config())
+    fn blueprint(&self) -> ErasedStore {
+        ErasedStore::of(Part::ABD.config())
     }
 }
 
@@ -132,8 +132,8 @@ macro_rules! engines {
         pub struct $Name;
 
         impl Backend<Versioned> for $Name {
-            fn blueprint(&self) -> Blueprint {
-                Blueprint::of($part.config())
+            fn blueprint(&self) -> ErasedStore {
+                ErasedStore::of($part.config())
             }
         }
     )*};
@@ -171,11 +171,11 @@ impl<S> Sharded<S> {
 }
 
 impl<V, S: Backend<V>> Backend<V> for Sharded<S> {
-    fn blueprint(&self) -> Blueprint {
+    fn blueprint(&self) -> ErasedStore {
         let mut blueprint = self.backend.blueprint();
         if blueprint.config.sharding.is_some() {
             let why = "shards don't nest, because a store has one shard map: use one `Sharded` with more shards";
-            return Blueprint { refusal: Some(why), ..blueprint };
+            return ErasedStore { refusal: Some(why), ..blueprint };
         }
         blueprint.config = blueprint.config.in_shards(self.shards);
         blueprint

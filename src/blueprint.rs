@@ -20,12 +20,12 @@ pub trait Testable {
     type Server;
 
     #[doc(hidden)]
-    fn blueprint(&self) -> Blueprint;
+    fn blueprint(&self) -> ErasedStore;
 }
 
 /// A store without its types.
 #[derive(Clone, Debug)]
-pub struct Blueprint {
+pub struct ErasedStore {
     pub(crate) name: String,
     /// The composed store, with its default options.
     pub(crate) config: ClusterConfig,
@@ -35,7 +35,7 @@ pub struct Blueprint {
     pub(crate) refusal: Option<&'static str>,
 }
 
-impl Blueprint {
+impl ErasedStore {
     pub(crate) fn of(config: ClusterConfig) -> Self {
         Self { name: String::new(), config, options: Vec::new(), refusal: None }
     }

@@ -52,15 +52,15 @@
 /// ```
 #[doc(inline)]
 pub use kvs_process::model::Crdt;
-use kvs_process::model::{Change, KVSOperation as Op, Key, Stored};
+use kvs_process::model::{CrdtWrite, KVSOperation as Op, Key, Stored};
 use kvs_process::store::AnyValueType;
 use kvs_sim::explore::use_crdt;
 
 use crate::Random;
-use crate::blueprint::Blueprint;
+use crate::blueprint::ErasedStore;
 
 /// Makes a store that gossips keep values of this type.
-pub(crate) fn add_to<V: Crdt>(mut blueprint: Blueprint) -> Blueprint {
+pub(crate) fn add_to<V: Crdt>(mut blueprint: ErasedStore) -> ErasedStore {
     // The page, the judge and the invariants know the built-in registers by their option.
     if let Some(values) = kvs_core::crdt::CrdtType::of::<V>() {
         blueprint.config.values = AnyValueType::new(values);
@@ -73,5 +73,5 @@ pub(crate) fn add_to<V: Crdt>(mut blueprint: Blueprint) -> Blueprint {
 /// Returns an update, mostly of one key. Reads would show nothing that the checks don't see.
 fn random_request<V: Crdt>(random: &mut Random<'_>) -> Op {
     let key = Key::abridged(random.pick(&["k1", "k1", "k1", "k2"]));
-    Change::<V, _>::Update(V::random_update(random)).to_op(key)
+    CrdtWrite::<V, _>::Update(V::random_update(random)).to_op(key)
 }

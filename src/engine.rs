@@ -73,7 +73,7 @@ use kvs_process::random::{Purpose, Stream};
 use kvs_process::store::AnyProtocol;
 
 use crate::backend::{Backend, FlatFile};
-use crate::blueprint::Blueprint;
+use crate::blueprint::ErasedStore;
 use crate::values::{Version, Versioned};
 use crate::{Error, Random};
 
@@ -114,7 +114,7 @@ impl<E> Default for OnDisk<E> {
 }
 
 impl<E: Engine> Backend<Versioned> for OnDisk<E> {
-    fn blueprint(&self) -> Blueprint {
+    fn blueprint(&self) -> ErasedStore {
         // In place of an engine that keeps its values on the disk, so that the checks expect this.
         let mut blueprint = FlatFile.blueprint();
         let engine: CustomPart<dyn CustomEngine> = CustomPart(Arc::new(Opener::<E>(PhantomData)));

@@ -7,7 +7,7 @@ use kvs_process::model::{KVSOperation as Op, Key, RequestId};
 use kvs_process::routing::{CustomRouter, RoutingOptions};
 
 use crate::NodeId;
-use crate::blueprint::Blueprint;
+use crate::blueprint::ErasedStore;
 use crate::guard::fail;
 
 /// A way to choose a server: the `R` of a [`KVSServer`](crate::KVSServer), or the [routing](crate::Servers::routing) of
@@ -18,7 +18,7 @@ use crate::guard::fail;
 #[diagnostic::on_unimplemented(note = "use `Sticky`, `RoundRobin`, `Leader` or `Proxy`, or implement `Router`")]
 pub trait Routing: Send + Sync + 'static {
     #[doc(hidden)]
-    fn add_to(self: Arc<Self>, blueprint: &mut Blueprint);
+    fn add_to(self: Arc<Self>, blueprint: &mut ErasedStore);
 }
 
 macro_rules! routers {
@@ -28,7 +28,7 @@ macro_rules! routers {
         pub struct $Name;
 
         impl Routing for $Name {
-            fn add_to(self: Arc<Self>, blueprint: &mut Blueprint) {
+            fn add_to(self: Arc<Self>, blueprint: &mut ErasedStore) {
                 blueprint.config = blueprint.config.clone().routed(RoutingOptions::$Name);
             }
         }
@@ -96,7 +96,7 @@ pub struct Route<'a> {
 }
 
 impl<R: Router> Routing for R {
-    fn add_to(self: Arc<Self>, blueprint: &mut Blueprint) {
+    fn add_to(self: Arc<Self>, blueprint: &mut ErasedStore) {
         blueprint.config.custom.router = Some(CustomPart(Arc::new(Erased(self))));
     }
 }

@@ -9,7 +9,7 @@ use kvs_process::store::{ClusterConfig, Store, StoreInfo};
 
 use crate::Error;
 use crate::backend::Backend;
-use crate::blueprint::{Blueprint, Testable, short_name};
+use crate::blueprint::{ErasedStore, Testable, short_name};
 use crate::routing::Routing;
 use crate::time::Span;
 
@@ -120,10 +120,10 @@ impl<V, S: Backend<V>, R: Routing> Testable for KVSServer<V, S, R> {
     type Values = V;
     type Server = ();
 
-    fn blueprint(&self) -> Blueprint {
+    fn blueprint(&self) -> ErasedStore {
         let mut blueprint = self.backend.blueprint();
         self.router.clone().add_to(&mut blueprint);
-        Blueprint { name: Self::name(), options: self.options.clone(), ..blueprint }
+        ErasedStore { name: Self::name(), options: self.options.clone(), ..blueprint }
     }
 }
 

@@ -11,7 +11,7 @@ use kvs_process::store::{
 };
 use kvs_process::time::Span;
 
-use crate::blueprint::{Blueprint, Testable, short_name};
+use crate::blueprint::{ErasedStore, Testable, short_name};
 use crate::routing::{Routing, Sticky};
 use crate::{Claim, Data, Error, Process, StateMachine, Survives, machine};
 
@@ -299,16 +299,16 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Testable for Serve
     type Values = M;
     type Server = P;
 
-    fn blueprint(&self) -> Blueprint {
+    fn blueprint(&self) -> ErasedStore {
         let config = ClusterConfig::without_retries(AnyProtocol::new(self.protocol.clone()));
-        let mut blueprint = machine::specify::<M>(Blueprint::of(config));
+        let mut blueprint = machine::specify::<M>(ErasedStore::of(config));
         if let Some(shards) = self.shards {
             blueprint.config = blueprint.config.in_shards(shards);
         }
         self.routing.clone().add_to(&mut blueprint);
         let mut options = self.options.clone();
         ClusterConfig::add_replicas_option(&mut options, self.replicas);
-        Blueprint { name: short_name::<P>(), options, ..blueprint }
+        ErasedStore { name: short_name::<P>(), options, ..blueprint }
     }
 }
 

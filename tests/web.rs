@@ -11,7 +11,7 @@ use kvs_core::catalog;
 use kvs_draw::command::Command;
 use kvs_draw::markup;
 use kvs_draw::player::Player;
-use kvs_draw::stage::{Direction, Interaction, Stage};
+use kvs_draw::stage::{Interaction, Stage, StageOptions};
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 use kvs_sim::{Input, Links, Recording};
@@ -40,7 +40,7 @@ fn each_store_makes_the_same_run_as_natively() {
 }
 
 fn stage(player: &Player) -> markup::Element {
-    Stage::new(player, &Direction::for_play(player), 800.0, 500.0).draw(&Interaction::default())
+    Stage::new(player, &StageOptions::for_play(player), 800.0, 500.0).draw(&Interaction::default())
 }
 
 #[wasm_bindgen_test]

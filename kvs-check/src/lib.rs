@@ -33,4 +33,4 @@ pub mod transactions;
 mod verdict;
 
 pub use datum::Datum;
-pub use verdict::{Budget, Progress, Undecided, Verdict};
+pub use verdict::{Budget, CheckProgress, Undecided, Verdict};

@@ -10,7 +10,7 @@ use core::ops::Range;
 use crate::linearizable::{Linearizability, NotLinearizable};
 use crate::model::{Access, Id, Modification, Observed, StoreModel, StoreOp};
 use crate::numbers::{Numbers, number};
-use crate::{Budget, Progress, Verdict};
+use crate::{Budget, CheckProgress, Verdict};
 
 /// The rules that depend on the store.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -57,7 +57,7 @@ impl StoreHistory {
     }
 
     /// Like [`judge`](Self::judge), but tells `watch` how far a long search is, and where an undecided one stopped.
-    pub fn judge_watched(&mut self, budget: Budget, watch: &mut dyn FnMut(Progress)) -> Verdict<NotLinearizable> {
+    pub fn judge_watched(&mut self, budget: Budget, watch: &mut dyn FnMut(CheckProgress)) -> Verdict<NotLinearizable> {
         let calls = &self.calls;
         let call = |number: u32| {
             let after = calls.partition_point(|call| call.start <= number);

@@ -77,7 +77,7 @@ impl fmt::Display for Undecided {
 
 /// How far a search for an order is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Progress {
+pub struct CheckProgress {
     /// The number of steps that it has taken from its [`Budget`].
     pub steps: u64,
     /// The number of operations or transactions that it has put in an order. It falls when the search backtracks.
@@ -86,12 +86,12 @@ pub struct Progress {
     pub total: u64,
 }
 
-impl Progress {
+impl CheckProgress {
     /// The number of steps between two reports.
     pub(crate) const INTERVAL: u64 = 2_000_000;
 }
 
-impl fmt::Display for Progress {
+impl fmt::Display for CheckProgress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} of {} operations are in an order after {} steps", self.ordered, self.total, self.steps)
     }

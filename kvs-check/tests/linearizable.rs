@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use kvs_check::linearizable::Linearizability;
 use kvs_check::model::{
-    Access, Counter, CounterOp, Model, Modification, Observed, StoreModel, StoreOp, Text, TextOp, TextSeen, TextState,
-    Version,
+    Access, Counter, CounterOp, Model, Modification, Observed, StoreModel, StoreOp, TextModel, TextOp, TextSeen,
+    TextState, Version,
 };
 use kvs_check::{Budget, Verdict};
 use proptest::collection::vec;
@@ -318,7 +318,7 @@ proptest! {
 
     #[test]
     fn texts(history in history(text_op())) {
-        compare(&Text, &history);
+        compare(&TextModel, &history);
     }
 
     #[test]

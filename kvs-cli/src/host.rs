@@ -9,7 +9,7 @@ use std::time::{Duration, Instant, SystemTime};
 use kvs_core::storage::engine::Directory;
 use kvs_process::disk::{Disk, Honesty, StorageFault};
 use kvs_process::message::{Message, Timer};
-use kvs_process::process::{Clocks, Effect, Event, Leaves, Mark, NodeId};
+use kvs_process::process::{ClockReadings, Effect, Event, Mark, NodeId, SendWhen};
 use kvs_process::random::{Purpose, Stream};
 use kvs_process::store::{ClusterConfig, Names, Node};
 use kvs_process::time::{Span, Time};
@@ -192,7 +192,7 @@ impl Host {
 
     fn step(&mut self, event: Event) {
         let is_boot = matches!(event, Event::Boot);
-        let clocks = Clocks {
+        let clocks = ClockReadings {
             now: time::Instant::START + Span::from(self.booted.elapsed()),
             wall: Time::ZERO + Span::from(SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default()),
         };
@@ -204,9 +204,9 @@ impl Host {
             match effect {
                 Effect::Send { to, message, leaves, .. } => {
                     let needs = match leaves {
-                        Leaves::AtOnce => self.disk.durable(),
-                        Leaves::WhenWritten => self.disk.last_write(),
-                        Leaves::WhenSynced(write) => write,
+                        SendWhen::AtOnce => self.disk.durable(),
+                        SendWhen::WhenWritten => self.disk.last_write(),
+                        SendWhen::WhenSynced(write) => write,
                     };
                     match self.disk.admits(needs) {
                         true => self.transport.send(self.me, to, message),

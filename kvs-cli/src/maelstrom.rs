@@ -14,7 +14,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 use std::thread;
 
 use kvs_process::message::Message;
-use kvs_process::model::{KVSOperation, KVSResponse, KVStoreError, Kept, Key, Outcome, Value as StoreValue};
+use kvs_process::model::{KVSOperation, KVSResponse, KVStoreError, Key, KeyEntry, Outcome, Value as StoreValue};
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Names};
 use serde_json::{Value, json};
@@ -204,7 +204,7 @@ fn put(client: &Client, name: &Value, content: &Value) -> std::result::Result<KV
     call(client, KVSOperation::Put(key(name)?, value(content)?))
 }
 
-fn all(client: &Client) -> std::result::Result<Arc<[Kept]>, Refusal> {
+fn all(client: &Client) -> std::result::Result<Arc<[KeyEntry]>, Refusal> {
     match call(client, KVSOperation::GetAll)? {
         KVSResponse::All { items, .. } => Ok(items),
         other => Err((NOT_SUPPORTED, format!("unexpected reply from the store: {other}"))),

@@ -8,7 +8,7 @@ use std::sync::mpsc::{Receiver, SyncSender};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::message::{Call, Message, Watch};
 use kvs_process::model::{KVSOperation, KVSResponse, Key, OperationKind, Outcome};
 use kvs_process::process::NodeId;
@@ -28,7 +28,7 @@ const PATIENCE: Duration = Duration::from_millis(300);
 pub(crate) struct Session {
     config: ClusterConfig,
     id: NodeId,
-    client: Client,
+    client: ClientNode,
     network: Arc<Network>,
     calls: SyncSender<Envelope>,
     inbox: Receiver<Envelope>,

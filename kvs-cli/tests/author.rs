@@ -53,7 +53,7 @@ fn each_mistake_in_a_scene_gets_its_line() {
         ("on_message takes", "on_mail takes", "6:1: chain.rs has no function `on_mail`"),
         ("hole takes", "hole takes from \"let n\"", "7:1: no line of `takes` begins with `let n`"),
         ("title \"A late copy\"", "", "7:1: a reader's code is saved under"),
-        ("idea right", "idea wrong", "7:1: a hole needs an `idea right`"),
+        ("suggestion right", "suggestion wrong", "7:1: a hole needs a `suggestion right`"),
         ("\n\nlisting", "\nhide Cpoy\nlisting", "5:1: chain.rs has no message or timer `Cpoy`"),
         ("\n\nlisting", "\nbutton \"Boom\" crash Berlin; restart Berlin\nlisting", "5:1: in a puzzle, a button"),
         ("| true", "| yes", "8:1: "),
@@ -73,7 +73,7 @@ fn each_mistake_in_a_scene_gets_its_line() {
 
 #[test]
 #[ignore = "slow: the second tier runs it"]
-fn an_idea_must_get_the_verdict_that_its_author_says() {
+fn a_suggestion_must_get_the_verdict_that_its_author_says() {
     Book::new().expect("scenes src --runs 5", 0, "no mistake");
     for (old, new, words) in [
         (RULE, "version != self.version", "a.kvs:9:1: this suggestion is marked `right`, but it fails"),
@@ -85,7 +85,7 @@ fn an_idea_must_get_the_verdict_that_its_author_says() {
 
 #[test]
 #[ignore = "slow: the second tier runs it"]
-fn another_scene_refutes_an_idea_that_the_search_cannot() {
+fn another_scene_refutes_a_suggestion_that_the_search_cannot() {
     let scene = SCENE.replace(RULE, "version > self.version && version != 150");
     let attack =
         "zoo \"chain.rs\"\n".to_owned() + &"put x=1 expect ok\n".repeat(149) + "put x=2 expect ok\nget x expect 2";

@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 
 use kvs_lesson::library::Library;
 use kvs_lesson::share;
-use kvs_lesson::work::{Dispatcher, Job, Report, Search};
+use kvs_lesson::work::{Dispatcher, Job, JobReport, SearchJob};
 use kvs_sim::Recording;
 use kvs_zoo::backend::{Gossip, Local, Raft};
 use kvs_zoo::catalog::StoreInfo;
@@ -176,7 +176,7 @@ fn in_command(words: &[&str], goal: Option<Guarantee>) -> (Verdict, Option<Strin
 /// Plays three workers, of which the last one that has got a job always finishes first.
 fn in_page(run: &Recording, goal: Option<Guarantee>) -> (Verdict, Option<String>) {
     let run = share::encode(run, Time::ZERO);
-    let order = Search {
+    let order = SearchJob {
         run,
         seed: SEED,
         runs: RUNS,
@@ -194,11 +194,11 @@ fn in_page(run: &Recording, goal: Option<Guarantee>) -> (Verdict, Option<String>
         posted(&jobs.pop().expect("the last job gives a verdict"))
             .execute(library(), &mut |report| last = Some(report));
         match posted(&last.unwrap()) {
-            Report::Simulated(results) => jobs.extend(dispatcher.next_job(results)),
-            Report::Nothing(_, text) => {
+            JobReport::Simulated(results) => jobs.extend(dispatcher.next_job(results)),
+            JobReport::Nothing(_, text) => {
                 return (Verdict::Passed(text.split(" Not tested").next().unwrap().into()), None);
             }
-            Report::Found(found) => {
+            JobReport::Found(found) => {
                 return (Verdict::failed(&share::decode(&found.run, library().catalog()).unwrap().0), Some(found.name));
             }
             other => panic!("{other:?}"),

@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use kvs_core::storage::engine::{
-    Batch, Change, EmbeddedDbOptions, Engine, EngineOptions, ExpectedVersion, Files, FlatFileMode, FlatFileOptions,
+    AnyEngine, Batch, Change, EmbeddedDbOptions, EngineOptions, ExpectedVersion, Files, FlatFileMode, FlatFileOptions,
     Incarnation, KeyRange, LineFormat, Storage,
 };
 use kvs_process::disk::{CrashFate, Disk, Honesty, StorageFault};
@@ -58,12 +58,12 @@ fn script() -> Vec<Batch> {
 /// The entries of a store.
 type Seen = Vec<(Key, Versioned)>;
 
-fn seen(engine: &Engine, disk: &Disk) -> Seen {
+fn seen(engine: &AnyEngine, disk: &Disk) -> Seen {
     engine.scan(disk, &KeyRange::all()).expect("it works")
 }
 
-fn open(options: EngineOptions, disk: &mut Disk) -> Result<Engine, StorageFault> {
-    Engine::open(options, disk, Incarnation::counted(0))
+fn open(options: EngineOptions, disk: &mut Disk) -> Result<AnyEngine, StorageFault> {
+    AnyEngine::open(options, disk, Incarnation::counted(0))
 }
 
 /// Files that ignore some syncs, as if the engine had forgotten them.
@@ -129,7 +129,7 @@ impl Run {
     }
 
     fn on(options: EngineOptions, mut files: FilesIgnoringSyncs) -> Self {
-        let mut engine = Engine::open(options, &mut files, Incarnation::counted(0)).expect("the disk is empty");
+        let mut engine = AnyEngine::open(options, &mut files, Incarnation::counted(0)).expect("the disk is empty");
         let mut run = Self { options, states: vec![seen(&engine, &files.disk)], disks: vec![files.disk.clone()] };
         for batch in script() {
             engine.batch(&mut files, &batch).expect("every key in the script exists");

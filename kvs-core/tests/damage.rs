@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use kvs_core::storage::engine::{
-    Batch, Change, EmbeddedDbOptions, Engine, EngineOptions, ExpectedVersion, FlatFileMode, FlatFileOptions,
+    AnyEngine, Batch, Change, EmbeddedDbOptions, EngineOptions, ExpectedVersion, FlatFileMode, FlatFileOptions,
     Incarnation, KeyRange, LineFormat, Storage, StorageError,
 };
 use kvs_process::disk::{Disk, Honesty};
@@ -27,8 +27,8 @@ fn engines() -> [EngineOptions; 3] {
     [flat(FlatFileMode::AtomicReplace), flat(FlatFileMode::Append), EngineOptions::Embedded(TINY)]
 }
 
-fn open(options: EngineOptions, disk: &mut Disk) -> Option<Engine> {
-    Engine::open(options, disk, Incarnation::counted(0)).ok()
+fn open(options: EngineOptions, disk: &mut Disk) -> Option<AnyEngine> {
+    AnyEngine::open(options, disk, Incarnation::counted(0)).ok()
 }
 
 /// Returns the change with this number: a put of one of six keys or, every fifth time, a delete.
@@ -52,14 +52,14 @@ fn apply(change: &Change, map: &mut Map) -> bool {
 }
 
 /// Returns all entries of a store, or None if it reports damage.
-fn kept(engine: &Engine, disk: &Disk) -> Option<Map> {
+fn kept(engine: &AnyEngine, disk: &Disk) -> Option<Map> {
     let kept = engine.scan(disk, &KeyRange::all()).ok()?;
     Some(kept.into_iter().map(|(key, kept)| (key, kept.value)).collect())
 }
 
 /// Writes to a damaged store, checks its entries after each change, and opens it again. `maps` contains the allowed
 /// states. Returns true if the store reported the damage.
-fn keep_writing(options: EngineOptions, mut engine: Engine, mut disk: Disk, mut maps: Vec<Map>, case: &str) -> bool {
+fn keep_writing(options: EngineOptions, mut engine: AnyEngine, mut disk: Disk, mut maps: Vec<Map>, case: &str) -> bool {
     for number in BEFORE..BEFORE + AFTER {
         let change = change(number);
         let before = maps.clone();

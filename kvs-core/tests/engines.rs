@@ -9,8 +9,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use kvs_core::storage::engine::{
-    Batch, Change, Database, Directory, EmbeddedDbOptions, EmbeddedDbStorage, Engine, EngineOptions, ExpectedVersion,
-    Files, FlatFileMode, FlatFileOptions, InMemoryStorage, Incarnation, KeyRange, LineFormat, Storage, StorageError,
+    AnyEngine, Batch, Change, Database, Directory, EmbeddedDbOptions, EmbeddedDbStorage, EngineOptions,
+    ExpectedVersion, Files, FlatFileMode, FlatFileOptions, InMemoryStorage, Incarnation, KeyRange, LineFormat, Storage,
+    StorageError,
 };
 use kvs_process::disk::{Disk, Honesty, StorageFault};
 use kvs_process::model::{Generation, Key, Value, Version, Versioned};
@@ -134,7 +135,7 @@ fn acts() -> impl Strategy<Value = Act> {
 
 /// Runs the same script on an engine and on the model, and compares all results.
 fn compare_with_model(options: EngineOptions, files: &mut dyn Files, acts: &[Act]) {
-    let mut engine = Engine::open(options, files, Incarnation::counted(0)).expect("the disk is empty");
+    let mut engine = AnyEngine::open(options, files, Incarnation::counted(0)).expect("the disk is empty");
     let mut model = Model::default();
     for act in acts {
         match act {
@@ -149,7 +150,7 @@ fn compare_with_model(options: EngineOptions, files: &mut dyn Files, acts: &[Act
                 assert_eq!(engine.scan(files, range), Ok(kept), "{options:?}: {range:?}");
             }
             Act::Reopen if options == EngineOptions::Memory => {}
-            Act::Reopen => engine = Engine::open(options, files, Incarnation::counted(0)).expect("it opens again"),
+            Act::Reopen => engine = AnyEngine::open(options, files, Incarnation::counted(0)).expect("it opens again"),
         }
     }
     let all: Vec<_> = model.kept.into_iter().collect();
@@ -184,11 +185,11 @@ proptest! {
     fn flat_file_keeps_any_text(texts in prop::collection::vec(("\\PC{0,20}|[,\n\r\"]{0,3}", "(.|\n){0,40}"), 1..8)) {
         let mut disk = Disk::new(Honesty::Honest);
         let options = EngineOptions::FlatFile(FlatFileOptions::default());
-        let mut engine = Engine::open(options, &mut disk, Incarnation::counted(0)).expect("the disk is empty");
+        let mut engine = AnyEngine::open(options, &mut disk, Incarnation::counted(0)).expect("the disk is empty");
         for (name, text) in &texts {
             engine.put(&mut disk, &key(name), &value(text), ExpectedVersion::Any).expect("the put succeeds");
         }
-        let again = Engine::open(options, &mut disk, Incarnation::counted(0)).expect("it opens again");
+        let again = AnyEngine::open(options, &mut disk, Incarnation::counted(0)).expect("it opens again");
         prop_assert_eq!(again.scan(&disk, &KeyRange::all()), engine.scan(&disk, &KeyRange::all()));
     }
 }
@@ -198,11 +199,11 @@ fn mutant_comma_format_loses_some_texts() {
     let mut disk = Disk::new(Honesty::Honest);
     let format = LineFormat::Commas;
     let options = EngineOptions::FlatFile(FlatFileOptions { format, ..FlatFileOptions::default() });
-    let mut engine = Engine::open(options, &mut disk, Incarnation::counted(0)).expect("the disk is empty");
+    let mut engine = AnyEngine::open(options, &mut disk, Incarnation::counted(0)).expect("the disk is empty");
     for text in ["plain", "a,b", "two\nlines"] {
         engine.put(&mut disk, &key(text), &value(text), ExpectedVersion::ABSENT).expect("the put succeeds");
     }
-    let again = Engine::open(options, &mut disk, Incarnation::counted(0)).expect("it reports no error");
+    let again = AnyEngine::open(options, &mut disk, Incarnation::counted(0)).expect("it reports no error");
     assert_eq!(again.print_all(&disk).as_deref(), Ok("plain = plain v1\n"));
 }
 
@@ -255,7 +256,7 @@ fn space_of_old_values_is_reclaimed() {
     let live: usize = 20;
     for (options, name) in engines().into_iter().zip(["memory", "in place", "replaced", "appended", "embedded"]) {
         let mut disk = Disk::new(Honesty::Honest);
-        let mut engine = Engine::open(options, &mut disk, Incarnation::counted(0)).expect("the disk is empty");
+        let mut engine = AnyEngine::open(options, &mut disk, Incarnation::counted(0)).expect("the disk is empty");
         let mut largest = 0;
         for round in 0..4_000_usize {
             let name = key(&format!("key-{}", round * 7 % (2 * live)));
@@ -268,7 +269,7 @@ fn space_of_old_values_is_reclaimed() {
             disk.reach_medium(disk.last_write());
             let size: usize = disk.files().map(|file| disk.read(file).expect("it is there").len()).sum();
             largest = largest.max(size);
-            if let Engine::Embedded(store) = &engine {
+            if let AnyEngine::Embedded(store) = &engine {
                 let kept = engine.scan(&disk, &KeyRange::all()).expect("it works").len() as u64;
                 assert!(store.records() <= 3 * kept + 20, "{} records for {kept} keys", store.records());
                 assert!(store.tables() <= 6, "{} tables", store.tables());
@@ -289,14 +290,14 @@ fn leftover_files_are_removed_after_a_crash() {
         &["manifest.new", "table-777", "wal-999"],
     ]) {
         let mut disk = Disk::new(Honesty::Honest);
-        let mut engine = Engine::open(options, &mut disk, Incarnation::counted(0)).expect("the disk is empty");
+        let mut engine = AnyEngine::open(options, &mut disk, Incarnation::counted(0)).expect("the disk is empty");
         // Enough for a manifest. Without one, such files would show that it is lost.
         for _ in 0..40 {
             engine.put(&mut disk, &key("k"), &value("x"), ExpectedVersion::Any).expect("it has room");
         }
         let files: Vec<String> = disk.files().map(str::to_owned).collect();
         leftovers.iter().for_each(|file| disk.append(file, b"half of something"));
-        let engine = Engine::open(options, &mut disk, Incarnation::counted(0)).expect("it opens again");
+        let engine = AnyEngine::open(options, &mut disk, Incarnation::counted(0)).expect("it opens again");
         assert!(disk.files().eq(files.iter().map(String::as_str)), "{options:?}");
         assert!(engine.get(&disk, &key("k")).is_ok_and(|kept| kept.is_some()));
     }
@@ -383,7 +384,7 @@ fn disk_failures_are_not_reported_as_missing_keys() {
     for options in engines().into_iter().skip(2) {
         for calls in 0..60 {
             let mut files = Failing { disk: Disk::new(Honesty::Honest), left: calls };
-            let Ok(mut engine) = Engine::open(options, &mut files, Incarnation::counted(0)) else { continue };
+            let Ok(mut engine) = AnyEngine::open(options, &mut files, Incarnation::counted(0)) else { continue };
             let mut kept = 0;
             let fault = loop {
                 let text = format!("{kept}");
@@ -396,7 +397,8 @@ fn disk_failures_are_not_reported_as_missing_keys() {
             let read = engine.get(&files, &key("0"));
             assert!(matches!(read, Err(StorageError::Fault(_))), "{options:?}: {read:?}");
             files.left = u32::MAX;
-            let again = Engine::open(options, &mut files, Incarnation::counted(0)).expect("what is there can be read");
+            let again =
+                AnyEngine::open(options, &mut files, Incarnation::counted(0)).expect("what is there can be read");
             let found = again.scan(&files, &KeyRange::all()).expect("it works").len();
             assert!(
                 (kept..=kept + 1).contains(&found),
@@ -524,13 +526,13 @@ fn the_record_of_syncs_is_never_rewritten_in_place() {
 fn embedded_database_without_its_manifest_keeps_its_tables() {
     let options = EngineOptions::Embedded(EmbeddedDbOptions::SMALL);
     let mut disk = Disk::new(Honesty::Honest);
-    let mut engine = Engine::open(options, &mut disk, Incarnation::counted(0)).expect("the disk is empty");
+    let mut engine = AnyEngine::open(options, &mut disk, Incarnation::counted(0)).expect("the disk is empty");
     for number in 0..100 {
         engine.put(&mut disk, &key(&format!("k{number}")), &value("x"), ExpectedVersion::Any).expect("it has room");
         let mut damaged = disk.clone();
         damaged.remove("manifest");
         let before = damaged.clone();
-        let opened = Engine::open(options, &mut damaged, Incarnation::counted(1));
+        let opened = AnyEngine::open(options, &mut damaged, Incarnation::counted(1));
         assert_eq!(opened.is_err(), disk.read("manifest").is_some(), "after {number} puts");
         assert!(damaged.files().eq(before.files()), "after {number} puts");
     }

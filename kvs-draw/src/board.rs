@@ -5,11 +5,11 @@ use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
 use kvs_sim::Recording;
-use kvs_sim::schedule::Front;
+use kvs_sim::schedule::SceneHeader;
 use kvs_sim::story::{Culprit, Report};
 
 use crate::command::Command;
-use crate::figure::{self, Circle, Controls, Drawing, Moves, Tone, View};
+use crate::figure::{self, Circle, Controls, Drawing, FigureOptions, MoveOptions, Tone};
 use crate::player::Player;
 
 /// The words at a circle if no rule is known to be missing.
@@ -28,7 +28,7 @@ pub struct Board {
     hidden: Vec<String>,
     circle: Option<Circle>,
     /// None if durations matter.
-    moves: Option<Moves>,
+    moves: Option<MoveOptions>,
 }
 
 impl Board {
@@ -48,13 +48,13 @@ impl Board {
     }
 
     /// Returns the board of a run that is made of moves, after `shown` of them.
-    pub fn of_moves(recording: Recording, moves: Moves, shown: usize) -> Self {
+    pub fn of_moves(recording: Recording, moves: MoveOptions, shown: usize) -> Self {
         Self { moves: Some(moves.clone()), ..Self::of_steps(recording, moves.instants, None, shown) }
     }
 
     /// Returns it as the header of a scene directs, on this figure.
     #[must_use]
-    pub fn directed_by(self, front: &Front, figure: Figure) -> Self {
+    pub fn directed_by(self, front: &SceneHeader, figure: Figure) -> Self {
         Self { figure, card: front.card.clone(), hidden: front.hidden.clone(), ..self }
     }
 
@@ -68,10 +68,10 @@ impl Board {
     pub fn of_report(report: &Report, shown: usize) -> Option<Self> {
         let (recording, story) = (&report.counterexample.recording, report.story.as_ref()?);
         let instants: Vec<Time> = story.steps.iter().map(|step| step.at.time).collect();
-        let moves = report.play.as_ref().map(|play| Moves {
+        let moves = report.play.as_ref().map(|play| MoveOptions {
             instants: instants.clone(),
             shows_people: play.network().holds_clients(&recording.config),
-            ..Moves::default()
+            ..MoveOptions::default()
         });
         Some(Self { moves, ..Self::of_steps(recording.clone(), instants, story.culprit.clone(), shown) })
     }
@@ -105,16 +105,16 @@ impl Board {
 
     /// Draws it in a room of this size, in pixels. With many lines, it is higher.
     pub fn draw(&self, width: f64, height: f64) -> Drawing {
-        self.draw_in(View::new(width, height))
+        self.draw_in(FigureOptions::new(width, height))
     }
 
     /// Draws it for a file: whole, and without anything to press.
     pub fn draw_still(&self, width: f64, height: f64) -> Drawing {
-        let moves = self.moves.clone().map(|moves| Moves { controls: None, ..moves });
-        Self { moves, ..self.clone() }.draw_in(View { is_file: true, ..View::new(width, height) })
+        let moves = self.moves.clone().map(|moves| MoveOptions { controls: None, ..moves });
+        Self { moves, ..self.clone() }.draw_in(FigureOptions { is_file: true, ..FigureOptions::new(width, height) })
     }
 
-    fn draw_in(&self, view: View<'_>) -> Drawing {
+    fn draw_in(&self, view: FigureOptions<'_>) -> Drawing {
         let instant = |steps: usize| steps.checked_sub(1).and_then(|last| self.instants.get(last).copied());
         // The player first goes to the end, so that all steps share the axis of time.
         let mut player = Player::at(self.recording.clone(), instant(self.instants.len()).unwrap_or(Time::ZERO));
@@ -123,11 +123,15 @@ impl Board {
         debug_assert!(sought.is_ok(), "a player can go to any moment of its run");
         player.finish_seek();
         let (circle, moves) = (self.circle.as_ref(), self.moves.as_ref());
-        figure::draw(self.figure, &player, &View { card: &self.card, hidden: &self.hidden, circle, moves, ..view })
+        figure::draw(
+            self.figure,
+            &player,
+            &FigureOptions { card: &self.card, hidden: &self.hidden, circle, moves, ..view },
+        )
     }
 }
 
-fn circle(Culprit { step, node, deed }: Culprit, instants: &[Time], is_prevented: bool) -> Option<Circle> {
+fn circle(Culprit { step, node, action: deed }: Culprit, instants: &[Time], is_prevented: bool) -> Option<Circle> {
     Some(Circle {
         at: *instants.get(step)?,
         node,

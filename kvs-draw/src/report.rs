@@ -1,7 +1,7 @@
 //! A run that fails, as one HTML page that needs no server: its story, with the diagram after each step.
 
 use kvs_process::process::SourceLine;
-use kvs_sim::story::{Report, Step};
+use kvs_sim::story::{Report, StoryStep};
 
 use crate::board::Board;
 use crate::figure;
@@ -38,7 +38,7 @@ pub fn to_html(report: &Report) -> Option<String> {
     Some(page + rest)
 }
 
-fn list_item(step: &Step) -> String {
+fn list_item(step: &StoryStep) -> String {
     let mut text = String::new();
     for (index, part) in escape(&step.text).split('`').enumerate() {
         text += &if index % 2 == 1 { format!("<code>{part}</code>") } else { part.into() };

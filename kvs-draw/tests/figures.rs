@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use kvs_draw::command::Command;
-use kvs_draw::figure::{Drawing, View, draw, to_svg};
+use kvs_draw::figure::{Drawing, FigureOptions, draw, to_svg};
 use kvs_draw::markup::Element;
 use kvs_draw::player::Player;
 use kvs_process::store::Figure;
@@ -49,14 +49,14 @@ pub(crate) fn run_on_page(text: &str) -> Player {
 }
 
 fn wide(figure: Figure, player: &Player) -> Drawing {
-    draw(figure, player, &View::new(780.0, 290.0))
+    draw(figure, player, &FigureOptions::new(780.0, 290.0))
 }
 
 /// Returns the texts that leave their figure or overlap, in all figures, on a phone and in a book.
 fn misfits(what: &str, player: &Player, hidden: &[String]) -> Vec<String> {
     let mut found = Vec::new();
     for (figure, width) in Figure::ALL.into_iter().flat_map(|figure| [(figure, 340.0), (figure, 720.0)]) {
-        let drawing = draw(figure, player, &View { hidden, ..View::new(width, 270.0) });
+        let drawing = draw(figure, player, &FigureOptions { hidden, ..FigureOptions::new(width, 270.0) });
         assert!(drawing.description.len() > figure.title().len(), "{what}, {figure:?}");
         found.extend(misfits_in(&drawing, width).iter().map(|it| format!("{what}, {figure:?}, {width} px: {it}")));
     }
@@ -76,7 +76,7 @@ fn no_text_overlaps_another_or_leaves_a_figure_in_any_scene_or_scenario() {
             let name = path.file_stem().unwrap().to_str().unwrap();
             let schedule = parse_schedule(&fs::read_to_string(&path).unwrap()).unwrap();
             for half in schedule.halves() {
-                found.extend(misfits(name, &played(&as_on_page(half)), &schedule.front.hidden));
+                found.extend(misfits(name, &played(&as_on_page(half)), &schedule.header.hidden));
             }
         }
     }
@@ -131,7 +131,7 @@ fn each_reply_to_a_request_for_several_shards_has_its_request() {
     let player = run("zoo sharded-causal shards=3 replicas=1 spares=0 retry-after=60s\nhold Request C1->S3\n\
                       mget cash card\nrun 200ms\nC2: put cash=0 expect ok\nC2: put card=100 expect ok\n\
                       release Request C1->S3\nrun 500ms");
-    let svg = to_svg(Figure::Time, &player, &View::new(780.0, 290.0));
+    let svg = to_svg(Figure::Time, &player, &FigureOptions::new(780.0, 290.0));
     assert_eq!(["Request C1 → S3", "Response S3 → C1"].map(|arrow| svg.matches(arrow).count()), [1, 1]);
 }
 
@@ -141,7 +141,7 @@ fn a_file_has_all_entries_of_long_logs_and_a_screen_marks_the_cut() {
     let player = run(&format!("zoo raft\nfire Election S1\nrun 500ms\nput x=1 expect ok\nrun 200ms\ncrash S3\n{puts}"));
     let on_screen = wide(Figure::Logs, &player);
     assert!(["◂ 5 more", "◂ ends at 2"].iter().all(|mark| texts(&on_screen, "").contains(mark)));
-    let file = draw(Figure::Logs, &player, &View { is_file: true, ..View::new(375.0, 280.0) });
+    let file = draw(Figure::Logs, &player, &FigureOptions { is_file: true, ..FigureOptions::new(375.0, 280.0) });
     assert_eq!(texts(&file, "f-term1").len(), 11 + 11 + 2);
 }
 
@@ -270,10 +270,13 @@ fn positions_on_the_time_axis_lead_back_to_their_instants() {
 fn hidden_nodes_and_messages_are_left_out() {
     let schedule = parse_schedule("zoo primary-backup\nhide VS Replicate\nput x=1 expect ok").unwrap();
     let player = played(&schedule);
-    let has = |view: View<'_>, word: &str| to_svg(Figure::Time, &player, &view).contains(word);
+    let has = |view: FigureOptions<'_>, word: &str| to_svg(Figure::Time, &player, &view).contains(word);
     for word in [">VS<", "Replicate S1"] {
-        assert!(has(View::new(780.0, 290.0), word), "{word}");
-        assert!(!has(View { hidden: &schedule.front.hidden, ..View::new(780.0, 290.0) }, word), "{word}");
+        assert!(has(FigureOptions::new(780.0, 290.0), word), "{word}");
+        assert!(
+            !has(FigureOptions { hidden: &schedule.header.hidden, ..FigureOptions::new(780.0, 290.0) }, word),
+            "{word}"
+        );
     }
 }
 
@@ -325,7 +328,7 @@ fn figures_match_the_approved_ones() {
         "ack_before_sync",
     ] {
         let schedule = saved(name);
-        let drawing = wide(schedule.front.figure.unwrap(), &played(&schedule));
+        let drawing = wide(schedule.header.figure.unwrap(), &played(&schedule));
         let mut found: Vec<&Element> = parts(&drawing).filter(|part| part.tag == "text").collect();
         let place = |text: &Element| ["y", "x"].map(|name| attribute(text, name).parse::<f64>().unwrap());
         found.sort_by(|one, other| place(one).partial_cmp(&place(other)).unwrap());

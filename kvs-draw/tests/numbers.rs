@@ -3,7 +3,7 @@
 
 use kvs_core::server::ReplicatedLog;
 use kvs_core::stores::raft::Raft;
-use kvs_draw::figure::{Drawing, View, draw};
+use kvs_draw::figure::{Drawing, FigureOptions, draw};
 use kvs_draw::player::Player;
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
@@ -14,7 +14,7 @@ use crate::drawing::{attribute, parts, texts};
 use crate::figures::{played, run, run_on_page, saved};
 
 fn roomy(figure: Figure, player: &Player) -> Drawing {
-    draw(figure, player, &View::new(1_000.0, 400.0))
+    draw(figure, player, &FigureOptions::new(1_000.0, 400.0))
 }
 
 fn at(player: &Player, ms: u64) -> Player {
@@ -133,7 +133,8 @@ fn logs_count_what_raft_has_in_runs_with_crashes_and_partitions() {
 fn logs_count_hidden_servers_but_no_lost_disk_and_no_spare() {
     let start = "run 2s\nput x=1 expect ok\nrun 1s";
     let player = run(&format!("zoo raft\n{start}"));
-    let hidden = draw(Figure::Logs, &player, &View { hidden: &["S3".into()], ..View::new(1_000.0, 400.0) });
+    let hidden =
+        draw(Figure::Logs, &player, &FigureOptions { hidden: &["S3".into()], ..FigureOptions::new(1_000.0, 400.0) });
     assert_eq!(share(&hidden, "2"), Some((3, 3)));
     assert_eq!(share(&roomy(Figure::Logs, &run(&format!("zoo raft\n{start}\ncrash S3"))), "2"), Some((3, 3)));
     assert_eq!(share(&roomy(Figure::Logs, &run(&format!("zoo raft\n{start}\nwipe S3"))), "2"), Some((2, 3)));
@@ -180,7 +181,8 @@ fn later_entries_do_not_push_an_overwritten_one_out_of_narrow_logs() {
     let lost =
         "fire Election S1\nrun 1s\nisolate S1\nC1: put x=1 -> S1\nrun 1s\nfire Election S3\nrun 1s\nheal\nrun 1s";
     let later = "\nC2: put y=2 -> S3 expect ok".repeat(4);
-    let drawing = draw(Figure::Logs, &run(&format!("zoo raft {options}\n{lost}{later}")), &View::new(360.0, 400.0));
+    let drawing =
+        draw(Figure::Logs, &run(&format!("zoo raft {options}\n{lost}{later}")), &FigureOptions::new(360.0, 400.0));
     assert!(column(&drawing, "2").contains(&"was x=1"), "{:?}", column(&drawing, "2"));
     assert!(column(&drawing, "6").contains(&"y=2"), "the newest entry is shown, too");
     assert_eq!(between(&drawing, "◂ ", " more"), 3.0, "1, 3 and 4 are left out");

@@ -3,7 +3,7 @@
 use kvs_draw::command::Command;
 use kvs_draw::markup::Element;
 use kvs_draw::player::Player;
-use kvs_draw::stage::{Direction, Interaction, Point, Segment, Stage};
+use kvs_draw::stage::{Interaction, Point, Segment, Stage, StageOptions};
 use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};
 
@@ -51,12 +51,12 @@ fn center(stage: &Element, node: &str) -> Point {
     find(stage, "g", node).last().unwrap().origin
 }
 
-fn drawn(player: &Player, direction: &Direction) -> Element {
+fn drawn(player: &Player, direction: &StageOptions) -> Element {
     Stage::new(player, direction, 748.0, 380.0).draw(&Interaction::default())
 }
 
 /// Returns the texts that leave the stage or overlap.
-pub(crate) fn misfits(player: &Player, direction: &Direction) -> Vec<String> {
+pub(crate) fn misfits(player: &Player, direction: &StageOptions) -> Vec<String> {
     let mut found = Vec::new();
     for (width, height) in SIZES {
         let stage = Stage::new(player, direction, width, height).draw(&Interaction::default());
@@ -94,8 +94,9 @@ fn no_text_overlaps_another_or_leaves_the_stage_in_any_store() {
             run_on_page(&format!("zoo {store}\nrun 3s\nput x=1\nC2: put y=22\nrun 1s\ncrash {last}\nget x\nrun 3s"));
         for ms in (0..7_000).step_by(37) {
             let _changes = player.apply(Command::Seek(Time::ZERO + Span::from_ms(ms))).unwrap();
-            found
-                .extend(misfits(&player, &Direction::for_play(&player)).into_iter().map(|it| format!("{store}, {it}")));
+            found.extend(
+                misfits(&player, &StageOptions::for_play(&player)).into_iter().map(|it| format!("{store}, {it}")),
+            );
         }
     }
     found.truncate(30);
@@ -106,7 +107,7 @@ fn no_text_overlaps_another_or_leaves_the_stage_in_any_store() {
 fn servers_show_their_values_and_people_what_they_were_told() {
     let player = run("zoo abd read-quorum=1 read-writes-back=off\nput x=1 expect ok\nrun 1s\n\
          cut R3 | R1 R2\nput x=2 -> R1 expect ok\nC2: get x -> R3 expect 1");
-    let stage = drawn(&player, &Direction::for_play(&player));
+    let stage = drawn(&player, &StageOptions::for_play(&player));
     assert_eq!(["R1", "R2", "R3"].map(|server| texts(&stage, &format!("{server} token"))), [["x=2"], ["x=2"], ["x=1"]]);
     assert_eq!(texts(&stage, "R1 f-hue0 token solid"), ["x=2"]);
     assert_eq!(texts(&stage, "R3 f-muted"), ["x=1"], "Alice has replaced it");
@@ -118,9 +119,9 @@ fn servers_show_their_values_and_people_what_they_were_told() {
 #[test]
 fn a_running_server_has_a_card_with_the_chosen_fields_even_if_it_has_a_note() {
     let player = run("zoo raft\nfire Election S2\nrun 500ms\ncrash S3");
-    assert_eq!(texts(&drawn(&player, &Direction::default()), "server-card"), [""; 0]);
+    assert_eq!(texts(&drawn(&player, &StageOptions::default()), "server-card"), [""; 0]);
     let notes = vec![(NodeId(0), "follows".into())];
-    let direction = Direction { card: vec!["voted-for".into()], notes, ..Direction::default() };
+    let direction = StageOptions { card: vec!["voted-for".into()], notes, ..StageOptions::default() };
     assert_eq!(texts(&drawn(&player, &direction), "server-card"), ["voted for", "S2", "voted for", "S2"]);
     assert_eq!(misfits(&player, &direction), [""; 0]);
 }
@@ -128,7 +129,7 @@ fn a_running_server_has_a_card_with_the_chosen_fields_even_if_it_has_a_note() {
 #[test]
 fn a_queue_is_a_pile_with_a_dot_for_each_request() {
     let player = run("zoo local request-time=10ms\nopen-traffic 200/s keys 10 reads 100%\nrun 400ms");
-    let (stage, waiting) = (drawn(&player, &Direction::default()), player.world().queue_length(NodeId(0)) - 1);
+    let (stage, waiting) = (drawn(&player, &StageOptions::default()), player.world().queue_length(NodeId(0)) - 1);
     assert_eq!(texts(&stage, "server token"), [format!("{waiting} waiting")]);
     assert_eq!(attribute(find(&stage, "path", "queued")[0].element, "d").matches('M').count(), waiting);
 }
@@ -141,7 +142,7 @@ fn a_person_recalls_her_previous_read_only_if_its_key_has_changed() {
         ("C2: get y expect 3", "y is 3"),
         ("C1: put x=2 expect ok\nC2: get x expect 2", "x is 2, was 1"),
     ] {
-        assert_eq!(texts(&drawn(&run(&format!("{start}\n{rest}")), &Direction::default()), "C2 bubble"), [told]);
+        assert_eq!(texts(&drawn(&run(&format!("{start}\n{rest}")), &StageOptions::default()), "C2 bubble"), [told]);
     }
 }
 
@@ -150,10 +151,10 @@ fn dots_are_counted_and_take_notes_as_people_do() {
     let mut player = run("zoo replicated replicas=40 values=lww\nput x=1 -> R1 expect ok\nsettle");
     let notes = [("R7", "is slow"), ("C1", "is in a hurry")].map(|(at, note)| (player.names().node(at), note));
     let notes = notes.into_iter().map(|(node, note)| (node.unwrap(), note.into())).collect();
-    let direction = Direction { notes, ..Direction::default() };
+    let direction = StageOptions { notes, ..StageOptions::default() };
     assert_eq!(texts(&drawn(&player, &direction), "remark"), ["40 of 40 have it", "is slow", "is in a hurry"]);
     player = run("zoo replicated replicas=40 values=lww\nisolate R2\nput x=1 -> R1 expect ok\nrun 30s\ncrash R3");
-    assert_eq!(texts(&drawn(&player, &Direction::default()), "remark"), ["38 of 40 have it"]);
+    assert_eq!(texts(&drawn(&player, &StageOptions::default()), "remark"), ["38 of 40 have it"]);
 }
 
 #[test]
@@ -165,7 +166,7 @@ fn the_wall_crosses_the_links_of_a_partition_and_no_others() {
             let side = |indices: std::ops::Range<u32>| indices.map(name).collect::<Vec<_>>().join(" ");
             let player =
                 run(&format!("zoo replicated replicas={servers}\ncut {} | {}", side(0..size), side(size..servers)));
-            let stage = drawn(&player, &Direction::default());
+            let stage = drawn(&player, &StageOptions::default());
             let point =
                 |text: &str| text.split_once(' ').map(|(x, y)| (x.parse().unwrap(), y.parse().unwrap())).unwrap();
             let wall = attribute(find(&stage, "path", "wall")[0].element, "d").split('M').skip(1);
@@ -192,7 +193,7 @@ fn cross([a, b]: [(f64, f64); 2], [c, d]: [(f64, f64); 2]) -> bool {
 
 #[test]
 fn a_person_who_reaches_no_server_is_behind_a_wall() {
-    let stage = drawn(&run("zoo replicated\ncut C1 | R1 R2 R3"), &Direction::default());
+    let stage = drawn(&run("zoo replicated\ncut C1 | R1 R2 R3"), &StageOptions::default());
     assert_eq!((find(&stage, "path", "wall").len(), find(&stage, "path", "bar").len()), (2, 0));
     let label = attribute(find(&stage, "g", "heal")[0].element, "aria-label");
     assert_eq!(label, "Partition: R1, R2, R3, C2 apart from C1. Press Enter to heal it.");
@@ -201,14 +202,14 @@ fn a_person_who_reaches_no_server_is_behind_a_wall() {
 #[test]
 fn a_single_cut_is_no_wall() {
     let player = run("zoo replicated\ncut R1 | R2\ncut R2 -> R3");
-    let stage = drawn(&player, &Direction::default());
+    let stage = drawn(&player, &StageOptions::default());
     assert_eq!((find(&stage, "path", "wall").len(), find(&stage, "path", "bar").len()), (0, 2));
 }
 
 #[test]
 fn a_stroke_divides_the_servers_and_replaces_earlier_cuts() {
     let mut player = run("zoo replicated\ncut R2 | R3");
-    let direction = Direction::for_play(&player);
+    let direction = StageOptions::for_play(&player);
     let at = center(&drawn(&player, &direction), "R1");
     let stroke = Segment { from: Point { x: at.x + 70.0, y: 100.0 }, to: Point { x: at.x + 70.0, y: 200.0 } };
     for input in Stage::new(&player, &direction, 748.0, 380.0).partition_by(stroke) {
@@ -223,7 +224,7 @@ fn a_stroke_divides_the_servers_and_replaces_earlier_cuts() {
 #[test]
 fn quorums_count_the_servers_that_answered() {
     let store = "zoo abd replicas=5 write-quorum=3 read-quorum=2 read-writes-back=off\ncut R1 R4 R5 | R2 R3";
-    let direction = Direction { shows_quorums: true, ..Direction::default() };
+    let direction = StageOptions { shows_quorums: true, ..StageOptions::default() };
     let labels = |text: &str| texts(&drawn(&run(&format!("{store}\n{text}")), &direction), "quorum");
     assert_eq!(labels("put x=1 -> R1 expect ok\nC2: get x -> R2 expect none"), ["3 stored x=1", "2 answered C2"]);
     assert_eq!(labels("put x=1 -> R2\nrun 500ms"), ["2 stored x=1"], "a write that still waits for its quorum");
@@ -245,18 +246,18 @@ fn heartbeats_are_faint_and_hurry_but_a_write_does_not() {
     };
     assert!(player.is_quiet());
     assert!(watched_ms(&mut player) < 1_000);
-    assert_eq!(texts(&drawn(&player, &Direction::default()), "message"), [""; 0]);
-    let write = Direction::for_play(&player).buttons[0].input(&player);
+    assert_eq!(texts(&drawn(&player, &StageOptions::default()), "message"), [""; 0]);
+    let write = StageOptions::for_play(&player).buttons[0].input(&player);
     let _changes = player.apply(Command::Input(write)).unwrap();
     assert!(!player.is_quiet());
-    assert_eq!(texts(&drawn(&player, &Direction::default()), "message f-hue0"), ["put x=2"]);
+    assert_eq!(texts(&drawn(&player, &StageOptions::default()), "message f-hue0"), ["put x=2"]);
     assert!(watched_ms(&mut player) > 2_000);
 }
 
 #[test]
 fn many_messages_are_specks() {
     let player = run("zoo replicated replicas=300 gossip-interval=50ms\ntraffic every 50ms\nrun 1500ms");
-    let stage = drawn(&player, &Direction::default());
+    let stage = drawn(&player, &StageOptions::default());
     let specks: usize =
         find(&stage, "path", "specks").iter().map(|it| attribute(it.element, "d").matches('M').count()).sum();
     assert!(specks > 60 && specks <= player.world().in_flight().len(), "{specks}");
@@ -266,7 +267,7 @@ fn many_messages_are_specks() {
 #[test]
 fn a_chain_stands_in_a_row_with_links_between_neighbors() {
     for views in ["service", "external"] {
-        let stage = drawn(&run(&format!("zoo primary-backup form=chain views={views}")), &Direction::default());
+        let stage = drawn(&run(&format!("zoo primary-backup form=chain views={views}")), &StageOptions::default());
         let [head, middle, tail] = ["S1", "S2", "S3"].map(|name| center(&stage, name));
         assert!(head.x < middle.x && middle.x < tail.x, "{views}");
         assert!((head.y - middle.y).abs() + (middle.y - tail.y).abs() < 1.0, "{views}");
@@ -279,7 +280,7 @@ fn a_chain_stands_in_a_row_with_links_between_neighbors() {
 #[test]
 fn the_link_of_a_person_goes_around_a_server_in_its_way() {
     let player = run("zoo replicated replicas=2\nC1: put x=1 -> R1 expect ok\nC2: put x=2 -> R1 expect ok");
-    let stage = Stage::new(&player, &Direction::default(), 1_000.0, 370.0).draw(&Interaction::default());
+    let stage = Stage::new(&player, &StageOptions::default(), 1_000.0, 370.0).draw(&Interaction::default());
     let radius: f64 = attribute(find(&stage, "circle", "R2 body")[0].element, "r").parse().unwrap();
     let wires = find(&stage, "path", "client wire");
     assert_eq!(wires.len(), 2);

@@ -191,7 +191,7 @@ struct Label {
     pub kind: String,
     words: String,
     pub is_idle: bool,
-    pub is_deed: bool,
+    pub is_action: bool,
     look: Option<MessageKind>,
     writes: Vec<(Key, Value)>,
 }
@@ -199,10 +199,10 @@ struct Label {
 impl Label {
     pub fn new(kind: &str, words: impl Into<String>) -> Self {
         let (kind, words): (String, String) = (kind.into(), words.into());
-        Self { kind, words, is_idle: false, is_deed: false, look: None, writes: vec![] }
+        Self { kind, words, is_idle: false, is_action: false, look: None, writes: vec![] }
     }
     pub fn named(kind: &str) -> Self { Self::new(kind, "") }
-    pub fn deed(kind: &str, words: &str) -> Self { Self { is_deed: true, ..Self::new(kind, words) } }
+    pub fn action(kind: &str, words: &str) -> Self { Self { is_action: true, ..Self::new(kind, words) } }
     pub fn idle(self) -> Self { Self { is_idle: true, ..self } }
     pub fn carrying(mut self, key: &Key, value: &Value) -> Self { self.writes.push((*key, *value)); self }
     pub fn among(self, kinds: &[MessageKind]) -> Self {

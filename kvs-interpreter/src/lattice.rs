@@ -108,12 +108,12 @@ impl LatticeListing {
 
 /// A value of a [`Lattice`]. Copies are cheap.
 #[derive(Clone)]
-pub struct State {
+pub struct LatticeValue {
     value: Value,
     bytes: Arc<[u8]>,
 }
 
-impl State {
+impl LatticeValue {
     /// Returns its encoding, which is equal exactly for equal values.
     pub fn bytes(&self) -> &Arc<[u8]> {
         &self.bytes
@@ -122,7 +122,7 @@ impl State {
 
 /// A way to get a new state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Operation<S> {
+pub enum LatticeOp<S> {
     /// A replica applies an update to its state.
     Update {
         /// The state before.
@@ -221,12 +221,12 @@ impl Lattice {
     }
 
     /// Returns the default value.
-    pub fn bottom(&self) -> Result<State> {
+    pub fn bottom(&self) -> Result<LatticeValue> {
         self.state_of(&self.call(Entry::Bottom as usize, Vec::new())?)
     }
 
     /// Returns the state after an update or a merge, and the result of `merge`. That is true for an update.
-    pub fn apply(&self, operation: Operation<&State>) -> Result<(State, bool)> {
+    pub fn apply(&self, operation: LatticeOp<&LatticeValue>) -> Result<(LatticeValue, bool)> {
         let (entry, arguments) = self.call_for(operation);
         let result = self.call(entry as usize, arguments)?;
         match (entry, result.parts()) {
@@ -236,23 +236,23 @@ impl Lattice {
     }
 
     /// Returns the state with these [bytes](State::bytes).
-    pub fn decode(&self, bytes: &[u8]) -> Option<State> {
+    pub fn decode(&self, bytes: &[u8]) -> Option<LatticeValue> {
         let value = self.code.layout.decode(&mut bytes.iter().copied(), &mut Fuel::full())?;
-        Some(State { value, bytes: bytes.into() })
+        Some(LatticeValue { value, bytes: bytes.into() })
     }
 
     /// Returns a value in a few words.
-    pub fn label(&self, state: &State) -> Result<String> {
+    pub fn label(&self, state: &LatticeValue) -> Result<String> {
         Ok(text_of(&self.call(Entry::Label as usize, vec![state.value.clone()])?))
     }
 
     /// Returns the answer that a replica with this state gives for good, if any.
-    pub fn answer(&self, state: &State) -> Result<Option<String>> {
+    pub fn answer(&self, state: &LatticeValue) -> Result<Option<String>> {
         self.text_or_none(Entry::Answer as usize, vec![state.value.clone()])
     }
 
     /// Returns the result of `Crdt::reading`.
-    pub fn reading(&self, state: &State) -> Result<Option<String>> {
+    pub fn reading(&self, state: &LatticeValue) -> Result<Option<String>> {
         if !self.has_reading {
             return Ok(None);
         }
@@ -261,34 +261,45 @@ impl Lattice {
     }
 
     /// Returns the error of `Crdt::invariant`, if it has one.
-    pub fn broken_invariant(&self, state: &State) -> Result<Option<String>> {
+    pub fn broken_invariant(&self, state: &LatticeValue) -> Result<Option<String>> {
         self.text_or_none(Entry::Invariant as usize, vec![state.value.clone()])
     }
 
     /// Returns the error of `Crdt::check_updates`, if it has one. `updates` are indexes.
-    pub fn lost_updates(&self, state: &State, updates: &[usize]) -> Result<Option<String>> {
+    pub fn lost_updates(&self, state: &LatticeValue, updates: &[usize]) -> Result<Option<String>> {
         self.text_or_none(Entry::CheckUpdates as usize, vec![state.value.clone(), self.list(updates)])
     }
 
     /// Returns the complaint of one of the checks, if it has any. `all` and `latest` are indexes of updates.
-    pub fn complaint(&self, check: &str, state: &State, all: &[usize], latest: &[usize]) -> Result<Option<String>> {
+    pub fn complaint(
+        &self,
+        check: &str,
+        state: &LatticeValue,
+        all: &[usize],
+        latest: &[usize],
+    ) -> Result<Option<String>> {
         let index = self.checks.iter().position(|name| name == check);
         let index = index.ok_or_else(|| Position::START.error(format!("there is no check `{check}`")))?;
         self.text_or_none(ENTRIES.len() + index, vec![state.value.clone(), self.list(all), self.list(latest)])
     }
 
     /// Writes all parts of a state, without the names of types and fields: `({B: 1}, {tea})`.
-    pub fn contents(&self, state: &State, names: &Names) -> String {
+    pub fn contents(&self, state: &LatticeValue, names: &Names) -> String {
         shortened(&View::new(&state.value, &self.code.layout).contents(names), TEXT_MAX)
     }
 
     /// Returns a state that prints as its compiled type does with `Debug`.
-    pub fn debug<'a>(&'a self, state: &'a State) -> impl Debug + 'a {
+    pub fn debug<'a>(&'a self, state: &'a LatticeValue) -> impl Debug + 'a {
         View::new(&state.value, &self.code.layout).lenient()
     }
 
     /// Returns the values beside the lines while an operation runs, and while a state is read.
-    pub fn values(&self, operation: Option<Operation<&State>>, read: Option<&State>, names: &Names) -> Vec<LineValues> {
+    pub fn values(
+        &self,
+        operation: Option<LatticeOp<&LatticeValue>>,
+        read: Option<&LatticeValue>,
+        names: &Names,
+    ) -> Vec<LineValues> {
         let own_lines = self.code.program.own_lines.clone();
         let traced = File::parse(&self.text, Origin::Reader).and_then(|file| Code::new(&file, &[], own_lines, true));
         // The probes can make a text too large to check.
@@ -311,15 +322,15 @@ impl Lattice {
         lines
     }
 
-    fn call_for(&self, operation: Operation<&State>) -> (Entry, Vec<Value>) {
+    fn call_for(&self, operation: LatticeOp<&LatticeValue>) -> (Entry, Vec<Value>) {
         match operation {
-            Operation::Update { state, update, replica } => {
+            LatticeOp::Update { state, update, replica } => {
                 let mut arguments = vec![state.value.clone(), self.update(update)];
                 let id = [replica.node.0, replica.incarnation, replica.epoch];
                 arguments.extend(id.map(|number| Value::Number(number.into())));
                 (Entry::Update, arguments)
             }
-            Operation::Merge(mine, theirs) => (Entry::Merge, vec![mine.value.clone(), theirs.value.clone()]),
+            LatticeOp::Merge(mine, theirs) => (Entry::Merge, vec![mine.value.clone(), theirs.value.clone()]),
         }
     }
 
@@ -352,7 +363,7 @@ impl Lattice {
         outcome.result.map_err(|trap| self.error_of(trap))
     }
 
-    fn state_of(&self, value: &Value) -> Result<State> {
+    fn state_of(&self, value: &Value) -> Result<LatticeValue> {
         let too_large = || self.error_of(Trap::too_much("such a large value"));
         let bytes = self.code.layout.encode(value, &mut Fuel::new(SIZE_MAX)).map_err(|_| too_large())?;
         self.work.fetch_add(bytes.len(), Ordering::Relaxed);

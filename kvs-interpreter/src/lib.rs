@@ -53,11 +53,11 @@ mod value;
 mod view;
 
 pub use error::Error;
-pub use lattice::{Lattice, LatticeListing, Operation, State};
+pub use lattice::{Lattice, LatticeListing, LatticeOp, LatticeValue};
 pub use store::{
     DIFFERENCE, Difference, ERROR, Listing, PANIC, Program, StepId, StepRecord, complete, editable, has_differed,
     last_step, listing, load,
 };
 pub use suggestion::{Completion, CompletionKind};
 pub use switches::without_switches;
-pub use trace::{LineValues, Shown, ShownKind};
+pub use trace::{InlineValue, InlineValueKind, LineValues};

@@ -37,7 +37,7 @@ pub enum CompletionKind {
 }
 
 /// A change of the text that may mend an error.
-pub(crate) struct Fix {
+pub(crate) struct QuickFix {
     pub(crate) replaced: Span,
     /// The new code, in which `…` stands for the code at `kept`.
     pub(crate) template: String,
@@ -48,7 +48,7 @@ pub(crate) struct Fix {
     pub(crate) is_likely: bool,
 }
 
-impl Fix {
+impl QuickFix {
     pub(crate) fn new(replaced: Span, template: &str) -> Self {
         Self { replaced, template: template.into(), kept: replaced, advice: "; write `…`", is_likely: false }
     }

@@ -9,8 +9,8 @@ use std::iter::zip;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use kvs_core::catalog::parts::Backend;
-use kvs_interpreter::{Error, Lattice, Operation, State};
+use kvs_core::catalog::parts::BackendKind;
+use kvs_interpreter::{Error, Lattice, LatticeOp, LatticeValue};
 use kvs_process::data::{AnyData, Encoded, to_bytes};
 use kvs_process::model::{
     AnyCrdt, CausalVersion, CustomOp, Dependencies, Flaw, HybridTimestamp, KVSOperation, KVStoreError, Key, Replica,
@@ -19,7 +19,7 @@ use kvs_process::model::{
 use kvs_process::store::{ClusterConfig, InitialState, Store, StoreInfo};
 use kvs_sim::check::PANIC;
 use kvs_sim::explore::use_crdt;
-use kvs_sim::schedule::{Check, LatticeScene};
+use kvs_sim::schedule::{LatticeCheck, LatticeScene};
 use serde::{Deserialize, Serialize, Serializer};
 
 /// The name of the flaw of a replica that has taken back its answer.
@@ -63,14 +63,14 @@ pub(crate) fn latest<'a>(events: impl Iterator<Item = &'a Event>) -> Vec<usize> 
 /// A type of values, with the demands of its scene.
 pub(crate) struct LatticeType {
     code: Arc<Lattice>,
-    checks: Vec<Check>,
+    checks: Vec<LatticeCheck>,
     /// Whether some replica has had no answer, and whether some has had one.
     answers: [AtomicBool; 2],
 }
 
 impl LatticeType {
     /// `checks` are those of a scene. A store with a method among them has at most three replicas, which never crash.
-    pub(crate) fn new(code: Arc<Lattice>, checks: Vec<Check>) -> Arc<Self> {
+    pub(crate) fn new(code: Arc<Lattice>, checks: Vec<LatticeCheck>) -> Arc<Self> {
         Arc::new(Self { code, checks, answers: Default::default() })
     }
 
@@ -94,7 +94,7 @@ impl LatticeType {
             return Err(Error::in_line(1, "`updates` must return an update"));
         }
         let initial = Interpreted::new(self, self.code.bottom()?, History::default());
-        let mut config = Backend::GOSSIP.config();
+        let mut config = BackendKind::GOSSIP.config();
         let of_type = self.clone();
         use_crdt(&mut config, initial.into_stored(), move |random| of_type.request(random.below(count) as usize));
         config.custom.has_interpreted_values = true;
@@ -125,7 +125,7 @@ impl LatticeType {
     }
 
     fn methods(&self) -> impl Iterator<Item = &str> {
-        self.checks.iter().filter(|check| matches!(check, Check::Method { .. })).map(Check::name)
+        self.checks.iter().filter(|check| matches!(check, LatticeCheck::Method { .. })).map(LatticeCheck::name)
     }
 }
 
@@ -163,10 +163,10 @@ impl History {
 #[derive(Clone)]
 struct Interpreted {
     of_type: Arc<LatticeType>,
-    state: State,
+    state: LatticeValue,
     history: History,
     /// The state before the last update or merge.
-    before: Option<State>,
+    before: Option<LatticeValue>,
     /// The line at which the code has stopped. The state is then the last one before that.
     error: Option<Error>,
     /// The contract that the last update has broken.
@@ -182,7 +182,7 @@ pub(crate) fn error_in(value: &Stored) -> Option<Error> {
 }
 
 impl Interpreted {
-    fn new(of_type: &Arc<LatticeType>, state: State, history: History) -> Self {
+    fn new(of_type: &Arc<LatticeType>, state: LatticeValue, history: History) -> Self {
         Self { of_type: of_type.clone(), state, history, before: None, error: None, flaw: None, label: OnceLock::new() }
     }
 
@@ -195,7 +195,7 @@ impl Interpreted {
     }
 
     /// Returns the value after an operation, and whether `merge` or the history says that it has changed.
-    fn after(&self, operation: Operation<&State>, history: History) -> (Stored, bool) {
+    fn after(&self, operation: LatticeOp<&LatticeValue>, history: History) -> (Stored, bool) {
         match self.of_type.code.apply(operation) {
             Ok((state, has_changed)) => {
                 let has_changed = has_changed || history.heard() != self.history.heard();
@@ -212,7 +212,7 @@ impl Interpreted {
         if let Some(why) = code.broken_invariant(&self.state)? {
             return Ok(Some(Flaw { name: Flaw::INVARIANT, what: format!("the invariant is broken: {why}") }));
         }
-        if checks.contains(&Check::Monotonic)
+        if checks.contains(&LatticeCheck::Monotonic)
             && let Some(what) = self.retraction()?
         {
             return Ok(Some(Flaw { name: RETRACTION, what }));
@@ -252,7 +252,7 @@ impl AnyCrdt for Interpreted {
         if self.of_type.methods().next().is_some() {
             history.add(replica.id.node.index(), update);
         }
-        Ok(self.after(Operation::Update { state: &self.state, update, replica: replica.id }, history).0)
+        Ok(self.after(LatticeOp::Update { state: &self.state, update, replica: replica.id }, history).0)
     }
 
     fn merged(&self, other: &Stored) -> Option<(Stored, bool)> {
@@ -262,7 +262,7 @@ impl AnyCrdt for Interpreted {
             (true, _) => (self.clone().into_stored(), false),
             (false, true) => (other.clone(), true),
             (false, false) => {
-                self.after(Operation::Merge(&self.state, &theirs.state), self.history.join(&theirs.history))
+                self.after(LatticeOp::Merge(&self.state, &theirs.state), self.history.join(&theirs.history))
             }
         })
     }
@@ -282,7 +282,7 @@ impl AnyCrdt for Interpreted {
 
     fn failing(&self, flaw: Flaw) -> Stored {
         // The check of the contract merges values, and that may be what has failed.
-        let again = self.before.as_ref().map(|before| self.of_type.code.apply(Operation::Merge(before, &self.state)));
+        let again = self.before.as_ref().map(|before| self.of_type.code.apply(LatticeOp::Merge(before, &self.state)));
         let error = self.error.clone().or(again.and_then(Result::err));
         Self { error, flaw: Some(flaw), ..self.clone() }.into_stored()
     }

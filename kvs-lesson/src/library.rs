@@ -17,7 +17,7 @@ pub struct Library {
     lattices: &'static [LatticeListing],
     programs: Option<Programs>,
     /// Stores name their texts for as long as the program runs, so a file is never freed.
-    files: Arc<Mutex<Vec<&'static File>>>,
+    files: Arc<Mutex<Vec<&'static AuthorFile>>>,
 }
 
 /// The finished programs of a book, which the Workshop offers.
@@ -31,7 +31,7 @@ pub struct Programs {
 
 /// A text of an author. Each worker gets a copy before its next job.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct File {
+pub struct AuthorFile {
     /// The path, and a number if another text has had that path before: `mine.rs~2`.
     pub(crate) name: String,
     /// The path, as the author has written it.
@@ -98,7 +98,7 @@ impl Library {
     }
 
     /// Returns the file that has this name in a linked scene. None for all that is compiled into the program.
-    pub fn file(&self, name: &str) -> Option<&'static File> {
+    pub fn file(&self, name: &str) -> Option<&'static AuthorFile> {
         self.files().iter().copied().find(|file| file.name == name)
     }
 
@@ -108,7 +108,7 @@ impl Library {
     }
 
     /// Returns the files in the order in which they were loaded, from this index on.
-    pub fn files_from(&self, first: usize) -> Vec<&'static File> {
+    pub fn files_from(&self, first: usize) -> Vec<&'static AuthorFile> {
         self.files().iter().copied().skip(first).collect()
     }
 
@@ -117,9 +117,10 @@ impl Library {
     /// # Errors
     ///
     /// Returns the first mistake in the text of a store.
-    pub fn load(&self, mut file: File) -> Result<&'static File, Error> {
+    pub fn load(&self, mut file: AuthorFile) -> Result<&'static AuthorFile, Error> {
         let mut files = self.files();
-        let is_same = |known: &&&File| known.path == file.path && known.text == file.text && known.kind == file.kind;
+        let is_same =
+            |known: &&&AuthorFile| known.path == file.path && known.text == file.text && known.kind == file.kind;
         if let Some(known) = files.iter().find(is_same) {
             return Ok(known);
         }
@@ -128,7 +129,7 @@ impl Library {
         if namesakes > 0 {
             file.name = format!("{}~{}", file.path, namesakes + 1);
         }
-        let file: &File = Box::leak(file.into());
+        let file: &AuthorFile = Box::leak(file.into());
         if file.kind != Kind::Text {
             self.catalog.add(self.store_of(file)?);
         }
@@ -136,7 +137,7 @@ impl Library {
         Ok(file)
     }
 
-    fn store_of(&self, file: &'static File) -> Result<Store, Error> {
+    fn store_of(&self, file: &'static AuthorFile) -> Result<Store, Error> {
         let store = match &file.kind {
             Kind::Variant { original, .. } => self.catalog.get(original),
             _ if LatticeListing::is_lattice(&file.text) => {
@@ -152,7 +153,7 @@ impl Library {
         Ok(Store::new(StoreInfo { name: &file.name, has_plain_names, ..*store }, defaults))
     }
 
-    fn files(&self) -> MutexGuard<'_, Vec<&'static File>> {
+    fn files(&self) -> MutexGuard<'_, Vec<&'static AuthorFile>> {
         self.files.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -170,7 +171,7 @@ impl fmt::Debug for Library {
     }
 }
 
-impl File {
+impl AuthorFile {
     pub(crate) fn new(path: &str, text: &str, kind: Kind) -> Self {
         let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
         Self { name: path.into(), path: path.into(), text, kind }

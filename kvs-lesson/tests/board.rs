@@ -9,7 +9,7 @@ use kvs_lesson::scene::Scene;
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Purpose, Stream};
 use kvs_sim::Fate;
-use kvs_sim::moves::Action;
+use kvs_sim::moves::MoveInput;
 
 use crate::drawing::{attribute, misfits_in, parts, texts};
 use crate::support::parse_schedule;
@@ -39,7 +39,7 @@ fn random_positions() -> Vec<(Attempt, Attempt)> {
         while attempt.is_open() && attempt.play().moves().len() < 12 {
             let mut actions: Vec<_> = attempt.offers().into_iter().map(|offer| offer.action).collect();
             if !attempt.inbox().is_empty() && random.choose(3) > 0 {
-                actions = attempt.inbox().into_iter().map(|it| Action::Message(Fate::Deliver, it.name)).collect();
+                actions = attempt.inbox().into_iter().map(|it| MoveInput::Message(Fate::Deliver, it.name)).collect();
             }
             let before = attempt.clone();
             attempt.take(Turn::Move(actions[random.choose(actions.len().try_into().unwrap()) as usize].clone()));
@@ -79,7 +79,7 @@ fn cards_have_the_terms_of_raft_and_each_delivery_has_its_arrow() {
         }
         drawn.sort_by(|(one, _), (other, _)| one.total_cmp(other));
         for made in attempt.play().moves() {
-            if let Action::Message(_, name) = &made.action {
+            if let MoveInput::Message(_, name) = &made.action {
                 delivered.push((name.from.0, name.to.0));
             }
         }
@@ -152,7 +152,7 @@ fn the_second_vote_is_circled_and_not_the_second_leader() {
 fn a_phone_says_what_the_culprit_does_without_growing() {
     let attempt = Attempt::solved(begin().puzzle().clone());
     let drawing = attempt.board().draw(340.0, 480.0);
-    assert_eq!(texts(&drawing, "f-bad").join(" "), format!("S2 {}", attempt.culprit().unwrap().deed.unwrap()));
+    assert_eq!(texts(&drawing, "f-bad").join(" "), format!("S2 {}", attempt.culprit().unwrap().action.unwrap()));
     assert_eq!(drawing.height, 480.0);
 }
 

@@ -1,12 +1,12 @@
 //! The game of orders against the definitions: random histories of a real store, and all permutations of each.
 
 use kvs_draw::figure::order::draw_with_sliders;
-use kvs_draw::order::{Game, Move, Outcome};
+use kvs_draw::order::{OrderGame, OrderMove, OrderStatus};
 use kvs_draw::player::Player;
-use kvs_lesson::scene::{Moments, Picture, Scene, Still};
+use kvs_lesson::scene::{Moments, Scene, Still, StillKind};
 use kvs_process::model::{KVSOperation, Outcome as Reply};
 use kvs_process::store::Guarantee;
-use kvs_sim::schedule::Order;
+use kvs_sim::schedule::OrderTask;
 use kvs_sim::{History, HistoryEvent, Operation};
 
 use crate::support::parse_schedule;
@@ -28,7 +28,7 @@ fn random_scene(seed: u64) -> (Scene, History) {
         format!("seed {seed}"),
         "zoo replicated values=lww clients=3 direct-mail=on rumors=off anti-entropy=off latency-max=200ms".into(),
     ];
-    lines.extend(Order::GUARANTEES.map(|guarantee| format!("order {} \"Find it.\": \"Yes.\"", guarantee.name())));
+    lines.extend(OrderTask::GUARANTEES.map(|guarantee| format!("order {} \"Find it.\": \"Yes.\"", guarantee.name())));
     lines.push("links R1 | R3 latency-max=2s".into());
     for number in 0..6 {
         let key = ["x", "x", "y"][dice.roll(3)];
@@ -96,7 +96,7 @@ fn permutations(count: usize) -> Vec<Vec<usize>> {
 }
 
 /// Checks that the points stand apart from left to right, and inside the picture.
-fn assert_shows_order(game: &Game) {
+fn assert_shows_order(game: &OrderGame) {
     let root = draw_with_sliders(game, 360.0);
     let sliders = &root.children[root.children.len() - game.order().len()..];
     let x = |bar: &usize| sliders[*bar].attributes.iter().find(|(name, _)| *name == "cx").unwrap().1.parse().unwrap();
@@ -118,10 +118,10 @@ fn the_game_the_checker_and_brute_force_agree() {
                 _ => exists(None),
             };
             let (mut denied, mut shown) = (game.clone(), game.clone());
-            denied.play(Move::Deny);
-            shown.play(Move::Show);
-            assert_eq!(denied.outcome(), if holds { Outcome::Refuted } else { Outcome::Solved }, "seed {seed}");
-            assert_eq!((shown.is_legal(), shown.outcome()), (holds, Outcome::Shown), "seed {seed}");
+            denied.play(OrderMove::Deny);
+            shown.play(OrderMove::Show);
+            assert_eq!(denied.outcome(), if holds { OrderStatus::Refuted } else { OrderStatus::Solved }, "seed {seed}");
+            assert_eq!((shown.is_legal(), shown.outcome()), (holds, OrderStatus::Shown), "seed {seed}");
             assert_shows_order(&shown);
         }
         kinds.insert(scene.games.iter().filter(|game| game.has_order()).count());
@@ -138,7 +138,9 @@ fn no_move_breaks_the_rules_and_the_keys_reach_every_order() {
             let guarantee = game.task().guarantee;
             for _ in 0..40 {
                 let (bar, fraction) = (dice.roll(6), f64::from(u8::try_from(dice.roll(120)).unwrap()) / 100.0 - 0.1);
-                game.play([Move::Drag(bar, fraction), Move::Earlier(bar), Move::Later(bar)][dice.roll(3)]);
+                game.play(
+                    [OrderMove::Drag(bar, fraction), OrderMove::Earlier(bar), OrderMove::Later(bar)][dice.roll(3)],
+                );
                 assert!(keeps_rules(guarantee, &history, game.order()), "seed {seed}: {game:?}");
                 assert_shows_order(&game);
                 if guarantee != Guarantee::CausalMemory {
@@ -149,7 +151,7 @@ fn no_move_breaks_the_rules_and_the_keys_reach_every_order() {
             for goal in all.iter().filter(|order| keeps_rules(guarantee, &history, order)) {
                 for (position, bar) in goal.iter().enumerate() {
                     for _ in position..game.order().iter().position(|other| other == bar).unwrap() {
-                        game.play(Move::Earlier(*bar));
+                        game.play(OrderMove::Earlier(*bar));
                     }
                 }
                 assert_eq!(game.order(), goal, "seed {seed}");
@@ -169,10 +171,10 @@ C2: get x -> R3    expect none
 #[test]
 fn a_point_leaves_its_bar_only_without_real_time() {
     let games = scene(STALE).unwrap().games;
-    for (mut game, outcome) in games.into_iter().zip([Outcome::Open, Outcome::Solved]) {
+    for (mut game, outcome) in games.into_iter().zip([OrderStatus::Open, OrderStatus::Solved]) {
         assert_eq!(game.complaint().as_deref(), Some("C2 got nothing, but at that point x holds 1."));
-        game.play(Move::Drag(1, 0.0));
-        game.play(Move::Drag(0, 1.0));
+        game.play(OrderMove::Drag(1, 0.0));
+        game.play(OrderMove::Drag(0, 1.0));
         assert_eq!(game.outcome(), outcome);
     }
 }
@@ -180,21 +182,21 @@ fn a_point_leaves_its_bar_only_without_real_time() {
 #[test]
 fn a_key_pushes_the_points_that_must_stay_ahead() {
     let game = scene(&format!("{STALE}C2: get y -> R3 expect none")).unwrap().games.remove(1);
-    let after = |moves: &[Move]| {
+    let after = |moves: &[OrderMove]| {
         let mut game = game.clone();
         for action in moves {
             game.play(*action);
         }
         game.order().to_vec()
     };
-    assert_eq!(after(&[Move::Earlier(2)]), [1, 2, 0]);
-    assert_eq!(after(&[Move::Earlier(2), Move::Later(1)]), [0, 1, 2]);
+    assert_eq!(after(&[OrderMove::Earlier(2)]), [1, 2, 0]);
+    assert_eq!(after(&[OrderMove::Earlier(2), OrderMove::Later(1)]), [0, 1, 2]);
 }
 
 #[test]
 fn the_still_picture_has_the_solution_of_the_last_game() {
     let scene = scene(STALE).unwrap();
-    let svg = Still::new(&[Picture::Stage]).of_scene(&scene, &scene.parts[0], Moments::End);
+    let svg = Still::new(&[StillKind::Stage]).of_scene(&scene, &scene.parts[0], Moments::End);
     assert!(svg.contains("The order: C2 reads x = nothing. C1 writes x = 1."));
 }
 
@@ -209,6 +211,6 @@ fn a_history_that_the_board_cannot_show_is_an_error() {
 #[test]
 fn the_lines_of_the_games_are_printed() {
     let schedule = parse_schedule(STALE).unwrap();
-    assert_eq!(parse_schedule(&schedule.to_string()).unwrap().front, schedule.front);
+    assert_eq!(parse_schedule(&schedule.to_string()).unwrap().header, schedule.header);
     assert!(parse_schedule(&STALE.replace("linearizable", "durable")).is_err());
 }

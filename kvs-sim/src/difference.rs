@@ -6,7 +6,7 @@ use crate::{TraceEntry, TraceEvent};
 
 /// The first difference between two traces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Difference<'a> {
+pub struct Divergence<'a> {
     /// The time of the difference.
     pub time: Time,
     /// The entry of the first trace at that time; None if it has none.
@@ -18,7 +18,7 @@ pub struct Difference<'a> {
 /// Finds the first entry that is in one trace and not in the other. Ignores message IDs, because one additional message
 /// shifts all later ones. Also ignores when a message is due: a different delay shows when the message arrives. A
 /// request is the same whether the user or random traffic made it.
-pub fn first_difference<'a>(one: &'a [TraceEntry], other: &'a [TraceEntry]) -> Option<Difference<'a>> {
+pub fn first_difference<'a>(one: &'a [TraceEntry], other: &'a [TraceEntry]) -> Option<Divergence<'a>> {
     let mut one = one.iter().filter(|entry| !orders_requests(&entry.what));
     let mut other = other.iter().filter(|entry| !orders_requests(&entry.what));
     let (mut one, mut other) = loop {
@@ -31,7 +31,7 @@ pub fn first_difference<'a>(one: &'a [TraceEntry], other: &'a [TraceEntry]) -> O
     // If one trace continues only later, it has no entry at this time.
     one = one.filter(|entry| entry.time == time);
     other = other.filter(|entry| entry.time == time);
-    Some(Difference { time, one, other })
+    Some(Divergence { time, one, other })
 }
 
 /// Whether this makes a client send requests, now or later.

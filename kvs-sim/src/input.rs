@@ -8,7 +8,7 @@ use kvs_process::disk::FileDamage;
 use kvs_process::message::{Call, Message, OpenTraffic, PacketLoss, Traffic, Watch};
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
-use kvs_process::routing::view::{ShardName, View, ViewError};
+use kvs_process::routing::view::{ShardName, ShardView, ViewError};
 use kvs_process::store::LinkOptions;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::time::Span;
@@ -78,7 +78,7 @@ pub enum Input {
     /// A new view (shard map) is announced.
     View {
         /// The new view.
-        view: View,
+        view: ShardView,
         /// The servers that are told; if empty, all of them. The others learn the view from messages of informed nodes.
         to: Vec<NodeId>,
     },

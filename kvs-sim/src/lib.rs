@@ -58,10 +58,10 @@ mod trace;
 pub mod words;
 pub mod world;
 
-pub use difference::{Difference, first_difference};
+pub use difference::{Divergence, first_difference};
 pub use history::{Ended, History, HistoryEvent, Operation, RecentHistory};
 pub use input::{Fate, Input, Links, Pattern, Refusal, SLOWEST, SPEEDS};
-pub use manual::{Automatic, ManualNetwork};
+pub use manual::{AutoDelivery, ManualNetwork};
 pub use recording::{Recording, Replay};
 pub use runner::Runner;
 pub use sim::Sim;

@@ -22,14 +22,14 @@ const STEPS_MAX: u32 = 500;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ManualNetwork {
     /// These arrive by themselves, too.
-    pub automatic: Vec<Automatic>,
+    pub automatic: Vec<AutoDelivery>,
     /// These wait in any case.
     pub manual: Vec<Pattern>,
 }
 
 /// Messages that arrive by themselves.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Automatic {
+pub struct AutoDelivery {
     /// The messages.
     pub pattern: Pattern,
     /// A timer that fires at the receiver after each of them.
@@ -100,7 +100,7 @@ impl ManualNetwork {
             && !self.manual.iter().any(|pattern| pattern.matches(from, to, message))
     }
 
-    fn listed(&self, Envelope { from, to, message, .. }: &Envelope) -> Option<&Automatic> {
+    fn listed(&self, Envelope { from, to, message, .. }: &Envelope) -> Option<&AutoDelivery> {
         self.automatic.iter().find(|automatic| automatic.pattern.matches(*from, *to, message))
     }
 }

@@ -13,12 +13,12 @@ use kvs_process::model::{
     BatchOperation, BatchResult, ClientId, CustomOp, KVSOperation, KVSResponse, KVStoreError, Key, KeyValue,
     MachineState, OperationKind, Outcome, Request, RequestId, Seen, StateMachine, Value, VectorClock, from_op,
 };
-use kvs_process::process::{Clocks, Effect, Event, Host, NodeId};
+use kvs_process::process::{ClockReadings, Effect, Event, Host, NodeId};
 use kvs_process::random::{Purpose, Random, Stream};
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{ClusterConfig, Guarantee, Role};
 use kvs_process::time::{Span, Time};
-use kvs_sim::check::{Judge, Run, play};
+use kvs_sim::check::{CheckedRun, Judge, play};
 use kvs_sim::world::Observer;
 use kvs_sim::{History, Input, Runner, Sim};
 use proptest::prelude::*;
@@ -147,7 +147,7 @@ fn server_refuses_to_start_on_the_disk_of_another_machine() {
         let host = Host {
             me,
             incarnation: 1,
-            clocks: Clocks::default(),
+            clocks: ClockReadings::default(),
             effects: &mut effects,
             disk: &mut disk,
             choices: &mut luck,
@@ -314,7 +314,7 @@ impl HistoryBuilder {
         let config = cluster_with(smr);
         let mut sim = Sim::new(&config, 1, &mut ());
         while sim.world().now() < Time::from_us(self.now) && sim.step(&mut ()) {}
-        let run = Run::new(&config, sim.world(), &self.history, self.events, &[]);
+        let run = CheckedRun::new(&config, sim.world(), &self.history, self.events, &[]);
         let judgements = Judge::new(&config).judge(&run, Budget::PATIENT);
         let of =
             |guarantee| judgements.iter().find(|judgement| judgement.guarantee == guarantee).expect("it is judged");

@@ -2,9 +2,9 @@
 //!
 //! `KVS_EFFORT=long` makes ten times as many runs.
 
-use kvs_sim::explore::Target;
+use kvs_sim::explore::CheckTarget;
 use kvs_sim::schedule::Schedule;
-use kvs_sim::search::{Limits, Search, Verdict};
+use kvs_sim::search::{Limits, Search, SearchVerdict};
 
 use crate::effort::effort;
 use crate::support::{catalog, parse_schedule};
@@ -41,10 +41,10 @@ fn assert_pass<'a>(stores: impl IntoIterator<Item = &'a str>, runs: u32) {
     for store in stores {
         let config = parse_schedule(&format!("zoo {store}")).expect("a store").config;
         let limits = Limits { runs: Some(runs), ..Limits::default() };
-        match Search::new(config, Target::Claims, &[]).run_on_threads(limits, &mut |_| {}) {
-            Verdict::Passed(_) => {}
-            Verdict::Invalid(why) => failures.push(format!("{store}: {why}")),
-            Verdict::Failed { counterexample, seed, .. } => {
+        match Search::new(config, CheckTarget::Claims, &[]).run_on_threads(limits, &mut |_| {}) {
+            SearchVerdict::Passed(_) => {}
+            SearchVerdict::Invalid(why) => failures.push(format!("{store}: {why}")),
+            SearchVerdict::Failed { counterexample, seed, .. } => {
                 let schedule = Schedule::from_recording(&counterexample.recording);
                 failures.push(format!("kvs hunt {store} --seed {seed}: {}\n{schedule}", counterexample.what()));
             }

@@ -6,9 +6,11 @@ use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Fault, Faults, Guarantee};
 use kvs_process::time::Time;
-use kvs_sim::check::{Judge, Run};
-use kvs_sim::explore::exhaustive::{Bounds, SearchLimits, Space, State, Transition, explore, search, standing_still};
-use kvs_sim::explore::{Counterexample, Hunt, first_violation, shrink};
+use kvs_sim::check::{CheckedRun, Judge};
+use kvs_sim::explore::exhaustive::{
+    Bounds, ClusterState, SearchLimits, StateSpace, Transition, explore, search, standing_still,
+};
+use kvs_sim::explore::{Counterexample, RandomRuns, first_violation, shrink};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::{Input, Recording, Runner};
 
@@ -23,11 +25,11 @@ fn config(name: &str, options: &[(&str, &str)]) -> ClusterConfig {
 }
 
 /// Returns a search that checks only the guarantees to clients, not the internal invariants.
-fn hunt(name: &str, options: &[(&str, &str)]) -> Hunt {
-    Hunt { watches_inside: false, ..Hunt::new(config(name, options)) }
+fn hunt(name: &str, options: &[(&str, &str)]) -> RandomRuns {
+    RandomRuns { watches_inside: false, ..RandomRuns::new(config(name, options)) }
 }
 
-fn find(hunt: &Hunt, runs: u64) -> Counterexample {
+fn find(hunt: &RandomRuns, runs: u64) -> Counterexample {
     (1..=runs).find_map(|seed| hunt.run(seed)).unwrap_or_else(|| panic!("nothing in {runs} runs: {hunt:?}"))
 }
 
@@ -49,7 +51,7 @@ const SEEN_BY_CLIENTS: &[Mutant] = &[
 
 #[test]
 fn tiny_runs_have_only_the_faults_of_their_search() {
-    let with = |faults| Hunt { faults: Faults::of(faults), ..hunt("abd", &[("ask-majority", "off")]) };
+    let with = |faults| RandomRuns { faults: Faults::of(faults), ..hunt("abd", &[("ask-majority", "off")]) };
     let (delays, crashes) = (with(&[Fault::Delay]), with(&[Fault::Crash]));
     let runs: Vec<_> = (1..=400).filter_map(|seed| delays.tiny_runs(seed)).collect();
     let faults: Faults =
@@ -99,7 +101,7 @@ fn incremental_and_final_verdicts_agree() {
     {
         for seed in 0..30 {
             let config = config(name, options);
-            let mut hunt = Hunt::new(config.clone());
+            let mut hunt = RandomRuns::new(config.clone());
             // With hundreds of requests, judging after each return takes minutes.
             hunt.faults = hunt.faults.without(&[Fault::Overload]);
             let mut observer = ();
@@ -116,10 +118,10 @@ fn incremental_and_final_verdicts_agree() {
                 let events = runner.history().events().len();
                 if events > seen {
                     seen = events;
-                    let _so_far = follows.judge(&Run::so_far(&runner), Budget::LIVE);
+                    let _so_far = follows.judge(&CheckedRun::so_far(&runner), Budget::LIVE);
                 }
             }
-            let run = Run::so_far(&runner);
+            let run = CheckedRun::so_far(&runner);
             let late = Judge::new(&config).judge(&run, Budget::PATIENT);
             for (followed, late) in follows.judge(&run, Budget::LIVE).into_iter().zip(late) {
                 assert_eq!(followed.guarantee, late.guarantee);
@@ -141,9 +143,9 @@ fn an_unknown_outcome_is_not_a_failure() {
     use kvs_check::model::{StoreModel, StoreOp};
     use kvs_process::model::{KVSResponse, Outcome};
     use kvs_sim::HistoryEvent;
-    let hunt = Hunt {
+    let hunt = RandomRuns {
         faults: Faults::INJECTABLE.without(&[Fault::Crash, Fault::Wipe, Fault::FlippedBit, Fault::DamagedFile]),
-        ..Hunt::new(config("local", &[("retries", "1"), ("loss", "25%")]))
+        ..RandomRuns::new(config("local", &[("retries", "1"), ("loss", "25%")]))
     };
     let mut accused = 0;
     for seed in 0..60 {
@@ -206,9 +208,9 @@ fn every_run_of_a_small_single_server_is_linearizable() {
 
 /// A state that is explored in every order of steps.
 #[derive(Clone)]
-struct AllOrders(State);
+struct AllOrders(ClusterState);
 
-impl Space for AllOrders {
+impl StateSpace for AllOrders {
     type Choice = Transition;
 
     fn fingerprint(&self) -> u128 {
@@ -234,7 +236,7 @@ fn leaving_out_redundant_orders_misses_no_state() {
         ("abd", [("replicas", "2"), clients], Bounds { duplicates: 1, ..Bounds::default() }),
     ] {
         let config = standing_still(&config(store, &options));
-        let first = State::new(&config, &calls(config.servers), bounds);
+        let first = ClusterState::new(&config, &calls(config.servers), bounds);
         let limits = SearchLimits { states: 40_000, breadth: 1 << 10 };
         let all = search(AllOrders(first.clone()), limits, |_| None::<()>, &mut |_| true);
         let fewer = search(first, limits, |_| None::<()>, &mut |_| true);
@@ -308,7 +310,7 @@ fn missing_dependency_breaks_causal_consistency() {
 #[ignore = "slow: the second tier runs it"]
 fn a_shrunk_run_lists_calls_in_the_order_in_which_they_begin() {
     let gossip = config("gossip", &[]);
-    let hunt = Hunt { target: Some(Guarantee::Linearizability).into(), ..Hunt::new(gossip) };
+    let hunt = RandomRuns { target: Some(Guarantee::Linearizability).into(), ..RandomRuns::new(gossip) };
     let mut compared = 0;
     for found in (1..=16).filter_map(|seed| hunt.run(seed)) {
         let small = shrink(&found, &mut |_| true);

@@ -12,7 +12,7 @@ use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{Fault, Faults, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::check::play;
-use kvs_sim::explore::{Hunt, first_violation, verify};
+use kvs_sim::explore::{RandomRuns, first_violation, verify};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::Observer;
 use kvs_sim::{Input, Runner};
@@ -136,10 +136,10 @@ fn a_raft_server_that_ignores_damage_forgets_confirmed_writes() {
 
 #[test]
 fn random_runs_catch_a_server_that_ignores_each_kind_of_lost_file() {
-    let hunt = Hunt {
+    let hunt = RandomRuns {
         faults: Faults::of(&[Fault::DamagedFile, Fault::Roaming]),
         target: Some(Guarantee::Linearizability).into(),
-        ..Hunt::new(parse("zoo local journal=on find-damage=off").config)
+        ..RandomRuns::new(parse("zoo local journal=on find-damage=off").config)
     };
     let mut missing = BTreeSet::from(["zero-file", "cut-file", "remove-file"]);
     for counterexample in (0..3_000).filter_map(|seed| hunt.run(seed)) {
@@ -157,6 +157,6 @@ fn random_runs_catch_a_server_that_ignores_each_kind_of_lost_file() {
 
 #[test]
 fn the_usual_search_damages_disks_if_servers_ignore_damage() {
-    let hunt = Hunt::new(parse("zoo raft find-damage=off").config);
+    let hunt = RandomRuns::new(parse("zoo raft find-damage=off").config);
     assert!((0..1_000).any(|seed| hunt.run(seed).is_some()));
 }

@@ -4,7 +4,7 @@
 use kvs_check::{Budget, Verdict};
 use kvs_process::store::Guarantee;
 use kvs_sim::Replay;
-use kvs_sim::check::{Judge, Run, play};
+use kvs_sim::check::{CheckedRun, Judge, play};
 use kvs_sim::schedule::ScheduleOutcome;
 
 use crate::support::parse_schedule;
@@ -199,7 +199,7 @@ fn delete_without_effect_breaks_guarantees() {
         let mut replay = Replay::new(recording, &mut ());
         replay.advance_to(outcome.end, recording, &mut ());
         let (history, inputs) = (&outcome.history, recording.inputs());
-        let run = Run::new(&recording.config, replay.sim().world(), history, history.events().len(), inputs);
+        let run = CheckedRun::new(&recording.config, replay.sim().world(), history, history.events().len(), inputs);
         let judgements = Judge::new(&recording.config).judge(&run, Budget::PATIENT);
         let judgement = judgements.into_iter().find(|judgement| judgement.guarantee == guarantee).expect("judged");
         match judgement.verdict {

@@ -3,7 +3,7 @@
 
 use kvs_process::message::Message;
 use kvs_process::model::KVSOperation;
-use kvs_process::model::transaction::{Action, TransactionOp};
+use kvs_process::model::transaction::{ShardAction, TransactionOp};
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
 use kvs_sim::Runner;
@@ -49,7 +49,7 @@ impl Observer for Watch {
 fn without_commits(event: &WorldEvent<'_>) -> usize {
     if let WorldEvent::Sent { message: Message::Request(request), .. } = event
         && let KVSOperation::Transaction(TransactionOp::Command(command)) = &request.op
-        && matches!(command.action, Action::Commit { .. })
+        && matches!(command.action, ShardAction::Commit { .. })
     {
         return 0;
     }

@@ -12,7 +12,7 @@ use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::check::{AnomalyKind, LiveCheck};
-use kvs_sim::explore::Hunt;
+use kvs_sim::explore::RandomRuns;
 use kvs_sim::world::Observer;
 use kvs_sim::{History, HistoryEvent, Replay};
 
@@ -119,7 +119,7 @@ fn finds_the_same_first_wrong_reply_as_a_full_search() {
         for (name, value) in options {
             config.set(name, value).expect("an option");
         }
-        let hunt = Hunt { watches_inside: false, ..Hunt::new(config.clone()) };
+        let hunt = RandomRuns { watches_inside: false, ..RandomRuns::new(config.clone()) };
         for seed in 1..=RUNS {
             let mut both = Both::new(&config);
             let _finding = hunt.run_seen_by(seed, &mut both);

@@ -3,7 +3,7 @@
 use kvs_process::message::Message;
 use kvs_process::store::{Guarantee, Names};
 use kvs_sim::check::Property;
-use kvs_sim::explore::{Counterexample, Hunt, first_violation, first_violation_of, shrink};
+use kvs_sim::explore::{Counterexample, RandomRuns, first_violation, first_violation_of, shrink};
 use kvs_sim::moves::Play;
 use kvs_sim::story::Report;
 use kvs_sim::{Recording, Runner, Trace, TraceEvent};
@@ -121,7 +121,7 @@ fn failures_of_the_search_are_told_in_moves() {
         "paxos acceptor-journal=off",
         "abd ask-majority=off",
     ] {
-        let hunt = Hunt::new(parse_schedule(&format!("zoo {store}")).expect("a store").config);
+        let hunt = RandomRuns::new(parse_schedule(&format!("zoo {store}")).expect("a store").config);
         let found = shrink(&(1..2_000).find_map(|seed| hunt.run(seed)).expect(store), &mut |_| true);
         let report = Report::reduced(&found);
         check_moves(&found, &report);

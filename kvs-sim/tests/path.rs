@@ -4,7 +4,7 @@
 use kvs_process::store::Names;
 use kvs_process::store::invariant::{Loss, Sequence};
 use kvs_process::time::{Span, Time};
-use kvs_sim::path::{Ending, RequestPath, Urgency};
+use kvs_sim::path::{PathEnd, RequestPath, Urgency};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::MessageStatus;
 use kvs_sim::{Fate, Input, Recording, Replay, Runner};
@@ -82,7 +82,7 @@ fn reply_time(recording: &Recording, delayed: Option<(Sequence, Time)>) -> Time 
 fn check_against_run(recording: &Recording, case: &str) -> (usize, usize) {
     let path = follow_last_call(recording);
     let reply = reply_time(recording, None);
-    assert_eq!(path.ending, Ending::Reply(reply), "{case}");
+    assert_eq!(path.ending, PathEnd::Reply(reply), "{case}");
 
     let mut time = path.called;
     for step in path.steps_before_reply() {

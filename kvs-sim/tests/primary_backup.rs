@@ -3,7 +3,7 @@
 use kvs_check::{Budget, Verdict};
 use kvs_process::process::NodeId;
 use kvs_process::store::{Fault, Guarantee};
-use kvs_sim::check::{Judge, Judgement, Run, is_stuck, play};
+use kvs_sim::check::{CheckedRun, Judge, Judgment, is_stuck, play};
 use kvs_sim::schedule::{Schedule, ScheduleOutcome};
 use kvs_sim::world::World;
 use kvs_sim::{Input, Replay};
@@ -133,11 +133,11 @@ fn store_is_stuck_when_every_copy_of_the_state_is_lost() {
 /// state.
 #[test]
 fn durability_ends_when_the_last_server_with_the_state_crashes() {
-    let durable = |text: &str| -> Judgement {
+    let durable = |text: &str| -> Judgment {
         let outcome = run(text);
         let (recording, world) = (&outcome.recording, world_of(&outcome));
         let (history, inputs) = (&outcome.history, recording.inputs());
-        let run = Run::new(&recording.config, &world, history, history.events().len(), inputs);
+        let run = CheckedRun::new(&recording.config, &world, history, history.events().len(), inputs);
         let judgements = Judge::new(&recording.config).judge(&run, Budget::PATIENT);
         judgements.into_iter().find(|judgement| judgement.guarantee == Guarantee::Durability).expect("it is judged")
     };

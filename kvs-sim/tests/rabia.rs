@@ -10,7 +10,7 @@ use kvs_core::stores::rabia::{Message, Rabia, RabiaOptions, TOO_FAR};
 use kvs_process::disk::{Disk, Honesty};
 use kvs_process::message::PeerMessage;
 use kvs_process::model::{ClientId, KVSOperation, Key, Request, RequestId, Value};
-use kvs_process::process::{Clocks, Effect, Event, Host, NodeId, Server};
+use kvs_process::process::{ClockReadings, Effect, Event, Host, NodeId, Server};
 use kvs_process::random::{Choose, Purpose, Stream};
 use kvs_process::replication::LogCommand;
 use kvs_process::store::ClusterConfig;
@@ -124,7 +124,7 @@ impl Alone {
     fn hear(&mut self, from: u32, message: Message, disk: &mut Arc<Disk>) -> Vec<Effect> {
         let (mut effects, mut luck) = (Vec::new(), Stream::new(1, Purpose::Workload));
         let mut step = |server: &mut Server, event| {
-            let (effects, clocks) = (&mut effects, Clocks::default());
+            let (effects, clocks) = (&mut effects, ClockReadings::default());
             server.step(event, Host { me: NodeId(0), incarnation: 0, clocks, effects, disk, choices: &mut luck });
         };
         let server = self.0.get_or_insert_with(|| {

@@ -9,7 +9,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{ClusterConfig, Guarantee, Names};
 use kvs_process::time::{Span, Time};
-use kvs_sim::explore::{FaultScenario, Figures, Measure, PeriodFault, ScenarioInputs};
+use kvs_sim::explore::{FaultScenario, Measure, Measurements, PeriodFault, ScenarioInputs};
 use kvs_sim::world::Observer;
 use kvs_sim::{History, Input, Recording, Replay, Trace, TraceEvent, first_difference};
 use proptest::prelude::*;
@@ -155,9 +155,9 @@ proptest! {
         prop_assert!(recording.inputs().is_sorted_by_key(|(at, _)| *at));
         prop_assert_eq!(recording.config.clients, ScenarioInputs::CLIENTS);
         let end = Time::ZERO + Span::from_secs(5);
-        prop_assert_eq!(Figures::of(&recording, end, EVERY), Figures::of(&recording, end, EVERY));
+        prop_assert_eq!(Measurements::of(&recording, end, EVERY), Measurements::of(&recording, end, EVERY));
         let asked = recording.inputs().iter().filter(|(at, input)| at.time <= end && matches!(input, Input::Call { .. }));
-        let figures = Figures::of(&recording, end, EVERY);
+        let figures = Measurements::of(&recording, end, EVERY);
         prop_assert_eq!(figures.asked, asked.count() as u64);
     }
 }
@@ -174,7 +174,7 @@ fn scenarios_are_found_by_name() {
 fn without_faults_all_requests_succeed_and_no_read_is_stale() {
     for name in ["local", "sharded", "raft", "linearizable", "smr", "primary-backup", "abd", "versioned"] {
         let recording = ScenarioInputs::new(FaultScenario::Calm, 3).recording(&config(name));
-        let figures = Figures::of(&recording, horizon(), EVERY);
+        let figures = Measurements::of(&recording, horizon(), EVERY);
         let refused = if name == "versioned" { figures.failed } else { 0 };
         assert_eq!((figures.answered + refused, figures.unknown, figures.open()), (figures.asked, 0, 0), "{name}");
         assert_eq!((figures.stale, figures.staleness), (0, Span::ZERO), "{name}");
@@ -192,9 +192,10 @@ fn without_faults_all_requests_succeed_and_no_read_is_stale() {
 #[test]
 fn in_a_partition_raft_is_unavailable_and_gossip_is_stale() {
     let run = ScenarioInputs::new(FaultScenario::Cut, 1);
-    let figures = |name: &str| Figures::of(&run.recording(&config(name)), horizon(), EVERY);
+    let figures = |name: &str| Measurements::of(&run.recording(&config(name)), horizon(), EVERY);
     let (gossip, raft) = (figures("replicated"), figures("raft"));
-    let worst = |figures: &Figures, measure| figures.series(measure).iter().flatten().map(|point| point.value).min();
+    let worst =
+        |figures: &Measurements, measure| figures.series(measure).iter().flatten().map(|point| point.value).min();
     assert_eq!(worst(&gossip, Measure::Availability), Some(100));
     assert!(worst(&raft, Measure::Availability) < Some(100));
     assert!(gossip.stale > 0 && gossip.staleness > Span::from_secs(1));
@@ -220,7 +221,7 @@ impl Observer for Sent {
 #[test]
 fn outcomes_and_messages_are_counted() {
     let (recording, end) = run_schedule("zoo local\nput k=a\nrun 1s\ncrash S1\nput k=b\nget k\nrun 60s\n");
-    let figures = Figures::of(&recording, end, EVERY);
+    let figures = Measurements::of(&recording, end, EVERY);
     let (mut sent, mut history) = (Sent::default(), History::default());
     replay_until(&recording, end, &mut (&mut sent, &mut history));
     assert_eq!((figures.asked, figures.answered, figures.failed, figures.unknown, figures.open()), (3, 1, 1, 1, 0));
@@ -242,7 +243,7 @@ fn latency_includes_waiting_for_a_busy_client() {
     let mut history = History::default();
     replay_until(&recording, end, &mut history);
     let last = history.operations()[2].ended.as_ref().expect("it is answered").at;
-    let figures = Figures::of(&recording, end, EVERY);
+    let figures = Measurements::of(&recording, end, EVERY);
     assert_eq!(figures.latency.map(|latency| latency.p99), Some(last.since(Time::ZERO)));
 }
 
@@ -256,7 +257,7 @@ fn staleness_counts_from_the_acknowledged_overwrite() {
     replay_until(&recording, end, &mut history);
     let (put, get) = (&history.operations()[1], &history.operations()[2]);
     let acknowledged = put.ended.as_ref().expect("it is acknowledged").at;
-    let figures = Figures::of(&recording, end, EVERY);
+    let figures = Measurements::of(&recording, end, EVERY);
     assert_eq!((figures.reads, figures.stale), (1, 1));
     assert_eq!(figures.staleness, get.called.since(acknowledged));
     let point = figures.series(Measure::Staleness).iter().flatten().next_back().expect("there is one read");
@@ -271,7 +272,7 @@ fn concurrent_values_are_not_stale() {
         "zoo replicated replicas=3\ncut R1 | R2 R3\nC1: put k=one -> R1\nC2: put k=two -> R3\nrun 1s\nC1: get k -> R1\n\
          C2: get k -> R3\nrun 1s\n",
     );
-    let figures = Figures::of(&recording, end, EVERY);
+    let figures = Measurements::of(&recording, end, EVERY);
     assert_eq!((figures.reads, figures.stale), (2, 0));
 }
 

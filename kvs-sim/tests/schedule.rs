@@ -183,7 +183,7 @@ fn check_parser(text: &str) -> Result<(), TestCaseError> {
                 |schedule: &Schedule| schedule.lines.iter().map(|line| line.statement.clone()).collect::<Vec<_>>();
             prop_assert_eq!(statements(&again), statements(&schedule));
             prop_assert_eq!((&again.config, again.seed), (&schedule.config, schedule.seed));
-            prop_assert_eq!(&again.front, &schedule.front);
+            prop_assert_eq!(&again.header, &schedule.header);
         }
         Err(error) => {
             let line = text.lines().nth(error.line as usize - 1);

@@ -10,8 +10,8 @@ use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 use kvs_process::routing::map::{Placement, ShardMap, moved};
 use kvs_process::routing::ring::{PlacedBy, RingOptions};
-use kvs_process::routing::view::{Shard, ShardName, View};
-use kvs_sim::check::{Judge, Run, play};
+use kvs_process::routing::view::{Shard, ShardName, ShardView};
+use kvs_sim::check::{CheckedRun, Judge, play};
 use kvs_sim::schedule::{Schedule, ScheduleOutcome};
 use kvs_sim::{Input, Replay};
 use proptest::prelude::*;
@@ -27,7 +27,7 @@ fn map(placement: Placement, names: &[&str]) -> ShardMap {
         name: ShardName::new(name).expect("a name"),
         nodes: [NodeId(node)].into(),
     };
-    ShardMap::new(placement, Arc::new(View { epoch: 1, shards: names.iter().zip(0..).map(shard).collect() }))
+    ShardMap::new(placement, Arc::new(ShardView { epoch: 1, shards: names.iter().zip(0..).map(shard).collect() }))
 }
 
 fn ring(virtual_nodes: u32) -> Placement {
@@ -106,7 +106,7 @@ proptest! {
                 name: ShardName::new(NAMES[*place]).expect("a name"),
                 nodes: [NodeId(u32::try_from(*place).expect("few"))].into(),
             };
-            let view = View { epoch: 1, shards: members.iter().map(shard).collect() };
+            let view = ShardView { epoch: 1, shards: members.iter().map(shard).collect() };
             ShardMap::new(ring(virtual_nodes), Arc::new(view))
         };
         let (before, after) = (of(&before), of(&after));
@@ -331,7 +331,7 @@ fn reused_judge_ignores_an_undone_view() {
         replay.advance_to(outcome.end, recording, &mut ());
         let (history, inputs) = (&outcome.history, recording.inputs());
         let events = history.events().len();
-        judge.judge(&Run::new(&recording.config, replay.sim().world(), history, events, inputs), Budget::PATIENT)
+        judge.judge(&CheckedRun::new(&recording.config, replay.sim().world(), history, events, inputs), Budget::PATIENT)
     };
     let fresh = || Judge::new(&joins.recording.config);
     let mut follows = fresh();

@@ -93,14 +93,14 @@ fn every_scene_has_a_title_of_its_own() {
     let mut titles = BTreeSet::new();
     for (name, text) in scenes() {
         let schedule = parse_schedule(&text).expect("it is parsed above");
-        let title = schedule.front.title.unwrap_or_else(|| panic!("{name} has no title"));
+        let title = schedule.header.title.unwrap_or_else(|| panic!("{name} has no title"));
         assert!(titles.insert(title.clone()), "{name}: another scene has the title {title:?}, too");
     }
 }
 
 /// Returns each text that readers of a scene see, with the keyword of its line.
 fn texts(schedule: &Schedule) -> Vec<(&'static str, &str)> {
-    let front = &schedule.front;
+    let front = &schedule.header;
     let head = [("title", &front.title), ("rule", &front.rule)];
     let mut texts: Vec<_> = head.into_iter().filter_map(|(word, text)| Some((word, text.as_deref()?))).collect();
     let mut answers: Vec<&QuizAnswer> = Vec::new();

@@ -3,14 +3,14 @@
 use kvs_check::Budget;
 use kvs_process::store::Guarantee;
 use kvs_process::time::{Span, Time};
-use kvs_sim::check::{Judge, Run};
+use kvs_sim::check::{CheckedRun, Judge};
 use kvs_sim::explore::FaultScenario;
-use kvs_sim::explore::survey::{ConsistencyLevel, Trial, cost, trial, worst};
+use kvs_sim::explore::survey::{ConsistencyLevel, ScenarioRun, cost, trial, worst};
 use kvs_sim::{History, Replay};
 
 use crate::support::catalog;
 
-fn of(name: &str, scenario: FaultScenario) -> Trial {
+fn of(name: &str, scenario: FaultScenario) -> ScenarioRun {
     trial(&catalog().find(name).expect("it is in the catalog").config(), scenario, 1)
 }
 
@@ -21,7 +21,7 @@ fn cost_of(name: &str) -> (u64, Span) {
     (figures.tenths_of_messages_an_operation().expect("requests"), figures.latency.expect("replies").p50)
 }
 
-fn served(trial: &Trial) -> Vec<u32> {
+fn served(trial: &ScenarioRun) -> Vec<u32> {
     trial.served.iter().map(|share| share.per_mille().expect("there are clients")).collect()
 }
 
@@ -89,7 +89,7 @@ fn shown_run_has_the_reported_verdict() {
     replay.advance_to(Time::from_us(60_000_000), &trial.recording, &mut history);
     let recording = &trial.recording;
     let world = replay.sim().world();
-    let run = Run::new(&recording.config, world, &history, history.events().len(), recording.inputs());
+    let run = CheckedRun::new(&recording.config, world, &history, history.events().len(), recording.inputs());
     let judgements = Judge::new(&recording.config).judge(&run, Budget::LIVE);
     let linearizable = judgements.iter().find(|judgement| judgement.guarantee == Guarantee::Linearizability);
     assert_eq!(linearizable.expect("it is judged").verdict.is_broken(), trial.level < ConsistencyLevel::Linearizable);

@@ -5,7 +5,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::Guarantee;
 use kvs_process::time::Span;
 use kvs_sim::Runner;
-use kvs_sim::explore::{Counterexample, Hunt, first_violation, first_violation_of, shrink, with_plain_data};
+use kvs_sim::explore::{Counterexample, RandomRuns, first_violation, first_violation_of, shrink, with_plain_data};
 use kvs_sim::schedule::{Schedule, Statement};
 use kvs_sim::story::Story;
 
@@ -111,7 +111,7 @@ fn steps_end_where_a_replay_shows_them() {
 fn shrinking_removes_time_in_which_nothing_happens() {
     let mut config = catalog().find("raft").expect("a store").config();
     config.set("reads", "local").expect("an option");
-    let hunt = Hunt { target: Some(Guarantee::Linearizability).into(), ..Hunt::new(config) };
+    let hunt = RandomRuns { target: Some(Guarantee::Linearizability).into(), ..RandomRuns::new(config) };
     for found in (1..50).filter_map(|seed| hunt.run(seed)).take(3) {
         let small = shrink(&found, &mut |_| true);
         let (story, events) = (Story::new(&small), Runner::until(small.recording.clone(), small.at).world().events());

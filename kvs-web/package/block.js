@@ -17,7 +17,7 @@ const ENTITIES = { "&quot;": '"', "&lt;": "<", "&gt;": ">", "&amp;": "&" };
  * @property {string} kind The word after `kvs`. Empty for a scene.
  * @property {string} page The path of its page.
  * @property {number} line The line of its opening fence.
- * @property {boolean} quick Whether the ideas of its hole are left untested.
+ * @property {boolean} quick Whether the suggestions of its hole are left untested.
  */
 
 /**

@@ -1,7 +1,7 @@
 export interface Options {
   /** The folder whose files the site serves as they are. The element is copied into its folder `kvs`. */
   staticFolder?: string;
-  /** Whether the ideas of a hole are left untested. They take some seconds each. */
+  /** Whether the suggestions of a hole are left untested. They take some seconds each. */
   quick?: boolean;
 }
 

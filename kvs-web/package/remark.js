@@ -10,7 +10,7 @@ import { copyElement, loadProgram } from "./program.js";
  *
  * @param {object} [options]
  * @param {string} [options.staticFolder] The folder whose files the site serves as they are. The default is `static`.
- * @param {boolean} [options.quick] Whether the ideas of a hole are left untested. They take some seconds each.
+ * @param {boolean} [options.quick] Whether the suggestions of a hole are left untested. They take some seconds each.
  */
 export default function kvsZoo({ staticFolder = "static", quick = false } = {}) {
   copyElement(join(staticFolder, "kvs"));

@@ -2,7 +2,7 @@
 
 use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
-use kvs_sim::explore::{FaultScenario, Figures, Measure, Sample, survey};
+use kvs_sim::explore::{FaultScenario, Measure, Measurements, Sample, survey};
 use kvs_sim::world::Moment;
 use kvs_web::model::compare::chart::{outline, scale, stretch, target, words};
 use kvs_web::model::compare::figures::{Tone, rows, span_words};
@@ -73,7 +73,7 @@ fn the_figures_of_each_run_are_computed_once() {
     assert!(!comparison.compute_next());
     assert_eq!(comparison.now(), ms(2_000));
     for lane in comparison.lanes() {
-        let expected = Figures::of(lane.player().recording(), comparison.horizon(), comparison.every());
+        let expected = Measurements::of(lane.player().recording(), comparison.horizon(), comparison.every());
         assert_eq!(lane.figures(), Some(&expected));
         assert_eq!((lane.player().now(), lane.player().horizon()), (ms(2_000), ms(20_000)));
     }

@@ -1,15 +1,15 @@
 //! Plays small scenes as a reader does, frame by frame.
 
-use kvs_lesson::author::{FRAME_MS, Reader, Review};
-use kvs_lesson::reading::{Pane, Phase, SceneStep, Success, heads};
+use kvs_lesson::author::{FRAME_MS, Review, SimulatedReader};
+use kvs_lesson::playthrough::{Pane, PassageState, SceneStep, Success, heads};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
 use kvs_sim::{Input, Links};
 use kvs_web::model::embed::Start;
 
-fn open(text: &str) -> Reader {
-    Reader::new(Start::parse([("schedule", text)], crate::library()).unwrap().scene.unwrap()).unwrap()
+fn open(text: &str) -> SimulatedReader {
+    SimulatedReader::new(Start::parse([("schedule", text)], crate::library()).unwrap().scene.unwrap()).unwrap()
 }
 
 fn check_scene(text: &str) -> Result<(), String> {
@@ -60,7 +60,7 @@ run 1s
 #[test]
 fn the_stage_is_in_front_until_its_task_is_done_unless_the_reader_chooses() {
     let (mut reader, figure) = (open(QUORUMS), Pane::Figure(Figure::Time));
-    let front = |reader: &Reader, chosen| {
+    let front = |reader: &SimulatedReader, chosen| {
         let reading = reader.reading();
         reading.front_pane(&reading.panes(Some(Figure::Time), false), chosen)
     };
@@ -92,23 +92,23 @@ fn a_story_stops_before_captions_and_at_questions_and_shows_nothing_early() {
     let mut reader = open(STORY);
     assert!(reader.player.now() > Time::ZERO, "the set-up is over");
     reader.act(Input::Crash(NodeId(0))).unwrap();
-    assert_eq!((reader.watch_passages().unwrap(), reader.player.inputs_done()), (Phase::Waiting, 2));
+    assert_eq!((reader.watch_passages().unwrap(), reader.player.inputs_done()), (PassageState::Waiting, 2));
     reader.step(SceneStep::Next).unwrap();
-    assert_eq!((reader.watch_passages().unwrap(), reader.player.recording().inputs().len()), (Phase::Asking, 4));
+    assert_eq!((reader.watch_passages().unwrap(), reader.player.recording().inputs().len()), (PassageState::Asking, 4));
     let head = reader.reading().head();
     assert_eq!((head.caption, head.question), (Some("Two."), Some("What does C2 read?")));
     reader.step(SceneStep::Next).unwrap();
     reader.step(SceneStep::Answer(0)).unwrap();
     reader.step(SceneStep::Answer(1)).unwrap();
     assert!(!reader.reading().foot().has_reasons, "the outcome plays first");
-    assert_eq!(reader.watch_passages().unwrap(), Phase::End);
+    assert_eq!(reader.watch_passages().unwrap(), PassageState::End);
     let foot = reader.reading().foot();
     assert_eq!((foot.chosen, foot.has_reasons, foot.rule), (Some(0), true, None));
     assert!(heads(&reader.scene()).contains(&reader.reading().head()));
     reader.act(Input::HealAll).unwrap();
     assert!(reader.player.is_playing(), "an action starts the clock");
     reader.step(SceneStep::Next).unwrap();
-    assert_eq!((reader.watch_passages().unwrap(), reader.player.config().servers), (Phase::End, 4));
+    assert_eq!((reader.watch_passages().unwrap(), reader.player.config().servers), (PassageState::End, 4));
     assert!(reader.reading().is_finished() && reader.reading().foot().rule.is_some());
 }
 
@@ -165,22 +165,22 @@ expect C2 1"#;
 #[test]
 fn in_the_dare_time_stands_still_and_only_the_cut_wins() {
     for (other, wins) in [(1, true), (2, false)] {
-        let mut reader = Reader::new(kvs_web::model::front::dare(crate::library()).scene.unwrap()).unwrap();
+        let mut reader = SimulatedReader::new(kvs_web::model::front::dare(crate::library()).scene.unwrap()).unwrap();
         reader.watch_passages().unwrap();
         reader.wait(5_000).unwrap();
         assert!(reader.reading().waits_for_action(&reader.player));
         reader.act(Input::Cut(Links::pair(NodeId(0), NodeId(other)))).unwrap();
         reader.step(SceneStep::Press(0)).unwrap();
-        assert_eq!(reader.watch(10_000, &mut Reader::has_won).unwrap(), wins);
+        assert_eq!(reader.watch(10_000, &mut SimulatedReader::has_won).unwrap(), wins);
     }
 }
 
 #[test]
 fn with_reduced_motion_each_action_takes_one_frame() {
-    let mut reader = Reader::new(kvs_web::model::front::dare(crate::library()).scene.unwrap()).unwrap();
+    let mut reader = SimulatedReader::new(kvs_web::model::front::dare(crate::library()).scene.unwrap()).unwrap();
     reader.wants_reduced_motion = true;
     reader.wait(FRAME_MS).unwrap();
-    assert_eq!(reader.reading().phase(), Phase::Turn);
+    assert_eq!(reader.reading().phase(), PassageState::Turn);
     reader.act(Input::Cut(Links::pair(NodeId(0), NodeId(1)))).unwrap();
     reader.wait(FRAME_MS).unwrap();
     reader.step(SceneStep::Press(0)).unwrap();
@@ -191,8 +191,8 @@ fn with_reduced_motion_each_action_takes_one_frame() {
 #[test]
 fn a_schedule_without_texts_plays_once_from_its_first_input() {
     let mut reader = open("zoo raft\nrun 2s\nput x=1 expect ok");
-    assert_eq!((reader.reading().phase(), reader.player.now()), (Phase::Playing, Time::from_us(2_000_000)));
-    assert_eq!(reader.watch_passages().unwrap(), Phase::End);
+    assert_eq!((reader.reading().phase(), reader.player.now()), (PassageState::Playing, Time::from_us(2_000_000)));
+    assert_eq!(reader.watch_passages().unwrap(), PassageState::End);
     assert!(!reader.player.is_playing() && !reader.scene().has_stops());
 }
 
@@ -222,9 +222,10 @@ fn a_setting_that_undoes_a_win_is_not_told_as_a_failure() {
     let mut reader = open(&QUORUMS.replace("goal linearizable broken", "goal C2 1"));
     reader.act(Input::Cut(Links::Between(vec![vec![NodeId(0), NodeId(1)], vec![NodeId(2)]]))).unwrap();
     reader.step(SceneStep::Press(1)).unwrap();
-    assert!(reader.watch(5_000, &mut Reader::has_won).unwrap());
+    assert!(reader.watch(5_000, &mut SimulatedReader::has_won).unwrap());
     reader.step(SceneStep::Move { control: 0, position: 1 }).unwrap();
-    let has_given_up = &mut |reader: &Reader| reader.reading().foot().miss.is_some_and(|miss| miss.contains("got"));
+    let has_given_up =
+        &mut |reader: &SimulatedReader| reader.reading().foot().miss.is_some_and(|miss| miss.contains("got"));
     reader.watch(60_000, has_given_up).unwrap();
     let foot = reader.reading().foot();
     assert!(foot.was_won);
@@ -236,14 +237,14 @@ fn the_caption_fits_only_the_first_run_of_the_author() {
     let mut reader =
         open("zoo replicated\ntask \"Crash it.\"\ngoal R1 down\ncrash R1\nfix replicas=4\nsay \"More.\"\nrun 1s");
     reader.act(Input::Crash(NodeId(0))).unwrap();
-    assert!(reader.watch(1_000, &mut Reader::has_won).unwrap() && !reader.reading().fits_caption());
+    assert!(reader.watch(1_000, &mut SimulatedReader::has_won).unwrap() && !reader.reading().fits_caption());
     reader.step(SceneStep::ShowMe).unwrap();
     reader.watch_passages().unwrap();
     assert!(reader.reading().fits_caption());
     reader.act(Input::Restart(NodeId(0))).unwrap();
     assert!(!reader.reading().fits_caption());
     reader.step(SceneStep::Next).unwrap();
-    assert_eq!((reader.watch_passages().unwrap(), reader.reading().fits_caption()), (Phase::End, false));
+    assert_eq!((reader.watch_passages().unwrap(), reader.reading().fits_caption()), (PassageState::End, false));
 }
 
 #[test]
@@ -258,7 +259,7 @@ fn a_dial_follows_the_clock_that_the_reader_turns_on_the_stage() {
 
 #[test]
 fn a_scene_is_solved_by_its_task_or_by_its_last_question_or_game() {
-    use kvs_draw::order::Move::{Deny, Show};
+    use kvs_draw::order::OrderMove::{Deny, Show};
 
     use self::SceneStep::{Answer, Next, Order, ShowMe};
 
@@ -294,7 +295,7 @@ fn show_path_follows_the_authors_request_and_not_that_of_the_setup() {
         assert!(reader.player.followed().is_none());
         reader.step(SceneStep::ShowMe).unwrap();
         let mut positions = Vec::new();
-        while reader.reading().phase() == Phase::Playing {
+        while reader.reading().phase() == PassageState::Playing {
             reader.wait(FRAME_MS).unwrap();
             positions.extend(reader.player.followed().map(|followed| followed.position));
         }

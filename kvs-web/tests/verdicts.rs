@@ -3,7 +3,7 @@
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_lesson::share;
-use kvs_lesson::work::{Report, Search};
+use kvs_lesson::work::{JobReport, SearchJob};
 use kvs_process::store::Guarantee;
 use kvs_process::time::Time;
 use kvs_sim::Recording;
@@ -52,7 +52,7 @@ fn a_search_can_break_a_guarantee_that_the_store_does_not_give() {
     let mut config = crate::library().catalog().find("raft").expect("a store").config();
     config.set("reads", "local").expect("an option");
     let run = share::encode(&Recording::new(config, 1), Time::ZERO);
-    let order = |goal, runs| Search {
+    let order = |goal, runs| SearchJob {
         run: run.clone(),
         seed: 1,
         runs,
@@ -63,16 +63,16 @@ fn a_search_can_break_a_guarantee_that_the_store_does_not_give() {
         code: None,
         lab: None,
     };
-    let last = |order: &Search| {
+    let last = |order: &SearchJob| {
         let mut last = None;
         order.execute(crate::library(), &mut |report| last = Some(report));
         last.expect("a report")
     };
-    let Report::Nothing(20, said) = last(&order(None, 20)) else { panic!("it keeps what it claims") };
+    let JobReport::Nothing(20, said) = last(&order(None, 20)) else { panic!("it keeps what it claims") };
     assert!(said.contains("Checked: Durable") && !said.contains("Linearizable"), "{said}");
 
     let goal = Guarantee::Linearizability;
-    let Report::Found(found) = last(&order(Some(goal), 200)) else { panic!("local reads can be stale") };
+    let JobReport::Found(found) = last(&order(Some(goal), 200)) else { panic!("local reads can be stale") };
     assert_eq!(found.name, "Linearizable");
     let (recording, at) = share::decode(&found.run, crate::library().catalog()).expect("it is one of ours");
     assert!(first_violation_of(goal, &recording, at).is_some(), "{found:?}");

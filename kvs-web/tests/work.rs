@@ -4,10 +4,10 @@ use kvs_check::Budget;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_lesson::share;
-use kvs_lesson::work::{Report, Search};
+use kvs_lesson::work::{JobReport, SearchJob};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
-use kvs_sim::check::Judgement;
+use kvs_sim::check::Judgment;
 use kvs_sim::explore::first_violation;
 
 fn run(name: &str, options: &[(&str, &str)]) -> String {
@@ -18,7 +18,7 @@ fn run(name: &str, options: &[(&str, &str)]) -> String {
     share::encode(&Recording::new(config, 1), Time::ZERO)
 }
 
-fn reports(order: &Search) -> Vec<Report> {
+fn reports(order: &SearchJob) -> Vec<JobReport> {
     let mut reports = Vec::new();
     order.execute(crate::library(), &mut |report| reports.push(report));
     reports
@@ -28,7 +28,7 @@ fn reports(order: &Search) -> Vec<Report> {
 fn a_search_reports_its_progress_and_the_smallest_run_it_found() {
     let run = run("local", &[("dedupe", "off"), ("duplication", "25%"), ("journal", "off")]);
     for watches_inside in [true, false] {
-        let mut reports = reports(&Search {
+        let mut reports = reports(&SearchJob {
             run: run.clone(),
             seed: 1,
             runs: 500,
@@ -39,10 +39,10 @@ fn a_search_reports_its_progress_and_the_smallest_run_it_found() {
             code: None,
             lab: None,
         });
-        let Some(Report::Found(found)) = reports.pop() else { panic!("nothing was found") };
-        let searching = reports.iter().filter(|report| matches!(report, Report::Searching(_))).count();
+        let Some(JobReport::Found(found)) = reports.pop() else { panic!("nothing was found") };
+        let searching = reports.iter().filter(|report| matches!(report, JobReport::Searching(_))).count();
         assert_eq!(searching, found.runs as usize);
-        let Report::Shrinking { inputs: before, .. } = reports[searching] else { panic!("it isn't shrunk") };
+        let JobReport::Shrinking { inputs: before, .. } = reports[searching] else { panic!("it isn't shrunk") };
         assert!(
             found.replay(crate::library().catalog()).expect("it is one of ours").0.inputs().len() < before,
             "{found:?}"
@@ -62,7 +62,7 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
     // A client can get a stale answer shortly before, and a wiped disk can lose a write that need not be kept.
     let mut replayed = 0;
     for seed in (0..20).map(|nth| nth * 1_000) {
-        let order = Search {
+        let order = SearchJob {
             run: run.clone(),
             seed,
             runs: 100,
@@ -73,7 +73,7 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
             code: None,
             lab: None,
         };
-        let Some(Report::Found(found)) = reports(&order).pop() else { panic!("nothing was found") };
+        let Some(JobReport::Found(found)) = reports(&order).pop() else { panic!("nothing was found") };
         let (recording, before) = found.replay(crate::library().catalog()).expect("it is one of ours");
         // The player doesn't look for lost deletes, or for replicas that stay apart.
         if found.what.contains("a deleted value is back") || found.name == "Eventually consistent" {
@@ -95,14 +95,14 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
         }
         let run = player.run().expect("it is short");
         let judgements = kvs_sim::check::Judge::new(player.config()).judge(&run, Budget::LIVE);
-        assert!(judgements.iter().any(Judgement::is_breach), "{seed}: {found:?}");
+        assert!(judgements.iter().any(Judgment::is_breach), "{seed}: {found:?}");
     }
     assert!(replayed >= 3);
 }
 
 #[test]
 fn a_search_without_a_result_reports_the_number_of_runs() {
-    let order = Search {
+    let order = SearchJob {
         run: run("replicated", &[]),
         seed: 7,
         runs: 5,
@@ -114,13 +114,13 @@ fn a_search_without_a_result_reports_the_number_of_runs() {
         lab: None,
     };
     let mut reports = reports(&order);
-    assert!(matches!(reports.pop(), Some(Report::Nothing(5, _))));
-    assert_eq!(reports, [1, 2, 3, 4, 5].map(Report::Searching));
+    assert!(matches!(reports.pop(), Some(JobReport::Nothing(5, _))));
+    assert_eq!(reports, [1, 2, 3, 4, 5].map(JobReport::Searching));
 }
 
 #[test]
 fn a_search_rejects_an_invalid_run() {
-    let order = Search {
+    let order = SearchJob {
         run: "zab?v=1".into(),
         seed: 1,
         runs: 5,
@@ -131,5 +131,5 @@ fn a_search_rejects_an_invalid_run() {
         code: None,
         lab: None,
     };
-    assert!(matches!(&reports(&order)[..], [Report::Refused(why)] if why.contains("zab")));
+    assert!(matches!(&reports(&order)[..], [JobReport::Refused(why)] if why.contains("zab")));
 }

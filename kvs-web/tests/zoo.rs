@@ -5,17 +5,17 @@ use std::fmt::Write;
 use std::sync::LazyLock;
 
 use kvs_draw::command::Command;
-use kvs_draw::figure::{self, View};
+use kvs_draw::figure::{self, FigureOptions};
 use kvs_draw::keyspace::Keyspace;
 use kvs_draw::player::Player;
 use kvs_draw::stage::{Point, Segment, Stage, to_bare_svg};
 use kvs_lesson::library::Library;
-use kvs_lesson::work::Report;
+use kvs_lesson::work::JobReport;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
 use kvs_sim::check::Judge;
-use kvs_sim::search::{Search, Verdict};
+use kvs_sim::search::{Search, SearchVerdict};
 use kvs_web::model::embed::Start;
 use kvs_web::model::guide::{GuideStep, GuidedPlayer};
 use kvs_web::model::route::Route;
@@ -180,9 +180,9 @@ fn each_type_keeps_its_own_guarantees_in_a_short_search() {
     for (name, store) in all_types() {
         let search = Search { runs: 4, shrinks: false, ..Search::new(store, None.into(), &[]) };
         match search.run(&mut |_| true) {
-            Verdict::Passed(_) => {}
-            Verdict::Failed { counterexample, .. } => panic!("{name}: {}", counterexample.describe()),
-            Verdict::Invalid(why) => panic!("{name}: {why}"),
+            SearchVerdict::Passed(_) => {}
+            SearchVerdict::Failed { counterexample, .. } => panic!("{name}: {}", counterexample.describe()),
+            SearchVerdict::Invalid(why) => panic!("{name}: {why}"),
         }
     }
 }
@@ -280,7 +280,7 @@ fn show_me_plays_a_run_without_each_guarantee_that_gossip_lacks_and_returns() {
     for guarantee in lacks {
         let mut last = None;
         search_against(guarantee, &own.config).execute(library(), &mut |report| last = Some(report));
-        let Some(Report::Found(found)) = last else { panic!("{guarantee:?}: {last:?}") };
+        let Some(JobReport::Found(found)) = last else { panic!("{guarantee:?}: {last:?}") };
         let _changes = page.0.step(GuideStep::Show(found)).unwrap();
         assert!(page.0.player.config().servers > 1, "{guarantee:?}");
         assert_ne!(page.holds(guarantee), Some(false));
@@ -507,7 +507,7 @@ fn no_value_reaches_a_replica_without_words_on_its_message() {
 #[test]
 fn the_figure_says_who_has_sent_a_write_and_who_holds_it_back() {
     let page = Page::open("sharded-causal");
-    let figure = figure::draw(page.0.shown_figure(), &page.0.player, &View::new(600.0, 400.0)).into_svg();
+    let figure = figure::draw(page.0.shown_figure(), &page.0.player, &FigureOptions::new(600.0, 400.0)).into_svg();
     assert!(figure.contains(">from BerlinB<") && figure.contains(">holds it back<"), "{figure}");
     assert!(!figure.contains("from BerlinA") && !figure.contains("from LimaA"), "{figure}");
 }

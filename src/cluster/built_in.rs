@@ -5,7 +5,7 @@ use std::time::Duration;
 use kvs_process::data::Encoded;
 use kvs_process::message::Watch;
 use kvs_process::model::{
-    BatchOperation, BatchResult, Change, CustomOp, KVSOperation as Op, KVSResponse as Answer, Key, Value,
+    BatchOperation, BatchResult, CrdtWrite, CustomOp, KVSOperation as Op, KVSResponse as Answer, Key, Value,
 };
 use kvs_sim::Input;
 
@@ -61,7 +61,7 @@ impl<V: Crdt> Client<'_, V> {
     /// Returns [`Error::Unknown`] if no reply comes: the write may still take effect. See also the errors of [any
     /// request](Client#errors).
     pub fn update(&mut self, key: &str, update: V::Update) -> Result<(), Error> {
-        self.write(Change::<V, _>::Update(update).to_op(Key::new(key)?))
+        self.write(CrdtWrite::<V, _>::Update(update).to_op(Key::new(key)?))
     }
 
     /// Has a replica merge a value into that of a key.
@@ -71,7 +71,7 @@ impl<V: Crdt> Client<'_, V> {
     /// Returns [`Error::Unknown`] if no reply comes: the write may still take effect. See also the errors of [any
     /// request](Client#errors).
     pub fn merge(&mut self, key: &str, value: V) -> Result<(), Error> {
-        self.write(Change::<V, V::Update>::Merge(value).to_op(Key::new(key)?))
+        self.write(CrdtWrite::<V, V::Update>::Merge(value).to_op(Key::new(key)?))
     }
 
     /// Returns a replica's value of a key; None if it has none.

@@ -14,8 +14,8 @@ use kvs_process::status::ServerStatus;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{Names, Node};
 use kvs_process::time::{Span, Time};
-use kvs_sim::check::{RECOVERY, Run, Violation, catching_up_time, have_caught_up, states};
-use kvs_sim::explore::{Counterexample, RunCheck, Target, first_found};
+use kvs_sim::check::{CheckedRun, RECOVERY, Violation, catching_up_time, have_caught_up, states};
+use kvs_sim::explore::{CheckTarget, Counterexample, RunCheck, first_found};
 use kvs_sim::search::{Search, check_determinism};
 use kvs_sim::story::contents;
 use kvs_sim::world::Observer;
@@ -23,7 +23,7 @@ use kvs_sim::{Input, Links, Recording, Runner};
 
 pub use self::client::Client;
 pub use self::messages::Messages;
-use crate::blueprint::Blueprint;
+use crate::blueprint::ErasedStore;
 use crate::guard::watch;
 use crate::{Error, Failure, Guarantee, NodeId, Process, Seed, StateMachine, Testable};
 
@@ -59,7 +59,7 @@ const CLIENTS_MAX: u32 = 8;
 /// Any call returns [`Error::Invalid`] for an ID of no server, or for a step that isn't possible now, such as a
 /// restart of a server that is up. It returns [`Error::Failed`] if the store panics or breaks its laws or invariants.
 pub struct Cluster<V, P = ()> {
-    blueprint: Blueprint,
+    blueprint: ErasedStore,
     runner: Runner,
     checks: RunCheck,
     names: Names,
@@ -91,7 +91,7 @@ impl<V, P> Cluster<V, P> {
     /// Stops checking laws and invariants, so that a run can go on until a mistake reaches a client.
     #[must_use]
     pub fn without_invariants(self) -> Self {
-        Self { checks: RunCheck::of(Target::Assertions, self.runner.config(), false), ..self }
+        Self { checks: RunCheck::of(CheckTarget::Assertions, self.runner.config(), false), ..self }
     }
 
     /// Returns the client with this name. Choose any names, up to eight. Reports call the clients `C1`, `C2`, … in the
@@ -245,7 +245,7 @@ impl<V, P> Cluster<V, P> {
         let deadline = self.runner.now() + catching_up_time(self.runner.config());
         loop {
             self.run_until(self.runner.now() + PAUSE)?;
-            if have_caught_up(&Run::so_far(&self.runner)) || self.runner.now() > deadline {
+            if have_caught_up(&CheckedRun::so_far(&self.runner)) || self.runner.now() > deadline {
                 break;
             }
         }
@@ -265,9 +265,9 @@ impl<V, P> Cluster<V, P> {
     }
 
     fn check_replay(&self, guarantee: Guarantee) -> Result<(), Error> {
-        let search = Search::new(self.runner.config().clone(), Target::Goal(guarantee), &["clients"]);
+        let search = Search::new(self.runner.config().clone(), CheckTarget::Goal(guarantee), &["clients"]);
         search.start().map_err(Error::Invalid)?;
-        let mut checks = RunCheck::of(Target::Goal(guarantee), self.runner.config(), false);
+        let mut checks = RunCheck::of(CheckTarget::Goal(guarantee), self.runner.config(), false);
         if let Err(why) = check_determinism(self.runner.recording(), self.runner.now()) {
             // Only the run itself can be judged then, and no replay of it.
             return Err(checks

@@ -7,10 +7,10 @@ use std::num::NonZeroUsize;
 use std::time::{Duration, Instant};
 
 use kvs_process::store::{Fault, Faults};
-use kvs_sim::explore::Target;
-use kvs_sim::search::{CLIENTS, Limits, Progress, Search, Verdict};
+use kvs_sim::explore::CheckTarget;
+use kvs_sim::search::{CLIENTS, Limits, Search, SearchProgress, SearchVerdict};
 
-use crate::blueprint::Blueprint;
+use crate::blueprint::ErasedStore;
 use crate::guard::{warn, watch};
 use crate::{Error, Failure, Guarantee, Seed, Summary, Testable};
 
@@ -76,7 +76,7 @@ pub fn hunt(store: &impl Testable) -> Hunt {
 #[derive(Clone, Debug)]
 #[must_use = "`check` starts the search"]
 pub struct Hunt {
-    store: Blueprint,
+    store: ErasedStore,
     limits: Limits,
     requests: u32,
     /// The kinds of fault that were switched on or off, in order.
@@ -177,7 +177,7 @@ impl Hunt {
     ///
     /// As for [`check`](Self::check). It is also [`Error::Invalid`] if the store states nothing.
     pub fn check_all(&self) -> Result<Summary, Error> {
-        self.run(Target::Claims)
+        self.run(CheckTarget::Claims)
     }
 
     /// Like [`check_all`](Self::check_all), with this guarantee in place of the store's own. It must hold under all
@@ -199,7 +199,7 @@ impl Hunt {
     ///   if there was no run, if no run could be decided, if no write or no read was ever answered, or if no read ever
     ///   returned a value.
     pub fn check(&self, guarantee: Guarantee) -> Result<Summary, Error> {
-        self.run(Target::Goal(guarantee))
+        self.run(CheckTarget::Goal(guarantee))
     }
 
     /// Runs the search without a guarantee. It checks laws, invariants and progress, and that no code panics.
@@ -210,7 +210,7 @@ impl Hunt {
     /// [`Process`](crate::Process) has no invariant, and shows neither a term nor a log in its status, or because
     /// no server has ever led or committed.
     pub fn check_invariants(&self) -> Result<Summary, Error> {
-        self.run(Target::Invariants)
+        self.run(CheckTarget::Invariants)
     }
 
     /// Like [`check_invariants`](Self::check_invariants), for code whose only checks may be its own assertions.
@@ -219,10 +219,10 @@ impl Hunt {
     ///
     /// As for [`check`](Self::check).
     pub fn check_assertions(&self) -> Result<Summary, Error> {
-        self.run(Target::Assertions)
+        self.run(CheckTarget::Assertions)
     }
 
-    fn run(&self, target: Target) -> Result<Summary, Error> {
+    fn run(&self, target: CheckTarget) -> Result<Summary, Error> {
         let search = self.search(target)?;
         watch("a hunt", || self.search_or_replay(&search))
     }
@@ -242,7 +242,7 @@ impl Hunt {
         Ok(summary)
     }
 
-    fn search(&self, target: Target) -> Result<Search, Error> {
+    fn search(&self, target: CheckTarget) -> Result<Search, Error> {
         if self.requests == 0 {
             return Err(Error::invalid(
                 "`requests(0)` tests nothing: ask for 1 or more, or use `Servers::without_clients`",
@@ -268,7 +268,7 @@ impl Hunt {
     fn verdict(&self, search: &Search, limits: Limits) -> Result<Summary, Error> {
         let (mut found_at, mut has_told) = (None, false);
         let verdict = search.run_on_threads(limits, &mut |progress| {
-            if let Progress::Shrinking(seed, found, _) = progress
+            if let SearchProgress::Shrinking(seed, found, _) = progress
                 && !has_told
                 && found_at.get_or_insert_with(Instant::now).elapsed() >= SILENCE_MAX
             {
@@ -278,14 +278,14 @@ impl Hunt {
             }
         });
         match verdict {
-            Verdict::Passed(summary) => Ok(*summary),
-            Verdict::Failed { counterexample, seed, nondeterminism: Some(why), .. } => {
+            SearchVerdict::Passed(summary) => Ok(*summary),
+            SearchVerdict::Failed { counterexample, seed, nondeterminism: Some(why), .. } => {
                 Err(Failure::unrepeatable(&counterexample, Seed(seed), &why))
             }
-            Verdict::Failed { counterexample, seed, .. } => {
+            SearchVerdict::Failed { counterexample, seed, .. } => {
                 Err(Failure::found(&counterexample, Seed(seed), search, &self.store))
             }
-            Verdict::Invalid(why) => Err(Error::Invalid(why)),
+            SearchVerdict::Invalid(why) => Err(Error::Invalid(why)),
         }
     }
 }

@@ -15,7 +15,7 @@ use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording, Runner, TraceHash};
 use serde::{Deserialize, Serialize};
 
-use crate::blueprint::Blueprint;
+use crate::blueprint::ErasedStore;
 use crate::guard::catch;
 use crate::{Error, Failure, Replayed, Summary};
 
@@ -83,7 +83,7 @@ fn trace_hash(recording: &Recording, until: Time) -> u64 {
     hash.digest()
 }
 
-pub(super) fn check(text: &str, search: &Search, store: &Blueprint) -> Result<Summary, Error> {
+pub(super) fn check(text: &str, search: &Search, store: &ErasedStore) -> Result<Summary, Error> {
     let invalid = |why: &dyn Display| Error::Invalid(format!("this is no saved run of this store: {why}"));
     let SavedRun { recording, until, tail } = parse(text, search.hunt.config.clone()).map_err(|why| invalid(&why))?;
     let mut search = search.clone();
@@ -109,7 +109,7 @@ fn check_run(
     recording: &Recording,
     until: Time,
     search: &Search,
-    store: &Blueprint,
+    store: &ErasedStore,
     tally: &mut Tally,
 ) -> Result<(), Error> {
     let mut checks = search.hunt.checks();

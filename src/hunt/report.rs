@@ -8,7 +8,7 @@ use kvs_sim::search::Search;
 use kvs_sim::story::{Report, Story};
 
 use super::replay;
-use crate::blueprint::{Blueprint, UNNAMED};
+use crate::blueprint::{ErasedStore, UNNAMED};
 use crate::guard::catch;
 use crate::{Error, Failure, Seed, notes};
 
@@ -17,19 +17,19 @@ const FOLDER: &str = "target/kvs-zoo";
 impl Failure {
     /// Reports a run that a search has found with this seed. Its files keep it in real time, even if the report tells
     /// moves: faults at their moments still mean something when the code has changed, and single deliveries don't.
-    pub(super) fn found(found: &Counterexample, seed: Seed, search: &Search, store: &Blueprint) -> Error {
+    pub(super) fn found(found: &Counterexample, seed: Seed, search: &Search, store: &ErasedStore) -> Error {
         let saved = replay::to_text(found, &search.hunt.config).ok();
         let told = Self::new(found, search.allows_moves(), seed, store, saved);
         Error::Failed(Box::new(Self { is_shrunk: true, varied: search.hunt.varied_in(found), ..told }))
     }
 
     /// Reports a run that no search has just found.
-    pub(super) fn told(found: &Counterexample, as_moves: bool, store: &Blueprint) -> Error {
+    pub(super) fn told(found: &Counterexample, as_moves: bool, store: &ErasedStore) -> Error {
         Error::Failed(Box::new(Self::new(found, as_moves, Seed(found.recording.seed), store, None)))
     }
 
     /// Reports a run that was made by hand, as it is.
-    pub(crate) fn happened(found: &Counterexample, store: &Blueprint) -> Error {
+    pub(crate) fn happened(found: &Counterexample, store: &ErasedStore) -> Error {
         Self::told(found, false, store)
     }
 
@@ -57,7 +57,7 @@ impl Failure {
         counterexample: &Counterexample,
         as_moves: bool,
         seed: Seed,
-        store: &Blueprint,
+        store: &ErasedStore,
         saved: Option<String>,
     ) -> Self {
         // Only a store of the catalog has a schedule, and options or relatives that the explanation can recommend.

@@ -70,13 +70,13 @@ use kvs_sim::check::Proof;
 use kvs_sim::explore::{CustomCheck, specification};
 use kvs_sim::{HistoryEvent, Runner};
 
-use crate::blueprint::Blueprint;
+use crate::blueprint::ErasedStore;
 use crate::data::{decode, to_bytes};
 use crate::guard::fail;
 use crate::{Guarantee, Random};
 
 /// Makes clients send the commands of this machine, and makes it the model for their responses.
-pub(crate) fn specify<M: StateMachine>(mut blueprint: Blueprint) -> Blueprint {
+pub(crate) fn specify<M: StateMachine>(mut blueprint: ErasedStore) -> ErasedStore {
     if !takes_operations::<M>() {
         blueprint.config.custom.specification =
             Some(specification(random_request::<M>, Guarantee::Linearizability, || Box::new(OneCopy::<M>::new())));

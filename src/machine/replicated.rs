@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use kvs_core::catalog::parts::Values;
+use kvs_core::catalog::parts::ValueKind;
 use kvs_process::data::encode;
 use kvs_process::model::{KVSOperation as Op, KVSResponse as Answer, Key, MachineState, Value, takes_operations};
 use kvs_process::store::InitialState;
@@ -11,18 +11,18 @@ use serde::{Deserialize, Serialize};
 
 use super::{StateMachine, random_request, specify};
 use crate::Random;
-use crate::blueprint::Blueprint;
+use crate::blueprint::ErasedStore;
 use crate::data::{decode, to_bytes};
 use crate::guard::{catch, fail};
 use crate::values::{KVStoreSMR, KeyValue};
 
 /// Makes a store that orders requests execute them on this machine.
-pub(crate) fn add_to<M: StateMachine>(mut blueprint: Blueprint) -> Blueprint {
+pub(crate) fn add_to<M: StateMachine>(mut blueprint: ErasedStore) -> ErasedStore {
     let machine = MachineState::new(M::default());
     if machine.get::<KVStoreSMR>().is_some() {
-        blueprint.config = Values::Smr.put_into(blueprint.config);
+        blueprint.config = ValueKind::Smr.put_into(blueprint.config);
     } else if machine.get::<KeyValue>().is_some() {
-        blueprint.config = Values::KeyValue.put_into(blueprint.config);
+        blueprint.config = ValueKind::KeyValue.put_into(blueprint.config);
     } else {
         let initial = if takes_operations::<M>() { machine } else { MachineState::new(PerKey::<M>::default()) };
         blueprint.config = blueprint.config.with_values(InitialState::Machine(initial));

@@ -108,8 +108,10 @@ impl<const BUG: u8> Process for Scripted<BUG> {
 /// Returns the name of the invariant that the search of the page finds broken, with its sentence.
 fn violation<const BUG: u8>() -> String {
     let store = ClusterConfig::try_from(Servers::<Scripted<BUG>>::new(3)).unwrap();
-    let hunt =
-        kvs_sim::explore::Hunt { faults: kvs_process::store::Faults::NONE, ..kvs_sim::explore::Hunt::new(store) };
+    let hunt = kvs_sim::explore::RandomRuns {
+        faults: kvs_process::store::Faults::NONE,
+        ..kvs_sim::explore::RandomRuns::new(store)
+    };
     hunt.run(1).map(|found| format!("{}: {}", found.violation.name(), found.what())).unwrap_or_default()
 }
 

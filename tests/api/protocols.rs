@@ -148,7 +148,7 @@ fn a_pass_says_which_progress_was_checked() {
 #[test]
 fn the_search_of_the_command_and_the_page_finds_a_stall_that_is_no_list_of_moves() {
     let servers = Servers::<Central<KeyValue, RIGHT>>::new(3).surviving(Survives::AnyMinority);
-    let hunt = explore::Hunt::new(ClusterConfig::try_from(servers).unwrap());
+    let hunt = explore::RandomRuns::new(ClusterConfig::try_from(servers).unwrap());
     let stall = explore::shrink(&(1..=20).find_map(|seed| hunt.run(seed)).unwrap(), &mut |_| true);
     assert_eq!((stall.violation.name(), stall.recording.inputs().len()), ("Progress", 2));
     assert!(kvs_sim::moves::reduce(&stall).is_none());
@@ -173,7 +173,7 @@ fn the_search_of_the_command_and_the_page_checks_the_invariant_of_a_process() {
     fn violation<const BUG: u8>() -> Option<&'static str> {
         let servers = Servers::<Central<KeyValue, BUG>>::new(3).invariant("one leader", Central::invariant);
         let store = ClusterConfig::try_from(servers).unwrap();
-        let hunt = explore::Hunt::new(store);
+        let hunt = explore::RandomRuns::new(store);
         (1..=5).find_map(|seed| hunt.run(seed)).map(|counterexample| counterexample.violation.name())
     }
     assert_eq!(violation::<TWO_LEADERS>(), Some("one leader"));

@@ -500,7 +500,7 @@ fn an_authors_own_store_has_a_hole_and_no_link_brings_code_for_it() {
     for (button, result) in [
         ("fix-it", "[data-testid=show-attack]"),
         ("show-attack", "[data-verdict=fails]"),
-        ("ideas", "[data-testid=show-code]"),
+        ("suggestions", "[data-testid=show-code]"),
         ("show-code", "[data-verdict=alike]"),
     ] {
         look(&page, "hole", &format!("find('[data-testid={button}]').click()"));

@@ -79,7 +79,7 @@ fn the_wins_of_two_tabs_add_up_and_the_front_page_leads_back() {
 }
 
 #[test]
-fn a_hole_is_solved_by_a_right_idea_and_not_by_a_wrong_one_or_by_the_books_answer() {
+fn a_hole_is_solved_by_a_right_suggestion_and_not_by_a_wrong_one_or_by_the_books_answer() {
     let page = browse(LAPTOP);
     for (file, scene, wrong, right) in [
         ("one-server.html", "who_waits", "the reply to each write", "the reply to each request"),

@@ -526,7 +526,7 @@ window.reader = (() => {
     }
     check();
     await scene.visit("[data-testid=code-tab]", check);
-    await scene.visit("[data-testid=ideas]", check);
+    await scene.visit("[data-testid=suggestions]", check);
     await scene.visit("[data-pane], .bench-tabs > button", check);
     return flaws;
   }

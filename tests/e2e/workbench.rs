@@ -81,10 +81,10 @@ fn with_keys_alone_a_rule_is_typed_refuted_and_stepped_through() {
 }
 
 #[test]
-fn on_a_phone_ideas_are_tried_and_the_whole_search_is_on_offer() {
+fn on_a_phone_suggestions_are_tried_and_the_whole_search_is_on_offer() {
     let page = browse(NARROW);
     open_scene(&page, OLD_IDS);
-    for button in ["fix-it", "ideas", "idea"] {
+    for button in ["fix-it", "suggestions", "suggestion"] {
         page.click(&format!("[data-testid={button}]"));
     }
     page.says("[data-testid=verdict]", "can still be on its way");
@@ -92,7 +92,7 @@ fn on_a_phone_ideas_are_tried_and_the_whole_search_is_on_offer() {
     page.says(".bench-picture", "Server");
     assert_eq!(page.script("return document.documentElement.scrollWidth <= innerWidth"), true);
 
-    for button in ["code-tab", "ideas", "show-code"] {
+    for button in ["code-tab", "suggestions", "show-code"] {
         page.click(&format!("[data-testid={button}]"));
     }
     page.verdict_is("alike");
@@ -131,7 +131,7 @@ fn starting_over_outlasts_a_reload_and_loses_no_text() {
 }
 
 #[test]
-fn no_tab_link_or_idea_costs_the_reader_a_text_or_a_win() {
+fn no_tab_link_or_suggestion_costs_the_reader_a_text_or_a_win() {
     let page = browse(LAPTOP);
     open_scene(&page, TWO_VOTES);
     for target in ["[data-testid=scene-next]", "[data-offer][aria-label^='Tokyo: time']", EXCHANGE] {
@@ -147,17 +147,17 @@ fn no_tab_link_or_idea_costs_the_reader_a_text_or_a_win() {
     page.write("let mine = 2;");
     page.reload();
     page.editor_says(".hole", "let mine = 2;");
-    page.click("[data-testid=ideas]");
+    page.click("[data-testid=suggestions]");
     page.click("[data-testid=show-code]");
     page.says("[data-testid=checks]", "Your own attack");
-    page.write("let idea = 3;");
+    page.write("let suggestion = 3;");
     page.go(&link);
     page.verdict_is("fails");
     page.editor_says(".hole", "let friend = 1;");
     page.write("let link = 4;");
     page.reload();
     page.click("[data-testid=more]");
-    page.says(".bench-drawer", "let link = 4; let idea = 3; let mine = 2; let friend = 1;");
+    page.says(".bench-drawer", "let link = 4; let suggestion = 3; let mine = 2; let friend = 1;");
 
     // In a chapter, the link needs no schedule.
     let (_, answer) = link.split_once('&').expect("a schedule and an answer");
@@ -246,9 +246,9 @@ fn on_a_phone_a_skipped_attack_is_offered_and_its_failure_comes_into_view() {
     open_scene(&page, LONG_LOG);
     page.click("[data-testid=fix-it]");
     page.says("[data-testid=show-attack]", "Show the attack");
-    page.click("[data-testid=ideas]");
+    page.click("[data-testid=suggestions]");
     page.script("document.body.style.paddingBottom = '100vh'; scrollTo(0, 400)");
-    page.script("document.querySelector('[data-testid=idea]').click()");
+    page.script("document.querySelector('[data-testid=suggestion]').click()");
     page.verdict_is("fails");
     for part in ["[data-verdict]", "[data-figure=names] text", "[data-figure=cards] text", "circle.f-thick.f-bad"] {
         page.until(&format!("{part} is in view"), &is_in_view(part));

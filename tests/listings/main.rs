@@ -12,7 +12,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use kvs_interpreter::{PANIC, Program, listing};
 use kvs_process::store::ClusterConfig;
 use kvs_sim::check::Violation;
-use kvs_sim::explore::{Hunt, RandomRun, first_violation};
+use kvs_sim::explore::{RandomRun, RandomRuns, first_violation};
 use kvs_sim::{Recording, TraceHash};
 use kvs_zoo::catalog::Store;
 use kvs_zoo::time::Time;
@@ -26,7 +26,8 @@ include!(concat!(env!("OUT_DIR"), "/schemata.rs"));
 
 /// Returns the hash of all events of a random run, and what it breaks.
 fn run(config: &ClusterConfig, seed: u64) -> (u64, Option<Violation>) {
-    let (hunt, mut hash) = (Hunt { watches_inside: true, ..Hunt::new(config.clone()) }, TraceHash::default());
+    let (hunt, mut hash) =
+        (RandomRuns { watches_inside: true, ..RandomRuns::new(config.clone()) }, TraceHash::default());
     let violation = RandomRun::new(&hunt, seed, &mut hash).faults().err();
     (hash.digest(), violation)
 }

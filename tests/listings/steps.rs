@@ -6,7 +6,7 @@ use kvs_interpreter::{DIFFERENCE, ERROR, PANIC, Program, StepRecord, last_step, 
 use kvs_process::store::{ClusterConfig, Names};
 use kvs_sim::TraceHash;
 use kvs_sim::check::Violation;
-use kvs_sim::explore::{Hunt, RandomRun};
+use kvs_sim::explore::{RandomRun, RandomRuns};
 use kvs_zoo::prelude::{KVSResponse, KeyValue, NodeId, Span};
 
 const VOTE: &str = "self.send(candidate, Message::Vote, cx);";
@@ -39,7 +39,8 @@ impl Edit {
 
     /// Returns the violation of a random run, and a last step that differs.
     fn run(&self, program: &Program) -> (Option<Violation>, Option<StepRecord>) {
-        let (hunt, mut observer) = (Hunt { watches_inside: true, ..Hunt::new(program.install(&self.config)) }, ());
+        let (hunt, mut observer) =
+            (RandomRuns { watches_inside: true, ..RandomRuns::new(program.install(&self.config)) }, ());
         let mut run = RandomRun::new(&hunt, 1, &mut observer);
         let (violation, world) = (run.faults().err(), run.runner().world());
         let mut steps = (0..self.config.servers).filter_map(|node| last_step(world.node(NodeId(node)).as_server()?));
@@ -104,7 +105,8 @@ fn a_comparison_leaves_the_run_as_it_is() {
         let program = Program::new(listing, listing.text, std::slice::from_ref(&(1..2))).unwrap();
         let [compared, compiled] = [program.compared_with(&program).failing_at_difference().install(&store), store]
             .map(|store| {
-                let (hunt, mut hash) = (Hunt { watches_inside: true, ..Hunt::new(store) }, TraceHash::default());
+                let (hunt, mut hash) =
+                    (RandomRuns { watches_inside: true, ..RandomRuns::new(store) }, TraceHash::default());
                 RandomRun::new(&hunt, 2, &mut hash).faults().unwrap();
                 hash.digest()
             });

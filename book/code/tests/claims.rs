@@ -3,7 +3,7 @@
 
 use std::fs;
 
-use kvs_lesson::reading::{Outcome, SceneStep, TrialStep};
+use kvs_lesson::playthrough::{ExperimentStep, SceneStep, SearchState};
 use kvs_lesson::work::RUNS;
 
 use crate::scenes::{ROOT, open, search, text_of};
@@ -21,11 +21,11 @@ pub(crate) fn assert_says(page: &str, words: &str) {
 pub(crate) fn failing_run(scene: &str, rules_off: &[&'static str]) -> Option<u32> {
     let mut reader = open(&text_of(scene));
     for rule in rules_off {
-        reader.step(SceneStep::Trial(TrialStep::Switch(rule, false))).unwrap();
+        reader.step(SceneStep::Trial(ExperimentStep::Switch(rule, false))).unwrap();
     }
     match search(&mut reader, RUNS) {
-        Outcome::Found(run) => Some(run),
-        Outcome::Nothing(..) => None,
+        SearchState::Found(run) => Some(run),
+        SearchState::Nothing(..) => None,
         other => panic!("the search of {scene} ends with {other:?}"),
     }
 }

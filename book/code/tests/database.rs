@@ -1,7 +1,7 @@
 //! Each rule of the database gives the isolation level that the chapter says, and no more. So do locks.
 
 use kvs_book::database::{Database, Rule, server};
-use kvs_draw::figure::{View, draw};
+use kvs_draw::figure::{FigureOptions, draw};
 use kvs_draw::player::Player;
 use kvs_process::options::SafetyRule;
 use kvs_process::store::Figure;
@@ -129,7 +129,7 @@ fn the_anomaly_of_each_scene_has_its_arrows_and_its_explanation() {
         let outcome = play(scene);
         let mut player = Player::at(outcome.recording.clone(), outcome.end);
         player.finish_seek();
-        let drawing = draw(Figure::Lanes, &player, &View::new(780.0, 290.0));
+        let drawing = draw(Figure::Lanes, &player, &FigureOptions::new(780.0, 290.0));
         let texts = drawing.root.children.iter().flat_map(|layer| &layer.children).map(|part| part.text.as_str());
         let found: Vec<&str> = texts.filter(|text| ["misses", "sees", "overwritten by"].contains(text)).collect();
         assert_eq!(found, arrows, "{name}");

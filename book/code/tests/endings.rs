@@ -3,7 +3,7 @@
 use kvs_lesson::puzzle::{Attempt, Hint, Puzzle, Turn};
 use kvs_process::random::{Choose, Purpose, Stream};
 use kvs_sim::Fate;
-use kvs_sim::moves::{Action, Move};
+use kvs_sim::moves::{Move, MoveInput};
 use kvs_sim::schedule::Schedule;
 
 use crate::scenes::{scenes_with, text_of};
@@ -22,8 +22,8 @@ fn attack(attempt: &Attempt) -> Vec<Move> {
 /// Makes a few random moves that leave a way to win, and then follows the hints.
 fn win_with_detour(attempt: &mut Attempt, random: &mut Stream) {
     for _ in 0..8 {
-        let mut actions: Vec<Action> = attempt.offers().into_iter().map(|offer| offer.action).collect();
-        actions.extend(attempt.inbox().into_iter().map(|message| Action::Message(Fate::Deliver, message.name)));
+        let mut actions: Vec<MoveInput> = attempt.offers().into_iter().map(|offer| offer.action).collect();
+        actions.extend(attempt.inbox().into_iter().map(|message| MoveInput::Message(Fate::Deliver, message.name)));
         if !actions.is_empty() {
             let index = random.choose(actions.len().try_into().unwrap());
             attempt.take(Turn::Move(actions.swap_remove(index as usize)));

@@ -1,11 +1,11 @@
 //! The scenes of lattices. Their verdicts are compared with those of compiled code: brute force, and the real gossip.
 
 use kvs_book::lattices::{LISTINGS, amount, cart, checkout, likes, register, removal, score};
-use kvs_interpreter::{Lattice, Operation};
+use kvs_interpreter::{Lattice, LatticeOp};
 use kvs_lesson::scene::Scene;
-use kvs_lesson::workbench::lattice::{Judgment, View};
-use kvs_lesson::workbench::{Task, Workbench};
-use kvs_sim::schedule::{Check, Schedule};
+use kvs_lesson::workbench::lattice::{LatticeVerdict, LatticeView};
+use kvs_lesson::workbench::{Workbench, WorkerTask};
+use kvs_sim::schedule::{LatticeCheck, Schedule};
 use kvs_zoo::backend::Gossip;
 use kvs_zoo::lattice::{DomPair, ReplicaId, SetUnion};
 use kvs_zoo::prelude::*;
@@ -34,13 +34,13 @@ impl Page {
         self
     }
 
-    fn execute(&mut self, task: Task) {
+    fn execute(&mut self, task: WorkerTask) {
         task.execute(crate::library(), &mut |reply| self.bench.receive(reply)).unwrap();
     }
 
-    fn judge(&mut self) -> Judgment {
+    fn judge(&mut self) -> LatticeVerdict {
         let code = self.bench.begin_test();
-        self.execute(Task::Judge(code));
+        self.execute(WorkerTask::Judge(code));
         let test = self.bench.test().unwrap();
         test.judgment.clone().unwrap_or_else(|| panic!("{:?}: {}", test.verdict, self.bench.draft().code))
     }
@@ -48,17 +48,17 @@ impl Page {
     /// Returns the name of the first check that fails.
     fn failed(&mut self) -> Option<&str> {
         let passed = self.judge().passed;
-        self.scene.front.lattice.as_ref().unwrap().checks.get(passed).map(Check::name)
+        self.scene.header.lattice.as_ref().unwrap().checks.get(passed).map(LatticeCheck::name)
     }
 
-    fn view(&mut self) -> View {
+    fn view(&mut self) -> LatticeView {
         self.execute(self.bench.draw((640, 380)).unwrap());
         assert_eq!(self.bench.error(), None);
         self.bench.session().unwrap().view().unwrap().clone()
     }
 
     /// Presses buttons, each given by its replica and its label.
-    fn press(&mut self, buttons: &[(usize, &str)]) -> View {
+    fn press(&mut self, buttons: &[(usize, &str)]) -> LatticeView {
         for &(replica, label) in buttons {
             let (.., next) = self.view().replicas[replica].buttons.iter().find(|it| it.0 == label).cloned().unwrap();
             self.bench.session_mut().unwrap().make(next.unwrap());
@@ -74,7 +74,12 @@ fn each_failure_shows_in_the_replicas_and_the_books_answer_survives_the_run_that
         let mut page = Page::open(name);
         let exercise = page.bench.exercise();
         let answer = exercise.with_solution();
-        let wrong = exercise.hole.ideas.iter().filter(|idea| !idea.answer.is_right).map(|it| exercise.with_idea(it));
+        let wrong = exercise
+            .hole
+            .suggestions
+            .iter()
+            .filter(|suggestion| !suggestion.answer.is_right)
+            .map(|it| exercise.with_suggestion(it));
         for draft in wrong.chain([exercise.start.clone()]).collect::<Vec<_>>() {
             page.bench.edit(draft);
             assert!(page.failed().is_some() && page.view().violation.is_some(), "{name}");
@@ -163,7 +168,7 @@ fn a_mistake_that_no_short_run_has_is_shown_as_a_run_of_the_real_gossip() {
     assert_eq!(page.failed(), Some("counts_each"));
     let replay = page.bench.test().unwrap().replay().unwrap();
     assert!(replay.headline.contains("shows 15 likes, but has heard of 16"), "{}", replay.headline);
-    assert!(matches!(page.bench.draw((640, 380)), Some(Task::Draw { .. })));
+    assert!(matches!(page.bench.draw((640, 380)), Some(WorkerTask::Draw { .. })));
 }
 
 #[test]
@@ -242,10 +247,10 @@ fn check_file<V: Crdt>(file: &str, updates: &[(String, V::Update)], label: fn(&V
             let (context, seen) = (&context, &seen);
             let at = Replica { id, wall_clock, context, request: None, seen, retained_by: None, clocks };
             value.update(&updates[update].1, at);
-            Operation::Update { state: &*state, update, replica: id }
+            LatticeOp::Update { state: &*state, update, replica: id }
         } else {
             value.merge(&theirs);
-            Operation::Merge(&*state, &their_state)
+            LatticeOp::Merge(&*state, &their_state)
         };
         *state = text.apply(operation).unwrap().0;
         assert_eq!(text.label(state).unwrap(), label(value), "{file}, step {step}");
@@ -281,7 +286,7 @@ fn an_error_a_panic_and_a_hostile_text_are_shown_at_the_readers_line() {
         ("merge/removal", "type Line = u32;", "`change`"),
     ] {
         let mut page = Page::open(scene);
-        let task = Task::Judge(page.write(code).bench.begin_test());
+        let task = WorkerTask::Judge(page.write(code).bench.begin_test());
         page.execute(task);
         let error = page.bench.error().expect(code);
         assert!(error.line == page.bench.draft().hole().start && error.message.contains(words), "{error}");
@@ -302,7 +307,7 @@ fn a_mistake_in_a_scene_is_named() {
             .map_err(|error| error.to_string());
         let bench = schedule.and_then(|schedule| Workbench::new(&Scene::new(&schedule, crate::library()).unwrap()));
         let problem = bench
-            .and_then(|mut bench| Task::Judge(bench.begin_test()).execute(crate::library(), &mut drop))
+            .and_then(|mut bench| WorkerTask::Judge(bench.begin_test()).execute(crate::library(), &mut drop))
             .expect_err(new);
         assert!(problem.contains(words), "{problem}");
     }

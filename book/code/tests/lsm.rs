@@ -35,7 +35,7 @@ fn it_is_linearizable_whatever_a_crash_does_to_unsynced_writes() {
 fn the_search_finds_each_missing_rule() {
     for rule in Rule::OPTIONS {
         let text = format!("zoo small-lsm crash-fate=reordered sync-latency=200ms {}=off", rule.name);
-        let search = explore::Hunt::new(parse(&text).config);
+        let search = explore::RandomRuns::new(parse(&text).config);
         assert!((1..=1_000).any(|seed| search.run_seen_by(seed, &mut ()).is_some()), "{}", rule.name);
     }
 }

@@ -1,7 +1,7 @@
 //! The small gossip converges, its wrong merges break the laws that the chapter says, and its table is measured.
 
 use kvs_book::merge::server;
-use kvs_lesson::scene::{Moments, Picture, Scene, Still};
+use kvs_lesson::scene::{Moments, Scene, Still, StillKind};
 use kvs_sim::schedule::Schedule;
 use kvs_zoo::backend::Gossip;
 use kvs_zoo::prelude::*;
@@ -148,7 +148,7 @@ fn each_higher_fanout_of_the_first_scene_reaches_more_replicas() {
 fn play(text: &str) -> String {
     let schedule = Schedule::parse(text, crate::library().catalog()).unwrap();
     let scene = Scene::new(&schedule, crate::library()).unwrap();
-    Still::new(&[Picture::Stage]).of_scene(&scene, &scene.parts[0], Moments::End)
+    Still::new(&[StillKind::Stage]).of_scene(&scene, &scene.parts[0], Moments::End)
 }
 
 #[test]

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use kvs_lesson::workbench::Verdict;
+use kvs_lesson::workbench::TestVerdict;
 
 use crate::effort::effort;
 use crate::scenes::{check_all, scenes_with};
@@ -78,13 +78,13 @@ fn each_small_change_of_an_answer_fails_unless_it_is_right() {
         let exercise = page.bench.exercise();
         let right = right_changes(name);
         let mut problems = Vec::new();
-        for code in mutants(&exercise.hole.ideas[exercise.solution].code) {
+        for code in mutants(&exercise.hole.suggestions[exercise.solution].code) {
             let fails = match page.write(&code).test(RUNS) {
                 // It isn't valid Rust.
-                Verdict::Error(_) => continue,
-                Verdict::Fails(_) => true,
-                Verdict::Judged(judgment) => judgment.counterexample.is_some(),
-                Verdict::Differs(_) | Verdict::ActsAlike(_) => false,
+                TestVerdict::Error(_) => continue,
+                TestVerdict::Fails(_) => true,
+                TestVerdict::Judged(judgment) => judgment.counterexample.is_some(),
+                TestVerdict::Differs(_) | TestVerdict::ActsAlike(_) => false,
             };
             let is_right = right.iter().any(|words| if *words == ";" { code.is_empty() } else { code.contains(words) });
             match (fails, is_right) {

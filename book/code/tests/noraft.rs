@@ -63,7 +63,7 @@ fn invariants_see_more_than_clients() {
     const RUNS: u64 = 2_000;
     let [store, _] = stores().unwrap();
     let [inside, outside] = [true, false].map(|watches_inside| {
-        let search = explore::Hunt { watches_inside, ..explore::Hunt::new(store.config()) };
+        let search = explore::RandomRuns { watches_inside, ..explore::RandomRuns::new(store.config()) };
         (1..=RUNS).filter_map(|seed| search.run_seen_by(seed, &mut ())).count()
     });
     assert!(inside > 10 * outside && outside > 0, "{inside}, {outside}");

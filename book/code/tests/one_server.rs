@@ -81,7 +81,7 @@ fn compare_and_set_is_linearizable_unless_a_retry_is_executed_again() {
 #[test]
 fn only_a_store_that_takes_compare_and_set_gets_it_from_the_search() {
     for (store, takes_it) in [(kvs_book::one_server::store(), false), (kvs_book::one_server::store_with_cas(), true)] {
-        let search = explore::Hunt::new(store.unwrap().config());
+        let search = explore::RandomRuns::new(store.unwrap().config());
         let is_cas = |operation: &Operation| matches!(operation.op(), KVSOperation::Cas(..)) && operation.is_answered();
         let has_cas = |seed| {
             let mut history = History::default();

@@ -1,7 +1,7 @@
 //! Scenes with the line `show path`. Their sentences are generated, so read a changed one against the store's code.
 
-use kvs_lesson::author::Reader;
-use kvs_lesson::reading::SceneStep;
+use kvs_lesson::author::SimulatedReader;
+use kvs_lesson::playthrough::SceneStep;
 
 use crate::scenes::{open, scenes_with};
 
@@ -11,7 +11,7 @@ fn scenes() -> impl Iterator<Item = (String, String)> {
     scenes.into_iter().filter(|(_, text)| text.contains("\nshow path\n"))
 }
 
-fn after_show_me(text: &str) -> Reader {
+fn after_show_me(text: &str) -> SimulatedReader {
     let mut reader = open(text);
     reader.step(SceneStep::ShowMe).unwrap();
     reader.watch_passages().unwrap();

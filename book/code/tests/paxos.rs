@@ -3,7 +3,7 @@
 use kvs_book::paxos::{Rule, server, store};
 use kvs_lesson::work::RUNS;
 use kvs_process::options::SafetyRule;
-use kvs_sim::explore::{Hunt, first_violation};
+use kvs_sim::explore::{RandomRuns, first_violation};
 use kvs_zoo::prelude::*;
 
 use crate::claims::assert_says;
@@ -42,7 +42,7 @@ fn the_most_frequent_value_passes_with_three_servers() {
 fn tiny_runs_find_an_acceptor_that_goes_back_to_a_lower_ballot() {
     let mut config = store().unwrap().config();
     config.set("accepting-promises", "off").unwrap();
-    let search = Hunt::new(config);
+    let search = RandomRuns::new(config);
     let found =
         crate::known_seed::find_from("accepting-promises", 79, 1..=1_000, |seed| search.tiny_runs(seed)).unwrap();
     // The run may have gone on from the states of others, but its recording is complete.
@@ -55,7 +55,7 @@ fn the_search_passes_the_finished_store() {
     assert_says("paxos-store.md", "and then a thousand random runs");
     assert_says("paxos-proof.md", "The search tries a thousand runs");
     assert_eq!(RUNS, 1_000);
-    let search = Hunt::new(store().unwrap().config());
+    let search = RandomRuns::new(store().unwrap().config());
     let runs = u64::from(effort(100, RUNS));
     assert_eq!((1..=runs).find_map(|seed| search.run(seed)).map(|found| found.violation), None);
 }
@@ -67,7 +67,7 @@ fn the_search_soon_finds_most_missing_rules() {
     let is_found = |rule: &str| {
         let mut config = store().unwrap().config();
         config.set(rule, "off").unwrap();
-        let search = Hunt::new(config);
+        let search = RandomRuns::new(config);
         (1..=100).any(|seed| search.run(seed).is_some())
     };
     let found: Vec<_> = Rule::OPTIONS.iter().map(|rule| rule.name).filter(|rule| is_found(rule)).collect();

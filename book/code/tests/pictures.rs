@@ -1,8 +1,8 @@
 //! Pictures of the book's stores, which the tests of `kvs-draw` can't run.
 
-use kvs_draw::figure::{View, draw};
+use kvs_draw::figure::{FigureOptions, draw};
 use kvs_draw::player::Player;
-use kvs_draw::stage::{Direction, to_bare_svg};
+use kvs_draw::stage::{StageOptions, to_bare_svg};
 use kvs_process::store::Figure;
 use kvs_sim::schedule::Schedule;
 
@@ -21,7 +21,7 @@ fn a_refused_write_does_not_give_its_color_to_a_value() {
         Alice: put count=5  expect ok
         Alice: cas count=5 to 6  expect ok
         Bob: cas count=5 to 6  expect refused");
-    let drawing = draw(Figure::Time, &player, &View::new(780.0, 290.0));
+    let drawing = draw(Figure::Time, &player, &FigureOptions::new(780.0, 290.0));
     let hue_of = |words: &str| {
         let mut parts = drawing.root.children.iter().flat_map(|layer| &layer.children);
         let text = parts.find(|part| part.text.replace(' ', "") == words).unwrap();
@@ -37,7 +37,7 @@ fn screen_readers_get_all_siblings_of_a_server() {
         names C1=Alice C2=Bob S1=Berlin S2=Tokyo
         Alice: put cart=milk -> Berlin  expect ok
         Bob: put cart=eggs -> Berlin  expect ok");
-    let stage = to_bare_svg(&player, &Direction::default(), 1_000.0, 370.0);
+    let stage = to_bare_svg(&player, &StageOptions::default(), 1_000.0, 370.0);
     let label = stage.split('"').find(|text| text.starts_with("Berlin, ")).unwrap();
     assert!(label.contains("milk") && label.contains("eggs"), "{label}");
 }

@@ -1,6 +1,6 @@
 //! Each store that says what it survives keeps its word.
 
-use kvs_sim::explore::{Hunt, RandomRun, Tally};
+use kvs_sim::explore::{RandomRun, RandomRuns, Tally};
 
 /// Stores with their options, and how many servers they can lose.
 const STORES: &[(&str, usize)] = &[
@@ -48,7 +48,7 @@ fn no_correct_store_stalls() {
     let runs = std::env::var("KVS_RUNS").map_or(40, |runs| runs.parse().unwrap());
     let mut failures = Vec::new();
     for &(store, losses) in STORES {
-        let hunt = Hunt::new(
+        let hunt = RandomRuns::new(
             kvs_sim::schedule::Schedule::parse(&format!("zoo {store}"), crate::library().catalog()).unwrap().config,
         );
         let (mut tally, mut observer) = (Tally::default(), ());

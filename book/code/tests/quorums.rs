@@ -51,7 +51,7 @@ fn reading_from_all_replicas_replaces_only_the_write_back() {
 fn the_search_of_the_page_finds_a_slow_clock() {
     let mut config = kvs_book::quorums::store().unwrap().config();
     config.set("count-versions", "off").unwrap();
-    let search = kvs_sim::explore::Hunt::new(config);
+    let search = kvs_sim::explore::RandomRuns::new(config);
     assert!((1..=300).any(|seed| search.run(seed).is_some()));
 }
 

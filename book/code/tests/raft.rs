@@ -41,7 +41,7 @@ fn the_search_of_the_page_finds_each_missing_rule() {
     for rule in Rule::OPTIONS {
         let mut config = store().unwrap().config();
         config.set(rule.name, "off").unwrap();
-        let search = explore::Hunt::new(config);
+        let search = explore::RandomRuns::new(config);
         let found = (1..=500).find_map(|seed| search.run(seed)).map(|found| found.violation.name());
         assert!(found.is_some_and(|name| CHECKS.contains(&name)), "{}: {found:?}", rule.name);
     }
@@ -53,7 +53,7 @@ fn the_search_passes_the_finished_store() {
     assert_says("raft-repair.md", "and then a thousand random runs");
     assert_says("raft-proof.md", "it has tried a thousand short runs");
     assert_eq!(RUNS, 1_000);
-    let search = explore::Hunt::new(store().unwrap().config());
+    let search = explore::RandomRuns::new(store().unwrap().config());
     let runs = u64::from(effort(200, RUNS));
     assert_eq!((1..=runs).find_map(|seed| search.run(seed)).map(|found| found.violation), None);
 }

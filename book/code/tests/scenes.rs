@@ -10,11 +10,11 @@
 use std::path::Path;
 use std::{env, fs};
 
-use kvs_lesson::author::{Effort, Reader, Review, link};
+use kvs_lesson::author::{Review, SearchEffort, SimulatedReader, link};
+use kvs_lesson::playthrough::{ExperimentStep, RuleExperiment, SceneStep, SearchState};
 use kvs_lesson::puzzle::Turn;
-use kvs_lesson::reading::{Outcome, SceneStep, Trial, TrialStep};
-use kvs_lesson::scene::{Moments, Picture, Scene, Still};
-use kvs_lesson::work::{RUNS, Search};
+use kvs_lesson::scene::{Moments, Scene, Still, StillKind};
+use kvs_lesson::work::{RUNS, SearchJob};
 use kvs_sim::schedule::Schedule;
 use kvs_web::model::embed::Start;
 
@@ -64,8 +64,8 @@ fn comment<'a>(text: &'a str, start: &str) -> Option<&'a str> {
     text.lines().find_map(|line| line.strip_prefix(start)).map(str::trim)
 }
 
-pub(crate) fn open(text: &str) -> Reader {
-    Reader::new(Start::parse([("schedule", text)], crate::library()).unwrap().scene.unwrap()).unwrap()
+pub(crate) fn open(text: &str) -> SimulatedReader {
+    SimulatedReader::new(Start::parse([("schedule", text)], crate::library()).unwrap().scene.unwrap()).unwrap()
 }
 
 pub(crate) fn text_of(name: &str) -> String {
@@ -92,7 +92,7 @@ fn the_last_picture_of_a_scene_has_the_state_that_it_is_about() {
     ] {
         let scene = Scene::new(&Schedule::parse(&text_of(name), crate::library().catalog()).unwrap(), crate::library())
             .unwrap();
-        let svg = Still::new(&[Picture::Stage]).of_scene(&scene, &scene.parts[0], Moments::End);
+        let svg = Still::new(&[StillKind::Stage]).of_scene(&scene, &scene.parts[0], Moments::End);
         assert_eq!(svg.matches(&format!(">{words}<")).count(), servers, "{name}");
     }
 }
@@ -120,7 +120,7 @@ pub(crate) fn server_scenes_with(word: &str) -> Vec<(String, String)> {
 
 /// Returns a scene whose listing has switches in place of its hole.
 fn without_hole(text: &str) -> String {
-    let words = ["hole ", "fold ", "idea ", "also ", "carry ", "servers ", "|"];
+    let words = ["hole ", "fold ", "suggestion ", "also ", "carry ", "servers ", "|"];
     let is_of_hole = |line: &&str| words.iter().any(|word| line.starts_with(word));
     text.split_inclusive('\n').filter(|line| !is_of_hole(line)).collect()
 }
@@ -132,23 +132,23 @@ fn without_structs(text: &str) -> String {
     text.replace(listing, &words.join(" "))
 }
 
-pub(crate) fn trial_of(reader: &Reader) -> &Trial {
+pub(crate) fn trial_of(reader: &SimulatedReader) -> &RuleExperiment {
     reader.reading().trial().expect("a listing")
 }
 
 /// Returns the outcome of a search with at most this many runs.
-pub(crate) fn search(reader: &mut Reader, runs: u32) -> Outcome {
-    reader.step(SceneStep::Trial(TrialStep::Search)).unwrap();
-    let job = Search { runs, ..Search::clone(trial_of(reader).job().expect("a search")) };
+pub(crate) fn search(reader: &mut SimulatedReader, runs: u32) -> SearchState {
+    reader.step(SceneStep::Trial(ExperimentStep::Search)).unwrap();
+    let job = SearchJob { runs, ..SearchJob::clone(trial_of(reader).job().expect("a search")) };
     job.execute(crate::library(), &mut |report| reader.report(report));
     trial_of(reader).outcome().expect("a search").clone()
 }
 
 /// Checks that the search has passed the store, or that it shows a run which breaks it.
-fn check_verdict(reader: &Reader, what: &str, should_pass: bool) -> Checked {
+fn check_verdict(reader: &SimulatedReader, what: &str, should_pass: bool) -> Checked {
     let trial = trial_of(reader);
     match (trial.outcome(), trial.failure()) {
-        (Some(Outcome::Nothing(..)), None) if should_pass => Ok(()),
+        (Some(SearchState::Nothing(..)), None) if should_pass => Ok(()),
         (outcome, Some((failure, _))) if should_pass => Err(format!("{what} fails, {outcome:?}: {}", failure.what)),
         (outcome, Some((failure, sheet))) => {
             println!("{what}: {outcome:?} breaks {}: {}", failure.name, failure.what);
@@ -165,7 +165,7 @@ fn check_verdict(reader: &Reader, what: &str, should_pass: bool) -> Checked {
 /// Checks the functions of a listing, and the verdict on the store with which its scene begins.
 fn check_listing(name: &str, text: &str) -> Checked {
     let mut reader = open(&without_structs(&without_hole(text)));
-    let listing = reader.scene().front.listing.clone().expect("a listing");
+    let listing = reader.scene().header.listing.clone().expect("a listing");
     // `kvs scenes` has only the texts that a reader can edit.
     let code = fs::read_to_string(Path::new(ROOT).join(&listing.file));
     let code = code.map_err(|error| format!("{}: {error}", listing.file))?;
@@ -194,11 +194,11 @@ fn every_scene_plays_to_its_end_and_is_no_race() {
 
 #[test]
 #[ignore = "slow: the second tier runs it"]
-fn each_idea_gets_its_verdict() {
+fn each_suggestion_gets_its_verdict() {
     check_all(&scenes_with("hole"), &|name, text| {
         let mistakes = Review::new(text, crate::library())
             .unwrap()
-            .try_ideas(Effort { runs: effort(4, 100), scenes: &attacks_on(name) });
+            .try_suggestions(SearchEffort { runs: effort(4, 100), scenes: &attacks_on(name) });
         if mistakes.is_empty() { Ok(()) } else { Err(format!("{mistakes:#?}")) }
     });
 }
@@ -242,7 +242,8 @@ fn workers_get_the_same_scene() {
         };
         let scene = parse(text);
         let copy = parse(scene.text.as_ref().unwrap());
-        let is_same = copy.front == scene.front && copy.puzzle == scene.puzzle && copy.first_run() == scene.first_run();
+        let is_same =
+            copy.header == scene.header && copy.puzzle == scene.puzzle && copy.first_run() == scene.first_run();
         if is_same { Ok(()) } else { Err("its printed schedule differs".into()) }
     });
 }
@@ -261,11 +262,11 @@ fn a_failure_is_a_solved_puzzle_and_a_switch_reaches_the_scenes_own() {
     assert!(failure.status().contains("voted for a candidate whose log was behind"), "{}", failure.status());
     assert!(failure.missing_rule().is_some_and(|line| line.contains("raft.rs:")));
 
-    reader.step(SceneStep::Trial(TrialStep::Switch("compare-logs", true))).unwrap();
-    reader.step(SceneStep::Trial(TrialStep::Switch("vote-once", false))).unwrap();
+    reader.step(SceneStep::Trial(ExperimentStep::Switch("compare-logs", true))).unwrap();
+    reader.step(SceneStep::Trial(ExperimentStep::Switch("vote-once", false))).unwrap();
     assert_eq!(trial_of(&reader).outcome(), None);
     assert_eq!(reader.attempt().unwrap().play().runner().config().option("vote-once").unwrap().to_string(), "off");
-    assert!(matches!(search(&mut reader, RUNS_TO_FAIL), Outcome::Found(_)));
+    assert!(matches!(search(&mut reader, RUNS_TO_FAIL), SearchState::Found(_)));
 }
 
 #[test]
@@ -293,7 +294,7 @@ fn each_server_shows_both_siblings() {
         crate::library(),
     )
     .unwrap();
-    let stage = Still::new(&[Picture::Stage]).of_scene(&scene, &scene.parts[0], Moments::End);
+    let stage = Still::new(&[StillKind::Stage]).of_scene(&scene, &scene.parts[0], Moments::End);
     for cart in [">tea+milk<", ">tea+eggs<"] {
         assert_eq!(stage.matches(cart).count(), 2, "{cart}");
     }

@@ -32,7 +32,7 @@ fn it_is_linearizable() {
 fn is_found(rule: &str, runs: u64) -> bool {
     let mut config = store().unwrap().config();
     config.set(rule, "off").unwrap();
-    let search = explore::Hunt::new(config);
+    let search = explore::RandomRuns::new(config);
     (1..=runs).any(|seed| search.run(seed).is_some())
 }
 

@@ -63,14 +63,18 @@ fn included_by(line: &str) -> Option<String> {
     Some(without_switches(rest.split_once(&format!("// ANCHOR_END: {anchor}\n"))?.0))
 }
 
-/// Returns the lines of a hole's answer that are neither in the rest of its file nor in a wrong idea.
+/// Returns the lines of a hole's answer that are neither in the rest of its file nor in a wrong suggestion.
 fn telling_lines(name: &str) -> Result<Vec<String>, String> {
     let scene =
         Scene::new(&Schedule::parse(&text_of(name), crate::library().catalog()).unwrap(), crate::library()).unwrap();
     let Exercise { hole, start, solution, .. } = Exercise::new(&scene)?;
-    let wrong = hole.ideas.iter().filter(|idea| !idea.answer.is_right).map(|idea| idea.code.concat());
+    let wrong = hole
+        .suggestions
+        .iter()
+        .filter(|suggestion| !suggestion.answer.is_right)
+        .map(|suggestion| suggestion.code.concat());
     let known: String = wrong.chain([start.text()]).collect();
-    let lines = hole.ideas[solution].code.iter().map(|line| line.trim().to_owned());
+    let lines = hole.suggestions[solution].code.iter().map(|line| line.trim().to_owned());
     Ok(lines.filter(|line| line.len() >= TELLING_LENGTH && !known.contains(line)).collect())
 }
 

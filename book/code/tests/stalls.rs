@@ -196,7 +196,7 @@ fn store() -> Servers<Server> {
 /// Returns the first failure in as many runs as a hunt has by default.
 fn search(mistake: Option<Mistake>) -> Option<Counterexample> {
     PLANTED.set(mistake);
-    let hunt = explore::Hunt::new(store().into_store(StoreInfo::named("stalling")).unwrap().config());
+    let hunt = explore::RandomRuns::new(store().into_store(StoreInfo::named("stalling")).unwrap().config());
     (1..=500).find_map(|seed| hunt.run(seed))
 }
 

@@ -39,7 +39,7 @@ fn the_search_of_the_page_finds_each_missing_rule() {
         for rule in rules {
             config.set(rule, "off").unwrap();
         }
-        let search = explore::Hunt::new(config);
+        let search = explore::RandomRuns::new(config);
         let found = (1..=50).find_map(|seed| search.run(seed)).map(|found| found.what());
         assert!(found.as_ref().is_some_and(|what| what.contains(words)), "{rules:?}: {found:?}");
     }
@@ -89,12 +89,12 @@ fn with_causal_delivery_clients_that_stay_see_causes_first() {
     let mut config = store().unwrap().config();
     config.set("dots", "off").unwrap();
     config.set("vector-clocks", "off").unwrap();
-    let roaming = explore::Hunt {
+    let roaming = explore::RandomRuns {
         target: Some(Guarantee::CausalConsistency).into(),
         watches_inside: false,
-        ..explore::Hunt::new(config)
+        ..explore::RandomRuns::new(config)
     };
-    let staying = explore::Hunt { faults: roaming.faults.without(&[Fault::Roaming]), ..roaming.clone() };
+    let staying = explore::RandomRuns { faults: roaming.faults.without(&[Fault::Roaming]), ..roaming.clone() };
     assert_eq!((1..=30).find_map(|seed| staying.run(seed)).map(|found| found.what()), None);
     assert!((1..=30).any(|seed| roaming.run(seed).is_some()));
 }

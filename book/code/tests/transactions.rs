@@ -19,7 +19,7 @@ fn the_search_of_the_page_finds_each_missing_rule() {
     for rule in Rule::OPTIONS {
         let mut config = store().unwrap().config();
         config.set(rule.name, "off").unwrap();
-        let search = explore::Hunt::new(config);
+        let search = explore::RandomRuns::new(config);
         let found = (1..=1_000).find_map(|seed| Some((seed, search.run(seed)?.violation)));
         println!("{}: {found:?}", rule.name);
         assert!(found.is_some(), "{}", rule.name);

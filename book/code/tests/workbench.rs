@@ -7,14 +7,15 @@ use std::rc::Rc;
 
 use kvs_lesson::author::first_different_run;
 use kvs_lesson::scene::Scene;
-use kvs_lesson::work::{Job, RUNS, Report, Search};
-use kvs_lesson::workbench::live::{Click, Mode, Order};
+use kvs_lesson::work::{Job, JobReport, RUNS, SearchJob};
+use kvs_lesson::workbench::live::{Click, FrameRequest, LiveMode};
 use kvs_lesson::workbench::{
-    Answer, Chapter, Draft, Origin, Replay, Reply, Shared, Stage, Step, Task, Verdict, Workbench, name_of,
+    Answer, AnswerLink, Chapter, Draft, TaskReply, TestPhase, TestVerdict, TextOrigin, TracedRun, TracedStep,
+    Workbench, WorkerTask, name_of,
 };
-use kvs_lesson::workshop::File;
+use kvs_lesson::workshop::WorkshopFile;
 use kvs_sim::moves::Move;
-use kvs_sim::schedule::{Idea, Schedule};
+use kvs_sim::schedule::{Schedule, Suggestion};
 
 use crate::effort::effort;
 use crate::scenes::{Checked, attacks_on, check_all, scenes_with, server_scenes_with, text_of};
@@ -45,46 +46,47 @@ impl Page {
     }
 
     /// Takes a report as it comes from a worker: encoded.
-    fn receive(&mut self, report: &Report) {
+    fn receive(&mut self, report: &JobReport) {
         match postcard::from_bytes(&postcard::to_allocvec(report).unwrap()).unwrap() {
-            Report::Workbench(reply) => self.bench.receive(reply),
-            Report::Refused(why) => panic!("{why}"),
+            JobReport::Workbench(reply) => self.bench.receive(reply),
+            JobReport::Refused(why) => panic!("{why}"),
             _ => {}
         }
     }
 
     /// Tests the code. After a difference, searches this many runs.
-    pub(crate) fn test(&mut self, runs: u32) -> &Verdict {
+    pub(crate) fn test(&mut self, runs: u32) -> &TestVerdict {
         let code = self.bench.begin_test();
         let task = if self.bench.is_lattice() {
-            Task::Judge(code.clone())
+            WorkerTask::Judge(code.clone())
         } else {
-            Task::Test { code: code.clone(), attack: self.attack.clone(), scenes: self.scenes.clone() }
+            WorkerTask::Test { code: code.clone(), attack: self.attack.clone(), scenes: self.scenes.clone() }
         };
         Job::Workbench(task).execute(crate::library(), &mut |report| self.receive(&report));
-        if let Verdict::Differs(_) = self.verdict() {
-            let search = Search { runs, ..Search::of_scene(&self.scene, &self.bench.exercise().config, Some(code)) };
+        if let TestVerdict::Differs(_) = self.verdict() {
+            let search =
+                SearchJob { runs, ..SearchJob::of_scene(&self.scene, &self.bench.exercise().config, Some(code)) };
             search.execute(crate::library(), &mut |report| self.receive(&report));
         }
         self.verdict()
     }
 
-    fn verdict(&self) -> &Verdict {
+    fn verdict(&self) -> &TestVerdict {
         self.bench.test().and_then(|test| test.verdict.as_ref()).expect("a verdict")
     }
 
-    fn replay(&self) -> &Replay {
+    fn replay(&self) -> &TracedRun {
         self.bench.test().unwrap().replay().expect("a run")
     }
 
-    fn step(&self) -> &Step {
+    fn step(&self) -> &TracedStep {
         &self.replay().steps[self.bench.test().unwrap().step]
     }
 
     fn picture(&self) -> String {
         let mut replies = Vec::new();
         self.bench.draw((640, 400)).unwrap().execute(crate::library(), &mut |reply| replies.push(reply)).unwrap();
-        let [Reply::Drawn(picture)] = &replies[..] else { panic!("{replies:?}") };
+        let [TaskReply::Drawn(picture)] = &replies[..] else { panic!("{replies:?}") };
         picture.svg.clone()
     }
 
@@ -98,9 +100,9 @@ impl Page {
     /// Tests the code. Its verdict must be one of these, and a run must have a circle and a picture.
     fn check(&mut self, expected: &[&str], words: &str) -> Checked {
         let (verdict, has_run) = match self.test(if expected == ["fails"] { 300 } else { effort(4, 100) }) {
-            Verdict::Fails(_) => ("fails", true),
-            Verdict::Differs(_) => ("differs", true),
-            Verdict::ActsAlike(steps) if *steps > 0 => ("alike", false),
+            TestVerdict::Fails(_) => ("fails", true),
+            TestVerdict::Differs(_) => ("differs", true),
+            TestVerdict::ActsAlike(steps) if *steps > 0 => ("alike", false),
             other => return Err(format!("{other:?}")),
         };
         let code = self.bench.draft().code.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -111,7 +113,8 @@ impl Page {
         if !has_run {
             return Ok(());
         }
-        let (Replay { headline, steps, panic, .. }, Step { place, difference, .. }) = (self.replay(), self.step());
+        let (TracedRun { headline, steps, panic, .. }, TracedStep { place, difference, .. }) =
+            (self.replay(), self.step());
         println!("    {headline}\n    {} steps; {place}: {difference:?}", steps.len());
         if panic.is_none() && !difference.as_ref().is_some_and(|(own, book)| own != book && own.contains(words)) {
             return Err(format!("the circled step has {difference:?}: {code}"));
@@ -174,7 +177,7 @@ fn each_hole_is_plain_rust_and_has_a_name_of_its_own() {
 fn the_cursor_is_on_the_vote_for_an_old_log_and_its_values_follow_an_edit() {
     let code = "let mine = self.end();\nif theirs.length < mine.length {\n    return; // No.\n}";
     let mut page = Page::open("raft/long_log");
-    assert!(matches!(page.write(code).test(0), Verdict::Fails(_)));
+    assert!(matches!(page.write(code).test(0), TestVerdict::Fails(_)));
     let (own, book) = page.step().difference.clone().unwrap();
     assert!(own.starts_with("sends `Vote` to ") && book == "sends nothing", "{own}; {book}");
     assert!(page.replay().run.mistake < Some(page.replay().steps.len() - 1), "the harm comes later");
@@ -230,7 +233,7 @@ fn a_harmless_difference_before_the_mistake_is_not_blamed() {
     let mut page = Page::open("raft/two_votes");
     // Each request for a vote differs in this, also the first.
     page.write("cx.disk().append(\"notes\", &[0]);").test(0);
-    let differing: Vec<&Step> = page.replay().steps.iter().filter(|step| step.difference.is_some()).collect();
+    let differing: Vec<&TracedStep> = page.replay().steps.iter().filter(|step| step.difference.is_some()).collect();
     assert_eq!(differing.len(), 2);
     assert_eq!(page.step(), differing[1]);
 }
@@ -238,8 +241,8 @@ fn a_harmless_difference_before_the_mistake_is_not_blamed() {
 #[test]
 fn of_two_equal_ballots_the_second_has_the_circle() {
     let mut page = Page::open("paxos/same_ballot");
-    assert!(matches!(page.write("let tie_breaker = cx.random_below(1000);").test(0), Verdict::Fails(_)));
-    let differing: Vec<&Step> = page.replay().steps.iter().filter(|step| step.difference.is_some()).collect();
+    assert!(matches!(page.write("let tie_breaker = cx.random_below(1000);").test(0), TestVerdict::Fails(_)));
+    let differing: Vec<&TracedStep> = page.replay().steps.iter().filter(|step| step.difference.is_some()).collect();
     assert_eq!(page.step(), differing[1]);
     assert_eq!(differing[0].difference.as_ref().unwrap().0, differing[1].difference.as_ref().unwrap().0);
 }
@@ -248,7 +251,7 @@ fn of_two_equal_ballots_the_second_has_the_circle() {
 fn the_values_are_those_of_the_message_that_the_text_names() {
     let mut page = Page::open("paxos/sync_first");
     let code = "match message.body {\nBody::Accepted => cx.durably().send(to, message),\n_ => cx.send(to, message),\n}";
-    assert!(matches!(page.write(code).test(0), Verdict::Fails(_)));
+    assert!(matches!(page.write(code).test(0), TestVerdict::Fails(_)));
     let (own, _) = page.step().difference.clone().unwrap();
     let receiver = own.split(" to ").nth(1).unwrap().split(' ').next().unwrap();
     assert!(page.values_at("fn send(").unwrap().starts_with(&format!("to: {receiver}")), "{own}");
@@ -268,12 +271,12 @@ fn the_picture_says_that_a_sibling_is_dropped_only_if_it_is() {
 fn a_harmless_difference_fails_in_no_hole() {
     check_holes(&|mut page| {
         let exercise = page.bench.exercise();
-        let code = exercise.hole.ideas[exercise.solution].code.join("\n");
+        let code = exercise.hole.suggestions[exercise.solution].code.join("\n");
         // This differs from the book's answer, but breaks no guarantee.
         let code = page.write(&format!("cx.disk().append(\"notes\", &[0]);\n{code}")).bench.begin_test();
-        Task::Test { code, attack: Vec::new(), scenes: Vec::new() }
+        WorkerTask::Test { code, attack: Vec::new(), scenes: Vec::new() }
             .execute(crate::library(), &mut |reply| page.bench.receive(reply))?;
-        if let Verdict::Differs(_) = page.verdict() {
+        if let TestVerdict::Differs(_) = page.verdict() {
             Ok(())
         } else {
             Err(format!("{:.300}", format!("{:?}", page.verdict())))
@@ -288,7 +291,7 @@ fn the_readers_attack_comes_first() {
     page.test(0);
     assert_eq!(page.bench.test().unwrap().passed, []);
     page.write("if self.saved.voted_for.is_some() { return; }").test(1);
-    assert_eq!(page.bench.test().unwrap().passed[0], (Stage::Attack, 1));
+    assert_eq!(page.bench.test().unwrap().passed[0], (TestPhase::Attack, 1));
 }
 
 #[test]
@@ -309,26 +312,26 @@ fn an_error_a_panic_and_a_hostile_text_are_shown_at_the_readers_line() {
     }
 }
 
-/// Returns an idea for Raft that also changes the file outside of its hole.
-fn with_new_field(idea: &Idea) -> Idea {
+/// Returns a suggestion for Raft that also changes the file outside of its hole.
+fn with_new_field(suggestion: &Suggestion) -> Suggestion {
     let changes = vec![("role: Role,".into(), "role: Role,\n    my_vote: Option<NodeId>,".into())];
-    Idea { changes, ..idea.clone() }
+    Suggestion { changes, ..suggestion.clone() }
 }
 
 #[test]
 fn a_link_carries_only_the_changes() {
     let Page { scene, bench, .. } = Page::open("raft/two_votes");
     let exercise = bench.exercise();
-    let right = &exercise.hole.ideas[exercise.solution];
-    for (idea, most) in [(right, 200), (&with_new_field(right), 450)] {
-        let shared = Shared { answer: exercise.answer(&exercise.with_idea(idea)), attack: Vec::new() };
+    let right = &exercise.hole.suggestions[exercise.solution];
+    for (suggestion, most) in [(right, 200), (&with_new_field(right), 450)] {
+        let shared = AnswerLink { answer: exercise.answer(&exercise.with_suggestion(suggestion)), attack: Vec::new() };
         let link = shared.link("raft.html#votes", &scene);
         assert!(link.len() < most, "{link}");
         assert_eq!(shared.link(&link, &scene), link);
-        let opened = Shared::from_link(&link, &scene).unwrap().unwrap();
-        assert_eq!(exercise.with_answer(&opened.answer), exercise.with_idea(idea));
-        assert!(Shared::from_link(&link[..link.len() - 4], &scene).unwrap().is_err());
-        assert_eq!(Shared::from_link(&link, &Page::open("raft/long_log").scene), None);
+        let opened = AnswerLink::from_link(&link, &scene).unwrap().unwrap();
+        assert_eq!(exercise.with_answer(&opened.answer), exercise.with_suggestion(suggestion));
+        assert!(AnswerLink::from_link(&link[..link.len() - 4], &scene).unwrap().is_err());
+        assert_eq!(AnswerLink::from_link(&link, &Page::open("raft/long_log").scene), None);
     }
 }
 
@@ -336,7 +339,8 @@ fn a_link_carries_only_the_changes() {
 fn changes_that_no_longer_fit_the_file_are_kept_as_a_comment() {
     let page = Page::open("raft/two_votes");
     let exercise = page.bench.exercise();
-    let Answer { code, patch } = exercise.answer(&exercise.with_idea(&with_new_field(&exercise.hole.ideas[0])));
+    let Answer { code, patch } =
+        exercise.answer(&exercise.with_suggestion(&with_new_field(&exercise.hole.suggestions[0])));
     let Draft { before, code: kept, .. } =
         exercise.with_answer(&Answer { code: code.clone(), patch: patch.replace("role: Role", "job: Job") });
     assert_eq!(before, exercise.start.before);
@@ -384,7 +388,7 @@ fn a_rule_brings_its_changes_outside_of_the_hole() {
     draft.before = draft.before.replace("type Cx", "const QUORUM: usize = 2;\ntype Cx");
     bench.edit(draft);
     let mut page = with_rules("raft/figure_8", &[(1, bench.answer()), (2, typed(VOTE_ONCE))]);
-    assert!(matches!(page.write(OWN_TERM).test(0), Verdict::ActsAlike(1..)));
+    assert!(matches!(page.write(OWN_TERM).test(0), TestVerdict::ActsAlike(1..)));
 }
 
 #[test]
@@ -403,14 +407,14 @@ fn an_earlier_rule_that_fails_panics_or_has_an_error_is_named() {
         assert!(is_marked || earlier.values().iter().any(|values| values.line == line && values.has_run), "{code}");
     }
     let mut page = with_rules("raft/figure_8", &[(2, typed(VOTE_ONCE))]);
-    assert!(matches!(page.test(0), Verdict::Fails(_)));
+    assert!(matches!(page.test(0), TestVerdict::Fails(_)));
     assert_eq!(page.bench.culprit(), None);
 }
 
 #[test]
-fn a_look_at_an_idea_or_the_answer_keeps_a_typed_rule() {
+fn a_look_at_a_suggestion_or_the_answer_keeps_a_typed_rule() {
     let Page { mut bench, .. } = with_rules("raft/two_votes", &[(2, typed(VOTE_ONCE))]);
-    for origin in [Origin::Book, Origin::Idea(bench.exercise().solution), Origin::Link] {
+    for origin in [TextOrigin::Book, TextOrigin::Suggestion(bench.exercise().solution), TextOrigin::Link] {
         bench.replace(bench.exercise().with_solution(), origin);
         assert_eq!(bench.answer_to_keep(), Some(typed(VOTE_ONCE)));
     }
@@ -419,9 +423,9 @@ fn a_look_at_an_idea_or_the_answer_keeps_a_typed_rule() {
 #[test]
 fn the_program_of_an_ending_is_one_file_with_the_readers_lines() {
     let Page { bench, .. } = with_rules("raft/your_raft", &[(2, typed(VOTE_ONCE))]);
-    let file = File::of_bench(&bench);
+    let file = WorkshopFile::of_bench(&bench);
     assert!(file.text.contains(&format!("(yours)\n{VOTE_ONCE}\n")) && file.text.matches("(yours)").count() == 1);
-    for file in [file, File::of_bench(&with_rules("paxos/your_paxos", &[]).bench)] {
+    for file in [file, WorkshopFile::of_bench(&with_rules("paxos/your_paxos", &[]).bench)] {
         kvs_interpreter::load(file.name(), &file.text).unwrap();
     }
 }
@@ -434,10 +438,16 @@ fn the_cluster_of_an_ending_runs_the_readers_rules() {
         let (mut clicks, mut failure) = (vec![Click::Statements(attack.into())], None);
         for _ in 0..20 {
             let clicks = std::mem::take(&mut clicks);
-            let order = Order { code: code.clone(), mode: Mode::Running, clicks, elapsed_ms: None, size: (600, 400) };
+            let order = FrameRequest {
+                code: code.clone(),
+                mode: LiveMode::Running,
+                clicks,
+                elapsed_ms: None,
+                size: (600, 400),
+            };
             let mut replies = Vec::new();
-            Task::Play(order).execute(crate::library(), &mut |reply| replies.push(reply)).unwrap();
-            let Some(Reply::Played(frame)) = replies.pop() else { panic!("no picture") };
+            WorkerTask::Play(order).execute(crate::library(), &mut |reply| replies.push(reply)).unwrap();
+            let Some(TaskReply::Played(frame)) = replies.pop() else { panic!("no picture") };
             failure = frame.status.failure;
         }
         assert_eq!(failure.is_some(), fails, "{failure:?}");
@@ -446,7 +456,7 @@ fn the_cluster_of_an_ending_runs_the_readers_rules() {
 
 #[test]
 #[ignore = "slow: the second tier runs it"]
-fn an_ending_names_each_wrong_idea_among_rules_that_differ_harmlessly() {
+fn an_ending_names_each_wrong_suggestion_among_rules_that_differ_harmlessly() {
     for name in ["raft/your_raft", "paxos/your_paxos"] {
         let Page { scene, bench, .. } = with_rules(name, &[]);
         let (mut harmless, mut wrong) = (Vec::new(), Vec::new());
@@ -456,16 +466,18 @@ fn an_ending_names_each_wrong_idea_among_rules_that_differ_harmlessly() {
             assert!(exercise.folds.iter().all(|(lines, _)| text.contains(lines)), "{}", rule.name);
             assert_eq!(first_different_run(&exercise.config, exercise, bench.draft(), 1), Ok(None));
             harmless.push((rule.number, typed(&format!("cx.disk().append(\"notes\", &[0]);\n{}", bench.draft().code))));
-            let ideas = exercise.hole.ideas.iter().filter(|idea| !idea.answer.is_right);
-            wrong.extend(ideas.map(|idea| (open, exercise.answer(&exercise.with_idea(idea)))));
+            let suggestions = exercise.hole.suggestions.iter().filter(|suggestion| !suggestion.answer.is_right);
+            wrong.extend(suggestions.map(|suggestion| (open, exercise.answer(&exercise.with_suggestion(suggestion)))));
         }
         let named = wrong.into_iter().map(|(index, answer)| {
             let mut answers = harmless.clone();
             answers[index].1 = answer.clone();
             let mut page = with_rules(name, &answers);
             match page.test(RUNS) {
-                Verdict::Fails(replay) if replay.rule == index && replay.run.mistake.is_some() => Ok(()),
-                Verdict::Fails(replay) => Err(format!("{} is named, and not {index}: {}", replay.rule, answer.code)),
+                TestVerdict::Fails(replay) if replay.rule == index && replay.run.mistake.is_some() => Ok(()),
+                TestVerdict::Fails(replay) => {
+                    Err(format!("{} is named, and not {index}: {}", replay.rule, answer.code))
+                }
                 _ => Err(format!("no failure: {}", answer.code)),
             }
         });

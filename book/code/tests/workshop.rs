@@ -17,11 +17,11 @@ use std::io::Write;
 use std::process::{Command, Stdio};
 use std::rc::Rc;
 
-use kvs_draw::stage::Part;
-use kvs_lesson::work::{Dispatcher, Job, Report};
-use kvs_lesson::workbench::live::{Click, Frame, Mode, Order};
-use kvs_lesson::workbench::{Bench, LabTest, Reply, Stage, Task, Verdict};
-use kvs_lesson::workshop::{self, Exam, File, Open, Shelf, Storage, Template};
+use kvs_draw::stage::StagePart;
+use kvs_lesson::work::{Dispatcher, Job, JobReport};
+use kvs_lesson::workbench::live::{Click, FrameRequest, LiveFrame, LiveMode};
+use kvs_lesson::workbench::{Bench, LabTest, TaskReply, TestPhase, TestVerdict, WorkerTask};
+use kvs_lesson::workshop::{self, BrowserStorage, LabProgress, OpenFile, SavedFiles, Template, WorkshopFile};
 use kvs_zoo::backend::Gossip;
 use kvs_zoo::prelude::{Error, Guarantee, KVSServer, NodeId, Sticky, hunt};
 
@@ -31,12 +31,12 @@ fn templates() -> Vec<Template> {
     workshop::templates(crate::library())
 }
 
-fn template(address: &str) -> File {
+fn template(address: &str) -> WorkshopFile {
     templates().iter().find(|template| template.address() == address).unwrap().file.clone()
 }
 
 /// Executes a job. Its reports are encoded and decoded, as on their way from a worker.
-fn execute(job: Job) -> Vec<Report> {
+fn execute(job: Job) -> Vec<JobReport> {
     let mut reports = Vec::new();
     job.execute(crate::library(), &mut |report| {
         reports.push(postcard::from_bytes(&postcard::to_allocvec(&report).unwrap()).unwrap());
@@ -44,9 +44,9 @@ fn execute(job: Job) -> Vec<Report> {
     reports
 }
 
-fn ask(task: Task) -> Reply {
+fn ask(task: WorkerTask) -> TaskReply {
     match execute(Job::Workbench(task)).pop() {
-        Some(Report::Workbench(reply)) => reply,
+        Some(JobReport::Workbench(reply)) => reply,
         other => panic!("{other:?}"),
     }
 }
@@ -54,8 +54,8 @@ fn ask(task: Task) -> Reply {
 /// Tests a text as the page does. The error says what a search without a failure has tested.
 fn test(text: &str, lab: Option<LabTest>) -> Result<Bench, String> {
     let mut bench = Bench::of_file(text);
-    let mut dispatcher = match ask(Task::Begin(bench.begin_test(), lab.clone())) {
-        Reply::Begun(driver, _) => Dispatcher::of_file(bench.submission(), lab, *driver),
+    let mut dispatcher = match ask(WorkerTask::Begin(bench.begin_test(), lab.clone())) {
+        TaskReply::Begun(driver, _) => Dispatcher::of_file(bench.submission(), lab, *driver),
         reply => {
             bench.receive(reply);
             return Ok(bench);
@@ -65,9 +65,9 @@ fn test(text: &str, lab: Option<LabTest>) -> Result<Bench, String> {
     while let Some(job) = dispatcher.next_job(std::mem::take(&mut results)) {
         for report in execute(job) {
             match report {
-                Report::Simulated(new) => results = new,
-                Report::Workbench(reply) => bench.receive(reply),
-                Report::Nothing(_, tested) => return Err(tested),
+                JobReport::Simulated(new) => results = new,
+                JobReport::Workbench(reply) => bench.receive(reply),
+                JobReport::Nothing(_, tested) => return Err(tested),
                 other => panic!("{other:?}"),
             }
         }
@@ -75,10 +75,10 @@ fn test(text: &str, lab: Option<LabTest>) -> Result<Bench, String> {
     Ok(bench)
 }
 
-fn play(text: &str, mode: Mode, clicks: &[Click]) -> Frame {
+fn play(text: &str, mode: LiveMode, clicks: &[Click]) -> LiveFrame {
     let code = Bench::of_file(text).submission();
-    match ask(Task::Play(Order { code, mode, clicks: clicks.into(), elapsed_ms: None, size: ROOM })) {
-        Reply::Played(frame) => *frame,
+    match ask(WorkerTask::Play(FrameRequest { code, mode, clicks: clicks.into(), elapsed_ms: None, size: ROOM })) {
+        TaskReply::Played(frame) => *frame,
         other => panic!("{other:?}"),
     }
 }
@@ -88,9 +88,9 @@ fn each_template_has_its_own_address_and_runs() {
     for each @ Template { file, .. } in &templates() {
         assert_eq!(template(&each.address()), *file);
         if let Some(figure) = Bench::of_file(&file.text).draw(ROOM) {
-            assert!(matches!(ask(figure), Reply::Viewed(_, Ok(_))), "{}", file.name());
+            assert!(matches!(ask(figure), TaskReply::Viewed(_, Ok(_))), "{}", file.name());
         }
-        for mode in [Mode::Running, Mode::Network] {
+        for mode in [LiveMode::Running, LiveMode::Network] {
             assert_eq!(play(&file.text, mode, &[]).status.failure, None, "{}", file.name());
         }
     }
@@ -102,10 +102,10 @@ fn the_page_and_cargo_find_a_bug_in_the_same_run() {
     let pages = ["store", "gossip"].map(|name| test(&template(name).text, None).unwrap());
     for (bench, compiled) in pages.iter().zip([hunt(&store::server()), hunt(&gossip::server())]) {
         let Err(Error::Failed(failure)) = compiled.check_all() else { panic!("the template has a bug") };
-        let passed = bench.test().unwrap().runs_of(Stage::Search).unwrap();
+        let passed = bench.test().unwrap().runs_of(TestPhase::Search).unwrap();
         assert_eq!(failure.seed().0, u64::from(passed) + 1);
         assert!(bench.values().iter().any(|line| !line.values.is_empty()));
-        assert!(matches!(ask(bench.draw(ROOM).unwrap()), Reply::Drawn(picture) if picture.svg.contains("Berlin")));
+        assert!(matches!(ask(bench.draw(ROOM).unwrap()), TaskReply::Drawn(picture) if picture.svg.contains("Berlin")));
     }
 }
 
@@ -144,29 +144,34 @@ fn the_lattice_breaks_a_law_until_it_is_mended() {
 #[test]
 fn a_cut_link_leads_to_a_stale_read_on_the_stage() {
     let text = template("store").text;
-    assert_eq!(play(&text, Mode::Running, &[Click::Stage(Part::Link(NodeId(0), NodeId(1)))]).status.failure, None);
-    assert!(play(&text, Mode::Running, &[Click::Statements("crash Rome!".into())]).status.caption.contains("Line 1"));
-    let frame = play(&text, Mode::Running, &[Click::Statements("Bob: get x -> Tokyo".into()), Click::Explain]);
+    assert_eq!(
+        play(&text, LiveMode::Running, &[Click::Stage(StagePart::Link(NodeId(0), NodeId(1)))]).status.failure,
+        None
+    );
+    assert!(
+        play(&text, LiveMode::Running, &[Click::Statements("crash Rome!".into())]).status.caption.contains("Line 1")
+    );
+    let frame = play(&text, LiveMode::Running, &[Click::Statements("Bob: get x -> Tokyo".into()), Click::Explain]);
     assert!(frame.status.failure.unwrap().contains("Bob"));
-    assert!(matches!(frame.verdict, Some(Verdict::Fails(_))));
+    assert!(matches!(frame.verdict, Some(TestVerdict::Fails(_))));
 }
 
 #[test]
 fn an_endless_loop_stops_the_stage() {
     let text = template("store").text.replace("let response", "while true {} let response");
-    let status = play(&text, Mode::Running, &[]).status;
+    let status = play(&text, LiveMode::Running, &[]).status;
     assert!(status.failure.is_some() && !status.is_moving);
 }
 
 #[test]
 fn the_moves_of_the_network_are_repeated_after_an_edit() {
     let text = template("store").text;
-    let mut status = play(&text, Mode::Network, &[]).status;
+    let mut status = play(&text, LiveMode::Network, &[]).status;
     for (person, button) in [(0, 0), (1, 1)] {
-        status = play(&text, Mode::Network, &[Click::Move(status.people[person].1[button].1.clone())]).status;
+        status = play(&text, LiveMode::Network, &[Click::Move(status.people[person].1[button].1.clone())]).status;
     }
     assert!(status.failure.is_some());
-    let status = play(&text.replace("Linearizability", "MonotonicReads"), Mode::Network, &[]).status;
+    let status = play(&text.replace("Linearizability", "MonotonicReads"), LiveMode::Network, &[]).status;
     assert!(status.failure.is_none() && status.caption.contains("Move 2"), "{status:?}");
     assert_eq!(status.values.unwrap().0, "Tokyo");
 }
@@ -174,20 +179,20 @@ fn the_moves_of_the_network_are_repeated_after_an_edit() {
 #[test]
 fn a_skeleton_fails_its_lab_with_a_run() {
     for file in ["raft-lab", "paxos-lab"].map(template) {
-        let bench = test(&file.text, Exam::new(file.lab().unwrap(), 1).present()).unwrap();
+        let bench = test(&file.text, LabProgress::new(file.lab().unwrap(), 1).present()).unwrap();
         assert!(!bench.test().unwrap().replay().unwrap().headline.contains("S1"));
-        assert!(matches!(ask(bench.draw(ROOM).unwrap()), Reply::Drawn(_)));
+        assert!(matches!(ask(bench.draw(ROOM).unwrap()), TaskReply::Drawn(_)));
     }
 }
 
 #[test]
 fn earlier_parts_come_last() {
     let lab = template("raft-lab").lab().unwrap();
-    assert_eq!(parts_of(Exam::new(lab, 3)), [3, 4, 5, 6, 1, 2]);
-    assert_eq!(parts_of(Exam::resumed(lab, 4)), [1, 2, 3, 4, 5, 6, 3], "only random runs are put off");
+    assert_eq!(parts_of(LabProgress::new(lab, 3)), [3, 4, 5, 6, 1, 2]);
+    assert_eq!(parts_of(LabProgress::resumed(lab, 4)), [1, 2, 3, 4, 5, 6, 3], "only random runs are put off");
 }
 
-fn parts_of(mut exam: Exam) -> Vec<usize> {
+fn parts_of(mut exam: LabProgress) -> Vec<usize> {
     let mut parts = Vec::new();
     while let Some(part) = exam.part() {
         parts.push(part);
@@ -204,15 +209,15 @@ struct Browser {
 }
 
 impl Browser {
-    fn tab(&self) -> (Shelf, Open) {
+    fn tab(&self) -> (SavedFiles, OpenFile) {
         templates();
-        let shelf = Shelf::new(Box::new(self.clone()), crate::library());
+        let shelf = SavedFiles::new(Box::new(self.clone()), crate::library());
         let open = shelf.latest();
         (shelf, open)
     }
 }
 
-impl Storage for Browser {
+impl BrowserStorage for Browser {
     fn keys(&self) -> Vec<String> {
         self.items.borrow().keys().cloned().collect()
     }
@@ -231,11 +236,11 @@ impl Storage for Browser {
     }
 }
 
-fn write((shelf, open): &mut (Shelf, Open), text: &str, now_ms: u64) -> Option<&'static str> {
+fn write((shelf, open): &mut (SavedFiles, OpenFile), text: &str, now_ms: u64) -> Option<&'static str> {
     shelf.save(open, open.file.clone().with_text(text.into()), now_ms)
 }
 
-fn texts(shelf: &Shelf) -> Vec<String> {
+fn texts(shelf: &SavedFiles) -> Vec<String> {
     shelf.files().into_iter().map(|saved| saved.file.text).collect()
 }
 

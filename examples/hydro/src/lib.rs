@@ -78,7 +78,7 @@ impl Process for Hydro {
     }
 
     fn describe_timer((): &()) -> Label<'_> {
-        Label::deed("Tick", "sends its data to the other servers")
+        Label::action("Tick", "sends its data to the other servers")
     }
 }
 

@@ -10,7 +10,7 @@ use super::event::{Datum, Function, shown};
 use super::history::{DatumId, End, ForeignHistory};
 use crate::linearizable::{Linearizability, NotLinearizable};
 use crate::model::{CounterOp, Model, TextOp, TextSeen, TextState};
-use crate::{Budget, Progress, Verdict};
+use crate::{Budget, CheckProgress, Verdict};
 
 /// Searches for an order of the operations on each key. `translate` returns None for an operation that says nothing
 /// about the data.
@@ -19,7 +19,7 @@ pub(super) fn judge<M: Model>(
     keys: KeySource,
     model: M,
     budget: Budget,
-    watch: &mut dyn FnMut(Progress),
+    watch: &mut dyn FnMut(CheckProgress),
     mut translate: impl FnMut(&ModelCall<'_>) -> Result<Option<M::Op>, Error>,
 ) -> Result<Verdict<NotLinearizable>, Error> {
     let mut search = Linearizability::new(model);

@@ -10,9 +10,9 @@ use super::model::ModelName;
 use super::syntax::{Scanner, Syntax};
 use super::{by_key, store};
 use crate::linearizable::NotLinearizable;
-use crate::model::{Counter, Text};
+use crate::model::{Counter, TextModel};
 use crate::transactions::{IsolationLevel, MicroOp};
-use crate::{Budget, Progress, Verdict};
+use crate::{Budget, CheckProgress, Verdict};
 
 /// Settings that a history may not contain.
 #[derive(Clone, Debug, Default)]
@@ -60,7 +60,7 @@ impl ForeignHistory {
         model: ModelName,
         options: &CheckOptions,
         budget: Budget,
-        watch: &mut dyn FnMut(Progress),
+        watch: &mut dyn FnMut(CheckProgress),
     ) -> Result<Verdict<NotLinearizable>, Error> {
         check_keys(self)?;
         self.check_functions(model)?;
@@ -77,12 +77,12 @@ impl ForeignHistory {
         options: &CheckOptions,
         keys: KeySource,
         budget: Budget,
-        watch: &mut dyn FnMut(Progress),
+        watch: &mut dyn FnMut(CheckProgress),
     ) -> Result<Verdict<NotLinearizable>, Error> {
         match model {
             ModelName::Kv => {
                 let mut texts = Texts::new(self.has(Function::Append));
-                by_key::judge(self, keys, Text, budget, watch, |call| texts.translate(call))
+                by_key::judge(self, keys, TextModel, budget, watch, |call| texts.translate(call))
             }
             ModelName::Counter => by_key::judge(self, keys, Counter, budget, watch, counter),
             _ => store::judge(self, model, options.initial.as_ref(), keys, budget, watch),

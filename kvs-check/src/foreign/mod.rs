@@ -110,4 +110,4 @@ pub use history::{End, ForeignHistory, ForeignOperation};
 pub use judge::CheckOptions;
 pub use model::ModelName;
 pub use reader::Reader;
-pub use report::{Paragraph, Report};
+pub use report::{HistoryReport, Paragraph};

@@ -12,11 +12,11 @@ use super::judge::CheckOptions;
 use super::model::ModelName;
 use crate::linearizable::NotLinearizable;
 use crate::transactions::{CycleStep, Dependency, Findings, IsolationAnomaly, IsolationLevel, Phenomenon, analyze};
-use crate::{Budget, Progress, Undecided, Verdict};
+use crate::{Budget, CheckProgress, Undecided, Verdict};
 
 /// The verdict on a history, with its reasons. It is displayed as the headline, followed by indented paragraphs.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Report {
+pub struct HistoryReport {
     /// The model by which the history was judged.
     pub model: ModelName,
     /// Whether the history is linearizable, or has the requested isolation level. The proof is a list of indices into
@@ -37,7 +37,7 @@ pub struct Paragraph {
     pub lines: Vec<String>,
 }
 
-impl fmt::Display for Report {
+impl fmt::Display for HistoryReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.headline)?;
         for Paragraph { title, lines } in &self.paragraphs {
@@ -66,8 +66,8 @@ impl ForeignHistory {
         &self,
         options: &CheckOptions,
         budget: Budget,
-        watch: &mut dyn FnMut(Progress),
-    ) -> Result<Report, Error> {
+        watch: &mut dyn FnMut(CheckProgress),
+    ) -> Result<HistoryReport, Error> {
         let model = self.checked_model(options)?;
         let mut report = if model.has_transactions() {
             let level = options.level.unwrap_or_default();
@@ -128,9 +128,9 @@ impl ForeignHistory {
         model: ModelName,
         options: &CheckOptions,
         budget: Budget,
-        watch: &mut dyn FnMut(Progress),
-    ) -> Result<Report, Error> {
-        let mut last = Progress::default();
+        watch: &mut dyn FnMut(CheckProgress),
+    ) -> Result<HistoryReport, Error> {
+        let mut last = CheckProgress::default();
         let verdict = self.search(model, options, budget, &mut |progress| {
             last = progress;
             watch(progress);
@@ -144,7 +144,7 @@ impl ForeignHistory {
             }
             Verdict::Undecided(why) => (undecided(*why), vec![format!("No violation was found: {last}.").into()]),
         };
-        Ok(Report { model, verdict: verdict.map(|proof| proof.operations), headline, paragraphs })
+        Ok(HistoryReport { model, verdict: verdict.map(|proof| proof.operations), headline, paragraphs })
     }
 
     /// Names the initial value with which the history is linearizable, if the proof is one read of that value.
@@ -235,7 +235,7 @@ impl ForeignHistory {
         level: IsolationLevel,
         initial: Option<&Datum>,
         findings: &Findings,
-    ) -> Report {
+    ) -> HistoryReport {
         let verdict = findings.verdict().map(IsolationAnomaly::transactions);
         let headline = match verdict {
             Verdict::Holds => format!("{} holds", level.title()),
@@ -263,7 +263,7 @@ impl ForeignHistory {
             paragraphs
                 .push(Paragraph { title: "levels".to_string(), lines: findings.levels.iter().map(line).collect() });
         }
-        Report { model, verdict, headline, paragraphs }
+        HistoryReport { model, verdict, headline, paragraphs }
     }
 }
 

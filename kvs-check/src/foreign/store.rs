@@ -12,7 +12,7 @@ use super::model::ModelName;
 use crate::linearizable::NotLinearizable;
 use crate::model::{Access, Id, Modification, Observed, StoreOp, Version};
 use crate::store::{Semantics, StoreHistory};
-use crate::{Budget, Progress, Verdict};
+use crate::{Budget, CheckProgress, Verdict};
 
 /// Searches for an order of all operations.
 pub(super) fn judge(
@@ -21,7 +21,7 @@ pub(super) fn judge(
     initial: Option<&Datum>,
     keys: KeySource,
     budget: Budget,
-    watch: &mut dyn FnMut(Progress),
+    watch: &mut dyn FnMut(CheckProgress),
 ) -> Result<Verdict<NotLinearizable>, Error> {
     let semantics = Semantics { is_atomic: model.is_atomic(), evicts: model == ModelName::Cache };
     let translator = Translator::new(history, model, initial);

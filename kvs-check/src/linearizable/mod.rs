@@ -14,7 +14,7 @@ use alloc::vec::Vec;
 use search::{Completion, OrderSearch, SearchStatus};
 
 use crate::model::Model;
-use crate::{Budget, Progress, Undecided, Verdict};
+use crate::{Budget, CheckProgress, Undecided, Verdict};
 
 /// The number of an operation: its index in the order of calls.
 pub type OperationNumber = u32;
@@ -119,7 +119,7 @@ impl<M: Model> Linearizability<M> {
     }
 
     /// Like [`judge`](Self::judge), but tells `watch` how far a long search is, and where an undecided one stopped.
-    pub fn judge_watched(&mut self, budget: Budget, watch: &mut dyn FnMut(Progress)) -> Verdict<NotLinearizable> {
+    pub fn judge_watched(&mut self, budget: Budget, watch: &mut dyn FnMut(CheckProgress)) -> Verdict<NotLinearizable> {
         if let Some(proof) = &self.proof {
             return Verdict::Broken(proof.clone());
         }
@@ -129,7 +129,7 @@ impl<M: Model> Linearizability<M> {
         // Work in rounds: a part that is hard to decide must not delay one that is easy to refute.
         let mut round = 10_000;
         let mut why = Undecided::OutOfSteps;
-        let mut next_report = Progress::INTERVAL;
+        let mut next_report = CheckProgress::INTERVAL;
         while !open.is_empty() && left.steps > 0 {
             let mut still_open = Vec::new();
             let mut has_progress = false;
@@ -139,7 +139,7 @@ impl<M: Model> Linearizability<M> {
                 let status = self.parts[at].search.run(&mut share);
                 left.steps -= before - share.steps;
                 if budget.steps - left.steps >= next_report {
-                    next_report += Progress::INTERVAL;
+                    next_report += CheckProgress::INTERVAL;
                     watch(self.progress(budget.steps - left.steps));
                 }
                 match status {
@@ -157,7 +157,7 @@ impl<M: Model> Linearizability<M> {
                 }
             }
             open = still_open;
-            round = Progress::INTERVAL.min(round * 4);
+            round = CheckProgress::INTERVAL.min(round * 4);
             if !has_progress {
                 break;
             }
@@ -169,9 +169,9 @@ impl<M: Model> Linearizability<M> {
         Verdict::Undecided(why)
     }
 
-    fn progress(&self, steps: u64) -> Progress {
+    fn progress(&self, steps: u64) -> CheckProgress {
         let missing: u64 = self.parts.iter().map(|part| u64::from(part.search.missing())).sum();
-        Progress { steps, ordered: self.len() as u64 - missing, total: self.len() as u64 }
+        CheckProgress { steps, ordered: self.len() as u64 - missing, total: self.len() as u64 }
     }
 
     fn prove(&self, part: usize, event: u32) -> NotLinearizable {

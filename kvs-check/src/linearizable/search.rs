@@ -17,7 +17,7 @@ use alloc::vec::Vec;
 use core::cell::Cell;
 
 use super::memo::{ShortMemo, fingerprint, member};
-use crate::model::{FutureEvent, Model, Outlook};
+use crate::model::{FutureEvent, Lookahead, Model};
 use crate::{Budget, Undecided};
 
 /// The budget for checking one shorter history.
@@ -339,9 +339,9 @@ impl<M: Model> OrderSearch<M> {
         let outlook = self.model.outlook(state, self.left_without(operation, &looked_at));
         let state = match outlook {
             // No other operation would see its effect, so the search can leave it out.
-            Outlook::Unseen(_) if is_open => return false,
-            Outlook::Open(state) | Outlook::Unseen(state) => state,
-            Outlook::Doomed => {
+            Lookahead::Unseen(_) if is_open => return false,
+            Lookahead::Open(state) | Lookahead::Unseen(state) => state,
+            Lookahead::Doomed => {
                 self.furthest = self.furthest.max(looked_at.get());
                 self.has_looked_ahead = true;
                 return false;

@@ -3,7 +3,7 @@
 //! | model | operations | what is checked separately |
 //! |---|---|---|
 //! | [`StoreModel`] | read, write and delete, with conditions; size, list, clear, batches | each group of keys that operations use together |
-//! | [`Text`] | get, put, append, delete | each key |
+//! | [`TextModel`] | get, put, append, delete | each key |
 //! | [`Counter`] | add, read | each key |
 
 mod counter;
@@ -15,7 +15,7 @@ use core::hash::Hash;
 
 pub use counter::{Counter, CounterOp};
 pub use store::{Access, ModelEntry, ModelState, Modification, Observed, StoreModel, StoreOp};
-pub use text::{Text, TextOp, TextSeen, TextState};
+pub use text::{TextModel, TextOp, TextSeen, TextState};
 pub use version::Version;
 
 /// Stands for a key or a value. Equal ones have equal IDs.
@@ -34,7 +34,7 @@ pub enum FutureEvent<'a, Op> {
 
 /// The prospects of a state, given the rest of the history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Outlook<State> {
+pub enum Lookahead<State> {
     /// The state is possible, and its value matters.
     Open(State),
     /// The state will be replaced before an operation can see it. The contained state represents all states of this
@@ -81,12 +81,12 @@ pub trait Model: Clone {
         &self,
         state: Self::State,
         left: impl Iterator<Item = FutureEvent<'a, Self::Op>>,
-    ) -> Outlook<Self::State>
+    ) -> Lookahead<Self::State>
     where
         Self::Op: 'a,
     {
         let _ = left;
-        Outlook::Open(state)
+        Lookahead::Open(state)
     }
 
     /// Whether `helper`, which may be left out, can affect the outcome of `op`. Returning true is always correct, but

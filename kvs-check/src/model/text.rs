@@ -1,11 +1,11 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use super::{FutureEvent, Model, Outlook};
+use super::{FutureEvent, Lookahead, Model};
 
 /// One key of a store of texts: get, put, append, delete. A missing key reads as the empty text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Text;
+pub struct TextModel;
 
 /// An operation on a text.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -131,7 +131,7 @@ impl TextSeen {
     }
 }
 
-impl Model for Text {
+impl Model for TextModel {
     type State = TextState;
     type Op = TextOp;
 
@@ -157,7 +157,11 @@ impl Model for Text {
 
     /// A text that must be read begins with the present one, unless a put replaces the present one first. In that case
     /// the present text doesn't matter, unless it is read before.
-    fn outlook<'a>(&self, state: TextState, left: impl Iterator<Item = FutureEvent<'a, TextOp>>) -> Outlook<TextState> {
+    fn outlook<'a>(
+        &self,
+        state: TextState,
+        left: impl Iterator<Item = FutureEvent<'a, TextOp>>,
+    ) -> Lookahead<TextState> {
         /// The number of reads to look at. Those that matter come soon.
         const GLANCE: usize = 16;
         let mut put: Vec<&TextState> = Vec::new();
@@ -171,17 +175,17 @@ impl Model for Text {
                 FutureEvent::Returned(TextOp::Get(seen)) if !seen.begins_with(&state) => {
                     reads += 1;
                     if !put.iter().any(|text| seen.begins_with(text)) {
-                        return Outlook::Doomed;
+                        return Lookahead::Doomed;
                     }
                     if !is_read {
-                        return Outlook::Unseen(TextState::ERASED);
+                        return Lookahead::Unseen(TextState::ERASED);
                     }
                 }
                 FutureEvent::Returned(TextOp::Get(_)) => reads += 1,
                 FutureEvent::Called(_) | FutureEvent::Open(_) | FutureEvent::Returned(_) => {}
             }
         }
-        Outlook::Open(state)
+        Lookahead::Open(state)
     }
 
     fn settles(&self, op: &TextOp) -> bool {

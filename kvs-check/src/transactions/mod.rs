@@ -51,7 +51,7 @@ pub use level::IsolationLevel;
 use self::dependencies::Dependencies;
 use self::graph::Graph;
 use self::versions::Versions;
-use crate::{Budget, Progress, Undecided, Verdict};
+use crate::{Budget, CheckProgress, Undecided, Verdict};
 
 /// A transaction as its client saw it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -177,7 +177,7 @@ pub fn analyze(
     transactions: &[Transaction],
     level: IsolationLevel,
     budget: Budget,
-    watch: &mut dyn FnMut(Progress),
+    watch: &mut dyn FnMut(CheckProgress),
 ) -> Findings {
     use IsolationLevel::{ReadUncommitted, StrictSerializable};
     let mut checker = Checker::new(transactions, StrictSerializable);
@@ -266,7 +266,7 @@ impl<'a> Checker<'a> {
         graph: Graph,
         order: Vec<u32>,
         budget: Budget,
-        watch: &mut dyn FnMut(Progress),
+        watch: &mut dyn FnMut(CheckProgress),
     ) -> Verdict<IsolationAnomaly> {
         let verdict = match level {
             IsolationLevel::ReadUncommitted => Verdict::Holds,

@@ -15,7 +15,7 @@ use super::graph::{Edge, Graph};
 use super::paths::{Paths, Turn};
 use super::versions::{Effect, Read, Versions};
 use super::{IsolationLevel, NONE, count};
-use crate::{Budget, Progress, Undecided, Verdict};
+use crate::{Budget, CheckProgress, Undecided, Verdict};
 
 #[derive(Clone, Copy)]
 enum Mismatch<'a> {
@@ -77,7 +77,7 @@ pub(super) fn run(
     mut graph: Graph,
     order: Vec<u32>,
     budget: Budget,
-    watch: &mut dyn FnMut(Progress),
+    watch: &mut dyn FnMut(CheckProgress),
 ) -> Verdict<IsolationAnomaly> {
     let total = count(versions.transactions.len());
     if versions.effects.contains(&Effect::Possible) {
@@ -104,16 +104,16 @@ pub(super) fn run(
         cycle: Vec::new(),
         steps: 0,
     };
-    let mut next_report = Progress::INTERVAL;
+    let mut next_report = CheckProgress::INTERVAL;
     while let Some(mismatch) = search.replay() {
         let (ways, edges) = (search.ways(mismatch), count(search.graph.edges.len()));
         search.cycle.clear();
         search.choices.push(Choice { mismatch, ways, edges, blamed: Vec::new(), witnesses: Vec::new() });
         loop {
             if search.steps >= next_report {
-                next_report = search.steps + Progress::INTERVAL;
+                next_report = search.steps + CheckProgress::INTERVAL;
                 let ordered = u64::from(search.replayed) * u64::from(total) / search.order.len() as u64;
-                watch(Progress { steps: search.steps, ordered, total: total.into() });
+                watch(CheckProgress { steps: search.steps, ordered, total: total.into() });
             }
             if search.steps > budget.steps {
                 return Verdict::Undecided(Undecided::OutOfSteps);

@@ -1,6 +1,6 @@
 //! The outcome of an operation as JSON.
 
-use kvs_process::model::{BatchData, BatchResult, KVSResponse, Kept, Outcome, Value};
+use kvs_process::model::{BatchData, BatchResult, KVSResponse, KeyEntry, Outcome, Value};
 use serde_json::{Map, Value as Json, json};
 
 /// Whether a read found that its key does not exist.
@@ -38,7 +38,7 @@ fn fields(response: &KVSResponse) -> Map<String, Json> {
         }
         KVSResponse::GetResult { values, .. } => vec![("values", json!(values))],
         KVSResponse::Items(items) | KVSResponse::All { items, .. } => {
-            let items = items.iter().map(|Kept { key, values, .. }| (key.as_str().to_owned(), json!(values)));
+            let items = items.iter().map(|KeyEntry { key, values, .. }| (key.as_str().to_owned(), json!(values)));
             vec![("items", items.collect::<Map<_, _>>().into())]
         }
         KVSResponse::Exists(is_there) => vec![("exists", (*is_there).into())],

@@ -2,7 +2,7 @@
 
 use std::error::Error;
 
-use kvs_check::foreign::{CheckOptions, Datum, ForeignHistory, KeySource, ModelName, Paragraph, Reader, Report};
+use kvs_check::foreign::{CheckOptions, Datum, ForeignHistory, HistoryReport, KeySource, ModelName, Paragraph, Reader};
 use kvs_check::transactions::IsolationLevel;
 use kvs_check::{Budget, Verdict};
 use serde_json::json;
@@ -60,7 +60,7 @@ impl Arguments {
         Ok(worst)
     }
 
-    fn judge(&self, file: &str) -> std::result::Result<Report, Box<dyn Error>> {
+    fn judge(&self, file: &str) -> std::result::Result<HistoryReport, Box<dyn Error>> {
         let history = read(file)?;
         let spinner = progress(0, "{spinner} checking, {elapsed}{msg}");
         let Self { model, level, keys, .. } = *self;
@@ -70,7 +70,7 @@ impl Arguments {
     }
 }
 
-fn print(report: &Report, file: &str, format: Format) -> Result<Status> {
+fn print(report: &HistoryReport, file: &str, format: Format) -> Result<Status> {
     let (status, verdict, style) = match report.verdict {
         Verdict::Holds => (Status::Success, "holds", GOOD),
         Verdict::Broken(_) => (Status::Failure, "broken", BAD),
@@ -85,7 +85,7 @@ fn print(report: &Report, file: &str, format: Format) -> Result<Status> {
             json!({ "file": file, "model": model, "verdict": verdict, "headline": headline, "results": results })
         )?;
     } else {
-        say!("{file}: {}", Report { headline: paint(style, &report.headline), ..report.clone() })?;
+        say!("{file}: {}", HistoryReport { headline: paint(style, &report.headline), ..report.clone() })?;
     }
     Ok(status)
 }

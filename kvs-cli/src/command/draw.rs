@@ -2,7 +2,7 @@
 
 use kvs_lesson::author::check_opening;
 use kvs_lesson::library::Library;
-use kvs_lesson::scene::{Moments, Picture, Scene, Still};
+use kvs_lesson::scene::{Moments, Scene, Still, StillKind};
 use kvs_process::options::parse_span;
 use kvs_process::time::Time;
 use kvs_sim::schedule::{ParseError, Schedule};
@@ -27,7 +27,7 @@ pub(super) struct Arguments {
     /// The pictures, from top to bottom: stage, time, logs, votes, versions, lineage, ring, lanes, load or disk
     /// [default: the schedule's `figure`, or else the stage]
     #[arg(long, value_name = "PICTURES", value_delimiter = ',')]
-    show: Vec<Picture>,
+    show: Vec<StillKind>,
     /// The moment, such as 1.5s or `end` [default: the end, but each step if the pictures show only the present]
     #[arg(long, value_name = "TIME", value_parser = moment)]
     at: Option<Moments>,

@@ -12,9 +12,9 @@ use kvs_process::message::{Call, Traffic};
 use kvs_process::process::NodeId;
 use kvs_process::store::{Claim, ClusterConfig, Fault, Faults, Guarantee};
 use kvs_sim::explore::exhaustive::{Bounds, explore};
-use kvs_sim::explore::{Counterexample, RequestMix, Target, shrink};
+use kvs_sim::explore::{CheckTarget, Counterexample, RequestMix, shrink};
 use kvs_sim::schedule::{Line, Schedule, Statement};
-use kvs_sim::search::{Limits, Progress, Search, Summary, Verdict, parse_time, setting};
+use kvs_sim::search::{Limits, Search, SearchProgress, SearchVerdict, Summary, parse_time, setting};
 use kvs_sim::story::Report;
 use serde_json::{Value, json};
 
@@ -127,7 +127,7 @@ impl Arguments {
     pub(super) fn execute(self, format: Format, library: &Library) -> Result<Status> {
         let (config, calls) = self.target(library)?;
         let (verdict, search, mut summary) = if self.exhaustive.exhaustive {
-            let search = Search::new(config.clone(), Target::Claims, &[]);
+            let search = Search::new(config.clone(), CheckTarget::Claims, &[]);
             search.start().map_err(|why| error(format!("{why} (--guarantee NAME, without --exhaustive)")))?;
             let (found, summary) = self.exhaustive.search(&config, &calls)?;
             (found.map(|found| (if self.keep { found } else { shrink(&found, &mut |_| true) }, None)), search, summary)
@@ -233,20 +233,20 @@ impl RandomRuns {
             }
         };
         let verdict = search.run_on_threads(limits, &mut |progress| match progress {
-            Progress::Searching(runs) => bar.set_position(runs.into()),
-            Progress::Shrinking(.., shrinking) => {
+            SearchProgress::Searching(runs) => bar.set_position(runs.into()),
+            SearchProgress::Shrinking(.., shrinking) => {
                 bar.set_message(format!("shrinking: {} inputs left", shrinking.inputs));
             }
         });
         let took = bar.elapsed();
         drop(bar);
         match verdict {
-            Verdict::Invalid(why) => Err(error(why)),
-            Verdict::Failed { counterexample, seed, runs, nondeterminism } => {
+            SearchVerdict::Invalid(why) => Err(error(why)),
+            SearchVerdict::Failed { counterexample, seed, runs, nondeterminism } => {
                 log(format_args!("run {runs} fails; after {took:.1?}, the smallest violation comes from seed {seed}"));
                 Ok((Some((*counterexample, nondeterminism)), json!({ "runs": runs, "seed": seed })))
             }
-            Verdict::Passed(summary) => {
+            SearchVerdict::Passed(summary) => {
                 if self.faults.is_some() {
                     check_faults(&summary, search.hunt.faults)?;
                 }

@@ -11,7 +11,7 @@ use kvs_process::time::Time;
 use kvs_sim::check::explain::Experiment;
 use kvs_sim::check::{Anomaly, LiveCheck, play};
 use kvs_sim::explore::{Counterexample, RunCheck, first_found, shrink_anomaly, verify};
-use kvs_sim::schedule::{Schedule, ScheduleOutcome, Words};
+use kvs_sim::schedule::{Narration, Schedule, ScheduleOutcome};
 use kvs_sim::story::Report;
 use kvs_sim::{Runner, Trace, describe, export};
 use serde::Serialize;
@@ -305,10 +305,10 @@ fn print_export(name: &str, options: &[String], export: Export, library: &Librar
     Ok(Status::success_if(failure.is_none()))
 }
 
-fn caption(words: &Words) -> String {
+fn caption(words: &Narration) -> String {
     match words {
-        Words::Caption(caption) => caption.clone(),
-        Words::Question { question, answers, .. } => {
+        Narration::Caption(caption) => caption.clone(),
+        Narration::Question { question, answers, .. } => {
             let right = answers.iter().find(|answer| answer.is_right);
             format!("{question} {}", right.map_or("", |answer| &answer.text))
         }

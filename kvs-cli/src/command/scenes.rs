@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use include_dir::{Dir, File, include_dir};
-use kvs_lesson::author::{Effort, Mistake, Review};
+use kvs_lesson::author::{Mistake, Review, SearchEffort};
 use kvs_lesson::library::Library;
 use serde_json::json;
 
@@ -107,7 +107,7 @@ impl Checks {
         mistakes
     }
 
-    /// Returns the mistakes of the ideas, or fails with an earlier one.
+    /// Returns the mistakes of the suggestions, or fails with an earlier one.
     fn check(
         &self,
         scene: &Source,
@@ -119,6 +119,10 @@ impl Checks {
             warn(scene.locate(warning));
         }
         review.play()?;
-        Ok(if self.quick { Vec::new() } else { review.try_ideas(Effort { runs: self.runs, scenes: attacks }) })
+        Ok(if self.quick {
+            Vec::new()
+        } else {
+            review.try_suggestions(SearchEffort { runs: self.runs, scenes: attacks })
+        })
     }
 }

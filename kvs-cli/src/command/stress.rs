@@ -6,7 +6,7 @@ use std::time::Duration;
 use clap::builder::PossibleValuesParser;
 use kvs_check::Verdict;
 use kvs_core::stores::versioned;
-use kvs_process::options::{Kind, OptionSpec};
+use kvs_process::options::{OptionKind, OptionSpec};
 use kvs_process::random::Probability;
 use kvs_process::time::Span;
 use kvs_sim::explore::shrink;
@@ -42,7 +42,7 @@ pub(super) struct Arguments {
 
 fn engines() -> impl Iterator<Item = &'static str> {
     let choices = match versioned::store().config().options().find(|(option, _)| option.name == "engine") {
-        Some((OptionSpec { kind: Kind::Choice(choices), .. }, _)) => *choices,
+        Some((OptionSpec { kind: OptionKind::Choice(choices), .. }, _)) => *choices,
         _ => &[],
     };
     choices.iter().map(|(name, _)| *name)

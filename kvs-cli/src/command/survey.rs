@@ -4,8 +4,8 @@ use std::ops::Range;
 
 use kvs_lesson::library::Library;
 use kvs_process::store::Store;
-use kvs_sim::explore::survey::{SURVEYED, Share, Trial, cost, worst};
-use kvs_sim::explore::{FaultScenario, Figures};
+use kvs_sim::explore::survey::{SURVEYED, ScenarioRun, ServedTime, cost, worst};
+use kvs_sim::explore::{FaultScenario, Measurements};
 use serde_json::json;
 
 use super::output::{BOLD, DIM, Format, Status, paint, progress, say};
@@ -58,7 +58,7 @@ impl Arguments {
 }
 
 struct Measured {
-    trials: Vec<(FaultScenario, Trial, Figures)>,
+    trials: Vec<(FaultScenario, ScenarioRun, Measurements)>,
 }
 
 impl Measured {
@@ -76,7 +76,7 @@ impl Measured {
         say!("{}\n{}", paint(BOLD, format_args!("{} ({})", store.title, store.common_name())), paint(DIM, heading))?;
         for (faults, trial, cost) in &self.trials {
             let level = format!("{}{}", trial.level.title(), if trial.is_sure { "" } else { "?" });
-            let served = trial.served.iter().map(Share::to_string).collect::<Vec<_>>().join(" | ");
+            let served = trial.served.iter().map(ServedTime::to_string).collect::<Vec<_>>().join(" | ");
             let durable = trial.durable.map_or("?", |is_durable| if is_durable { "yes" } else { "no" });
             let tenths = cost.tenths_of_messages_an_operation();
             let messages = tenths.map_or("–".into(), |tenths| format!("{:.1}", tenths as f64 / 10.0));

@@ -5,7 +5,7 @@ use std::fmt;
 
 use kvs_process::data::SortedSet;
 use kvs_process::model::Key;
-use kvs_process::options::{Kind, OptionValue};
+use kvs_process::options::{OptionKind, OptionValue};
 use kvs_process::random::Probability;
 use kvs_process::time::Span;
 use serde::de::{Error, MapAccess, SeqAccess, Visitor};
@@ -271,7 +271,7 @@ impl ConfigReader {
     /// Reads a rate in percent: `2.0` means 2 %.
     fn percent(&mut self, fields: &Map<String, Json>, path: &str, name: &str) -> Option<Probability> {
         let json = self.field(fields, path, name)?;
-        let number = matches!(json, Json::Number(_)).then(|| Kind::Percent.parse(&format!("{json}%"))).flatten();
+        let number = matches!(json, Json::Number(_)).then(|| OptionKind::Percent.parse(&format!("{json}%"))).flatten();
         match number {
             Some(OptionValue::Percent(probability)) => Some(probability),
             _ => {

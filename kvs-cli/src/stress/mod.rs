@@ -14,7 +14,7 @@ use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Purpose, Stream};
 use kvs_process::store::{AnyProtocol, ClusterConfig, Guarantee, LinkOptions, OptionError};
 use kvs_process::time::{Span, Time};
-use kvs_sim::check::{Judge, Proof, Run};
+use kvs_sim::check::{CheckedRun, Judge, Proof};
 use kvs_sim::explore::{Counterexample, first_violation_of};
 use kvs_sim::{HistoryEvent, Input, Operation, Recording, Runner};
 
@@ -151,7 +151,7 @@ impl<'a> ServerRunner<'a> {
         progress(self.stress.duration);
         self.finish_operations();
         let kept = self.read_all();
-        let run = Run::so_far(&self.runner);
+        let run = CheckedRun::so_far(&self.runner);
         let judgement = Judge::new(run.config).judge_only(Guarantee::Linearizability, &run, Budget::PATIENT);
         let linearizable = judgement.map_or(Verdict::Undecided(Undecided::Unknown), |judgement| judgement.verdict);
         StressReport {

@@ -4,7 +4,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_process::model::{KeyValue, OperationKind};
-use kvs_process::options::{Kind, OptionValue};
+use kvs_process::options::{OptionKind, OptionValue};
 use kvs_process::store::{Catalog, ClusterConfig, MenuEntry, Store, StoreInfo};
 
 use crate::crdt::{CRDTS, CrdtType};
@@ -13,7 +13,7 @@ use crate::stores;
 
 /// A way to store and replicate values: the `Storage` of the type, without `Sharded`.
 #[derive(Clone, Copy, Debug)]
-pub struct Backend {
+pub struct BackendKind {
     /// Its name in Rust, and a sentence about it.
     pub menu: MenuEntry,
     /// The built-in store that has it.
@@ -25,7 +25,7 @@ pub struct Backend {
 /// Declares a constant for each backend, and the list of them all.
 macro_rules! backends {
     ($($NAME:ident = ($type_name:literal, $about:literal, $store:ident, $selected_by:expr);)*) => {
-        impl Backend {
+        impl BackendKind {
             $(
                 #[doc = $about]
                 pub const $NAME: Self = Self {
@@ -55,7 +55,7 @@ backends! {
     EMBEDDED_DB = ("EmbeddedDb", "One server with versions in an LSM tree.", versioned, Some(("engine", "embedded")));
 }
 
-impl Backend {
+impl BackendKind {
     /// Returns the backend with its default values and options.
     pub fn config(self) -> ClusterConfig {
         let mut config = (self.store)().config();
@@ -67,13 +67,13 @@ impl Backend {
     }
 
     /// Whether it can keep these values.
-    pub fn takes(self, values: Values) -> bool {
+    pub fn takes(self, values: ValueKind) -> bool {
         let config = self.config();
         match values {
-            Values::KeyValue => config.is_ordered() || Values::of(&config) == Some(Values::KeyValue),
-            Values::Smr => config.is_ordered(),
-            Values::Versioned => config.takes(OperationKind::ConditionalPut),
-            Values::Crdt(_) => config.replication().gossips(),
+            ValueKind::KeyValue => config.is_ordered() || ValueKind::of(&config) == Some(ValueKind::KeyValue),
+            ValueKind::Smr => config.is_ordered(),
+            ValueKind::Versioned => config.takes(OperationKind::ConditionalPut),
+            ValueKind::Crdt(_) => config.replication().gossips(),
         }
     }
 
@@ -88,7 +88,7 @@ impl Backend {
     }
 }
 
-impl PartialEq for Backend {
+impl PartialEq for BackendKind {
     fn eq(&self, other: &Self) -> bool {
         self.menu == other.menu
     }
@@ -96,7 +96,7 @@ impl PartialEq for Backend {
 
 /// A built-in type of values: the `V` of the type.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Values {
+pub enum ValueKind {
     /// One string under each key.
     KeyValue,
     /// Values that merge.
@@ -107,7 +107,7 @@ pub enum Values {
     Versioned,
 }
 
-impl Values {
+impl ValueKind {
     /// Returns those that the menu offers, in its order.
     pub fn in_menu() -> Vec<Self> {
         let crdts = CRDTS.iter().filter(|crdt| crdt.is_lattice).copied().map(Self::Crdt);
@@ -152,9 +152,9 @@ impl Values {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Composition {
     /// The values.
-    pub values: Values,
+    pub values: ValueKind,
     /// The backend, which must [take](Backend::takes) them.
-    pub backend: Backend,
+    pub backend: BackendKind,
     /// The number of shards, if the backend is `Sharded`.
     pub shards: Option<u32>,
 }
@@ -165,9 +165,9 @@ impl Composition {
         if config.custom.has_own_storage || config.custom.router.is_some() {
             return None;
         }
-        let backend = *Backend::ALL.iter().find(|backend| backend.is_in(config))?;
+        let backend = *BackendKind::ALL.iter().find(|backend| backend.is_in(config))?;
         let shards = config.sharding.as_ref().map(|shards| shards.shards);
-        Some(Self { values: Values::of(config)?, backend, shards })
+        Some(Self { values: ValueKind::of(config)?, backend, shards })
     }
 
     /// Returns the store that `KVSServer::new` builds from these parts. It may not be [valid](ClusterConfig::validate).
@@ -188,7 +188,7 @@ impl Composition {
             choose(&mut config, self.backend.choice());
         }
         // All CRDTs are values of one option.
-        if matches!((self.values, Values::of(&config)), (Values::Crdt(_), Some(Values::Crdt(_)))) {
+        if matches!((self.values, ValueKind::of(&config)), (ValueKind::Crdt(_), Some(ValueKind::Crdt(_)))) {
             config = self.values.put_into(config);
         }
         if let Some(shards) = self.shards {
@@ -212,8 +212,8 @@ impl Composition {
         let base = (self.backend.store)();
         let sharded = if self.shards.is_some() { "sharded-" } else { "" };
         let values = match self.values {
-            _ if Values::of(&base.config()) == Some(self.values) => "",
-            Values::Smr => "-smr",
+            _ if ValueKind::of(&base.config()) == Some(self.values) => "",
+            ValueKind::Smr => "-smr",
             _ => "-key-value",
         };
         // Stores keep their names for as long as the program runs.
@@ -231,7 +231,8 @@ impl Composition {
 
 /// Sets the first option that has a choice with this name, if there is one.
 fn choose(config: &mut ClusterConfig, choice: &str) {
-    let offers_it = |kind| matches!(kind, Kind::Choice(choices) if choices.iter().any(|(name, _)| *name == choice));
+    let offers_it =
+        |kind| matches!(kind, OptionKind::Choice(choices) if choices.iter().any(|(name, _)| *name == choice));
     let option = config.options().map(|(option, _)| option).find(|option| offers_it(option.kind));
     if let Some(option) = option {
         let result = config.set(option.name, choice);
@@ -242,9 +243,9 @@ fn choose(config: &mut ClusterConfig, choice: &str) {
 /// [Adds](Catalog::add) a store for each composition that no store of the catalog has, such as `sharded-abd`. Links can
 /// then name all that `KVSServer` can compose of built-in parts.
 pub fn add_missing_compositions(catalog: &Catalog) {
-    for &backend in Backend::ALL {
+    for &backend in BackendKind::ALL {
         // All CRDTs are options of one store.
-        let values = [Values::KeyValue, Values::Crdt(CRDTS[0]), Values::Smr, Values::Versioned];
+        let values = [ValueKind::KeyValue, ValueKind::Crdt(CRDTS[0]), ValueKind::Smr, ValueKind::Versioned];
         for values in values.into_iter().filter(|values| backend.takes(*values)) {
             for shards in [None, Some(3)] {
                 let composition = Composition { values, backend, shards };

@@ -5,7 +5,7 @@ use kvs_process::data::Data;
 use kvs_process::message::{Label, TimerName};
 use kvs_process::model::Request;
 use kvs_process::process::{Event, NodeId, Protocol};
-use kvs_process::routing::view::View;
+use kvs_process::routing::view::ShardView;
 use kvs_process::status::ServerStatus;
 use serde::Serialize;
 
@@ -13,7 +13,7 @@ use super::ReplicaContext;
 
 /// A protocol by which servers agree on an order of requests. A [`ReplicatedLog`](crate::server::ReplicatedLog) adds
 /// the state machine, the client table and shards.
-pub trait Agreement: Protocol<Message: Data, Timer: TimerName> + Progress + Clone + Debug + Serialize {
+pub trait Agreement: Protocol<Message: Data, Timer: TimerName> + AgreementProgress + Clone + Debug + Serialize {
     /// Takes a client's request.
     fn submit(&mut self, request: &Arc<Request>, cx: &mut ReplicaContext<'_, Self>);
 
@@ -21,7 +21,7 @@ pub trait Agreement: Protocol<Message: Data, Timer: TimerName> + Progress + Clon
     fn step(&mut self, event: Event<Self::Message, Self::Timer>, cx: &mut ReplicaContext<'_, Self>);
 
     /// Handles the views that an administrator has announced, oldest first.
-    fn announce(&mut self, _views: &[Arc<View>], _cx: &mut ReplicaContext<'_, Self>) {}
+    fn announce(&mut self, _views: &[Arc<ShardView>], _cx: &mut ReplicaContext<'_, Self>) {}
 
     /// Describes a message.
     fn describe(message: &Self::Message) -> Label<'_>;
@@ -31,7 +31,7 @@ pub trait Agreement: Protocol<Message: Data, Timer: TimerName> + Progress + Clon
 }
 
 /// A server's part in the agreement.
-pub trait Progress: Send + Sync + 'static {
+pub trait AgreementProgress: Send + Sync + 'static {
     /// Returns the role, the term and the log.
     fn status(&self) -> ServerStatus<'_>;
 
@@ -65,14 +65,14 @@ pub trait Progress: Send + Sync + 'static {
     }
 
     /// Says who gets the reply to a request that another server has taken.
-    fn unasked(&self) -> Unasked<'_> {
-        Unasked::Discarded
+    fn unasked(&self) -> ReplyRoute<'_> {
+        ReplyRoute::Discarded
     }
 }
 
 /// Where a server sends the reply to a request that another server has taken.
 #[derive(Clone, Copy, Debug)]
-pub enum Unasked<'a> {
+pub enum ReplyRoute<'a> {
     /// Nowhere: the other server replies.
     Discarded,
     /// To the client.

@@ -9,5 +9,5 @@ mod replica_context;
 #[cfg(test)]
 pub(crate) mod test_host;
 
-pub use agreement::{Agreement, Progress, Unasked};
+pub use agreement::{Agreement, AgreementProgress, ReplyRoute};
 pub use replica_context::{FOREIGN_SNAPSHOT, ReplicaContext, Reply};

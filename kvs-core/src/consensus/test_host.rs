@@ -7,7 +7,7 @@ use kvs_process::disk::{Disk, Honesty};
 use kvs_process::message::{Message, PeerMessage, Timer};
 use kvs_process::model::{ClientId, KVSOperation, Key, MachineState, Request, RequestId, Value};
 use kvs_process::options::{OptionSpec, Options, switched_off};
-use kvs_process::process::{Clocks, Detached, Effect, Host, Leaves, NodeId};
+use kvs_process::process::{ClockReadings, Detached, Effect, Host, NodeId, SendWhen};
 use kvs_process::random::Choose;
 use kvs_process::time::Instant;
 
@@ -62,7 +62,7 @@ impl TestHost {
     ) -> Vec<(NodeId, A::Message)> {
         let mut effects = Vec::new();
         let mut least = Least;
-        let clocks = Clocks { now: self.now, ..Clocks::default() };
+        let clocks = ClockReadings { now: self.now, ..ClockReadings::default() };
         let disk = &mut self.disk;
         let mut detached = Detached::new(self.rules_off.clone());
         let cx = detached.context(
@@ -73,7 +73,7 @@ impl TestHost {
         self.replies = ReplicaContext::run(cx, &mut self.machine, act);
         let sent = effects.into_iter().filter_map(|effect| match effect {
             Effect::Send { to, message, leaves, .. } => {
-                assert_ne!(leaves, Leaves::AtOnce, "{message} would leave before the disk has what it rests on");
+                assert_ne!(leaves, SendWhen::AtOnce, "{message} would leave before the disk has what it rests on");
                 Some((to, message.get::<A::Message>().unwrap().clone()))
             }
             _ => None,

@@ -15,7 +15,7 @@ use kvs_process::model::{ClientId, Request, RequestId};
 use kvs_process::process::{Context, Inspect, NodeId, Process, StoreContext};
 use kvs_process::routing::hash::HashOf;
 use kvs_process::routing::map::ShardMap;
-use kvs_process::routing::view::View;
+use kvs_process::routing::view::ShardView;
 use kvs_process::status::{ServerRole, ServerStatus};
 use kvs_process::store::Shards;
 use serde::Serialize;
@@ -90,7 +90,7 @@ impl ShardProxy {
         self.maps.iter().find(|map| map.view().epoch == epoch)
     }
 
-    fn learn(&mut self, view: &Arc<View>) {
+    fn learn(&mut self, view: &Arc<ShardView>) {
         if self.map_of(view.epoch).is_none() {
             self.maps.push(self.maps[0].of(view.clone()).into());
         }
@@ -109,7 +109,14 @@ impl ShardProxy {
     }
 
     /// Passes a refusal on to the client, if it is final for the copy that was forwarded last.
-    fn on_wrong_shard(&mut self, from: NodeId, id: RequestId, epoch: u32, hint: Arc<View>, cx: &mut Context<'_, Self>) {
+    fn on_wrong_shard(
+        &mut self,
+        from: NodeId,
+        id: RequestId,
+        epoch: u32,
+        hint: Arc<ShardView>,
+        cx: &mut Context<'_, Self>,
+    ) {
         self.learn(&hint);
         let Some(request) = self.forwarded.get(&id.client) else { return };
         let was_asked = self.route(request, cx.me()).iter().flatten().any(|(server, _)| *server == from);

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use kvs_process::message::sharding::Parcel;
 use kvs_process::model::Key;
 use kvs_process::process::{Event, NodeId, StoreContext};
-use kvs_process::routing::view::{ShardName, View};
+use kvs_process::routing::view::{ShardName, ShardView};
 use kvs_process::store::component::sharding::HandoffEnds;
 use kvs_process::time::Span;
 
@@ -64,7 +64,7 @@ impl Sharding {
         }
     }
 
-    fn on_views(&mut self, from: NodeId, views: &[Arc<View>], host: &mut HostState<'_>, cx: &mut Cx<'_>) {
+    fn on_views(&mut self, from: NodeId, views: &[Arc<ShardView>], host: &mut HostState<'_>, cx: &mut Cx<'_>) {
         if self.learn_views(views) {
             host.is_changed = true;
         } else if let Some(last) = views.last() {

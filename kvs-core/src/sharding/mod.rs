@@ -36,7 +36,7 @@ use kvs_process::message::sharding::{Message, Parcel, RESEND, Timer};
 use kvs_process::model::{ClientId, Key, Request};
 use kvs_process::process::{Context, Mark, NodeId, Protocol};
 use kvs_process::routing::map::ShardMap;
-use kvs_process::routing::view::{Shard, ShardName, View};
+use kvs_process::routing::view::{Shard, ShardName, ShardView};
 use kvs_process::status::{ShardStatus, StorageRef};
 use kvs_process::store::component::sharding::{ShardingOptions, UNFENCED};
 pub use requests::Admission;
@@ -141,7 +141,7 @@ pub struct Sharding {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Durable {
     epoch: u32,
-    known: Vec<Arc<View>>,
+    known: Vec<Arc<ShardView>>,
     waiting_for: SortedSet<ShardName>,
     unacknowledged: Vec<NodeId>,
     leaving: Vec<(Key, Parcel)>,
@@ -247,7 +247,7 @@ impl Sharding {
     }
 
     /// Adds the views that follow the newest known one. Returns true if there were any.
-    fn learn_views(&mut self, views: &[Arc<View>]) -> bool {
+    fn learn_views(&mut self, views: &[Arc<ShardView>]) -> bool {
         let count = self.known.len();
         for view in views {
             if view.epoch == self.newest().view().epoch + 1 {

@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 
 use kvs_process::model::{KVSOperation, Key, Request, RequestId};
 use kvs_process::process::{NodeId, StoreContext, SyncContext};
-use kvs_process::routing::view::View;
+use kvs_process::routing::view::ShardView;
 use kvs_process::store::component::sharding::Misrouted;
 
 use super::{COMING, Cx, FORWARDED, Forwarded, HostState, Message, Ownership, Sharding, UNFENCED, WRONG_SHARD};
@@ -87,7 +87,7 @@ impl Sharding {
         from: NodeId,
         id: RequestId,
         epoch: u32,
-        hint: &Arc<View>,
+        hint: &Arc<ShardView>,
         host: &mut HostState<'_>,
         cx: &mut Cx<'_>,
     ) -> Option<Forwarded> {

@@ -6,7 +6,7 @@ use kvs_process::data::SortedSet;
 use kvs_process::model::{KVSOperation, Key};
 use kvs_process::process::NodeId;
 use kvs_process::routing::map::ShardMap;
-use kvs_process::routing::view::{Shard, ShardName, View};
+use kvs_process::routing::view::{Shard, ShardName, ShardView};
 use kvs_process::store::component::group::MoveRules;
 use serde::{Deserialize, Serialize};
 
@@ -31,8 +31,8 @@ pub struct Group {
 /// A snapshot of a [`Group`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupSnapshot {
-    view: Arc<View>,
-    before: Arc<View>,
+    view: Arc<ShardView>,
+    before: Arc<ShardView>,
     waiting_for: SortedSet<ShardName>,
     leaving: SortedSet<ShardName>,
 }
@@ -106,7 +106,7 @@ impl Group {
         }
     }
 
-    pub(super) fn enter(&mut self, view: Arc<View>) {
+    pub(super) fn enter(&mut self, view: Arc<ShardView>) {
         let next = Arc::new(self.map.of(view));
         self.before = core::mem::replace(&mut self.map, next);
         let sources =

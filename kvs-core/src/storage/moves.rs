@@ -15,7 +15,7 @@ use alloc::sync::Arc;
 
 use kvs_process::data::to_bytes;
 use kvs_process::model::{KVSOperation, KVSResponse, KeyMove, MoveStep, Snapshot};
-use kvs_process::routing::view::{ShardName, View};
+use kvs_process::routing::view::{ShardName, ShardView};
 use serde::de::DeserializeOwned;
 
 use super::{Machine, Sessions};
@@ -26,7 +26,7 @@ fn decoded<T: DeserializeOwned>(step: &KeyMove) -> Option<T> {
 }
 
 impl Machine {
-    pub(crate) fn step_to_enter(view: &Arc<View>) -> KVSOperation {
+    pub(crate) fn step_to_enter(view: &Arc<ShardView>) -> KVSOperation {
         KVSOperation::Move(KeyMove { step: MoveStep::Enter, epoch: view.epoch, content: to_bytes(view).into() })
     }
 

@@ -21,7 +21,7 @@ const BENDS: [f64; 13] = [0.0, 14.0, -14.0, 32.0, -32.0, 60.0, -60.0, 85.0, -85.
 
 /// A value that a replica can have.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct State {
+pub struct LatticeNode {
     /// The value in a few words.
     pub label: String,
     /// A second line. It may be empty.
@@ -30,15 +30,15 @@ pub struct State {
     pub answer: Option<String>,
 }
 
-impl State {
+impl LatticeNode {
     fn width(&self) -> f64 {
         breadth("bold", &self.label).max(breadth("small", &self.contents)) + 16.0
     }
 }
 
-/// A replica with its past. All states are indexes into [`Lattice::states`].
+/// A replica with its past. All states are indexes into [`LatticeFigure::states`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Replica {
+pub struct ReplicaTrail {
     /// Its name.
     pub name: String,
     /// The states that it has reached from the first one, each with whether its own client's update has led there.
@@ -51,7 +51,7 @@ pub struct Replica {
     pub is_wrong: bool,
 }
 
-impl Replica {
+impl ReplicaTrail {
     /// Returns its state, this many steps ago.
     fn state(&self, ago: usize) -> usize {
         self.path.iter().nth_back(ago).map_or(0, |(state, _)| *state)
@@ -60,18 +60,18 @@ impl Replica {
 
 /// The content of the figure.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Lattice {
+pub struct LatticeFigure {
     /// The states. Each replica begins with the first.
-    pub states: Vec<State>,
+    pub states: Vec<LatticeNode>,
     /// All pairs of a lower and a higher state.
     pub order: Vec<(usize, usize)>,
     /// Pairs of a state and of one that was made from it. They place the states that `order` says nothing about.
     pub origins: Vec<(usize, usize)>,
     /// The replicas. The client of each has the color of its index.
-    pub replicas: Vec<Replica>,
+    pub replicas: Vec<ReplicaTrail>,
 }
 
-impl Lattice {
+impl LatticeFigure {
     /// Draws it in a room of this size, in pixels. With many rows, it is higher.
     pub fn draw(&self, width: f64, height: f64) -> Drawing {
         let (rows, width) = (self.rows(), width.max(super::WIDTH_MIN));
@@ -197,7 +197,7 @@ impl Lattice {
     }
 
     fn draw_state(&self, index: usize, area: Area, canvas: &mut Canvas) {
-        let State { label, contents, answer } = &self.states[index];
+        let LatticeNode { label, contents, answer } = &self.states[index];
         let here = || self.replicas.iter().filter(|replica| replica.state(0) == index);
         canvas.rounded(if answer.is_some() { "outline good" } else { "outline muted" }, area, 12.0);
         canvas.tooltip(format!("{label} {contents}"));
@@ -216,10 +216,11 @@ impl Lattice {
 
     /// Puts each replica's name on its state, and the answers that it has just given beside theirs.
     fn draw_tags(&self, areas: &[Area], canvas: &mut Canvas) {
-        let width = |replica: &Replica| breadth("bold", &replica.name) + 10.0;
+        let width = |replica: &ReplicaTrail| breadth("bold", &replica.name) + 10.0;
         for (index, replica) in self.replicas.iter().enumerate() {
             let (state, before) = (replica.state(0), replica.state(usize::from(replica.has_moved)));
-            let room = |others: &[Replica]| others.iter().filter(|it| it.state(0) == state).map(width).sum::<f64>();
+            let room =
+                |others: &[ReplicaTrail]| others.iter().filter(|it| it.state(0) == state).map(width).sum::<f64>();
             let all = room(&self.replicas);
             let left = (areas[state].middle().x - all / 2.0).min(canvas.width - all).max(0.0);
             let corner = point(left + room(&self.replicas[..index]), areas[state].top - TAG_HEIGHT + 2.0);
@@ -235,7 +236,7 @@ impl Lattice {
             canvas.say(&format!("{} has {}", replica.name, self.states[state].label));
         }
         for (index, (state, area)) in self.states.iter().zip(areas).enumerate() {
-            let is_told = |it: &Replica| it.state(0) == index || (it.is_wrong && it.state(1) == index);
+            let is_told = |it: &ReplicaTrail| it.state(0) == index || (it.is_wrong && it.state(1) == index);
             if let Some(answer) = &state.answer
                 && self.replicas.iter().any(is_told)
             {

@@ -21,14 +21,14 @@ mod versions;
 mod votes;
 
 use canvas::Canvas;
-pub use diagram::{Axis, Circle, Controls, Cursor, Moves, Stop, Tone, draw_margins, is_plain};
+pub use diagram::{Axis, Circle, Controls, MoveOptions, StepCursor, Stop, Tone, draw_margins, is_plain};
 use kvs_process::model::Outcome;
 use kvs_process::process::NodeId;
 use kvs_process::status::LogEntry;
 use kvs_process::store::{ClusterConfig, Figure};
 use kvs_process::time::Time;
 use kvs_sim::Operation;
-use kvs_sim::schedule::Front;
+use kvs_sim::schedule::SceneHeader;
 use kvs_sim::world::World;
 
 pub use self::offer::{Offer, WaitingMessage};
@@ -45,7 +45,7 @@ const RECENT: usize = 200;
 
 /// The room for a figure, and what it leaves out.
 #[derive(Clone, Copy)]
-pub struct View<'a> {
+pub struct FigureOptions<'a> {
     /// The width in pixels.
     pub width: f64,
     /// The available height in pixels. A figure with many rows exceeds it.
@@ -63,12 +63,12 @@ pub struct View<'a> {
     /// The step that the space-time diagram circles.
     pub circle: Option<&'a Circle>,
     /// If the run is made of moves: how the space-time diagram shows them. Its time is logical then.
-    pub moves: Option<&'a Moves>,
+    pub moves: Option<&'a MoveOptions>,
     /// In a debugger: the step that the space-time diagram points at.
-    pub cursor: Option<&'a Cursor<'a>>,
+    pub cursor: Option<&'a StepCursor<'a>>,
 }
 
-impl View<'_> {
+impl FigureOptions<'_> {
     /// A view of this size that hides nothing.
     pub fn new(width: f64, height: f64) -> Self {
         Self {
@@ -100,11 +100,11 @@ pub struct Drawing {
 }
 
 /// Draws the present of a player.
-pub fn draw(figure: Figure, player: &Player, view: &View<'_>) -> Drawing {
+pub fn draw(figure: Figure, player: &Player, view: &FigureOptions<'_>) -> Drawing {
     let run = Run { player, view, config: player.config(), world: player.world() };
     let anomaly = culprit::sentence(run);
     let note = anomaly.clone().filter(|_| culprit::is_noted(run, figure));
-    let view = &View { height: view.height - if note.is_some() { canvas::NOTE } else { 0.0 }, ..*view };
+    let view = &FigureOptions { height: view.height - if note.is_some() { canvas::NOTE } else { 0.0 }, ..*view };
     let run = Run { view, ..run };
     let mut canvas = Canvas::new(view.width.max(WIDTH_MIN));
     let mut axis = None;
@@ -142,7 +142,7 @@ pub fn draw_caption(text: &str, width: f64) -> Drawing {
 }
 
 /// Returns a figure as an SVG file with its styles.
-pub fn to_svg(figure: Figure, player: &Player, view: &View<'_>) -> String {
+pub fn to_svg(figure: Figure, player: &Player, view: &FigureOptions<'_>) -> String {
     draw(figure, player, view).into_svg()
 }
 
@@ -159,7 +159,7 @@ impl Drawing {
 #[derive(Clone, Copy)]
 struct Run<'a> {
     player: &'a Player,
-    view: &'a View<'a>,
+    view: &'a FigureOptions<'a>,
     config: &'a ClusterConfig,
     world: &'a World,
 }
@@ -179,7 +179,7 @@ impl<'a> Run<'a> {
     }
 
     fn hides_no_ops(self) -> bool {
-        self.view.hidden.iter().any(|name| name == Front::NO_OP)
+        self.view.hidden.iter().any(|name| name == SceneHeader::NO_OP)
     }
 
     /// Returns the color of a client. Servers have none.

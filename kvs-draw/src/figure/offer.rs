@@ -3,7 +3,7 @@
 use kvs_process::process::NodeId;
 use kvs_process::status::Term;
 use kvs_process::store::invariant::Sequence;
-use kvs_sim::moves::{Action, MessageName};
+use kvs_sim::moves::{MessageName, MoveInput};
 
 /// A button: a timer or a reboot of a server, or a request of a person.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -13,7 +13,7 @@ pub struct Offer {
     /// The label.
     pub label: String,
     /// The move.
-    pub action: Action,
+    pub action: MoveInput,
 }
 
 /// A message that the reader can deliver.

@@ -4,7 +4,7 @@
 use super::canvas::{Canvas, LINE, MARGIN, MIDDLE, START, breadth};
 use super::{Drawing, Figure, WIDTH_MIN};
 use crate::markup::{Element, element};
-use crate::order::{Bar, Game};
+use crate::order::{Bar, OrderGame};
 
 /// The width of the names, and the heights of a lane and of a key's row, in pixels.
 const NAMES: f64 = 46.0;
@@ -19,7 +19,7 @@ pub fn fraction_at(x: f64, width: f64) -> f64 {
 }
 
 /// Draws a game in a width, in pixels.
-pub fn draw(game: &Game, width: f64) -> Drawing {
+pub fn draw(game: &OrderGame, width: f64) -> Drawing {
     let (height, canvas) = paint(game, width);
     let (mut root, _) = canvas.finish(Figure::Time, height);
     let mut description = String::from("The order:");
@@ -31,7 +31,7 @@ pub fn draw(game: &Game, width: f64) -> Drawing {
 }
 
 /// Draws a game with a slider on each point, which has the index of its bar as `data-point`.
-pub fn draw_with_sliders(game: &Game, width: f64) -> Element {
+pub fn draw_with_sliders(game: &OrderGame, width: f64) -> Element {
     let (puzzle, board, mut root) = (&game.puzzle, game.board(), draw(game, width).root);
     root.attributes.retain(|(name, _)| *name != "role");
     for picture in &mut root.children {
@@ -63,7 +63,7 @@ pub fn draw_with_sliders(game: &Game, width: f64) -> Element {
     root.with("role", "group")
 }
 
-fn x_of(game: &Game, place: i32, width: f64) -> f64 {
+fn x_of(game: &OrderGame, place: i32, width: f64) -> f64 {
     NAMES + (width.max(WIDTH_MIN) - NAMES - 2.0 * MARGIN) * f64::from(place) / f64::from(game.puzzle.width)
 }
 
@@ -71,14 +71,14 @@ fn y_of(bar: &Bar) -> f64 {
     (bar.lane as f64 + 0.5) * LANE + MARGIN
 }
 
-fn words(game: &Game, bar: usize) -> String {
+fn words(game: &OrderGame, bar: usize) -> String {
     let (puzzle, bar) = (&game.puzzle, &game.puzzle.bars[bar]);
     let verb = if bar.is_write { "writes" } else { "reads" };
     format!("{} {verb} {} = {}", puzzle.lanes[bar.lane].0, puzzle.keys[bar.key], bar.value())
 }
 
 /// Returns the height and the shapes.
-fn paint(game: &Game, width: f64) -> (f64, Canvas) {
+fn paint(game: &OrderGame, width: f64) -> (f64, Canvas) {
     let (puzzle, board, mut canvas) = (&game.puzzle, game.board(), Canvas::new(width.max(WIDTH_MIN)));
     let x = |place| x_of(game, place, width);
     let row = |key: usize| puzzle.lanes.len() as f64 * LANE + key as f64 * ROW + 3.0 * MARGIN;
@@ -131,7 +131,7 @@ fn paint(game: &Game, width: f64) -> (f64, Canvas) {
 }
 
 /// Draws the values that a key holds, from one write's point to the next.
-fn values(game: &Game, key: usize, top: f64, canvas: &mut Canvas) {
+fn values(game: &OrderGame, key: usize, top: f64, canvas: &mut Canvas) {
     let (puzzle, board, height) = (&game.puzzle, game.board(), ROW - 6.0);
     canvas.text("strong", (0.0, top + height / 2.0), START, &puzzle.keys[key]);
     let mut right = x_of(game, puzzle.width, canvas.width);

@@ -1,22 +1,22 @@
 //! The game of orders. Each operation of a history is a bar from its call to its reply, with a point at which it takes
 //! effect. The reader moves the points until every read is right, or says that no order exists.
 //!
-//! A [`Puzzle`] has the history and the rules, and a [`Game`] the reader's points.
+//! A [`OrderPuzzle`] has the history and the rules, and a [`OrderGame`] the reader's points.
 
 mod puzzle;
 
-use kvs_sim::schedule::Order;
+use kvs_sim::schedule::OrderTask;
 pub(crate) use puzzle::Bar;
-pub use puzzle::Puzzle;
+pub use puzzle::OrderPuzzle;
 
 /// A puzzle, and the reader's work on it.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Game {
-    pub(crate) puzzle: Puzzle,
+pub struct OrderGame {
+    pub(crate) puzzle: OrderPuzzle,
     /// One for each reader if each may have an order of its own, and otherwise just one.
     boards: Vec<Board>,
     shown: usize,
-    outcome: Outcome,
+    outcome: OrderStatus,
 }
 
 /// One order of all operations. It always keeps the rules of the puzzle, but its reads may be wrong.
@@ -32,7 +32,7 @@ pub(crate) struct Board {
 
 /// How far the reader has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Outcome {
+pub enum OrderStatus {
     /// The reader is looking for an order.
     Open,
     /// The reader has said that there is no order, but the checker has found one.
@@ -45,14 +45,14 @@ pub enum Outcome {
 
 /// An action of the reader.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Move {
+pub enum OrderMove {
     /// Drags the point of a bar to a fraction of the whole width. It pushes the points that it may not pass.
     Drag(usize, f64),
     /// Moves the point of a bar past one other point to its left, if the rules allow that. It pushes, too.
     Earlier(usize),
     /// Does the same to the right.
     Later(usize),
-    /// Shows the order of another reader, by its index among [`Game::readers`].
+    /// Shows the order of another reader, by its index among [`OrderGame::readers`].
     Turn(usize),
     /// Says that no order exists.
     Deny,
@@ -60,9 +60,9 @@ pub enum Move {
     Show,
 }
 
-impl Game {
+impl OrderGame {
     /// Starts a game with each point near the middle of its bar, and shows the first order that needs work.
-    pub fn new(puzzle: Puzzle) -> Self {
+    pub fn new(puzzle: OrderPuzzle) -> Self {
         let mut boards = Vec::new();
         for reader in puzzle.readers() {
             let mut order = Vec::new();
@@ -73,22 +73,22 @@ impl Game {
             boards.push(board);
         }
         let shown = boards.iter().position(|board| board.first_wrong(&puzzle).is_some()).unwrap_or(0);
-        Self { puzzle, boards, shown, outcome: Outcome::Open }
+        Self { puzzle, boards, shown, outcome: OrderStatus::Open }
     }
 
     /// Returns the guarantee and the texts.
-    pub fn task(&self) -> &Order {
+    pub fn task(&self) -> &OrderTask {
         &self.puzzle.task
     }
 
     /// Returns how far the reader has come.
-    pub fn outcome(&self) -> Outcome {
+    pub fn outcome(&self) -> OrderStatus {
         self.outcome
     }
 
     /// Whether the reader has solved the puzzle, or has seen its solution.
     pub fn is_over(&self) -> bool {
-        matches!(self.outcome, Outcome::Solved | Outcome::Shown)
+        matches!(self.outcome, OrderStatus::Solved | OrderStatus::Shown)
     }
 
     /// Whether the checker has found that the guarantee holds.
@@ -137,27 +137,27 @@ impl Game {
     }
 
     /// Carries out an action.
-    pub fn play(&mut self, action: Move) {
+    pub fn play(&mut self, action: OrderMove) {
         let (is_over, has_order) = (self.is_over(), self.has_order());
         let (puzzle, board) = (&self.puzzle, &mut self.boards[self.shown]);
         match action {
-            Move::Drag(bar, fraction) => board.drag(bar, fraction, puzzle),
-            Move::Earlier(bar) => board.earlier(bar, puzzle),
-            Move::Later(bar) => board.later(bar, puzzle),
-            Move::Turn(index) => self.shown = index.min(self.boards.len() - 1),
-            Move::Deny if is_over => {}
-            Move::Deny => self.outcome = if has_order { Outcome::Refuted } else { Outcome::Solved },
-            Move::Show => {
+            OrderMove::Drag(bar, fraction) => board.drag(bar, fraction, puzzle),
+            OrderMove::Earlier(bar) => board.earlier(bar, puzzle),
+            OrderMove::Later(bar) => board.later(bar, puzzle),
+            OrderMove::Turn(index) => self.shown = index.min(self.boards.len() - 1),
+            OrderMove::Deny if is_over => {}
+            OrderMove::Deny => self.outcome = if has_order { OrderStatus::Refuted } else { OrderStatus::Solved },
+            OrderMove::Show => {
                 for (index, board) in self.boards.iter_mut().enumerate() {
                     if !board.solve(puzzle) {
                         self.shown = index;
                     }
                 }
-                self.outcome = Outcome::Shown;
+                self.outcome = OrderStatus::Shown;
             }
         }
-        if !self.is_over() && action != Move::Deny && self.is_legal() {
-            self.outcome = Outcome::Solved;
+        if !self.is_over() && action != OrderMove::Deny && self.is_legal() {
+            self.outcome = OrderStatus::Solved;
         }
     }
 }
@@ -173,17 +173,17 @@ impl Board {
     }
 
     /// Whether the operation at a position is a read that counts, and returned something else than it should.
-    pub(crate) fn is_wrong(&self, position: usize, puzzle: &Puzzle) -> bool {
+    pub(crate) fn is_wrong(&self, position: usize, puzzle: &OrderPuzzle) -> bool {
         let bar = &puzzle.bars[self.order[position]];
         self.checks(bar) && !puzzle.fits(&self.order[..position], bar)
     }
 
-    fn first_wrong(&self, puzzle: &Puzzle) -> Option<usize> {
+    fn first_wrong(&self, puzzle: &OrderPuzzle) -> Option<usize> {
         (0..self.order.len()).find(|position| self.is_wrong(*position, puzzle))
     }
 
     /// Takes an order in which all reads are right. Returns false if there is none.
-    fn solve(&mut self, puzzle: &Puzzle) -> bool {
+    fn solve(&mut self, puzzle: &OrderPuzzle) -> bool {
         let mut order = Vec::new();
         let is_found = puzzle.complete(&mut order, &|bar| self.checks(bar));
         if is_found {
@@ -194,7 +194,7 @@ impl Board {
     }
 
     /// Moves a bar's point before the nearest one that it may pass, with those between them.
-    fn earlier(&mut self, bar: usize, puzzle: &Puzzle) {
+    fn earlier(&mut self, bar: usize, puzzle: &OrderPuzzle) {
         let end = self.position(bar);
         if let Some(start) = self.order[..end].iter().rposition(|other| !puzzle.must_precede(*other, bar)) {
             for position in start..end {
@@ -205,7 +205,7 @@ impl Board {
     }
 
     /// Moves a bar's point past the nearest one that it may pass, with those between them.
-    fn later(&mut self, bar: usize, puzzle: &Puzzle) {
+    fn later(&mut self, bar: usize, puzzle: &OrderPuzzle) {
         let start = self.position(bar);
         if let Some(between) = self.order[start + 1..].iter().position(|other| !puzzle.must_precede(bar, *other)) {
             for position in (start..=start + between).rev() {
@@ -222,7 +222,7 @@ impl Board {
     }
 
     /// Moves the points so that they show the order, each within its range and clear of its neighbors.
-    fn spread(&mut self, puzzle: &Puzzle) {
+    fn spread(&mut self, puzzle: &OrderPuzzle) {
         let mut least = 0;
         for &bar in &self.order {
             self.places[bar] = self.places[bar].max(least).max(puzzle.range(bar).0);
@@ -235,7 +235,7 @@ impl Board {
         }
     }
 
-    fn drag(&mut self, bar: usize, fraction: f64, puzzle: &Puzzle) {
+    fn drag(&mut self, bar: usize, fraction: f64, puzzle: &OrderPuzzle) {
         let (least, most) = puzzle.range(bar);
         #[expect(clippy::cast_possible_truncation, reason = "it saturates")]
         let place = (fraction * f64::from(puzzle.width)) as i32;

@@ -4,10 +4,10 @@ use kvs_check::{Budget, Verdict};
 use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::store::Guarantee;
 use kvs_sim::check::Judge;
-use kvs_sim::schedule::Order;
+use kvs_sim::schedule::OrderTask;
 use kvs_sim::{HistoryEvent, Operation};
 
-use super::{Game, Move, sort};
+use super::{OrderGame, OrderMove, sort};
 use crate::colors::hue_of_client;
 use crate::player::Player;
 
@@ -19,8 +19,8 @@ const GAP: i32 = 100;
 
 /// A history, the guarantee that it should show, and the checker's verdict.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Puzzle {
-    pub(super) task: Order,
+pub struct OrderPuzzle {
+    pub(super) task: OrderTask,
     /// The name and the color of each client.
     pub(crate) lanes: Vec<(String, &'static str)>,
     pub(crate) keys: Vec<String>,
@@ -58,11 +58,11 @@ impl Bar {
     }
 }
 
-impl Puzzle {
+impl OrderPuzzle {
     /// Takes the history of a player. Returns None unless it has 2 to 8 operations, all of them puts, or gets that
     /// returned at most one value, and the game agrees with the checker about it. That can fail if a value is written
     /// twice, or if a client goes on after a write without a reply.
-    pub fn new(task: &Order, player: &Player) -> Option<Self> {
+    pub fn new(task: &OrderTask, player: &Player) -> Option<Self> {
         let run = player.run()?;
         let operations = run.history.operations();
         if !(2..=BARS_MAX).contains(&operations.len()) {
@@ -86,8 +86,8 @@ impl Puzzle {
         puzzle.lay_out(run.events_so_far());
         puzzle.constrain();
 
-        let mut game = Game::new(puzzle);
-        game.play(Move::Show);
+        let mut game = OrderGame::new(puzzle);
+        game.play(OrderMove::Show);
         (game.is_legal() == game.has_order()).then_some(game.puzzle)
     }
 

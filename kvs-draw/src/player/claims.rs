@@ -2,7 +2,7 @@
 
 use kvs_check::{Budget, Verdict};
 use kvs_sim::History;
-use kvs_sim::check::{Anomaly, Judge, Run};
+use kvs_sim::check::{Anomaly, CheckedRun, Judge};
 
 use super::Player;
 
@@ -11,7 +11,7 @@ const CONFIRMED_MAX: usize = 40;
 
 /// The standard by which a run is judged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standard {
+pub enum Criterion {
     /// Each anomaly is wrong, as in a chapter that is about it.
     SingleCopy,
     /// An anomaly is wrong only if it breaks a guarantee of the store.
@@ -19,13 +19,13 @@ pub enum Standard {
 }
 
 impl Player {
-    /// Sets the standard by which the run is judged. At first, it is [`Standard::SingleCopy`].
-    pub fn set_standard(&mut self, standard: Standard) {
+    /// Sets the standard by which the run is judged. At first, it is [`Criterion::SingleCopy`].
+    pub fn set_standard(&mut self, standard: Criterion) {
         self.standard = standard;
     }
 
     pub(super) fn is_wrong(&self, anomaly: &Anomaly) -> bool {
-        if self.standard == Standard::SingleCopy {
+        if self.standard == Criterion::SingleCopy {
             return true;
         }
         let mut compared = self.compared.borrow_mut();
@@ -39,7 +39,7 @@ impl Player {
         let config = self.config();
         let mut judge = Judge::new(config);
         let (nothing, inputs) = (History::default(), &self.recording().inputs()[..self.inputs_done()]);
-        let run = self.run().unwrap_or_else(|| Run::new(config, self.world(), &nothing, 0, inputs));
+        let run = self.run().unwrap_or_else(|| CheckedRun::new(config, self.world(), &nothing, 0, inputs));
         if !judge.is_claimed(anomaly.guarantee, &run) {
             return false;
         }

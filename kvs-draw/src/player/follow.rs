@@ -5,7 +5,7 @@
 
 use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
-use kvs_sim::path::{Ending, PathStep, RequestPath};
+use kvs_sim::path::{PathEnd, PathStep, RequestPath};
 
 use super::timeline::Goal;
 use super::{Changes, LOSS_SHOWN, Player};
@@ -93,7 +93,7 @@ impl Player {
     pub fn followed(&self) -> Option<Followed<'_>> {
         let Following { input, path, .. } = self.following.as_ref()?;
         let now = self.now();
-        if self.inputs_done() <= *input || matches!(path.ending, Ending::Timeout(at) if at <= now) {
+        if self.inputs_done() <= *input || matches!(path.ending, PathEnd::Timeout(at) if at <= now) {
             return None;
         }
         let position = (0..path.steps.len()).take_while(|index| end_of(path, *index) < now).count();

@@ -20,14 +20,14 @@ mod timeline;
 
 use std::cell::{Ref, RefCell};
 
-pub use claims::Standard;
+pub use claims::Criterion;
 pub use follow::Followed;
 use follow::Following;
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Names, Node, OptionError};
 use kvs_process::time::{Span, Time};
-use kvs_sim::check::{Anomaly, AnomalyKind, Run};
+use kvs_sim::check::{Anomaly, AnomalyKind, CheckedRun};
 use kvs_sim::world::{Moment, World};
 use kvs_sim::{Input, Operation, RecentHistory, Recording, Refusal, Sim, TraceEntry};
 use news::{Activity, Previews};
@@ -127,10 +127,10 @@ pub struct Player {
     step_limit: u64,
     /// Whether the run pauses when a guarantee is violated.
     stops: bool,
-    standard: Standard,
+    standard: Criterion,
     /// The last anomaly that was compared with the claims, and whether it breaks one. Pictures ask in each frame.
     compared: RefCell<Option<(Anomaly, bool)>>,
-    broken: Option<Broken>,
+    broken: Option<ViolationStop>,
     /// Violations that the user has played past: the kind, and the number of inputs up to then.
     passed: Vec<(AnomalyKind, usize)>,
     /// Whether it follows the request of each new call.
@@ -141,7 +141,7 @@ pub struct Player {
 
 /// A violation at which the run is paused.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Broken {
+pub struct ViolationStop {
     /// The violation.
     pub anomaly: Anomaly,
     /// The number of events and inputs up to and including the one that caused the violation.
@@ -177,7 +177,7 @@ impl Player {
             replaced_by: Vec::new(),
             step_limit: STEP_LIMIT,
             stops: false,
-            standard: Standard::SingleCopy,
+            standard: Criterion::SingleCopy,
             compared: RefCell::default(),
             broken: None,
             passed: Vec::new(),
@@ -252,11 +252,11 @@ impl Player {
     }
 
     /// The violation at which the run is paused.
-    pub fn broken(&self) -> Option<&Broken> {
+    pub fn broken(&self) -> Option<&ViolationStop> {
         self.broken.as_ref()
     }
 
-    /// The latest anomaly up to the present, if the [`Standard`] counts it as wrong.
+    /// The latest anomaly up to the present, if the [`Criterion`] counts it as wrong.
     pub fn anomaly(&self) -> Option<&Anomaly> {
         self.latest_anomaly().filter(|anomaly| self.is_wrong(anomaly))
     }
@@ -378,10 +378,10 @@ impl Player {
 
     /// The run up to the present, for the consistency checkers. None if the run is so long that its beginning is no
     /// longer kept.
-    pub fn run(&self) -> Option<Run<'_>> {
+    pub fn run(&self) -> Option<CheckedRun<'_>> {
         let inputs = &self.recording().inputs()[..self.timeline.inputs_done()];
         let history = self.history().whole()?;
-        Some(Run::new(self.config(), self.world(), history, self.timeline.history_events(), inputs))
+        Some(CheckedRun::new(self.config(), self.world(), history, self.timeline.history_events(), inputs))
     }
 
     /// Returns a node's state before the last event or input.
@@ -478,7 +478,7 @@ impl Player {
 
     /// Whether no client waits for a reply, and all messages on their way are routine, such as heartbeats.
     pub fn is_quiet(&self) -> bool {
-        let is_idle = |client: NodeId| self.world().node(client).as_client().is_none_or(Client::is_idle);
+        let is_idle = |client: NodeId| self.world().node(client).as_client().is_none_or(ClientNode::is_idle);
         self.config().client_ids().all(is_idle) && News::new(self).activity() <= Activity::Routine
     }
 
@@ -605,7 +605,7 @@ impl Player {
     /// Pauses if the last step has caused an anomaly, also one that the store allows.
     pub fn pause_at_anomaly(&mut self) -> bool {
         let Some(anomaly) = self.timeline.broken() else { return false };
-        self.broken = Some(Broken { anomaly: anomaly.clone(), progress: self.progress() });
+        self.broken = Some(ViolationStop { anomaly: anomaly.clone(), progress: self.progress() });
         self.playing = false;
         self.timeline.stop_seek();
         true
@@ -613,7 +613,7 @@ impl Player {
 
     /// Plays past the current violation: until the next input, the run doesn't pause for this kind again.
     fn play_past_violation(&mut self) {
-        if let Some(Broken { anomaly, .. }) = self.broken.take() {
+        if let Some(ViolationStop { anomaly, .. }) = self.broken.take() {
             self.passed.push((anomaly.kind, self.inputs_done()));
         }
     }

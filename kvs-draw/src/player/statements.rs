@@ -1,6 +1,6 @@
 //! Applies schedule statements to a run at its present. Captions and page scripts use this.
 
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 use kvs_sim::check::play_within;
@@ -51,7 +51,7 @@ fn parsed(player: &Player, text: &str) -> Result<(u32, Vec<Line>), String> {
     let recording = player.recording();
     let head = Schedule::from_recording(&Recording::new(recording.config.clone(), recording.seed));
     // The parser refuses `txn` inside a transaction, so it has to know those that are open.
-    let has_begun = |client: &NodeId| player.world().node(*client).as_client().is_some_and(Client::has_begun);
+    let has_begun = |client: &NodeId| player.world().node(*client).as_client().is_some_and(ClientNode::has_begun);
     let open = recording.config.client_ids().filter(has_begun);
     let begins: Vec<String> = open.map(|client| format!("{}: begin\n", player.names().name(client))).collect();
     let head = head.to_string() + PRESENT + &begins.concat();
@@ -78,7 +78,7 @@ fn lines(text: &str) -> String {
 
 /// The part of the picture that a text highlights.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Lit {
+pub enum Highlight {
     /// Nothing.
     #[default]
     Nothing,
@@ -91,22 +91,22 @@ pub enum Lit {
 }
 
 /// Finds the node, link or messages that a text names.
-pub fn lit(player: &Player, text: &str) -> Result<Lit, String> {
+pub fn lit(player: &Player, text: &str) -> Result<Highlight, String> {
     let (names, text) = (player.names(), text.trim());
     if text.is_empty() {
-        return Ok(Lit::Nothing);
+        return Ok(Highlight::Nothing);
     }
     if let Some(node) = names.node(text) {
-        return Ok(Lit::Node(node));
+        return Ok(Highlight::Node(node));
     }
     let ends = text.split_once('-').and_then(|(a, b)| Some((names.node(a.trim())?, names.node(b.trim())?)));
     if let Some((a, b)) = ends {
-        return Ok(Lit::Link(a.min(b), a.max(b)));
+        return Ok(Highlight::Link(a.min(b), a.max(b)));
     }
     // `hold` takes a message pattern, so the parser can read the text as one.
     let first = parsed(player, &format!("hold {text}")).ok().and_then(|(_, lines)| lines.into_iter().next());
     match first.map(|line| line.statement) {
-        Some(Statement::Message { pattern, index: None, .. }) => Ok(Lit::Messages(pattern)),
+        Some(Statement::Message { pattern, index: None, .. }) => Ok(Highlight::Messages(pattern)),
         _ => Err(format!("`{text}` is no node, link or message of this store")),
     }
 }
@@ -178,11 +178,11 @@ mod tests {
     #[test]
     fn names_are_resolved_to_nodes_links_and_messages() {
         let player = player();
-        assert_eq!(lit(&player, " r2 "), Ok(Lit::Node(NodeId(1))));
-        assert_eq!(lit(&player, "R3-R1"), Ok(Lit::Link(NodeId(0), NodeId(2))));
-        let Ok(Lit::Messages(pattern)) = lit(&player, "Rumor R1->R2") else { panic!("a pattern") };
+        assert_eq!(lit(&player, " r2 "), Ok(Highlight::Node(NodeId(1))));
+        assert_eq!(lit(&player, "R3-R1"), Ok(Highlight::Link(NodeId(0), NodeId(2))));
+        let Ok(Highlight::Messages(pattern)) = lit(&player, "Rumor R1->R2") else { panic!("a pattern") };
         assert_eq!((pattern.from, pattern.to), (Some(NodeId(0)), Some(NodeId(1))));
-        assert_eq!(lit(&player, ""), Ok(Lit::Nothing));
+        assert_eq!(lit(&player, ""), Ok(Highlight::Nothing));
         for wrong in ["R9", "elephant", "R1-R9", "Rumor; crash R1", "Rumor #1"] {
             assert!(lit(&player, wrong).expect_err(wrong).contains(wrong));
         }

@@ -7,7 +7,7 @@ use kvs_sim::world::World;
 
 use super::servers::Parts;
 use super::shapes::{rect, room_in, text, width_of};
-use super::{Direction, Stage};
+use super::{Stage, StageOptions};
 use crate::colors::hue_of_term;
 use crate::geometry::{Area, point};
 use crate::markup::element;
@@ -43,7 +43,7 @@ fn total_width(columns: &[Column], size: f64) -> f64 {
 }
 
 /// Returns the fields of a server that the author has chosen, in the author's order.
-fn chosen(world: &World, direction: &Direction, server: NodeId) -> Vec<Field> {
+fn chosen(world: &World, direction: &StageOptions, server: NodeId) -> Vec<Field> {
     if direction.card.is_empty() {
         return Vec::new();
     }
@@ -57,7 +57,7 @@ fn gap(world: &World, server: NodeId) -> f64 {
 }
 
 /// Returns the extra room that the cards of these servers need at the top of the stage.
-pub(super) fn headroom(world: &World, direction: &Direction, servers: &[NodeId]) -> f64 {
+pub(super) fn headroom(world: &World, direction: &StageOptions, servers: &[NodeId]) -> f64 {
     match servers.iter().find(|server| !chosen(world, direction, **server).is_empty()) {
         Some(server) => HEIGHT + gap(world, *server) - CROWN - PADDING,
         None => 0.0,

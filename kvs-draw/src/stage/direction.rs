@@ -12,11 +12,11 @@ use crate::player::Player;
 
 /// The direction of a stage. The default shows all nodes, without buttons.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Direction {
+pub struct StageOptions {
     /// The names of the nodes and of the kinds of messages to leave out.
     pub hidden: Vec<String>,
     /// The buttons below the people.
-    pub buttons: Vec<Button>,
+    pub buttons: Vec<RequestButton>,
     /// A few words below a server, or above a person.
     pub notes: Vec<(NodeId, String)>,
     /// Whether the servers that answered the last write and the last read are outlined.
@@ -39,7 +39,7 @@ pub struct Direction {
 
 /// A button with which a person sends a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Button {
+pub struct RequestButton {
     /// The person.
     pub client: NodeId,
     /// The request.
@@ -48,7 +48,7 @@ pub struct Button {
     pub label: Option<String>,
 }
 
-impl Direction {
+impl StageOptions {
     /// Returns the direction of a store's page: the first two people can write and read.
     pub fn for_play(player: &Player) -> Self {
         let config = player.config();
@@ -67,7 +67,7 @@ impl Direction {
         let mut buttons = Vec::new();
         for client in config.client_ids().take(2) {
             for op in &requests {
-                buttons.push(Button { client, call: Arc::new(Call { op: op.clone(), to: None }), label: None });
+                buttons.push(RequestButton { client, call: Arc::new(Call { op: op.clone(), to: None }), label: None });
             }
         }
         buttons.dedup();
@@ -84,7 +84,7 @@ impl Direction {
     }
 
     /// Iterates over the buttons of a person, with their positions among all buttons.
-    pub(super) fn buttons_of(&self, client: NodeId) -> impl Iterator<Item = (usize, &Button)> {
+    pub(super) fn buttons_of(&self, client: NodeId) -> impl Iterator<Item = (usize, &RequestButton)> {
         self.buttons.iter().enumerate().filter(move |(_, button)| button.client == client)
     }
 }
@@ -95,7 +95,7 @@ fn usual(reads: bool) -> Option<KVSOperation> {
     Some(if reads { KVSOperation::Get(key) } else { KVSOperation::Put(key, Value::new("1").ok()?) })
 }
 
-impl Button {
+impl RequestButton {
     /// Returns the request that a click sends at the present.
     pub fn input(&self, player: &Player) -> Input {
         Input::Call { client: self.client, call: Arc::new(Call { op: self.op(player), to: self.call.to }) }

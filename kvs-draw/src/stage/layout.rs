@@ -6,7 +6,7 @@ use std::f64::consts::{FRAC_PI_2, PI, TAU};
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Role};
 
-use super::{Direction, latency};
+use super::{StageOptions, latency};
 use crate::geometry::{Area, Point, point};
 
 /// The radii that a server with a name can have, from the best to the least.
@@ -84,7 +84,7 @@ impl Layout {
     /// Places these servers, and these clients with their numbers of buttons.
     pub(super) fn new(
         config: &ClusterConfig,
-        direction: &Direction,
+        direction: &StageOptions,
         servers: &[NodeId],
         people: &[(NodeId, usize)],
         whole: Area,

@@ -10,7 +10,7 @@ use super::shapes::{button, circle, curve, group, path};
 use super::{Interaction, Stage};
 use crate::geometry::{Curve, Point};
 use crate::markup::{Element, element, number};
-use crate::player::statements::Lit;
+use crate::player::statements::Highlight;
 
 /// How many of the latest trace entries are searched for the server that answered a person.
 const ENTRIES_MAX: usize = 1_000;
@@ -165,7 +165,7 @@ impl Stage<'_> {
             (false, true) => ("cut one-way", format!("cut from {name_b} to {name_a} only"), "heal"),
         };
         let kind = if self.config.is_server(b) { String::new() } else { format!(" client f-{}", self.hue_of(b)) };
-        let lit = if interaction.lit == Lit::Link(a, b) { " lit" } else { "" };
+        let lit = if interaction.lit == Highlight::Link(a, b) { " lit" } else { "" };
         let bright = if interaction.spotlight.as_ref().is_some_and(|it| it.shows_link(a, b)) { " bright" } else { "" };
         let name = format!("{name_a}-{name_b}");
         let mut link = element("g")

@@ -17,7 +17,7 @@ use super::{Interaction, Stage};
 use crate::Selection;
 use crate::geometry::{Area, Curve, Point, Segment};
 use crate::markup::{Element, number};
-use crate::player::statements::Lit;
+use crate::player::statements::Highlight;
 use crate::player::{Followed, LOSS_SHOWN, Sent};
 
 /// On a stage that is narrower than this, a copy of a write has only its value.
@@ -236,7 +236,7 @@ impl<'a> Stage<'a> {
             return group(class, flight.position()).key(format!("lost{}", id.0)).child(burst);
         }
         let is_picked = interaction.selection == Selection::Message(id);
-        let is_lit = matches!(&interaction.lit, Lit::Messages(pattern) if pattern.matches(from, to, message));
+        let is_lit = matches!(&interaction.lit, Highlight::Messages(pattern) if pattern.matches(from, to, message));
         let (state, words) = match status {
             Some(MessageStatus::Travelling(_)) | None => ("flying", "on its way"),
             Some(MessageStatus::Held) => ("held", "held"),

@@ -24,23 +24,23 @@ mod tokens;
 mod wall;
 mod words;
 
-pub use direction::{Button, Direction};
+pub use direction::{RequestButton, StageOptions};
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
 use kvs_sim::path::PathStep;
 use kvs_sim::world::World;
 use layout::Layout;
 pub use messages::MESSAGES_MAX;
-pub use part::Part;
+pub use part::StagePart;
 pub use people::has_siblings;
-pub use spotlight::Spotlight;
+pub use spotlight::AnomalyHighlight;
 use wall::Wall;
 
 use crate::Selection;
 use crate::geometry::{Area, Curve};
 pub use crate::geometry::{Point, Segment};
 use crate::markup::{Element, element, number};
-use crate::player::statements::Lit;
+use crate::player::statements::Highlight;
 use crate::player::{Followed, News, Player};
 
 /// The styles of exported pictures, with plain colors. `tests/scripts/styles.test.mjs` generates them.
@@ -55,7 +55,7 @@ pub struct Interaction {
     /// The part that the reader has selected.
     pub selection: Selection,
     /// The part that a text highlights.
-    pub lit: Lit,
+    pub lit: Highlight,
     /// The node that Tab moves to; the first one if there is none.
     pub node_stop: Option<NodeId>,
     /// The link that Tab moves to; the first one if there is none.
@@ -65,7 +65,7 @@ pub struct Interaction {
     /// The partition that the reader is drawing.
     pub stroke: Option<Segment>,
     /// The explanation of an anomaly. Everything else is dimmed.
-    pub spotlight: Option<Spotlight>,
+    pub spotlight: Option<AnomalyHighlight>,
 }
 
 /// The present of a run, laid out in a rectangle.
@@ -73,7 +73,7 @@ pub struct Stage<'a> {
     player: &'a Player,
     world: &'a World,
     config: &'a ClusterConfig,
-    direction: &'a Direction,
+    direction: &'a StageOptions,
     news: News<'a>,
     layout: Layout,
     /// The servers that are shown.
@@ -86,7 +86,7 @@ pub struct Stage<'a> {
 
 impl<'a> Stage<'a> {
     /// Lays out the present of a player in a width and height, in pixels.
-    pub fn new(player: &'a Player, direction: &'a Direction, width: f64, height: f64) -> Self {
+    pub fn new(player: &'a Player, direction: &'a StageOptions, width: f64, height: f64) -> Self {
         let (config, world) = (player.config(), player.world());
         let hidden: Vec<NodeId> = direction.hidden.iter().filter_map(|name| player.names().node(name)).collect();
         let servers: Vec<NodeId> = config.server_ids().filter(|server| !hidden.contains(server)).collect();
@@ -214,7 +214,7 @@ fn with_arrow_keys(layer: Element, parts: &str) -> Element {
 }
 
 /// Returns the stage as SVG text without styles.
-pub fn to_bare_svg(player: &Player, direction: &Direction, width: f64, height: f64) -> String {
+pub fn to_bare_svg(player: &Player, direction: &StageOptions, width: f64, height: f64) -> String {
     let mut text = String::new();
     let stage = Stage::new(player, direction, width, height).draw(&Interaction::default());
     stage.with("xmlns", "http://www.w3.org/2000/svg").print(&mut text);
@@ -222,7 +222,7 @@ pub fn to_bare_svg(player: &Player, direction: &Direction, width: f64, height: f
 }
 
 /// Returns the stage as an SVG file with its styles.
-pub fn to_svg(player: &Player, direction: &Direction, width: f64, height: f64) -> String {
+pub fn to_svg(player: &Player, direction: &StageOptions, width: f64, height: f64) -> String {
     let styles = format!("><style><![CDATA[{}]]></style>", STYLES.concat());
     to_bare_svg(player, direction, width, height).replacen('>', &styles, 1)
 }

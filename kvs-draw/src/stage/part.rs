@@ -5,7 +5,7 @@ use kvs_process::store::invariant::Sequence;
 use kvs_sim::{Input, Links};
 use serde::{Deserialize, Serialize};
 
-use super::Direction;
+use super::StageOptions;
 use crate::player::Player;
 
 /// How far a click sets a clock back, and the most that it can be behind, in microseconds.
@@ -14,7 +14,7 @@ const CLOCK_BEHIND_MAX_US: i64 = 1_500_000;
 
 /// A part of the stage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Part {
+pub enum StagePart {
     /// A server or a person.
     Node(NodeId),
     /// The button for a server's menu.
@@ -33,9 +33,9 @@ pub enum Part {
     Ground,
 }
 
-impl Part {
+impl StagePart {
     /// Returns the input that a click on a part stands for. None if the part has a menu, or does nothing.
-    pub fn input(self, player: &Player, direction: &Direction) -> Option<Input> {
+    pub fn input(self, player: &Player, direction: &StageOptions) -> Option<Input> {
         let world = player.world();
         match self {
             Self::Node(server) if world.is_up(server) => Some(Input::Crash(server)),

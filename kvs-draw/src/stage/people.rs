@@ -1,6 +1,6 @@
 //! Draws clients as people: a colored figure, a bubble with the last reply, and buttons.
 
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::model::{KVSOperation, KVSResponse, Outcome, Value};
 use kvs_process::process::NodeId;
 use kvs_sim::Operation;
@@ -81,7 +81,7 @@ impl Stage<'_> {
             return Some(("waits", format!("{request} waits…")));
         };
         let anomaly = self.player.anomaly().filter(|anomaly| anomaly.subject == number);
-        let is_in_transaction = self.world.node(client).as_client().is_some_and(Client::has_begun);
+        let is_in_transaction = self.world.node(client).as_client().is_some_and(ClientNode::has_begun);
         let (tone, words) = match &ended.outcome {
             Outcome::Ok(response) if response.refusal().is_some() => ("", format!("{request} is refused")),
             Outcome::Ok(_) if is_in_transaction && !operation.op().puts().is_empty() => {

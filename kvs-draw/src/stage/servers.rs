@@ -14,7 +14,7 @@ use crate::colors::{QUEUE_HUE, hue_of_term};
 use crate::figure::count;
 use crate::geometry::{Area, Point, Segment, point};
 use crate::markup::{Element, element, number};
-use crate::player::statements::Lit;
+use crate::player::statements::Highlight;
 use crate::player::{is_of_crowd, queue_length};
 use crate::text::shortened;
 use crate::{Selection, disk_view};
@@ -158,7 +158,7 @@ impl Stage<'_> {
     /// Returns the group of a server or a person.
     pub(super) fn node(&self, node: NodeId, at: Point, class: &str, interaction: &Interaction) -> Element {
         let picked = if interaction.selection == Selection::Node(node) { " picked" } else { "" };
-        let lit = if interaction.lit == Lit::Node(node) { " lit" } else { "" };
+        let lit = if interaction.lit == Highlight::Node(node) { " lit" } else { "" };
         let bright = if interaction.spotlight.as_ref().is_some_and(|it| it.shows(node)) { " bright" } else { "" };
         group(format!("node {class}{picked}{lit}{bright}"), at)
             .key(self.name(node))

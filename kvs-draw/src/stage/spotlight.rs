@@ -11,12 +11,12 @@ use crate::markup::{Element, element, number};
 
 /// The messages that explain an anomaly.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Spotlight {
+pub struct AnomalyHighlight {
     /// The messages, sent or missing, in order.
     pub legs: Vec<Hop>,
 }
 
-impl Spotlight {
+impl AnomalyHighlight {
     /// Returns the CSS class of a message with this role.
     pub fn class(role: HopRole) -> &'static str {
         match role {
@@ -77,7 +77,7 @@ impl Stage<'_> {
         let numeral = text("", Point::default(), 13.0, &(index + 1).to_string());
         let arrow = element("g")
             .key(index.to_string())
-            .with("class", format!("leg {}", Spotlight::class(leg.role)))
+            .with("class", format!("leg {}", AnomalyHighlight::class(leg.role)))
             .child(line("way", lane).with("pathLength", "1"))
             .children(end)
             .child(group("badge", at).child(circle("", BADGE)).child(numeral));

@@ -10,7 +10,7 @@ use super::types::{BOOL, Head, ITERATOR, MUTABLE, OPTION, RESULT, Type};
 use super::{Checker, Purpose, Variable};
 use crate::error::{Error, Position, Result, Span};
 use crate::program::{Arm, Closure, Expr, Pattern, RETURN, Role, Slot};
-use crate::suggestion::Fix;
+use crate::suggestion::QuickFix;
 use crate::syntax::{self, BlockLines, Mutability, PatternKind, Statement, TypeKind};
 
 /// An expression that `return`, `break` or `continue` can leave. Its label in the program is its index in the list.
@@ -80,7 +80,7 @@ impl<'a> Checker<'a> {
     fn missing_value(&mut self, last: Option<&Statement>, expected: &Type, mut at: Position) -> Error {
         if let Some(Statement::Expr { expr, .. }) = last {
             let semicolon = Span { start: expr.span.end, end: syntax::after(expr.span.end, ";") };
-            self.guess(Fix { advice: "; remove the `;`", ..Fix::new(semicolon, "") });
+            self.guess(QuickFix { advice: "; remove the `;`", ..QuickFix::new(semicolon, "") });
             at = expr.at;
         }
         at.error(format!("mismatched types: expected `{}`, found `()`", self.show(expected)))
@@ -383,7 +383,7 @@ impl<'a> Checker<'a> {
                 self.show(&result)
             )),
             syntax::ExprKind::Path(_) | syntax::ExprKind::Integer(..) => {
-                self.guess(Fix { advice: "; write `…` without a value", ..Fix::new(whole.span, "return") });
+                self.guess(QuickFix { advice: "; write `…` without a value", ..QuickFix::new(whole.span, "return") });
                 error
             }
             _ => error,

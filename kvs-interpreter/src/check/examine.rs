@@ -8,7 +8,7 @@ use super::items::Item;
 use super::names::Namespace;
 use super::types::{Head, MUTABLE, OPTION, SHARED, STR, STRING, Type, VEC};
 use crate::error::{Error, Position, Result, Span, counted};
-use crate::suggestion::{Completion, CompletionKind, Fix};
+use crate::suggestion::{Completion, CompletionKind, QuickFix};
 use crate::syntax::{self, CURSOR, ExprKind, File, Operator, Segment, after};
 
 /// The work that an ignored error counts as. It ends a check after a hundred of them.
@@ -28,7 +28,7 @@ pub(crate) enum Purpose {
 pub(crate) struct Findings {
     pub(crate) error: Option<Error>,
     /// The likeliest comes first.
-    pub(crate) fixes: Vec<Fix>,
+    pub(crate) fixes: Vec<QuickFix>,
     pub(crate) completions: Vec<Completion>,
 }
 
@@ -61,7 +61,7 @@ impl<'a> Checker<'a> {
         Ok(substitute)
     }
 
-    pub(super) fn guess(&mut self, fix: Fix) {
+    pub(super) fn guess(&mut self, fix: QuickFix) {
         if self.purpose == Purpose::Advise {
             self.findings.fixes.push(fix);
         }
@@ -91,8 +91,8 @@ impl<'a> Checker<'a> {
         }
         let translation = match name {
             "null" | "nil" | "NULL" | "undefined" => "None",
-            "True" => return self.guess(Fix::new(span, "true")),
-            "False" => return self.guess(Fix::new(span, "false")),
+            "True" => return self.guess(QuickFix::new(span, "true")),
+            "False" => return self.guess(QuickFix::new(span, "false")),
             "this" => "self",
             "length" | "size" | "count" => "len",
             "len" => "length",
@@ -103,9 +103,9 @@ impl<'a> Checker<'a> {
         for Completion { label, kind, .. } in self.names(namespace) {
             if label == translation || is_similar(name, &label) {
                 let advice = if label == name { "; write `…`" } else { "; did you mean `…`?" };
-                self.guess(Fix { advice, ..Fix::new(span, &label) });
+                self.guess(QuickFix { advice, ..QuickFix::new(span, &label) });
                 if kind == CompletionKind::Method {
-                    self.guess(Fix { advice, ..Fix::new(span, &format!("{label}()")) });
+                    self.guess(QuickFix { advice, ..QuickFix::new(span, &format!("{label}()")) });
                 }
             }
         }
@@ -116,13 +116,13 @@ impl<'a> Checker<'a> {
         for owner in ["self", "cx"] {
             let Some(variable) = self.variable(owner, span.start) else { continue };
             if self.names(Namespace::Members(&variable.ty)).iter().any(|member| member.label == name) {
-                self.guess(Fix::new(span, &format!("{owner}.…")));
+                self.guess(QuickFix::new(span, &format!("{owner}.…")));
             }
             self.guess_inner_field(name, span, &format!("{owner}."), &variable.ty);
         }
         for Item { syntax, .. } in self.items.definitions.iter().rev() {
             if syntax.is_enum && syntax.name != "Rule" && syntax.variants.iter().any(|variant| variant.name == name) {
-                self.findings.fixes.push(Fix::likely(span, &format!("{}::…", syntax.name)));
+                self.findings.fixes.push(QuickFix::likely(span, &format!("{}::…", syntax.name)));
             }
         }
     }
@@ -131,7 +131,7 @@ impl<'a> Checker<'a> {
     fn guess_inner_field(&mut self, name: &str, span: Span, prefix: &str, owner: &Type) {
         for (outer, ty) in self.fields(owner) {
             if self.has_field(&ty, name) {
-                self.guess(Fix::likely(span, &format!("{prefix}{outer}.…")));
+                self.guess(QuickFix::likely(span, &format!("{prefix}{outer}.…")));
             }
         }
     }
@@ -143,15 +143,15 @@ impl<'a> Checker<'a> {
         }
         let span = span_of(name, *at);
         if self.fields(owner).iter().any(|(field, _)| field == name) {
-            let fix = Fix::new(Span { end: after(span.end, "()"), ..span }, name);
-            self.guess(Fix { advice: "; write the field `…` without parentheses", ..fix });
+            let fix = QuickFix::new(Span { end: after(span.end, "()"), ..span }, name);
+            self.guess(QuickFix { advice: "; write the field `…` without parentheses", ..fix });
         }
         if self.items.functions(name).any(|it| !it.is_library && it.syntax.owner.is_none()) {
-            let fix = Fix::new(Span { start: receiver.span.start, ..span }, name);
-            self.guess(Fix { advice: "; call `…` as a plain function", ..fix });
+            let fix = QuickFix::new(Span { start: receiver.span.start, ..span }, name);
+            self.guess(QuickFix { advice: "; call `…` as a plain function", ..fix });
         }
         if self.items.functions(name).any(|it| it.syntax.owner_name() == Some("Iterator")) {
-            self.guess(Fix::new(span, "iter().…"));
+            self.guess(QuickFix::new(span, "iter().…"));
         }
     }
 }
@@ -166,14 +166,14 @@ impl Checker<'_> {
         let operand = if is_infix { "(…)" } else { "…" };
         let receiver = if is_prefix { "(…)" } else { operand };
         if let ExprKind::Borrow(_, inner) | ExprKind::Deref(inner) = &*expr.kind {
-            self.guess(Fix { kept: inner.span, ..Fix::new(expr.span, "…") });
+            self.guess(QuickFix { kept: inner.span, ..QuickFix::new(expr.span, "…") });
         }
         let target = self.referent(&found);
         let template = match (found.head, expected.head) {
             _ if expected == Type::unit() => return self.guess_statement(expr),
             (Head::Integer(_), Head::Integer(integer)) => {
                 // Before a `<`, a cast needs parentheses.
-                self.guess(Fix::new(expr.span, &format!("{operand} as {integer}")));
+                self.guess(QuickFix::new(expr.span, &format!("{operand} as {integer}")));
                 format!("({operand} as {integer})")
             }
             (_, OPTION) if target.head != OPTION => {
@@ -190,7 +190,7 @@ impl Checker<'_> {
             (SHARED, STRING) if target.head == STR => format!("{receiver}.to_owned()"),
             (_, VEC) if target.head != VEC => format!("{receiver}.to_vec()"),
             (Head::Reference(_), _) if self.is_copy(&expected) => {
-                self.guess(Fix::new(expr.span, "*…"));
+                self.guess(QuickFix::new(expr.span, "*…"));
                 "**…".into()
             }
             (Head::Reference(_), _) => format!("{receiver}.clone()"),
@@ -198,14 +198,14 @@ impl Checker<'_> {
             (_, MUTABLE) => format!("&mut {operand}"),
             _ => return,
         };
-        self.guess(Fix::new(expr.span, &template));
+        self.guess(QuickFix::new(expr.span, &template));
     }
 
     /// Guesses why there is a value where a statement belongs.
     fn guess_statement(&mut self, expr: &syntax::Expr) {
-        self.guess(Fix::new(expr.span, "return …;"));
+        self.guess(QuickFix::new(expr.span, "return …;"));
         if matches!(*expr.kind, ExprKind::Call(..) | ExprKind::Method(..)) {
-            self.guess(Fix { advice: "; end it with `;`", ..Fix::new(expr.span, "…;") });
+            self.guess(QuickFix { advice: "; end it with `;`", ..QuickFix::new(expr.span, "…;") });
         }
     }
 
@@ -221,7 +221,7 @@ impl Checker<'_> {
         let ((expr, found), (_, expected)) = if changes_left { (left, right) } else { (right, left) };
         // A comparison moves nothing, so it needs no clone.
         if matches!(self.types.head(found), Head::Reference(_)) && !matches!(*expr.kind, ExprKind::Borrow(..)) {
-            self.guess(Fix::new(expr.span, "*…"));
+            self.guess(QuickFix::new(expr.span, "*…"));
         }
         self.guess_conversion(expr, found, expected);
     }
@@ -231,9 +231,9 @@ impl Checker<'_> {
         while let ExprKind::Binary(Operator::Assign, first, _) = &*left.kind {
             (at, left) = (left.at, first);
         }
-        self.guess(Fix { advice: "; to compare, write `…`", ..Fix::new(span_of("=", at), "==") });
+        self.guess(QuickFix { advice: "; to compare, write `…`", ..QuickFix::new(span_of("=", at), "==") });
         if let ExprKind::Call(..) = *left.kind {
-            self.guess(Fix { advice: "; to match, write `…`", ..Fix::new(left.span, "let …") });
+            self.guess(QuickFix { advice: "; to match, write `…`", ..QuickFix::new(left.span, "let …") });
         }
         at.error("expected a condition, but `=` assigns a value")
     }

@@ -11,7 +11,7 @@ use super::types::{
 };
 use crate::error::{Error, Position, Result, Span};
 use crate::program::{Expr, Slot};
-use crate::suggestion::Fix;
+use crate::suggestion::QuickFix;
 use crate::syntax::{self, ExprKind, Mutability, Variant};
 
 /// A checked expression.
@@ -187,8 +187,8 @@ impl<'a> Checker<'a> {
     pub(super) fn field(&mut self, owner: &'a syntax::Expr, name: &str, at: Position) -> Result<Typed<'a>> {
         let value = self.infer(owner).inspect_err(|_| {
             if let ExprKind::Path(_) = *owner.kind {
-                let fix = Fix::new(Span { end: syntax::after(at, name), ..owner.span }, &format!("…::{name}"));
-                self.guess(Fix { kept: owner.span, ..fix });
+                let fix = QuickFix::new(Span { end: syntax::after(at, name), ..owner.span }, &format!("…::{name}"));
+                self.guess(QuickFix { kept: owner.span, ..fix });
             }
         })?;
         let ty = if value.access == Access::Behind(Mutability::Shared) {

@@ -22,7 +22,7 @@ use kvs_process::options::{OptionSpec, OptionValue, Options};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::invariant::{ClusterView, InvariantList};
 use kvs_process::store::{
-    AnyProtocol, Claim, ClusterConfig, OptionError, Part, Store, StoreInfo, StoreProtocol, Survives, Testability,
+    AnyProtocol, Claim, ClusterConfig, OptionError, PartNames, Store, StoreInfo, StoreProtocol, Survives, Testability,
 };
 
 pub use self::difference::Difference;
@@ -85,7 +85,7 @@ struct Editable {
 }
 
 impl StoreProtocol for Editable {
-    fn part(&self) -> Part {
+    fn part(&self) -> PartNames {
         self.original.part()
     }
 

@@ -26,23 +26,23 @@ pub struct LineValues {
     /// False if the shown call of its function has skipped it.
     pub has_run: bool,
     /// Its values, in the order in which they were computed. Output comes last.
-    pub values: Vec<Shown>,
+    pub values: Vec<InlineValue>,
 }
 
 /// A value beside a line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Shown {
+pub struct InlineValue {
     /// Where it comes from.
-    pub kind: ShownKind,
+    pub kind: InlineValueKind,
     /// A line or two, such as `1 < 1 is false`.
     pub text: String,
     /// A longer form for a tooltip. Empty if `text` leaves nothing out.
     pub full: String,
 }
 
-/// The origin of a [`Shown`] value.
+/// The origin of a [`InlineValue`] value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ShownKind {
+pub enum InlineValueKind {
     /// A variable, a change, a result or a message.
     Value,
     /// A test with its operands.
@@ -140,7 +140,7 @@ impl Notes<'_> {
     }
 
     /// Adds a value, which `write` fits into a number of characters.
-    fn show(&mut self, line: u32, kind: ShownKind, write: &dyn Fn(&mut Printer<'_>, usize) -> String) {
+    fn show(&mut self, line: u32, kind: InlineValueKind, write: &dyn Fn(&mut Printer<'_>, usize) -> String) {
         if self.line(line).values.len() >= VALUES_MAX {
             return;
         }
@@ -149,7 +149,11 @@ impl Notes<'_> {
         let line = self.line(line);
         line.has_run = true;
         let full = if full == text { String::new() } else { full };
-        line.values.push(if line.values.len() + 1 < VALUES_MAX { Shown { kind, text, full } } else { more(kind) });
+        line.values.push(if line.values.len() + 1 < VALUES_MAX {
+            InlineValue { kind, text, full }
+        } else {
+            more(kind)
+        });
     }
 }
 
@@ -171,7 +175,9 @@ impl<'a> Notes<'a> {
         let count = &mut self.counts[trace.visits[visit].probe];
         *count += 1;
         match &probe.role {
-            Role::Closure if *count == RESULTS_MAX + 1 => self.show(probe.line, ShownKind::Value, &|_, _| "…".into()),
+            Role::Closure if *count == RESULTS_MAX + 1 => {
+                self.show(probe.line, InlineValueKind::Value, &|_, _| "…".into())
+            }
             _ if *count > RESULTS_MAX => {}
             Role::Variable(name) | Role::Field(name) if trace.view(visit).collection().is_some() => {
                 collections.push((visit, name));
@@ -191,16 +197,18 @@ impl<'a> Notes<'a> {
             (Role::Binding(name), _) if !matches!(around, Role::Closure) => {
                 // A rule decides on these, so each may take two lines.
                 if self.is_telling(value) {
-                    self.show(line, ShownKind::Value, &|it, width| labeled(it, &format!("{name}: "), value, 2 * width));
+                    self.show(line, InlineValueKind::Value, &|it, width| {
+                        labeled(it, &format!("{name}: "), value, 2 * width)
+                    });
                 }
             }
             (Role::Variable(name) | Role::Field(name), _)
                 if value.is_bool() && matches!(around, Role::If | Role::Logic) =>
             {
-                self.show(line, ShownKind::Condition, &|_, _| format!("{name} is {}", value.name()));
+                self.show(line, InlineValueKind::Condition, &|_, _| format!("{name} is {}", value.name()));
             }
             (Role::Comparison(comparison), &[left, right]) if value.is_bool() => {
-                self.show(line, ShownKind::Condition, &|printer, width| {
+                self.show(line, InlineValueKind::Condition, &|printer, width| {
                     let test = pair(printer, trace.view(left), comparison.sign(), trace.view(right), width);
                     format!("{test} is {}", value.name())
                 });
@@ -248,13 +256,15 @@ impl<'a> Notes<'a> {
 
     fn labeled(&mut self, line: u32, label: &str, value: View<'_>) {
         if self.is_telling(value) {
-            self.show(line, ShownKind::Value, &|printer, width| labeled(printer, label, value, width));
+            self.show(line, InlineValueKind::Value, &|printer, width| labeled(printer, label, value, width));
         }
     }
 
     fn matched(&mut self, line: u32, tested: usize, is_match: bool) {
         let (tested, verb) = (self.trace.view(tested), if is_match { "matches" } else { "doesn't match" });
-        self.show(line, ShownKind::Condition, &|it, width| format!("{} {verb}", it.brief(tested, width - verb.len())));
+        self.show(line, InlineValueKind::Condition, &|it, width| {
+            format!("{} {verb}", it.brief(tested, width - verb.len()))
+        });
     }
 
     /// Shows a call that returns a `bool`.
@@ -262,7 +272,7 @@ impl<'a> Notes<'a> {
         let trace = self.trace;
         let values: Vec<_> = operands.iter().map(|&it| (trace.view(it), self.is_telling(trace.view(it)))).collect();
         let telling = values.iter().filter(|(_, is_telling)| *is_telling).count();
-        self.show(trace.probe(call).line, ShownKind::Condition, &|printer, width| {
+        self.show(trace.probe(call).line, InlineValueKind::Condition, &|printer, width| {
             let (mut receiver, mut arguments) = (String::new(), Vec::new());
             for (index, &(value, is_telling)) in values.iter().enumerate() {
                 let text = is_telling.then(|| printer.brief(value, width.saturating_sub(name.len() + 8) / telling));
@@ -286,7 +296,7 @@ impl<'a> Notes<'a> {
             } else if before.is_like(after, &mut self.printer.fuel) {
                 self.labeled(line, "stays ", after);
             } else if self.is_telling(after) {
-                self.show(line, ShownKind::Value, &|printer, width| pair(printer, before, "→", after, width));
+                self.show(line, InlineValueKind::Value, &|printer, width| pair(printer, before, "→", after, width));
             }
         }
     }
@@ -298,7 +308,7 @@ impl<'a> Notes<'a> {
         let calls = operands.last().map_or(start, |&last| trace.visits[last].calls.end)..end;
         let [short, full] = [WIDTH, FULL_WIDTH].map(|width| sent(calls.clone(), &mut self.printer, width));
         for (short, full) in short.iter().zip(&full) {
-            self.show(trace.probe(call).line, ShownKind::Value, &|_, width| {
+            self.show(trace.probe(call).line, InlineValueKind::Value, &|_, width| {
                 if width == WIDTH { short } else { full }.clone()
             });
         }
@@ -344,11 +354,11 @@ impl<'a> Notes<'a> {
         let (line, value) = (trace.probe(visit).line, trace.view(argument));
         match (trace.role(visit), trace.role(argument)) {
             (Role::Dbg, Role::Variable(name) | Role::Field(name)) => {
-                self.show(line, ShownKind::Output, &|it, width| labeled(it, &format!("{name} = "), value, width));
+                self.show(line, InlineValueKind::Output, &|it, width| labeled(it, &format!("{name} = "), value, width));
             }
-            (Role::Dbg, _) => self.show(line, ShownKind::Output, &|printer, width| printer.brief(value, width)),
+            (Role::Dbg, _) => self.show(line, InlineValueKind::Output, &|printer, width| printer.brief(value, width)),
             (Role::Print, _) if !value.is_opaque() => {
-                self.show(line, ShownKind::Output, &|printer, width| printed(printer, value, width));
+                self.show(line, InlineValueKind::Output, &|printer, width| printed(printer, value, width));
             }
             _ => {}
         }
@@ -356,8 +366,8 @@ impl<'a> Notes<'a> {
 }
 
 /// Stands for the values that don't fit beside a line.
-fn more(kind: ShownKind) -> Shown {
-    Shown { kind, text: "…".into(), full: String::new() }
+fn more(kind: InlineValueKind) -> InlineValue {
+    InlineValue { kind, text: "…".into(), full: String::new() }
 }
 
 fn labeled(printer: &mut Printer<'_>, label: &str, value: View<'_>, width: usize) -> String {

@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use core::iter::successors;
 use core::ops::Range;
 
-pub use self::lines::{LineValues, Shown, ShownKind};
+pub use self::lines::{InlineValue, InlineValueKind, LineValues};
 use crate::program::{Probe, Program, Role};
 use crate::value::{Fuel, Value};
 use crate::view::View;

@@ -5,12 +5,12 @@ use kvs_sim::schedule::Schedule;
 
 use super::listing::mistake_in_draft;
 use super::{Mistake, line_of, lines_of};
-use crate::library::{File, Kind, Library};
+use crate::library::{AuthorFile, Kind, Library};
 use crate::scene::Scene;
 use crate::workbench::Draft;
 
 /// Returns the text of the file with a path, or a sentence that says why it can't.
-pub type Read<'a> = &'a dyn Fn(&str) -> Result<String, String>;
+pub type ReadFile<'a> = &'a dyn Fn(&str) -> Result<String, String>;
 
 /// Whether the name of a store is the path of a file.
 pub fn is_rust(name: &str) -> bool {
@@ -33,7 +33,7 @@ pub fn load_store(path: &str, text: &str, library: &Library) -> Result<Store, Mi
     if path.contains(['?', '#']) {
         return refuse("the path of a store must not contain `?` or `#`");
     }
-    let file = library.load(File::new(path, text, Kind::Store)).map_err(|error| Mistake::in_file(path, error))?;
+    let file = library.load(AuthorFile::new(path, text, Kind::Store)).map_err(|error| Mistake::in_file(path, error))?;
     Ok(library.catalog().get(&file.name))
 }
 
@@ -64,7 +64,7 @@ impl<'a> Reference<'a> {
         Self::all("listing", scene).next().filter(|listing| library.lattice(listing.path).is_none())
     }
 
-    fn read(self, read: Read<'_>) -> Result<String, Mistake> {
+    fn read(self, read: ReadFile<'_>) -> Result<String, Mistake> {
         read(self.path).map_err(|why| Mistake::new(self.line, why))
     }
 
@@ -78,8 +78,9 @@ impl<'a> Reference<'a> {
 
     /// Keeps a text for this path, and returns the scene with its name.
     fn bound_to(self, text: &str, scene: &str, library: &Library) -> Result<String, Mistake> {
-        let file =
-            library.load(File::new(self.path, text, Kind::Text)).map_err(|error| Mistake::in_file(self.path, error))?;
+        let file = library
+            .load(AuthorFile::new(self.path, text, Kind::Text))
+            .map_err(|error| Mistake::in_file(self.path, error))?;
         Ok(self.renamed(&file.name, scene))
     }
 }
@@ -95,7 +96,7 @@ pub fn named_files(scene: &str, library: &Library) -> Vec<String> {
 /// # Errors
 ///
 /// Returns the line whose file can't be read, or the first mistake in such a file.
-pub fn link(scene: &str, read: Read<'_>, library: &Library) -> Result<String, Mistake> {
+pub fn link(scene: &str, read: ReadFile<'_>, library: &Library) -> Result<String, Mistake> {
     let mut linked = with_store(scene, read, library)?;
     if let Some(lattice) = Reference::of_lattice(scene, library) {
         linked = lattice.bound_to(&lattice.read(read)?, &linked, library)?;
@@ -107,15 +108,15 @@ pub fn link(scene: &str, read: Read<'_>, library: &Library) -> Result<String, Mi
 }
 
 /// Loads the store of a scene. Unless a rule is off, its servers run the starting code of the hole.
-fn with_store(scene: &str, read: Read<'_>, library: &Library) -> Result<String, Mistake> {
+fn with_store(scene: &str, read: ReadFile<'_>, library: &Library) -> Result<String, Mistake> {
     let Some(store) = Reference::of_store(scene) else { return Ok(scene.into()) };
-    let mut file = File::new(store.path, &store.read(read)?, Kind::Store);
+    let mut file = AuthorFile::new(store.path, &store.read(read)?, Kind::Store);
     let linked = store.renamed(load_store(store.path, &file.text, library)?.name, scene);
     // An element's options may add nodes that the scene needs, so it isn't parsed without need.
     if lines_of("hole", scene).next().is_none() {
         return Ok(linked);
     }
-    let Schedule { front, config, .. } = Schedule::parse(&linked, library.catalog())?;
+    let Schedule { header: front, config, .. } = Schedule::parse(&linked, library.catalog())?;
     match front.hole() {
         Some(hole) if front.lattice.is_none() && config.rules_off().is_empty() => {
             let line = line_of("hole", scene);
@@ -129,7 +130,7 @@ fn with_store(scene: &str, read: Read<'_>, library: &Library) -> Result<String, 
 }
 
 /// Returns the text of an attack, if that plays.
-fn linked_attack(attack: Reference<'_>, scene: &str, read: Read<'_>, library: &Library) -> Result<String, Mistake> {
+fn linked_attack(attack: Reference<'_>, scene: &str, read: ReadFile<'_>, library: &Library) -> Result<String, Mistake> {
     let text = attack.read(read)?;
     let [own, other] = [scene, &text].map(|text| Reference::all("zoo", text).next().map(|store| store.path));
     if own != other || lines_of("lattice", scene).next().is_some() {

@@ -9,9 +9,9 @@ use super::{Mistake, Review, line_of, lines_of};
 use crate::scene::Scene;
 use crate::workbench::{Draft, Exercise, Source};
 
-/// Checks the listing of a scene, with its hole, its folds and the changes of its ideas. `text` is its schedule.
+/// Checks the listing of a scene, with its hole, its folds and the changes of its suggestions. `text` is its schedule.
 pub(super) fn check_listing(scene: &Scene, text: &str) -> Result<(), Mistake> {
-    let Some(listing) = &scene.front.listing else { return Ok(()) };
+    let Some(listing) = &scene.header.listing else { return Ok(()) };
     let at_listing = |why| Mistake::new(line_of("listing", text), why);
     let Some(source) = Source::of(scene) else {
         if let Some(store) = scene.library.file(scene.config().name()) {
@@ -51,16 +51,16 @@ fn check_hole(hole: &Hole, scene: &Scene, text: &str) -> Result<(), Mistake> {
             "the lines of a fold must be outside the hole, and appear only once in the file",
         ));
     }
-    let mut changes = zip(lines_of("also", text), hole.ideas.iter().flat_map(|idea| &idea.changes));
+    let mut changes = zip(lines_of("also", text), hole.suggestions.iter().flat_map(|suggestion| &suggestion.changes));
     match changes.find(|(_, (old, _))| count(old) == 0) {
         Some(((line, _), (old, _))) => Err(Mistake::new(line, format!("the file has no `{old}` outside of the hole"))),
         None => Ok(()),
     }
 }
 
-/// Finds the place in a scene of an error in a draft, whose code belongs to the `hole` or `idea` in line `owner`.
+/// Finds the place in a scene of an error in a draft, whose code belongs to the `hole` or `suggestion` in line `owner`.
 pub(super) fn mistake_in_draft(error: &Error, draft: &Draft, owner: u32, schedule: &str) -> Mistake {
-    let end = lines_of("idea", schedule).find(|(line, _)| *line > owner).map_or(u32::MAX, |(line, _)| line);
+    let end = lines_of("suggestion", schedule).find(|(line, _)| *line > owner).map_or(u32::MAX, |(line, _)| line);
     let code = lines_of("|", schedule).filter(|(line, _)| (owner..end).contains(line));
     if let Some((_, (line, _))) = zip(draft.hole(), code).find(|(in_draft, _)| *in_draft == error.line) {
         return Mistake::new(line, &error.message);
@@ -73,7 +73,7 @@ pub(super) fn mistake_in_draft(error: &Error, draft: &Draft, owner: u32, schedul
 impl Review {
     /// Returns a warning if the scene lists a file whose text only a page can have.
     pub fn unchecked_listing(&self) -> Option<Mistake> {
-        let file = &self.scene.front.listing.as_ref()?.file;
+        let file = &self.scene.header.listing.as_ref()?.file;
         let why = format!(
             "this listing isn't checked: it appears only if the playground was compiled from {file}. For a file of \
              your own, write `zoo \"{file}\"`"

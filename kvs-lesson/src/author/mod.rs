@@ -4,28 +4,28 @@
 //! text in the whole program. From there on, the store of a file is one like any other.
 //!
 //! A [`Review`] checks a scene. A check is a function that returns a [`Mistake`]: `opening.rs` has those that only read
-//! the scene, which a page makes, too. `play.rs` plays it as a [`Reader`], and `ideas.rs` tests the answers of its
+//! the scene, which a page makes, too. `play.rs` plays it as a [`SimulatedReader`], and `suggestions.rs` tests the answers of its
 //! hole. A new check that only `kvs scenes` makes is called in [`Review::play`]. What the text alone shows, such as a
 //! caption that is too long, is the business of the parser in `kvs-sim/src/schedule`.
 //!
 //! **An author's code runs on the main thread.** So a scene that comes from a link gets [no files](no_files).
 
 mod files;
-mod ideas;
 mod listing;
 mod opening;
 mod play;
 mod reader;
+mod suggestions;
 
 use std::fmt::{self, Display};
 use std::rc::Rc;
 
 use kvs_sim::schedule::{LineError, ParseError, Schedule};
 
-pub use self::files::{Read, is_rust, link, load_store, named_files, no_files};
-pub use self::ideas::{Effort, first_different_run};
+pub use self::files::{ReadFile, is_rust, link, load_store, named_files, no_files};
 pub use self::opening::check_opening;
-pub use self::reader::{FRAME_MS, Reader};
+pub use self::reader::{FRAME_MS, SimulatedReader};
+pub use self::suggestions::{SearchEffort, first_different_run};
 use crate::library::Library;
 use crate::scene::Scene;
 

@@ -2,11 +2,11 @@
 
 use kvs_interpreter::{ERROR, PANIC};
 use kvs_sim::explore::first_violation;
-use kvs_sim::schedule::{Front, Schedule, Statement, message_kinds, timer_names};
+use kvs_sim::schedule::{SceneHeader, Schedule, Statement, message_kinds, timer_names};
 
 use super::listing::check_listing;
 use super::{Mistake, line_of, lines_of};
-use crate::library::File;
+use crate::library::AuthorFile;
 use crate::scene::Scene;
 
 /// Checks that a page can show all of a scene. `scene` is the text of its schedule.
@@ -19,7 +19,7 @@ pub fn check_opening(schedule: &Schedule, scene: &Scene, text: &str) -> Result<(
     check_frame(schedule, scene, text)?;
     let Some(file) = scene.library.file(scene.config().name()) else { return Ok(()) };
     check_names(schedule, file, text)?;
-    if scene.front.hole().is_some()
+    if scene.header.hole().is_some()
         && scene.config().claims().is_empty()
         && !scene.config().testability().has_invariants
     {
@@ -40,10 +40,10 @@ pub fn check_opening(schedule: &Schedule, scene: &Scene, text: &str) -> Result<(
 
 /// Refuses the lines for which the frame of a lattice, a puzzle or a listing has no room.
 fn check_frame(schedule: &Schedule, scene: &Scene, text: &str) -> Result<(), Mistake> {
-    if let (Some(_), Some(line)) = (&scene.front.lattice, schedule.lines.first()) {
+    if let (Some(_), Some(line)) = (&scene.header.lattice, schedule.lines.first()) {
         return Err(Mistake::new(line.number, "a scene with a `lattice` has only a header"));
     }
-    for ((line, _), button) in lines_of("button", text).zip(&scene.front.buttons) {
+    for ((line, _), button) in lines_of("button", text).zip(&scene.header.buttons) {
         if scene.puzzle.is_some() && !matches!(button.statements[..], [Statement::Call { .. } | Statement::Act(_)]) {
             return Err(Mistake::new(
                 line,
@@ -51,7 +51,7 @@ fn check_frame(schedule: &Schedule, scene: &Scene, text: &str) -> Result<(), Mis
             ));
         }
     }
-    if scene.front.listing.is_none() || scene.puzzle.is_some() {
+    if scene.header.listing.is_none() || scene.puzzle.is_some() {
         return Ok(());
     }
     let has = |word: &&str| lines_of(word, text).next().is_some();
@@ -66,10 +66,10 @@ fn check_frame(schedule: &Schedule, scene: &Scene, text: &str) -> Result<(), Mis
 }
 
 /// Checks the names of messages and timers in the header. A file has no list of them, so the parser takes any word.
-fn check_names(schedule: &Schedule, file: &File, scene: &str) -> Result<(), Mistake> {
-    let Schedule { front: Front { hidden, network, allowed, .. }, config, .. } = schedule;
+fn check_names(schedule: &Schedule, file: &AuthorFile, scene: &str) -> Result<(), Mistake> {
+    let Schedule { header: SceneHeader { hidden, network, allowed, .. }, config, .. } = schedule;
     let (nodes, mut known) = (schedule.names(), timer_names(config));
-    known.extend(message_kinds(config).iter().map(|kind| kind.name).chain([Front::NO_OP]));
+    known.extend(message_kinds(config).iter().map(|kind| kind.name).chain([SceneHeader::NO_OP]));
     known.extend(file.text.split(|sign: char| !sign.is_alphanumeric() && sign != '_'));
 
     let mut used: Vec<(&str, Option<&str>)> = hidden.iter().map(|name| ("hide", Some(name.as_str()))).collect();

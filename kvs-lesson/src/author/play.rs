@@ -3,16 +3,16 @@
 use kvs_sim::explore::verify;
 use kvs_sim::schedule::{Control, Line, Statement, Task};
 
-use super::reader::{Checked, PATIENCE_MS, Reader};
+use super::reader::{Checked, PATIENCE_MS, SimulatedReader};
 use super::{Mistake, Review};
+use crate::playthrough::{GoalChecker, PassageState, SceneStep};
 use crate::puzzle::{Hint, Turn};
-use crate::reading::{Phase, Referee, SceneStep};
 
 /// The real time between two clicks.
 const PAUSE_MS: u32 = 2_000;
 
 impl Review {
-    /// Makes all checks but those that [search for failures](Self::try_ideas).
+    /// Makes all checks but those that [search for failures](Self::try_suggestions).
     ///
     /// # Errors
     ///
@@ -30,18 +30,18 @@ impl Review {
 
     fn play_part(&self, index: usize, lines: &[Line]) -> Result<(), Mistake> {
         let first = lines.first().map_or(1, |line| line.number);
-        let read = || Reader::read(&self.scene, index).map_err(|why| Mistake::new(first, why));
+        let read = || SimulatedReader::read(&self.scene, index).map_err(|why| Mistake::new(first, why));
         let mut idle = read()?;
         for (before, line) in lines.iter().enumerate() {
             let Statement::Task(task) = &line.statement else { continue };
             let at_task = |why| Mistake::new(line.number, why);
             check_show_me(read()?, task).map_err(at_task)?;
-            if idle.watch(PATIENCE_MS, &mut Reader::has_won).map_err(at_task)? {
+            if idle.watch(PATIENCE_MS, &mut SimulatedReader::has_won).map_err(at_task)? {
                 return Err(at_task(format!("doing nothing wins this task: {}", idle.outcomes())));
             }
             let mut reader = read()?;
             click_slowly(&mut reader, &lines[before + 1..])?;
-            if !reader.watch(PATIENCE_MS, &mut Reader::has_won).map_err(at_task)? {
+            if !reader.watch(PATIENCE_MS, &mut SimulatedReader::has_won).map_err(at_task)? {
                 let goal = reader.missed_goal(task);
                 return Err(at_task(format!("the solution is a race: with two seconds between the clicks, {goal}")));
             }
@@ -50,19 +50,20 @@ impl Review {
     }
 
     fn play_puzzle(&self) -> Result<(), Mistake> {
-        let mut reader =
-            Reader::new(self.scene.clone()).and_then(win_puzzle).map_err(|why| self.mistake_at("puzzle", why))?;
+        let mut reader = SimulatedReader::new(self.scene.clone())
+            .and_then(win_puzzle)
+            .map_err(|why| self.mistake_at("puzzle", why))?;
         check_fix(&mut reader).map_err(|why| self.mistake_at("setting", why))
     }
 }
 
 /// Checks that Show me reaches the goals, and that the question after it has its reasons.
-fn check_show_me(mut reader: Reader, task: &Task) -> Checked {
+fn check_show_me(mut reader: SimulatedReader, task: &Task) -> Checked {
     reader.step(SceneStep::ShowMe)?;
-    let (mut referee, mut has_reached) = (Referee::default(), false);
+    let (mut referee, mut has_reached) = (GoalChecker::default(), false);
     reader.watch(PATIENCE_MS, &mut |reader| {
         has_reached |= referee.missed(&task.goals, &reader.player).is_none();
-        reader.reading().phase() != Phase::Playing
+        reader.reading().phase() != PassageState::Playing
     })?;
     if !has_reached {
         return Err(format!("the solution never meets all goals at once. {}", reader.missed_goal(task)));
@@ -71,7 +72,7 @@ fn check_show_me(mut reader: Reader, task: &Task) -> Checked {
 }
 
 /// Follows a solution by clicks that are two seconds apart.
-fn click_slowly(reader: &mut Reader, solution: &[Line]) -> Result<(), Mistake> {
+fn click_slowly(reader: &mut SimulatedReader, solution: &[Line]) -> Result<(), Mistake> {
     let mut index = 0;
     while let Some(line) = solution.get(index) {
         let at_line = |why| Mistake::new(line.number, why);
@@ -86,8 +87,8 @@ fn click_slowly(reader: &mut Reader, solution: &[Line]) -> Result<(), Mistake> {
 }
 
 /// Wins a puzzle twice: by its hints, and by the author's moves, as far as they are offered.
-fn win_puzzle(mut reader: Reader) -> Checked<Reader> {
-    while reader.reading().phase() == Phase::Waiting {
+fn win_puzzle(mut reader: SimulatedReader) -> Checked<SimulatedReader> {
+    while reader.reading().phase() == PassageState::Waiting {
         reader.step(SceneStep::Turn(Turn::Next))?;
     }
     if reader.attempt()?.is_won() {
@@ -123,8 +124,8 @@ fn win_puzzle(mut reader: Reader) -> Checked<Reader> {
 }
 
 /// Checks that the first setting of a puzzle that is won stops the attack, if it has two values.
-fn check_fix(reader: &mut Reader) -> Checked {
-    if let Some(Control::Setting(setting)) = reader.scene().front.controls.first()
+fn check_fix(reader: &mut SimulatedReader) -> Checked {
+    if let Some(Control::Setting(setting)) = reader.scene().header.controls.first()
         && setting.values.len() == 2
         && let Some(position) = reader.reading().position(0, &reader.player)
     {

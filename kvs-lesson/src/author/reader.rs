@@ -6,13 +6,13 @@ use std::slice;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_process::process::NodeId;
-use kvs_sim::schedule::{Button, Control, Line, Statement, Task};
+use kvs_sim::schedule::{Control, Line, SceneButton, Statement, Task};
 use kvs_sim::{Input, Links};
 
+use crate::playthrough::{GoalChecker, PassageState, Playthrough, RunDiagram, SceneStep, Success};
 use crate::puzzle::Attempt;
-use crate::reading::{Phase, Reading, Referee, SceneStep, Sheet, Success};
 use crate::scene::Scene;
-use crate::work::Report;
+use crate::work::JobReport;
 
 /// The real time between two frames.
 pub const FRAME_MS: u32 = 40;
@@ -22,28 +22,28 @@ pub(super) const PATIENCE_MS: u32 = 60_000;
 pub(super) type Checked<T = ()> = Result<T, String>;
 
 /// A reader in front of a scene. Each action fails with a sentence if the page would refuse it.
-pub struct Reader {
+pub struct SimulatedReader {
     /// The run.
     pub player: Player,
     /// Whether the reader has asked the browser for less motion, so that each action takes one frame.
     pub wants_reduced_motion: bool,
-    reading: Reading,
+    reading: Playthrough,
 }
 
-impl Reader {
+impl SimulatedReader {
     /// Begins a scene.
     pub fn new(scene: Rc<Scene>) -> Checked<Self> {
         let (recording, end) = scene.first_run();
         let mut player = Player::at(recording.clone(), end);
         // In a scene, an anomaly is no reason to stop.
         player.set_stops(false);
-        let mut reading = Reading::new(scene);
+        let mut reading = Playthrough::new(scene);
         let _changes = reading.begin(&mut player).map_err(|error| error.to_string())?;
         Ok(Self { player, wants_reduced_motion: false, reading })
     }
 
     /// The reader's place in the scene.
-    pub fn reading(&self) -> &Reading {
+    pub fn reading(&self) -> &Playthrough {
         &self.reading
     }
 
@@ -58,7 +58,7 @@ impl Reader {
     }
 
     /// Takes a report of the search that the scene has begun.
-    pub fn report(&mut self, report: Report) {
+    pub fn report(&mut self, report: JobReport) {
         self.reading.report(report);
     }
 
@@ -69,7 +69,7 @@ impl Reader {
 
     /// Returns the moves in the puzzle.
     pub fn attempt(&self) -> Checked<&Attempt> {
-        self.reading().sheet().and_then(Sheet::attempt).ok_or_else(|| "this scene has no puzzle".into())
+        self.reading().sheet().and_then(RunDiagram::attempt).ok_or_else(|| "this scene has no puzzle".into())
     }
 
     /// Whether the reader has done the task.
@@ -101,8 +101,8 @@ impl Reader {
     }
 
     /// Watches the passages that play. Returns the phase in which the scene stops.
-    pub fn watch_passages(&mut self) -> Checked<Phase> {
-        self.watch(PATIENCE_MS, &mut |reader| reader.reading().phase() != Phase::Playing)?;
+    pub fn watch_passages(&mut self) -> Checked<PassageState> {
+        self.watch(PATIENCE_MS, &mut |reader| reader.reading().phase() != PassageState::Playing)?;
         Ok(self.reading().phase())
     }
 
@@ -129,10 +129,12 @@ impl Reader {
         }
         loop {
             match reader.watch_passages()? {
-                Phase::Playing => return Err("a passage plays for more than a minute of real time".into()),
-                Phase::Asking => reader.answer()?,
-                Phase::Turn | Phase::End if usize::from(reader.reading().head().is_fixed) == part => return Ok(reader),
-                Phase::Waiting | Phase::Turn | Phase::End => reader.step(SceneStep::Next)?,
+                PassageState::Playing => return Err("a passage plays for more than a minute of real time".into()),
+                PassageState::Asking => reader.answer()?,
+                PassageState::Turn | PassageState::End if usize::from(reader.reading().head().is_fixed) == part => {
+                    return Ok(reader);
+                }
+                PassageState::Waiting | PassageState::Turn | PassageState::End => reader.step(SceneStep::Next)?,
             }
         }
     }
@@ -163,7 +165,7 @@ impl Reader {
     }
 
     fn wait_for_goal(&mut self, goal: &Statement) -> Checked {
-        let mut referee = Referee::default();
+        let mut referee = GoalChecker::default();
         let mut holds = |reader: &Self| referee.missed(slice::from_ref(goal), &reader.player).is_none();
         self.watch(PATIENCE_MS / 2, &mut |reader| reader.has_won() || holds(reader)).map(drop)
     }
@@ -173,11 +175,11 @@ impl Reader {
         let scene = self.scene();
         let statement = &lines[0].statement;
         // A request by itself is a button on the stage, which may derive its value.
-        let is_in_row = |button: &Button| !matches!(button.statements[..], [Statement::Call { .. }]);
-        let in_row = scene.front.buttons.iter().position(|button| is_in_row(button) && is_offered(button, lines));
+        let is_in_row = |button: &SceneButton| !matches!(button.statements[..], [Statement::Call { .. }]);
+        let in_row = scene.header.buttons.iter().position(|button| is_in_row(button) && is_offered(button, lines));
         let (count, done) = match statement {
             _ if let Some(index) = in_row => {
-                (scene.front.buttons[index].statements.len(), self.step(SceneStep::Press(index)))
+                (scene.header.buttons[index].statements.len(), self.step(SceneStep::Press(index)))
             }
             _ if let Some(step) = move_for(&scene, statement) => (1, self.step(step)),
             Statement::Call { client, call, .. } => {
@@ -213,14 +215,14 @@ impl Reader {
     }
 
     pub(super) fn missed_goal(&self, task: &Task) -> String {
-        let goal = Referee::default().missed(&task.goals, &self.player);
+        let goal = GoalChecker::default().missed(&task.goals, &self.player);
         let goal = goal.map(|goal| goal.text(self.player.names()).replacen("expect", "goal", 1));
         format!("`{}` doesn't hold: {}", goal.unwrap_or_default(), self.outcomes())
     }
 }
 
-fn is_idle(reader: &Reader, client: NodeId) -> bool {
-    reader.player.world().node(client).as_client().is_some_and(kvs_process::client::Client::is_idle)
+fn is_idle(reader: &SimulatedReader, client: NodeId) -> bool {
+    reader.player.world().node(client).as_client().is_some_and(kvs_process::client::ClientNode::is_idle)
 }
 
 fn is_on_stage(input: &Input) -> bool {
@@ -229,7 +231,7 @@ fn is_on_stage(input: &Input) -> bool {
 }
 
 /// Whether a button executes the first lines.
-fn is_offered(button: &Button, lines: &[Line]) -> bool {
+fn is_offered(button: &SceneButton, lines: &[Line]) -> bool {
     let is_same = |(own, line): (&Statement, &Line)| match (own, &line.statement) {
         (Statement::Call { client, call, .. }, Statement::Call { client: same, call: other, .. }) => {
             client == same && call == other
@@ -241,7 +243,7 @@ fn is_offered(button: &Button, lines: &[Line]) -> bool {
 
 /// Finds the move of a setting or a dial that has the effect of a statement.
 fn move_for(scene: &Scene, statement: &Statement) -> Option<SceneStep> {
-    scene.front.controls.iter().enumerate().find_map(|(control, each)| {
+    scene.header.controls.iter().enumerate().find_map(|(control, each)| {
         let position = match (each, statement) {
             (Control::Setting(setting), Statement::Set { option, value }) if setting.option == option => {
                 setting.values.iter().position(|own| own == value)

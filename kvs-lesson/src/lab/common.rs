@@ -3,7 +3,7 @@
 use kvs_process::store::Fault;
 use kvs_sim::search::Search;
 
-use crate::lab::failure::{Checked, Failure};
+use crate::lab::failure::{Checked, LabFailure};
 use crate::lab::run::{Run, S1, S2, S3, S4, S5, put};
 use crate::lab::setup::Setup;
 
@@ -11,13 +11,13 @@ use crate::lab::setup::Setup;
 const RUNS_OF_THREE: u32 = 30;
 const RUNS_OF_FIVE: u32 = 15;
 
-pub(crate) fn random_partitions(setup: &Setup) -> Result<Search, Failure> {
+pub(crate) fn random_partitions(setup: &Setup) -> Result<Search, LabFailure> {
     let mut search = setup.servers(5).search(RUNS_OF_FIVE)?;
     search.hunt.faults = search.hunt.faults.without(&[Fault::Crash]);
     Ok(search)
 }
 
-pub(crate) fn random_crashes(setup: &Setup) -> Result<Search, Failure> {
+pub(crate) fn random_crashes(setup: &Setup) -> Result<Search, LabFailure> {
     setup.search(RUNS_OF_THREE)
 }
 

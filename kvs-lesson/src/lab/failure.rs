@@ -8,18 +8,18 @@ use kvs_sim::story::Story;
 /// The name of the violation if a script misses what it demands. No replay detects it, so its run can't be shrunk.
 pub const EXPECTATION: &str = "expectation";
 
-pub(crate) type Checked = Result<(), Failure>;
+pub(crate) type Checked = Result<(), LabFailure>;
 
 /// A test that has failed. `Display` and `Debug` write the reason, and tell the run.
 #[derive(Clone)]
-pub enum Failure {
+pub enum LabFailure {
     /// A run breaks an invariant, linearizability, progress, or the script's [`EXPECTATION`].
     Run(Box<Counterexample>),
     /// No run shows the failure, for example because the store lacks an option. The text says what is wrong.
     Invalid(String),
 }
 
-impl Failure {
+impl LabFailure {
     /// Says what is wrong, mostly in one sentence.
     pub fn reason(&self) -> String {
         match self {
@@ -34,7 +34,7 @@ impl Failure {
     }
 }
 
-impl fmt::Display for Failure {
+impl fmt::Display for LabFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Run(found) => write!(f, "{}\n\nThe run:\n{}", self.reason(), Story::new(found)),
@@ -43,10 +43,10 @@ impl fmt::Display for Failure {
     }
 }
 
-impl fmt::Debug for Failure {
+impl fmt::Debug for LabFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Display::fmt(self, f)
     }
 }
 
-impl std::error::Error for Failure {}
+impl std::error::Error for LabFailure {}

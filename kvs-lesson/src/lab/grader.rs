@@ -3,9 +3,9 @@
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::ClusterConfig;
 use kvs_process::store::guard::protect;
-use kvs_sim::search::{Limits, Search, Summary, Verdict};
+use kvs_sim::search::{Limits, Search, SearchVerdict, Summary};
 
-use crate::lab::failure::{Checked, Failure};
+use crate::lab::failure::{Checked, LabFailure};
 use crate::lab::setup::{SERVERS_MAX, Setup};
 
 /// A lab.
@@ -17,12 +17,12 @@ pub struct Lab {
     /// The store file with which a reader begins.
     pub skeleton: &'static str,
     /// The parts. None needs what a later one builds.
-    pub parts: &'static [Part],
+    pub parts: &'static [LabPart],
     pub(crate) routing: RoutingOptions,
 }
 
 /// A part of a lab.
-pub struct Part {
+pub struct LabPart {
     /// A word or two.
     pub title: &'static str,
     /// Its tests. Only the last one can be [random](Test::is_random).
@@ -42,7 +42,7 @@ pub struct Test {
 
 pub(crate) enum Kind {
     Script(fn(&Setup) -> Checked),
-    Random(fn(&Setup) -> Result<Search, Failure>),
+    Random(fn(&Setup) -> Result<Search, LabFailure>),
 }
 
 impl Test {
@@ -65,7 +65,7 @@ impl Lab {
     /// # Errors
     ///
     /// Returns the run in which the script fails, or why the store doesn't fit the lab.
-    pub fn start(&self, test: &Test, config: &ClusterConfig, seed: u32) -> Result<Option<Search>, Failure> {
+    pub fn start(&self, test: &Test, config: &ClusterConfig, seed: u32) -> Result<Option<Search>, LabFailure> {
         let setup = Setup::new(config, self.routing, seed);
         match test.kind {
             Kind::Script(play) => play(&setup).map(|()| None),
@@ -86,19 +86,19 @@ impl Lab {
         config: &ClusterConfig,
         seed: u32,
         runs: Option<u32>,
-    ) -> Result<Option<Summary>, Failure> {
+    ) -> Result<Option<Summary>, LabFailure> {
         // The guard keeps the names of the servers, for its message about a hang.
         let mut config = ClusterConfig { servers: SERVERS_MAX, ..config.clone() };
         protect(&mut config);
         let Some(mut search) = self.start(test, &config, seed)? else { return Ok(None) };
         search.runs = runs.unwrap_or(search.runs);
         match search.run_on_threads(Limits::default(), &mut |_| {}) {
-            Verdict::Passed(summary) => Ok(Some(*summary)),
-            Verdict::Failed { counterexample, nondeterminism: None, .. } => Err(Failure::Run(counterexample)),
-            Verdict::Failed { counterexample, nondeterminism: Some(why), .. } => {
-                Err(Failure::Invalid(format!("{}\nThe run can't be shown, because {why}.", counterexample.describe())))
-            }
-            Verdict::Invalid(why) => Err(Failure::Invalid(why)),
+            SearchVerdict::Passed(summary) => Ok(Some(*summary)),
+            SearchVerdict::Failed { counterexample, nondeterminism: None, .. } => Err(LabFailure::Run(counterexample)),
+            SearchVerdict::Failed { counterexample, nondeterminism: Some(why), .. } => Err(LabFailure::Invalid(
+                format!("{}\nThe run can't be shown, because {why}.", counterexample.describe()),
+            )),
+            SearchVerdict::Invalid(why) => Err(LabFailure::Invalid(why)),
         }
     }
 }

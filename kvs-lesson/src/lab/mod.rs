@@ -14,8 +14,8 @@ mod raft;
 mod run;
 mod setup;
 
-pub use failure::{EXPECTATION, Failure};
-pub use grader::{Lab, Part, Test, tested};
+pub use failure::{EXPECTATION, LabFailure};
+pub use grader::{Lab, LabPart, Test, tested};
 pub use paxos::PAXOS;
 pub use raft::RAFT;
 

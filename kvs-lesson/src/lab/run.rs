@@ -10,11 +10,11 @@ use kvs_process::store::Guarantee;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::Violation;
-use kvs_sim::explore::{Counterexample, RunCheck, Target};
+use kvs_sim::explore::{CheckTarget, Counterexample, RunCheck};
 use kvs_sim::world::MessageStatus;
 use kvs_sim::{Fate, Input, Links, Pattern, Recording, Runner};
 
-use crate::lab::failure::{Checked, EXPECTATION, Failure};
+use crate::lab::failure::{Checked, EXPECTATION, LabFailure};
 use crate::lab::setup::Setup;
 
 pub(crate) const S1: Server = Server(NodeId(0));
@@ -95,10 +95,10 @@ pub(crate) struct Run {
 }
 
 impl Run {
-    pub(crate) fn in_real_time(setup: &Setup) -> Result<Self, Failure> {
+    pub(crate) fn in_real_time(setup: &Setup) -> Result<Self, LabFailure> {
         let store = setup.store(CLIENTS)?;
         let connected = store.server_ids().map(Server).collect();
-        let mut checks = RunCheck::of(Target::Goal(Guarantee::Linearizability), &store, true);
+        let mut checks = RunCheck::of(CheckTarget::Goal(Guarantee::Linearizability), &store, true);
         let runner = Runner::new(Recording::new(store, setup.seed), &mut checks);
         let mut run = Self { runner, checks, connected, is_by_hand: false, requests: 0 };
         run.check_step()?;
@@ -107,7 +107,7 @@ impl Run {
 
     /// Starts a run in which each message waits for the script, and too little time passes for a timer. A sync takes
     /// no time, so a crash loses only the writes for which no message has waited.
-    pub(crate) fn by_hand(setup: &Setup) -> Result<Self, Failure> {
+    pub(crate) fn by_hand(setup: &Setup) -> Result<Self, LabFailure> {
         let mut run = Self::in_real_time(&setup.with_instant_syncs())?;
         run.act(Input::Hold(Pattern::default()))?;
         Ok(Self { is_by_hand: true, ..run })
@@ -118,7 +118,7 @@ impl Run {
         if holds { Ok(()) } else { Err(self.fail(otherwise.into())) }
     }
 
-    pub(crate) fn fail(&self, reason: String) -> Failure {
+    pub(crate) fn fail(&self, reason: String) -> LabFailure {
         self.failure(Violation::of_invariant(EXPECTATION, reason))
     }
 
@@ -177,7 +177,7 @@ impl Run {
     }
 
     fn act(&mut self, input: Input) -> Checked {
-        self.runner.act(input, &mut self.checks).map_err(Failure::invalid)?;
+        self.runner.act(input, &mut self.checks).map_err(LabFailure::invalid)?;
         self.check_step()
     }
 
@@ -187,8 +187,8 @@ impl Run {
         self.expect(is_short, "the run has too many events: are timers too short, or do servers send too much?")
     }
 
-    fn failure(&self, violation: Violation) -> Failure {
-        Failure::Run(Counterexample::new(violation, &self.runner).into())
+    fn failure(&self, violation: Violation) -> LabFailure {
+        LabFailure::Run(Counterexample::new(violation, &self.runner).into())
     }
 }
 
@@ -197,7 +197,7 @@ impl Run {
     pub(crate) fn fire(&mut self, server: Server, timer: &str) -> Checked {
         match self.act(Input::Fire { node: server.0, timer: timer.into() }) {
             Ok(()) => self.end_step(),
-            Err(Failure::Invalid(_)) => Err(self.fail(format!("{server} has no timer `{timer}` running"))),
+            Err(LabFailure::Invalid(_)) => Err(self.fail(format!("{server} has no timer `{timer}` running"))),
             Err(failure) => Err(failure),
         }
     }
@@ -282,7 +282,7 @@ impl Run {
     }
 
     /// Sends a request to the connected servers in turn, with growing pauses, until one of them executes it.
-    pub(crate) fn serve(&mut self, op: &KVSOperation) -> Result<KVSResponse, Failure> {
+    pub(crate) fn serve(&mut self, op: &KVSOperation) -> Result<KVSResponse, LabFailure> {
         let deadline = self.now() + PATIENCE;
         let mut pause = Span::from_secs(1);
         while self.now() < deadline {
@@ -309,7 +309,7 @@ impl Run {
     }
 
     /// Lets a client that the script hasn't used send a request, and runs until its reply or its timeout.
-    fn call_and_wait(&mut self, server: Server, op: &KVSOperation) -> Result<Option<Outcome>, Failure> {
+    fn call_and_wait(&mut self, server: Server, op: &KVSOperation) -> Result<Option<Outcome>, LabFailure> {
         let index = self.runner.history().operations().len();
         self.call(self.requests.min(CLIENTS - 1), server, op.clone())?;
         loop {

@@ -3,10 +3,10 @@
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::{ClusterConfig, Guarantee, Survives};
 use kvs_process::time::Span;
-use kvs_sim::explore::Target;
+use kvs_sim::explore::CheckTarget;
 use kvs_sim::search::{CLIENTS, Search};
 
-use crate::lab::failure::Failure;
+use crate::lab::failure::LabFailure;
 
 pub(crate) const SERVERS_MAX: u32 = 5;
 /// A search counts on from its first seed. With this distance, those of two seeds of a lab have no run in common.
@@ -58,25 +58,25 @@ impl Setup {
     }
 
     /// Returns the store with so many clients. Refuses one whose statements would switch a check off.
-    pub(crate) fn store(&self, clients: u32) -> Result<ClusterConfig, Failure> {
+    pub(crate) fn store(&self, clients: u32) -> Result<ClusterConfig, LabFailure> {
         let mut config = ClusterConfig { clients, ..self.config.clone() };
         if let Some(entries) = self.snapshot_after
             && config.set(SNAPSHOT_AFTER, &entries.to_string()).is_err()
         {
-            return Err(Failure::Invalid(format!("the lab needs the option `{SNAPSHOT_AFTER}` of its skeleton")));
+            return Err(LabFailure::Invalid(format!("the lab needs the option `{SNAPSHOT_AFTER}` of its skeleton")));
         }
         if config.protocol.survives(&config) != Some(Survives::AnyMinority) {
-            return Err(Failure::invalid("in this lab, `server` must say `surviving(Survives::AnyMinority)`"));
+            return Err(LabFailure::invalid("in this lab, `server` must say `surviving(Survives::AnyMinority)`"));
         }
         if !config.has_clients() {
-            return Err(Failure::invalid("in this lab, `server` must not say `without_clients()`"));
+            return Err(LabFailure::invalid("in this lab, `server` must not say `without_clients()`"));
         }
         Ok(config)
     }
 
     /// Returns the search for a run that isn't linearizable, breaks an invariant, or stalls.
-    pub(crate) fn search(&self, runs: u32) -> Result<Search, Failure> {
-        let mut search = Search::new(self.store(CLIENTS)?, Target::Goal(Guarantee::Linearizability), &[]);
+    pub(crate) fn search(&self, runs: u32) -> Result<Search, LabFailure> {
+        let mut search = Search::new(self.store(CLIENTS)?, CheckTarget::Goal(Guarantee::Linearizability), &[]);
         search.hunt.varied.clear();
         Ok(Search { first_seed: self.seed, runs, runs_after_stall: 0, ..search })
     }

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use kvs_draw::figure::{Offer, WaitingMessage};
 use kvs_process::store::ClusterConfig;
 use kvs_sim::Fate;
-use kvs_sim::moves::{Action, MessageName, Move, Play};
+use kvs_sim::moves::{MessageName, Move, MoveInput, Play};
 use kvs_sim::schedule::Statement;
 use kvs_sim::story::{Culprit, Story};
 
@@ -20,7 +20,7 @@ pub enum Turn {
     /// Goes on to the next caption of the set-up, to the task, or to the next move of the ending.
     Next,
     /// Makes a move at the moment that is shown. Later moves are gone.
-    Move(Action),
+    Move(MoveInput),
     /// Delivers a message, and then its answer.
     Exchange(MessageName),
     /// Takes back this many of the reader's moves before the moment that is shown.
@@ -180,7 +180,7 @@ impl Attempt {
     }
 
     /// Returns the move that the reader can make in place of one of the author's.
-    pub fn offered_like(&self, wanted: &Action) -> Option<Action> {
+    pub fn offered_like(&self, wanted: &MoveInput) -> Option<MoveInput> {
         if self.is_open() { self.puzzle.offered_like(wanted, &self.shown) } else { None }
     }
 
@@ -204,7 +204,7 @@ impl Attempt {
             Turn::Show(moves) => return self.show(moves),
             Turn::Hint => return self.hint = self.is_open().then(|| self.puzzle.hint(&self.shown, self.set_up)),
             Turn::Move(action) if self.is_open() && next.act(action.clone()) => self.own_moves(&next, usize::MAX),
-            Turn::Exchange(name) if self.is_open() && next.act(Action::Message(Fate::Deliver, name.clone())) => {
+            Turn::Exchange(name) if self.is_open() && next.act(MoveInput::Message(Fate::Deliver, name.clone())) => {
                 if let Some(answer) = self.puzzle.answer(&next)
                     && !self.puzzle.is_decided(&next)
                 {

@@ -1,11 +1,11 @@
 //! The picture of a puzzle, and the turns that its buttons stand for.
 
 use kvs_draw::board::Board;
-use kvs_draw::figure::{Controls, Moves};
+use kvs_draw::figure::{Controls, MoveOptions};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use kvs_sim::Fate;
-use kvs_sim::moves::Action;
+use kvs_sim::moves::MoveInput;
 
 use super::{Attempt, Hint, Puzzle, Turn};
 
@@ -25,7 +25,7 @@ impl Attempt {
         let hinted = if let Some(Hint::Move(action, _)) = self.hint() { Some(action.clone()) } else { None };
         let is_locked = self.caption().is_some();
         let controls = Controls { inbox: self.inbox(), offers: self.offers(), hinted, turned: None, is_locked };
-        let moves = Moves {
+        let moves = MoveOptions {
             instants: self.story().steps.iter().map(|step| step.at.time).collect(),
             set_up: self.set_up(),
             shows_people: front.shows_people || play.network().holds_clients(play.runner().config()),
@@ -46,7 +46,7 @@ impl Turn {
     pub fn press(board: &mut Board, attribute: &str, index: usize) -> Option<Self> {
         let Controls { inbox, offers, .. } = board.controls()?;
         match attribute {
-            "data-deliver" => Some(Self::Move(Action::Message(Fate::Deliver, inbox.get(index)?.name.clone()))),
+            "data-deliver" => Some(Self::Move(MoveInput::Message(Fate::Deliver, inbox.get(index)?.name.clone()))),
             "data-exchange" => Some(Self::Exchange(inbox.get(index)?.name.clone())),
             "data-offer" => Some(Self::Move(offers.get(index)?.action.clone())),
             _ => {

@@ -1,7 +1,7 @@
 //! The ending of a puzzle with the line `finish`: the moves that only show the damage, and are made for the reader.
 
 use kvs_sim::Fate;
-use kvs_sim::moves::{Action, Move, Play};
+use kvs_sim::moves::{Move, MoveInput, Play};
 
 use super::Puzzle;
 use super::offers::offer;
@@ -25,7 +25,7 @@ impl Puzzle {
                 return Some(play);
             }
             let (.., newest) = self.deliverable(&play).into_iter().rfind(|(.., sent)| sent.name.origin >= first)?;
-            let delivery = Action::Message(Fate::Deliver, newest.name.clone());
+            let delivery = MoveInput::Message(Fate::Deliver, newest.name.clone());
             play.act(delivery);
         }
         None

@@ -1,7 +1,7 @@
 //! Finds the fewest of the author's moves that still win from the reader's position.
 
 use kvs_process::process::NodeId;
-use kvs_sim::moves::{Action, Move, Play};
+use kvs_sim::moves::{Move, MoveInput, Play};
 use kvs_sim::{Fate, Input};
 
 use super::Puzzle;
@@ -13,7 +13,7 @@ const RENAMED_MAX: u32 = 3;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Hint {
     /// This move is the first of so many that win.
-    Move(Action, usize),
+    Move(MoveInput, usize),
     /// The author's moves win only after this many of the reader's are taken back.
     GoBack(usize),
     /// The author's moves win from no position of this run.
@@ -36,7 +36,7 @@ impl Puzzle {
     }
 
     /// Returns moves that win from a position: the shortest end of the solution that does, less what it doesn't need.
-    fn plan(&self, position: &Play) -> Option<Vec<Action>> {
+    fn plan(&self, position: &Play) -> Option<Vec<MoveInput>> {
         let orders = orders(position.runner().config().servers);
         let ends = (0..self.solution.len()).rev().flat_map(|start| orders.iter().map(move |order| (start, order)));
         let mut plan = ends.into_iter().find_map(|(start, order)| {
@@ -55,7 +55,7 @@ impl Puzzle {
     }
 
     /// Makes the offered moves that are like these. Returns them if they win.
-    fn follow(&self, position: &Play, wanted: impl Iterator<Item = Action>) -> Option<Vec<Action>> {
+    fn follow(&self, position: &Play, wanted: impl Iterator<Item = MoveInput>) -> Option<Vec<MoveInput>> {
         let (mut play, mut made) = (position.clone(), Vec::new());
         for wanted in wanted {
             made.extend(self.offered_like(&wanted, &play).filter(|action| play.act(action.clone())));
@@ -64,17 +64,18 @@ impl Puzzle {
     }
 
     /// Returns the move that a position offers in place of one of another run.
-    pub(super) fn offered_like(&self, wanted: &Action, play: &Play) -> Option<Action> {
-        if let Action::Message(Fate::Deliver, wanted) = wanted {
+    pub(super) fn offered_like(&self, wanted: &MoveInput, play: &Play) -> Option<MoveInput> {
+        if let MoveInput::Message(Fate::Deliver, wanted) = wanted {
             let names = self.deliverable(play).into_iter().map(|(.., sent)| &sent.name);
             let alike = names.filter(|name| (name.from, name.to, &name.kind) == (wanted.from, wanted.to, &wanted.kind));
             let best = alike.max_by_key(|name| name.content == wanted.content)?;
-            return Some(Action::Message(Fate::Deliver, best.clone()));
+            return Some(MoveInput::Message(Fate::Deliver, best.clone()));
         }
-        let is_like = |offered: &Action| match (offered, wanted) {
-            (Action::Input(Input::Call { client, call }), Action::Input(Input::Call { client: same, call: other })) => {
-                client == same && call.op == other.op
-            }
+        let is_like = |offered: &MoveInput| match (offered, wanted) {
+            (
+                MoveInput::Input(Input::Call { client, call }),
+                MoveInput::Input(Input::Call { client: same, call: other }),
+            ) => client == same && call.op == other.op,
             _ => offered == wanted,
         };
         let alike = self.offers(play).into_iter().map(|offer| offer.action).filter(is_like);
@@ -94,13 +95,13 @@ fn orders(servers: u32) -> Vec<Vec<NodeId>> {
     all.take(if servers <= RENAMED_MAX { usize::MAX } else { 1 }).collect()
 }
 
-fn renamed(action: &Action, order: &[NodeId]) -> Action {
+fn renamed(action: &MoveInput, order: &[NodeId]) -> MoveInput {
     let mut action = action.clone();
     let rename = |node: &mut NodeId| *node = order.get(node.index()).copied().unwrap_or(*node);
     match &mut action {
-        Action::Message(_, name) => [&mut name.from, &mut name.to].into_iter().for_each(rename),
-        Action::Reboot(node) | Action::Input(Input::Fire { node, .. }) => rename(node),
-        Action::Input(_) => {}
+        MoveInput::Message(_, name) => [&mut name.from, &mut name.to].into_iter().for_each(rename),
+        MoveInput::Reboot(node) | MoveInput::Input(Input::Fire { node, .. }) => rename(node),
+        MoveInput::Input(_) => {}
     }
     action
 }

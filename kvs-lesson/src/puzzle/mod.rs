@@ -17,9 +17,10 @@ use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Names};
 use kvs_sim::Input;
 use kvs_sim::explore::{RunCheck, first_found};
-use kvs_sim::moves::{Action, Move, Play};
+use kvs_sim::moves::{Move, MoveInput, Play};
 use kvs_sim::schedule::{
-    Allowed, Button, Front, Interpreter, LineError, Present, Problem, RunLimits, Schedule, Statement, Task,
+    AllowedMove, Interpreter, LineError, Problem, RunLimits, RunState, SceneButton, SceneHeader, Schedule, Statement,
+    Task,
 };
 
 /// A set-up, a goal, the moves that are allowed, and a solution.
@@ -28,7 +29,7 @@ pub struct Puzzle {
     /// The store, as the author has set it.
     pub config: ClusterConfig,
     /// The moves that are allowed, and what the picture shows.
-    pub front: Front,
+    pub front: SceneHeader,
     /// The instruction and the goals.
     pub task: Task,
     /// The moves before the reader's first.
@@ -44,7 +45,7 @@ impl Puzzle {
     /// Makes the puzzle of a schedule; None if it has none. Returns the first line that fails, if any.
     pub fn new(schedule: &Schedule) -> Result<Option<Self>, LineError> {
         let Some(task) = schedule.puzzle().cloned() else { return Ok(None) };
-        let (config, front, seed) = (schedule.config.clone(), schedule.front.clone(), schedule.seed);
+        let (config, front, seed) = (schedule.config.clone(), schedule.header.clone(), schedule.seed);
         let mut play = Play::new(&config, seed, front.network.clone());
         let mut puzzle =
             Self { config, front, task, set_up: Vec::new(), captions: Vec::new(), solution: Vec::new(), seed };
@@ -82,24 +83,25 @@ impl Puzzle {
 
     /// Makes a puzzle of an attack, with its moves as the solution. The reader may fire the timers that it fires, and
     /// reboot any server. `front` has the card, the labels and the buttons; if it has none, they send its requests.
-    pub fn of_attack(play: &Play, goal: Statement, front: &Front) -> Self {
-        let mut front = Front { network: play.network().clone(), hidden: Vec::new(), finish: None, ..front.clone() };
+    pub fn of_attack(play: &Play, goal: Statement, front: &SceneHeader) -> Self {
+        let mut front =
+            SceneHeader { network: play.network().clone(), hidden: Vec::new(), finish: None, ..front.clone() };
         let of_author = std::mem::take(&mut front.allowed);
         let has_buttons = !front.buttons.is_empty();
         for made in play.moves() {
-            if !has_buttons && let Action::Input(Input::Call { client, call }) = made.action.clone() {
+            if !has_buttons && let MoveInput::Input(Input::Call { client, call }) = made.action.clone() {
                 let button =
-                    Button { label: None, statements: [Statement::Call { client, call, expect: None }].into() };
+                    SceneButton { label: None, statements: [Statement::Call { client, call, expect: None }].into() };
                 front.buttons.extend((!front.buttons.contains(&button)).then_some(button));
             }
-            let Action::Input(Input::Fire { node, timer }) = &made.action else { continue };
+            let MoveInput::Input(Input::Fire { node, timer }) = &made.action else { continue };
             let mut labeled = of_author.iter().filter_map(|allowed| allowed.timer.clone());
             let timer = labeled.find(|(own, _)| own == timer).unwrap_or((timer.clone(), timer.to_lowercase()));
             let nodes = [*node].into_iter().filter(|node| !play.runner().config().is_server(*node)).collect();
-            let allowed = Allowed { timer: Some(timer), nodes };
+            let allowed = AllowedMove { timer: Some(timer), nodes };
             front.allowed.extend((!front.allowed.contains(&allowed)).then_some(allowed));
         }
-        front.allowed.push(Allowed { timer: None, nodes: Vec::new() });
+        front.allowed.push(AllowedMove { timer: None, nodes: Vec::new() });
         Self {
             config: play.runner().config().clone(),
             front,
@@ -119,7 +121,7 @@ impl Puzzle {
     /// Whether all goals hold in a run.
     pub fn is_won(&self, play: &Play) -> bool {
         let (runner, config) = (play.runner(), play.runner().config());
-        let present = Present {
+        let present = RunState {
             config,
             names: &Names::new(config),
             world: runner.world(),
@@ -142,7 +144,7 @@ impl Puzzle {
 
 /// Returns the requests that the people of a scene send, or that its buttons offer, each once.
 pub fn requests_of(schedule: &Schedule) -> Vec<(NodeId, KVSOperation)> {
-    let of_buttons = schedule.front.buttons.iter().flat_map(|button| &button.statements);
+    let of_buttons = schedule.header.buttons.iter().flat_map(|button| &button.statements);
     let mut requests: Vec<(NodeId, KVSOperation)> = Vec::new();
     for statement in of_buttons.chain(schedule.lines.iter().map(|line| &line.statement)) {
         if let Statement::Call { client, call, .. } = statement
@@ -161,8 +163,10 @@ pub fn requests_of(schedule: &Schedule) -> Vec<(NodeId, KVSOperation)> {
 /// Adds a move of the author. A restart right after its crash makes a reboot of both.
 fn add(moves: &mut Vec<Move>, next: &Move) {
     match (moves.last_mut(), &next.action) {
-        (Some(last), Action::Input(Input::Restart(node))) if last.action == Action::Input(Input::Crash(*node)) => {
-            *last = Move { id: next.id, action: Action::Reboot(*node) };
+        (Some(last), MoveInput::Input(Input::Restart(node)))
+            if last.action == MoveInput::Input(Input::Crash(*node)) =>
+        {
+            *last = Move { id: next.id, action: MoveInput::Reboot(*node) };
         }
         _ => moves.push(next.clone()),
     }

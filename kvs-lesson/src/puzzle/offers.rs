@@ -4,8 +4,8 @@ use kvs_draw::figure::{Offer, WaitingMessage};
 use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::Sequence;
-use kvs_sim::moves::{Action, MessageName, Play, Sent};
-use kvs_sim::schedule::{Allowed, Button, Statement};
+use kvs_sim::moves::{MessageInfo, MessageName, MoveInput, Play};
+use kvs_sim::schedule::{AllowedMove, SceneButton, Statement};
 use kvs_sim::world::Envelope;
 use kvs_sim::{Fate, Input};
 
@@ -16,7 +16,7 @@ impl Puzzle {
     pub(super) fn offers(&self, play: &Play) -> Vec<Offer> {
         let (world, store) = (play.runner().world(), play.runner().config());
         let mut offers = Vec::new();
-        for Allowed { timer, nodes } in &self.front.allowed {
+        for AllowedMove { timer, nodes } in &self.front.allowed {
             let is_allowed =
                 |node: &NodeId| if nodes.is_empty() { store.is_server(*node) } else { nodes.contains(node) };
             for node in world.node_ids().filter(is_allowed).filter(|node| world.is_up(*node)) {
@@ -26,9 +26,9 @@ impl Puzzle {
                         if !set.into_iter().any(|set| set.name().eq_ignore_ascii_case(timer)) {
                             continue;
                         }
-                        (label.clone(), Action::Input(Input::Fire { node, timer: timer.clone() }))
+                        (label.clone(), MoveInput::Input(Input::Fire { node, timer: timer.clone() }))
                     }
-                    None => ("reboot".into(), Action::Reboot(node)),
+                    None => ("reboot".into(), MoveInput::Reboot(node)),
                 };
                 offers.push(Offer { node: Some(node), label, action });
             }
@@ -38,8 +38,8 @@ impl Puzzle {
     }
 
     /// Returns the messages that the reader may deliver, oldest first. Of equal ones, that is the newest.
-    pub(super) fn deliverable<'a>(&self, play: &'a Play) -> Vec<(Sequence, &'a Envelope, &'a Sent)> {
-        let mut found: Vec<(Sequence, &Envelope, &Sent)> = Vec::new();
+    pub(super) fn deliverable<'a>(&self, play: &'a Play) -> Vec<(Sequence, &'a Envelope, &'a MessageInfo)> {
+        let mut found: Vec<(Sequence, &Envelope, &MessageInfo)> = Vec::new();
         for (id, envelope, sent) in play.waiting().rev() {
             let is_equal = |other: &Envelope| {
                 (other.from, other.to, &other.message) == (envelope.from, envelope.to, &envelope.message)
@@ -56,9 +56,9 @@ impl Puzzle {
     /// Describes the messages that the reader may deliver. It delivers each in a copy of the run, to see what happens.
     pub(super) fn inbox(&self, play: &Play) -> Vec<WaitingMessage> {
         let all = self.deliverable(play);
-        let describe = |(id, envelope, Sent { name, term }): &(Sequence, &Envelope, &Sent)| {
+        let describe = |(id, envelope, MessageInfo { name, term }): &(Sequence, &Envelope, &MessageInfo)| {
             let mut later = play.clone();
-            later.act(Action::Message(Fate::Deliver, name.clone()));
+            later.act(MoveInput::Message(Fate::Deliver, name.clone()));
             let newest = later.moves().last().map(|made| made.id);
             // A message that arrives by itself, such as a reply to a person, is a further input.
             let delivery = Input::Message { id: *id, fate: Fate::Deliver };
@@ -79,13 +79,13 @@ impl Puzzle {
     }
 
     /// Returns the move that delivers the answer to the message of the last move, if there is one.
-    pub(super) fn answer(&self, play: &Play) -> Option<Action> {
+    pub(super) fn answer(&self, play: &Play) -> Option<MoveInput> {
         let last = play.moves().last()?;
-        let Action::Message(Fate::Deliver, asked) = &last.action else { return None };
+        let MoveInput::Message(Fate::Deliver, asked) = &last.action else { return None };
         let new = self.deliverable(play).into_iter().map(|(.., sent)| &sent.name).filter(|name| name.origin == last.id);
         match new.collect::<Vec<_>>()[..] {
             [only] if (only.from, only.to) == (asked.to, asked.from) => {
-                Some(Action::Message(Fate::Deliver, only.clone()))
+                Some(MoveInput::Message(Fate::Deliver, only.clone()))
             }
             _ => None,
         }
@@ -99,7 +99,7 @@ fn state(play: &Play, node: NodeId) -> String {
 
 /// Returns the move of a button, if it works now. A person sends a write only once, unless it is refused. Without a
 /// server, the request goes to the leader of the latest term.
-pub(super) fn offer(Button { label, statements }: &Button, play: &Play) -> Option<Offer> {
+pub(super) fn offer(SceneButton { label, statements }: &SceneButton, play: &Play) -> Option<Offer> {
     match &statements[..] {
         [Statement::Call { client, call, .. }] => {
             let mut own = play.runner().history().operations().iter().filter(|it| it.client() == *client);
@@ -108,11 +108,11 @@ pub(super) fn offer(Button { label, statements }: &Button, play: &Play) -> Optio
             (play.is_idle(*client) && !is_done).then(|| Offer {
                 node: Some(*client),
                 label: label.clone().unwrap_or_else(|| call.op.to_string()),
-                action: Action::Input(Input::Call { client: *client, call: call.into() }),
+                action: MoveInput::Input(Input::Call { client: *client, call: call.into() }),
             })
         }
         [Statement::Act(input)] => {
-            let action = Action::Input(input.clone());
+            let action = MoveInput::Input(input.clone());
             play.clone().act(action.clone()).then(|| Offer {
                 node: None,
                 label: label.clone().unwrap_or_default(),

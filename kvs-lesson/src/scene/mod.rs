@@ -6,19 +6,19 @@ mod still;
 use std::rc::Rc;
 
 use kvs_draw::figure::{self, Drawing};
-use kvs_draw::order::{self, Game, Move};
+use kvs_draw::order::{self, OrderGame, OrderMove};
 use kvs_draw::player::Player;
-use kvs_draw::player::statements::{Lit, lit};
-use kvs_draw::stage::{Button, Direction};
+use kvs_draw::player::statements::{Highlight, lit};
+use kvs_draw::stage::{RequestButton, StageOptions};
 use kvs_process::model::{KVSOperation, Key};
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
 use kvs_sim::check::play_lines;
-use kvs_sim::schedule::{Control, Front, LineError, Problem, QuizAnswer, RunLimits, Schedule, Statement, Task};
+use kvs_sim::schedule::{Control, LineError, Problem, QuizAnswer, RunLimits, SceneHeader, Schedule, Statement, Task};
 use kvs_sim::{Input, Recording, Runner};
 pub use pace::Pace;
-pub use still::{Moments, Picture, Still};
+pub use still::{Moments, Still, StillKind};
 
 use crate::library::Library;
 use crate::puzzle::{Puzzle, requests_of};
@@ -27,13 +27,13 @@ use crate::puzzle::{Puzzle, requests_of};
 #[derive(Debug, PartialEq)]
 pub struct Scene {
     /// The title, the direction and the controls.
-    pub front: Front,
+    pub header: SceneHeader,
     /// The only key that the author and the buttons use, if there is just one.
     key: Option<Key>,
     /// One part, or one with a bug and one with the fix, or two with different endings.
-    pub parts: Vec<Part>,
+    pub parts: Vec<ScenePart>,
     /// The games about the history of the first part, as they begin.
-    pub games: Vec<Game>,
+    pub games: Vec<OrderGame>,
     /// The puzzle, which is shown in place of the stage.
     pub puzzle: Option<Rc<Puzzle>>,
     /// The requests of its people, with which a failure of its listing is told.
@@ -46,7 +46,7 @@ pub struct Scene {
 
 /// One run of the author.
 #[derive(Debug, PartialEq)]
-pub struct Part {
+pub struct ScenePart {
     /// The set-up, and then at least one passage for the reader.
     pub passages: Vec<Passage>,
     /// The question that is put when the task is done.
@@ -59,7 +59,7 @@ pub struct Part {
 #[derive(Debug, PartialEq)]
 pub struct Passage {
     /// The text.
-    pub text: Text,
+    pub text: PassageText,
     /// The time at which it begins.
     pub from: Time,
     /// The time from which the statements play: that of the last `set`, or else `from`.
@@ -74,7 +74,7 @@ pub struct Passage {
 
 /// The text of a passage.
 #[derive(Debug, PartialEq)]
-pub enum Text {
+pub enum PassageText {
     /// The set-up, or a schedule without texts.
     None,
     /// A caption.
@@ -102,16 +102,16 @@ pub struct Cue {
     /// Whether it comes before the passage's first input, so that it is also true of the reader's own run.
     pub is_opening: bool,
     /// The change.
-    pub effect: Effect,
+    pub effect: CueEffect,
 }
 
 /// The change that a cue makes.
 #[derive(Debug, PartialEq)]
-pub enum Effect {
+pub enum CueEffect {
     /// A note appears at a node.
     Note(NodeId, String),
     /// A part of the picture is highlighted.
-    Highlight(Lit),
+    Highlight(Highlight),
     /// The dial with this index among the controls goes to a position.
     Dial {
         /// The index of the dial.
@@ -126,13 +126,13 @@ impl Scene {
     pub fn new(schedule: &Schedule, library: &Library) -> Result<Self, LineError> {
         let mut parts = Vec::new();
         for part in schedule.halves() {
-            parts.push(Part::new(part, &schedule.front)?);
+            parts.push(ScenePart::new(part, &schedule.header)?);
         }
         let games = games(schedule, parts[0].last())?;
         let (puzzle, requests) = (Puzzle::new(schedule)?.map(Rc::new), requests_of(schedule));
-        let text = schedule.front.has_workbench().then(|| schedule.to_string());
+        let text = schedule.header.has_workbench().then(|| schedule.to_string());
         Ok(Self {
-            front: schedule.front.clone(),
+            header: schedule.header.clone(),
             key: only_key(schedule),
             parts,
             games,
@@ -146,7 +146,7 @@ impl Scene {
     /// Draws the solution of the last game, if there is one, in a width in pixels.
     pub fn solved_game(&self, width: f64) -> Option<Drawing> {
         let mut game = self.games.last()?.clone();
-        game.play(Move::Show);
+        game.play(OrderMove::Show);
         Some(figure::order::draw(&game, width))
     }
 
@@ -163,49 +163,49 @@ impl Scene {
 
     /// Returns the direction of the stage after these cues. It has the buttons that send one request. A later note
     /// replaces an earlier one at the same node.
-    pub fn direction(&self, player: &Player, cues: &mut dyn Iterator<Item = &Cue>) -> Direction {
+    pub fn direction(&self, player: &Player, cues: &mut dyn Iterator<Item = &Cue>) -> StageOptions {
         let mut buttons = Vec::new();
-        for button in &self.front.buttons {
+        for button in &self.header.buttons {
             if let [Statement::Call { client, call, .. }] = &button.statements[..] {
                 // A fix or a setting may have changed the number of servers, after which clients are numbered.
                 let client = NodeId(client.0 - self.first_run().0.config.servers + player.config().servers);
-                buttons.push(Button { client, call: call.clone(), label: button.label.clone() });
+                buttons.push(RequestButton { client, call: call.clone(), label: button.label.clone() });
             }
         }
         let mut notes: Vec<(NodeId, String)> = Vec::new();
         for cue in cues {
-            if let Effect::Note(node, text) = &cue.effect {
+            if let CueEffect::Note(node, text) = &cue.effect {
                 notes.retain(|(other, _)| other != node);
                 notes.push((*node, text.clone()));
             }
         }
-        Direction {
-            hidden: self.front.hidden.clone(),
+        StageOptions {
+            hidden: self.header.hidden.clone(),
             buttons,
             notes,
-            shows_quorums: self.front.shows_quorums,
+            shows_quorums: self.header.shows_quorums,
             shows_sites: false,
-            shows_latency: self.front.shows_path,
+            shows_latency: self.header.shows_path,
             shows_rumors: false,
-            shows_clocks: self.front.shows_clocks,
-            card: self.front.card.clone(),
+            shows_clocks: self.header.shows_clocks,
+            card: self.header.card.clone(),
             key: self.key.clone(),
             is_locked: false,
         }
     }
 
     /// Returns the picture that stands for the scene if there is room for only one.
-    pub fn main_picture(&self) -> Picture {
+    pub fn main_picture(&self) -> StillKind {
         let of_puzzle = self.puzzle.as_deref().map(Puzzle::figure);
-        of_puzzle.or(self.front.figure).map_or(Picture::Stage, Picture::Figure)
+        of_puzzle.or(self.header.figure).map_or(StillKind::Stage, StillKind::Figure)
     }
 
     /// Returns the pictures that the scene has on a page: its puzzle, or else the stage and its figure.
-    pub fn pictures(&self) -> Vec<Picture> {
+    pub fn pictures(&self) -> Vec<StillKind> {
         if self.puzzle.is_some() {
             return vec![self.main_picture()];
         }
-        [Picture::Stage].into_iter().chain(self.front.figure.map(Picture::Figure)).collect()
+        [StillKind::Stage].into_iter().chain(self.header.figure.map(StillKind::Figure)).collect()
     }
 
     /// Whether the second part is another ending of the first, and no fix.
@@ -225,20 +225,20 @@ impl Scene {
     }
 }
 
-impl Part {
-    fn new(schedule: &Schedule, front: &Front) -> Result<Self, LineError> {
+impl ScenePart {
+    fn new(schedule: &Schedule, front: &SceneHeader) -> Result<Self, LineError> {
         let empty = Recording::new(schedule.config.clone(), schedule.seed);
-        let (mut passages, mut last_question) = (vec![Passage::new(Text::None, Time::ZERO, &empty)], None);
+        let (mut passages, mut last_question) = (vec![Passage::new(PassageText::None, Time::ZERO, &empty)], None);
         let mut after_line = |statement: &Statement, runner: &Runner| {
             let last = passages.len() - 1;
             let text = match statement.clone() {
-                Statement::Say(caption) => Text::Say(caption),
-                Statement::Task(task) => Text::Task(task),
-                Statement::Ask { question: text, answers } if matches!(passages[last].text, Text::Task(_)) => {
+                Statement::Say(caption) => PassageText::Say(caption),
+                Statement::Task(task) => PassageText::Task(task),
+                Statement::Ask { question: text, answers } if matches!(passages[last].text, PassageText::Task(_)) => {
                     last_question = Some(Question { text, answers });
                     return;
                 }
-                Statement::Ask { question: text, answers } => Text::Ask(Question { text, answers }),
+                Statement::Ask { question: text, answers } => PassageText::Ask(Question { text, answers }),
                 _ => return passages[last].add(statement, runner, front),
             };
             passages[last].recording.clone_from(runner.recording());
@@ -254,7 +254,7 @@ impl Part {
             // Without texts, the set-up ends with the first input.
             let from = outcome.recording.inputs().first().map_or(Time::ZERO, |(at, _)| at.time);
             (passages[0].from, passages[0].plays_from) = (from, from);
-            passages.insert(0, Passage::new(Text::None, Time::ZERO, &empty));
+            passages.insert(0, Passage::new(PassageText::None, Time::ZERO, &empty));
         }
         Ok(Self { passages, last_question, pace: Pace::new(&outcome) })
     }
@@ -266,31 +266,32 @@ impl Part {
 
     /// Returns the task with which the part ends, if any.
     pub fn task(&self) -> Option<&Task> {
-        if let Text::Task(task) = &self.last().text { Some(task) } else { None }
+        if let PassageText::Task(task) = &self.last().text { Some(task) } else { None }
     }
 
     /// Whether the reader has to press Next after a passage that is not the last one. A caption leads to a question or
     /// a task by itself.
     pub fn waits_after(&self, index: usize) -> bool {
-        matches!(self.passages[index].text, Text::Ask(_)) || matches!(self.passages[index + 1].text, Text::Say(_))
+        matches!(self.passages[index].text, PassageText::Ask(_))
+            || matches!(self.passages[index + 1].text, PassageText::Say(_))
     }
 }
 
 impl Passage {
     /// Begins a passage after this run.
-    fn new(text: Text, from: Time, recording: &Recording) -> Self {
+    fn new(text: PassageText, from: Time, recording: &Recording) -> Self {
         Self { text, from, plays_from: from, to: from, recording: recording.clone(), cues: Vec::new() }
     }
 
     /// Adds a statement that has just been executed.
-    fn add(&mut self, statement: &Statement, runner: &Runner, front: &Front) {
+    fn add(&mut self, statement: &Statement, runner: &Runner, front: &SceneHeader) {
         self.to = runner.now();
         let effect = match statement {
-            Statement::Note { node, text } => Some(Effect::Note(*node, text.clone())),
+            Statement::Note { node, text } => Some(CueEffect::Note(*node, text.clone())),
             Statement::Highlight(part) => {
                 let found = lit(&Player::new(self.recording.clone()), part);
                 debug_assert!(found.is_ok(), "the parser has accepted `{part}`");
-                found.ok().map(Effect::Highlight)
+                found.ok().map(CueEffect::Highlight)
             }
             Statement::Set { .. } => {
                 self.plays_from = self.to;
@@ -306,28 +307,28 @@ impl Passage {
 }
 
 /// Makes a game for each `order` line, of the history at the end of a passage.
-fn games(schedule: &Schedule, passage: &Passage) -> Result<Vec<Game>, LineError> {
+fn games(schedule: &Schedule, passage: &Passage) -> Result<Vec<OrderGame>, LineError> {
     let mut games = Vec::new();
-    for order in &schedule.front.orders {
+    for order in &schedule.header.orders {
         let mut player = Player::at(passage.recording.clone(), passage.to);
         player.finish_seek();
-        let Some(puzzle) = order::Puzzle::new(order, &player) else {
+        let Some(puzzle) = order::OrderPuzzle::new(order, &player) else {
             let expected = "2 to 8 puts of different values and gets of one value, for `order`".into();
             let problem = Problem::Expected { expected, found: "another history".into() };
             return Err(LineError { line: schedule.lines.last().map_or(1, |line| line.number), problem });
         };
-        games.push(Game::new(puzzle));
+        games.push(OrderGame::new(puzzle));
     }
     Ok(games)
 }
 
 /// Finds the position of a dial that executes this statement.
-fn turned_dial(statement: &Statement, front: &Front) -> Option<Effect> {
+fn turned_dial(statement: &Statement, front: &SceneHeader) -> Option<CueEffect> {
     for (control, each) in front.controls.iter().enumerate() {
         if let Control::Dial(dial) = each
             && let Some(position) = dial.positions.iter().position(|(_, own)| own == statement)
         {
-            return Some(Effect::Dial { control, position });
+            return Some(CueEffect::Dial { control, position });
         }
     }
     None
@@ -336,7 +337,7 @@ fn turned_dial(statement: &Statement, front: &Front) -> Option<Effect> {
 fn only_key(schedule: &Schedule) -> Option<Key> {
     let of_author = schedule.halves().flat_map(|part| &part.lines).map(|line| &line.statement);
     let mut keys: Vec<&Key> = Vec::new();
-    for statement in of_author.chain(schedule.front.buttons.iter().flat_map(|button| &button.statements)) {
+    for statement in of_author.chain(schedule.header.buttons.iter().flat_map(|button| &button.statements)) {
         match statement {
             Statement::Call { call, .. } => keys.extend(call.op.keys()),
             Statement::Act(Input::Fill(_) | Input::Traffic(_) | Input::OpenTraffic(_)) => return None,

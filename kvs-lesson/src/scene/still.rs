@@ -5,15 +5,15 @@ use std::str::FromStr;
 
 use kvs_draw::board::Board;
 use kvs_draw::command::Command;
-use kvs_draw::figure::{self, View};
+use kvs_draw::figure::{self, FigureOptions};
 use kvs_draw::markup::{Element, element, number};
 use kvs_draw::player::Player;
-use kvs_draw::stage::{self, Direction, Interaction, Stage};
+use kvs_draw::stage::{self, Interaction, Stage, StageOptions};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
 
-use super::{Effect, Part, Passage, Scene, Text};
+use super::{CueEffect, Passage, PassageText, Scene, ScenePart};
 use crate::puzzle::{Attempt, Turn};
 
 /// The least width of a step, in pixels. A wider file has several columns of them.
@@ -23,14 +23,14 @@ const GAP: f64 = 16.0;
 
 /// The stage or a figure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Picture {
+pub enum StillKind {
     /// The people, servers and messages.
     Stage,
     /// One idea of the run.
     Figure(Figure),
 }
 
-impl FromStr for Picture {
+impl FromStr for StillKind {
     type Err = String;
 
     fn from_str(name: &str) -> Result<Self, String> {
@@ -43,7 +43,7 @@ impl FromStr for Picture {
     }
 }
 
-impl Picture {
+impl StillKind {
     /// Whether it shows what has happened before its moment, too.
     fn has_past(self) -> bool {
         !matches!(self, Self::Stage | Self::Figure(Figure::Logs | Figure::Ring | Figure::Disk))
@@ -67,7 +67,7 @@ pub enum Moments {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Still<'a> {
     /// The pictures of a moment, from top to bottom.
-    pub pictures: &'a [Picture],
+    pub pictures: &'a [StillKind],
     /// The width of the file, in pixels.
     pub width: f64,
     /// The height of each picture, in pixels. A figure with many rows exceeds it.
@@ -87,15 +87,16 @@ impl<'a> Still<'a> {
     pub const SIZE: (u16, u16) = (720, 280);
 
     /// Returns a still of the usual [size](Self::SIZE).
-    pub fn new(pictures: &'a [Picture]) -> Self {
+    pub fn new(pictures: &'a [StillKind]) -> Self {
         Self { pictures, width: Self::SIZE.0.into(), height: Self::SIZE.1.into() }
     }
 
     /// Draws moments of a part of a scene as an SVG file with its styles.
-    pub fn of_scene(&self, scene: &Scene, part: &Part, moments: Moments) -> String {
-        if scene.front.lattice.is_some() {
-            let words = Text::Say("This lattice is computed from its code, so only the playground can draw it.".into());
-            return self.file(scene.front.title.as_deref(), vec![Column::with_caption(&words, self.width)], 1);
+    pub fn of_scene(&self, scene: &Scene, part: &ScenePart, moments: Moments) -> String {
+        if scene.header.lattice.is_some() {
+            let words =
+                PassageText::Say("This lattice is computed from its code, so only the playground can draw it.".into());
+            return self.file(scene.header.title.as_deref(), vec![Column::with_caption(&words, self.width)], 1);
         }
         let is_first = std::ptr::eq(part, &raw const scene.parts[0]);
         let mut passages: Vec<&Passage> = part.passages[1..].iter().collect();
@@ -136,11 +137,11 @@ impl<'a> Still<'a> {
                 }
             }
         }
-        self.file(scene.front.title.as_deref(), panels, columns)
+        self.file(scene.header.title.as_deref(), panels, columns)
     }
 
     /// Draws the present of a player as an SVG file with its styles.
-    pub fn of_player(&self, player: &Player, direction: &Direction) -> String {
+    pub fn of_player(&self, player: &Player, direction: &StageOptions) -> String {
         let mut column = Column::new(self.width);
         self.add_pictures(&mut column, player, direction, &[], None);
         self.file(None, vec![column], 1)
@@ -148,9 +149,9 @@ impl<'a> Still<'a> {
 
     /// Draws the whole path of the request that a player follows, with the sentence of each step below it, as an SVG
     /// file with its styles. None if it follows none.
-    pub fn of_path(player: &Player, direction: &Direction) -> Option<String> {
+    pub fn of_path(player: &Player, direction: &StageOptions) -> Option<String> {
         // Arrows need more room than the servers alone.
-        let still = Still { pictures: &[Picture::Stage], width: 960.0, height: 480.0 };
+        let still = Still { pictures: &[StillKind::Stage], width: 960.0, height: 480.0 };
         let path = player.followed()?.path;
         let mut at_end = Player::at(player.recording().clone(), path.called);
         at_end.set_follows(true);
@@ -159,7 +160,7 @@ impl<'a> Still<'a> {
         let _is_drawn_anew = at_end.apply(Command::ShowStep(path.steps.len())).ok()?;
         at_end.finish_seek();
 
-        let direction = Direction { buttons: Vec::new(), is_locked: true, ..direction.clone() };
+        let direction = StageOptions { buttons: Vec::new(), is_locked: true, ..direction.clone() };
         let stage = Stage::new(&at_end, &direction, still.width, still.height);
         let mut column = Column::new(still.width);
         column.add(stage.draw_path(), stage.height(), "The path of the request.".into());
@@ -184,7 +185,7 @@ impl<'a> Still<'a> {
             top += row.iter().map(|panel| panel.height).fold(0.0, f64::max) + GAP;
         }
         let height = (top - GAP).ceil();
-        let has_stage = self.pictures.contains(&Picture::Stage);
+        let has_stage = self.pictures.contains(&StillKind::Stage);
         let styles = if has_stage { stage::STYLES.concat() } else { figure::STYLES.into() };
         let mut text = String::new();
         element("svg")
@@ -212,8 +213,8 @@ impl<'a> Still<'a> {
         // The stage shows the notes itself.
         let mut notes = Vec::new();
         for cue in passages.iter().flat_map(|passage| &passage.cues).filter(|cue| cue.at <= at) {
-            if let Effect::Note(node, text) = &cue.effect
-                && !self.pictures.contains(&Picture::Stage)
+            if let CueEffect::Note(node, text) = &cue.effect
+                && !self.pictures.contains(&StillKind::Stage)
             {
                 notes.push((cue.at, *node, text.as_str()));
             }
@@ -231,23 +232,24 @@ impl<'a> Still<'a> {
         &self,
         column: &mut Column,
         player: &Player,
-        direction: &Direction,
+        direction: &StageOptions,
         notes: &[(Time, NodeId, &str)],
         board: Option<&Board>,
     ) {
         let width = column.width;
         // A file has nothing to press.
-        let direction = &Direction { buttons: Vec::new(), is_locked: true, ..direction.clone() };
+        let direction = &StageOptions { buttons: Vec::new(), is_locked: true, ..direction.clone() };
         for picture in self.pictures {
             match picture {
-                Picture::Stage => {
+                StillKind::Stage => {
                     let stage = Stage::new(player, direction, width, self.height);
                     let height = stage.height();
                     column.add(stage.draw(&Interaction::default()), height, "The cluster.".into());
                 }
-                Picture::Figure(figure) => {
-                    let Direction { hidden, card, .. } = direction;
-                    let view = View { hidden, card, notes, is_file: true, ..View::new(width, self.height) };
+                StillKind::Figure(figure) => {
+                    let StageOptions { hidden, card, .. } = direction;
+                    let view =
+                        FigureOptions { hidden, card, notes, is_file: true, ..FigureOptions::new(width, self.height) };
                     let drawing = match board.filter(|board| board.figure() == *figure) {
                         Some(board) => board.draw_still(width, self.height),
                         None => figure::draw(*figure, player, &view),
@@ -264,13 +266,13 @@ impl Column {
         Self { elements: Vec::new(), width, height: 0.0, description: Vec::new() }
     }
 
-    fn with_caption(text: &Text, width: f64) -> Self {
+    fn with_caption(text: &PassageText, width: f64) -> Self {
         let mut column = Self::new(width);
         let caption = match text {
-            Text::None => return column,
-            Text::Say(text) => text,
-            Text::Ask(question) => &question.text,
-            Text::Task(task) => &task.text,
+            PassageText::None => return column,
+            PassageText::Say(text) => text,
+            PassageText::Ask(question) => &question.text,
+            PassageText::Task(task) => &task.text,
         };
         let drawing = figure::draw_caption(&caption.replace("**", ""), width);
         column.add(drawing.root, drawing.height, drawing.description);

@@ -8,13 +8,13 @@ use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Anomaly, AnomalyKind};
 use kvs_sim::explore::{Counterexample, with_plain_data};
 use kvs_sim::moves::{Move, Play, in_story, reduce};
-use kvs_sim::schedule::{Front, Statement};
-use kvs_sim::search::{self, Batch, Driver, Progress, Summary, Verdict};
-use kvs_sim::story::{Culprit, Step, Story};
+use kvs_sim::schedule::{SceneHeader, Statement};
+use kvs_sim::search::{self, Driver, SearchProgress, SearchVerdict, SeedBatch, Summary};
+use kvs_sim::story::{Culprit, Story, StoryStep};
 use kvs_sim::{ManualNetwork, Recording};
 use serde::{Deserialize, Serialize};
 
-use super::Report;
+use super::JobReport;
 use crate::library::Library;
 use crate::puzzle::Puzzle;
 use crate::scene::Scene;
@@ -22,14 +22,14 @@ use crate::share;
 use crate::share::ShareError;
 use crate::words::place_of;
 use crate::words::sentence;
-use crate::workbench::{LabTest, Reply, Stage, Submission, Tester};
+use crate::workbench::{LabTest, Submission, TaskReply, TestPhase, Tester};
 
 /// How many random runs the search of a scene tries.
 pub const RUNS: u32 = 1_000;
 
 /// A job: which configuration to search, and how long.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Search {
+pub struct SearchJob {
     /// A run of the configuration to search, as in a link.
     pub run: String,
     /// The first seed to try.
@@ -51,7 +51,7 @@ pub struct Search {
     pub lab: Option<LabTest>,
 }
 
-impl Search {
+impl SearchJob {
     /// Returns the search of a scene's listing.
     pub fn of_scene(scene: &Scene, config: &ClusterConfig, code: Option<Submission>) -> Self {
         Self {
@@ -68,17 +68,17 @@ impl Search {
     }
 
     /// Executes the whole job. Calls `report` with the progress and the result.
-    pub fn execute(&self, library: &Library, report: &mut impl FnMut(Report)) {
+    pub fn execute(&self, library: &Library, report: &mut impl FnMut(JobReport)) {
         self.report_on(library, report, search::Search::run);
     }
 
     /// Simulates some runs, for a [team](super::Dispatcher) of workers.
-    pub fn simulate(&self, batch: &Batch, library: &Library) -> Report {
-        self.prepare(library).map_or_else(Report::Refused, |search| Report::Simulated(search.simulate(batch)))
+    pub fn simulate(&self, batch: &SeedBatch, library: &Library) -> JobReport {
+        self.prepare(library).map_or_else(JobReport::Refused, |search| JobReport::Simulated(search.simulate(batch)))
     }
 
     /// Gives the verdict on the runs of a team. Calls `report` with the progress and the result.
-    pub fn conclude(&self, driver: Driver, library: &Library, report: &mut impl FnMut(Report)) {
+    pub fn conclude(&self, driver: Driver, library: &Library, report: &mut impl FnMut(JobReport)) {
         self.report_on(library, report, |search, may_go_on| search.conclude(driver, may_go_on));
     }
 
@@ -109,45 +109,44 @@ impl Search {
     fn report_on(
         &self,
         library: &Library,
-        report: &mut impl FnMut(Report),
-        work: impl FnOnce(&search::Search, &mut dyn FnMut(Progress<'_>) -> bool) -> Verdict,
+        report: &mut impl FnMut(JobReport),
+        work: impl FnOnce(&search::Search, &mut dyn FnMut(SearchProgress<'_>) -> bool) -> SearchVerdict,
     ) {
         let search = match self.prepare(library) {
             Ok(search) => search,
-            Err(why) => return report(Report::Refused(why)),
+            Err(why) => return report(JobReport::Refused(why)),
         };
         let verdict = work(&search, &mut |progress| {
             report(match progress {
-                Progress::Searching(runs) => Report::Searching(runs),
-                Progress::Shrinking(.., shrinking) => {
-                    Report::Shrinking { tried: shrinking.tried, inputs: shrinking.inputs }
+                SearchProgress::Searching(runs) => JobReport::Searching(runs),
+                SearchProgress::Shrinking(.., shrinking) => {
+                    JobReport::Shrinking { tried: shrinking.tried, inputs: shrinking.inputs }
                 }
             });
             true
         });
         let result = match verdict {
-            Verdict::Passed(summary) => Report::Nothing(summary.runs, tested(&summary)),
-            Verdict::Failed { counterexample, runs, nondeterminism: Some(why), .. } => Report::Refused(format!(
-                "run {runs} fails: {}. It can't be shown, because {why}",
-                counterexample.describe()
-            )),
-            Verdict::Failed { counterexample, runs, .. } if let Some(code) = &self.code => {
+            SearchVerdict::Passed(summary) => JobReport::Nothing(summary.runs, tested(&summary)),
+            SearchVerdict::Failed { counterexample, runs, nondeterminism: Some(why), .. } => JobReport::Refused(
+                format!("run {runs} fails: {}. It can't be shown, because {why}", counterexample.describe()),
+            ),
+            SearchVerdict::Failed { counterexample, runs, .. } if let Some(code) = &self.code => {
                 match Tester::of_valid(code, library) {
                     Ok(tester) => {
                         if code.scene.is_none() {
-                            report(Report::Workbench(Reply::Passed(Stage::Search, runs - 1)));
+                            report(JobReport::Workbench(TaskReply::Passed(TestPhase::Search, runs - 1)));
                         }
-                        let verdict = tester.explain(*counterexample, &mut |reply| report(Report::Workbench(reply)));
-                        Report::Workbench(Reply::Tested(verdict))
+                        let verdict = tester.explain(*counterexample, &mut |reply| report(JobReport::Workbench(reply)));
+                        JobReport::Workbench(TaskReply::Tested(verdict))
                     }
-                    Err(why) => Report::Refused(why),
+                    Err(why) => JobReport::Refused(why),
                 }
             }
-            Verdict::Failed { counterexample, runs, .. } => {
+            SearchVerdict::Failed { counterexample, runs, .. } => {
                 let varied = search.hunt.varied_in(&counterexample);
-                Report::Found(FoundRun { varied, ..retell(&counterexample, &self.story, runs) })
+                JobReport::Found(FoundRun { varied, ..retell(&counterexample, &self.story, runs) })
             }
-            Verdict::Invalid(why) => Report::Refused(why),
+            SearchVerdict::Invalid(why) => JobReport::Refused(why),
         };
         report(result);
     }
@@ -212,7 +211,7 @@ impl FoundAttack {
     }
 
     /// Returns the puzzle that the moves solve. `run` is the one that they were found in.
-    pub fn puzzle(&self, run: &Recording, front: &Front) -> Puzzle {
+    pub fn puzzle(&self, run: &Recording, front: &SceneHeader) -> Puzzle {
         let config = ClusterConfig { clients: self.clients, ..run.config.clone() };
         let goal = match self.violation.clone() {
             Ok(guarantee) => Statement::ExpectVerdict { guarantee, holds: false },
@@ -233,8 +232,8 @@ pub struct FoundStep {
     pub rule: Option<String>,
 }
 
-impl From<Step> for FoundStep {
-    fn from(Step { text, at, rule, .. }: Step) -> Self {
+impl From<StoryStep> for FoundStep {
+    fn from(StoryStep { text, at, rule, .. }: StoryStep) -> Self {
         Self { text, at: at.time, rule: rule.and_then(place_of) }
     }
 }

@@ -3,7 +3,7 @@
 use kvs_process::store::Catalog;
 use kvs_sim::search::{Driver, SeedResult};
 
-use super::{Job, Search};
+use super::{Job, SearchJob};
 use crate::workbench::{LabTest, Submission};
 
 /// The number of runs of a job. With fewer, workers would mostly wait for the page.
@@ -13,20 +13,20 @@ const INTERPRETED_BATCH_SIZE: u32 = 1;
 
 /// Hands out the jobs of a search.
 pub struct Dispatcher {
-    order: Search,
+    order: SearchJob,
     /// None once a worker has got it for the verdict.
     driver: Option<Driver>,
 }
 
 impl Dispatcher {
     /// Begins a search. The error says why it makes no sense.
-    pub fn new(order: Search, catalog: &Catalog) -> Result<Self, String> {
+    pub fn new(order: SearchJob, catalog: &Catalog) -> Result<Self, String> {
         Ok(Self { driver: Some(order.without_code(catalog)?.start()?), order })
     }
 
     /// Takes over the search of a whole file, which a worker has [begun](crate::workbench::Task::Begin).
     pub fn of_file(code: Submission, lab: Option<LabTest>, driver: Driver) -> Self {
-        Self { order: Search { code: Some(code), lab, ..Search::default() }, driver: Some(driver) }
+        Self { order: SearchJob { code: Some(code), lab, ..SearchJob::default() }, driver: Some(driver) }
     }
 
     /// Takes the results of a worker's last job, none at first, and returns its next one. None if it has no more.

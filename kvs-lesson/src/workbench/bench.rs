@@ -5,34 +5,34 @@ use std::iter::zip;
 use kvs_interpreter::{Error, LatticeListing, LineValues};
 
 use super::exercise::line_number;
-use super::lattice::{Help, Judgment, Session};
-use super::{Chapter, Draft, Replay, Reply, Stage, Submission, Task, Verdict};
+use super::lattice::{Help, LatticeSession, LatticeVerdict};
+use super::{Chapter, Draft, Submission, TaskReply, TestPhase, TestVerdict, TracedRun, WorkerTask};
 
 /// The test of one text.
-pub struct Test {
+pub struct TestState {
     /// The text.
     pub code: Submission,
     /// The stages that have passed, each with its number of runs.
-    pub passed: Vec<(Stage, u32)>,
+    pub passed: Vec<(TestPhase, u32)>,
     /// None until the first one is there. The long search can replace it by a failure.
-    pub verdict: Option<Verdict>,
+    pub verdict: Option<TestVerdict>,
     /// For a value that merges: the checks of its scene that it has passed.
-    pub judgment: Option<Judgment>,
+    pub judgment: Option<LatticeVerdict>,
     /// The index of the step that is shown.
     pub step: usize,
 }
 
-impl Test {
+impl TestState {
     /// Returns the run that is shown.
-    pub fn replay(&self) -> Option<&Replay> {
+    pub fn replay(&self) -> Option<&TracedRun> {
         match self.verdict.as_ref()? {
-            Verdict::Fails(replay) | Verdict::Differs(replay) => Some(replay),
-            Verdict::Error(_) | Verdict::ActsAlike(_) | Verdict::Judged(_) => None,
+            TestVerdict::Fails(replay) | TestVerdict::Differs(replay) => Some(replay),
+            TestVerdict::Error(_) | TestVerdict::ActsAlike(_) | TestVerdict::Judged(_) => None,
         }
     }
 
     /// Returns the number of runs with which a stage has passed.
-    pub fn runs_of(&self, stage: Stage) -> Option<u32> {
+    pub fn runs_of(&self, stage: TestPhase) -> Option<u32> {
         self.passed.iter().find(|(passed, _)| *passed == stage).map(|(_, runs)| *runs)
     }
 }
@@ -44,8 +44,8 @@ pub struct Bench {
     draft: Draft,
     pub(super) error: Option<Error>,
     /// It stays during edits, so that the reader can look at a failure while mending it.
-    pub(super) test: Option<Test>,
-    session: Option<Session>,
+    pub(super) test: Option<TestState>,
+    session: Option<LatticeSession>,
     /// Whether the figure of a lattice is in front, and not the run of a test.
     shows_figure: bool,
 }
@@ -58,7 +58,7 @@ impl Bench {
             draft,
             error: None,
             test: None,
-            session: is_lattice.then(Session::default),
+            session: is_lattice.then(LatticeSession::default),
             shows_figure: true,
         }
     }
@@ -74,7 +74,7 @@ impl Bench {
     }
 
     /// The last test.
-    pub fn test(&self) -> Option<&Test> {
+    pub fn test(&self) -> Option<&TestState> {
         self.test.as_ref()
     }
 
@@ -94,12 +94,12 @@ impl Bench {
     }
 
     /// The run in that figure, while it is in front.
-    pub fn session(&self) -> Option<&Session> {
+    pub fn session(&self) -> Option<&LatticeSession> {
         self.session.as_ref().filter(|_| self.shows_figure)
     }
 
     /// The same, for the reader's moves.
-    pub fn session_mut(&mut self) -> Option<&mut Session> {
+    pub fn session_mut(&mut self) -> Option<&mut LatticeSession> {
         self.session.as_mut().filter(|_| self.shows_figure)
     }
 
@@ -112,9 +112,11 @@ impl Bench {
     pub fn error(&self) -> Option<Error> {
         let of_test = match self.test.as_ref().and_then(|test| test.verdict.as_ref()) {
             _ if self.is_stale() => None,
-            Some(Verdict::Error(error)) => Some(error),
-            Some(Verdict::Fails(replay)) => replay.panic.as_ref(),
-            Some(Verdict::Judged(judgment)) => judgment.counterexample.as_ref().and_then(|found| found.panic.as_ref()),
+            Some(TestVerdict::Error(error)) => Some(error),
+            Some(TestVerdict::Fails(replay)) => replay.panic.as_ref(),
+            Some(TestVerdict::Judged(judgment)) => {
+                judgment.counterexample.as_ref().and_then(|found| found.panic.as_ref())
+            }
             _ => None,
         };
         self.error.as_ref().or(of_test).cloned()
@@ -160,15 +162,15 @@ impl Bench {
     }
 
     /// Returns the task that helps with the puzzle of a value that merges.
-    pub fn solve(&self, help: Help) -> Option<Task> {
+    pub fn solve(&self, help: Help) -> Option<WorkerTask> {
         let session = self.session.as_ref()?;
-        Some(Task::Solve(self.submission(), session.moves()[..session.shown()].into(), help))
+        Some(WorkerTask::Solve(self.submission(), session.moves()[..session.shown()].into(), help))
     }
 
     /// Begins a test, and returns the code for its [task](Task::Test).
     pub fn begin_test(&mut self) -> Submission {
         let code = self.submission();
-        self.test = Some(Test { code: code.clone(), passed: Vec::new(), verdict: None, judgment: None, step: 0 });
+        self.test = Some(TestState { code: code.clone(), passed: Vec::new(), verdict: None, judgment: None, step: 0 });
         code
     }
 
@@ -182,34 +184,39 @@ impl Bench {
     }
 
     /// Returns the task that draws the step that is shown, in a room of this size.
-    pub fn draw(&self, size: (u32, u32)) -> Option<Task> {
+    pub fn draw(&self, size: (u32, u32)) -> Option<WorkerTask> {
         if let Some(session) = self.session() {
             let (moves, shown) = (session.moves().into(), session.shown());
-            return Some(Task::View { code: self.submission(), moves, shown, size });
+            return Some(WorkerTask::View { code: self.submission(), moves, shown, size });
         }
         let test = self.test.as_ref()?;
-        Some(Task::Draw { code: test.code.clone(), run: test.replay()?.run.clone().into(), step: test.step, size })
+        Some(WorkerTask::Draw {
+            code: test.code.clone(),
+            run: test.replay()?.run.clone().into(),
+            step: test.step,
+            size,
+        })
     }
 
     /// Takes the reply to a check or to the present test.
-    pub fn receive(&mut self, reply: Reply) {
+    pub fn receive(&mut self, reply: TaskReply) {
         match (reply, &mut self.test) {
-            (Reply::Checked(text, error), _) if text == self.draft.text() => self.error = error,
-            (Reply::Viewed(text, view), _) if text == self.draft.text() => {
+            (TaskReply::Checked(text, error), _) if text == self.draft.text() => self.error = error,
+            (TaskReply::Viewed(text, view), _) if text == self.draft.text() => {
                 self.error = self.session.as_mut().and_then(|session| session.receive(view));
             }
-            (Reply::Solved(Some(moves)), _) if let Some(session) = &mut self.session => session.replace(moves),
-            (Reply::Passed(stage, runs), Some(test)) => test.passed.push((stage, runs)),
-            (Reply::Judged(judgment), Some(test)) => test.judgment = Some(judgment),
-            (Reply::Preview(verdict) | Reply::Tested(verdict), Some(test)) => {
-                if let Verdict::Judged(judgment) = &verdict {
+            (TaskReply::Solved(Some(moves)), _) if let Some(session) = &mut self.session => session.replace(moves),
+            (TaskReply::Passed(stage, runs), Some(test)) => test.passed.push((stage, runs)),
+            (TaskReply::Judged(judgment), Some(test)) => test.judgment = Some(judgment),
+            (TaskReply::Preview(verdict) | TaskReply::Tested(verdict), Some(test)) => {
+                if let TestVerdict::Judged(judgment) = &verdict {
                     test.judgment = Some(judgment.clone());
                     if let (Some(found), Some(session)) = (&judgment.counterexample, &mut self.session) {
                         session.replace(found.moves.clone());
                     }
                 }
                 if self.scene.is_some() {
-                    self.shows_figure = !matches!(verdict, Verdict::Fails(_));
+                    self.shows_figure = !matches!(verdict, TestVerdict::Fails(_));
                 }
                 test.verdict = Some(verdict);
                 let mistake = test.replay().and_then(|replay| replay.run.mistake);

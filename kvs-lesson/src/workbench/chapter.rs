@@ -1,7 +1,7 @@
 //! The holes of a chapter whose answers add up to one program.
 
 use kvs_process::store::Catalog;
-use kvs_sim::schedule::{Carry, Listing, Schedule};
+use kvs_sim::schedule::{ChapterRole, Schedule, ShownCode};
 use serde::{Deserialize, Serialize};
 
 use super::Answer;
@@ -39,16 +39,16 @@ impl Chapter {
         let mut rules = Vec::new();
         let mut own = None;
         for schedule in schedules_of(scene.config().name(), scenes, scene.library.catalog()) {
-            let Some(Carry::Rule { number, topic }) = schedule.front.carry.clone() else { continue };
-            if schedule.front == scene.front {
+            let Some(ChapterRole::Rule { number, topic }) = schedule.header.carry.clone() else { continue };
+            if schedule.header == scene.header {
                 own = Some(number);
             }
-            let name = name_of_title(schedule.front.title.as_deref()?);
+            let name = name_of_title(schedule.header.title.as_deref()?);
             rules.push(Rule { number, topic, name, answer: None, scene: schedule.to_string() });
         }
         rules.sort_unstable_by_key(|rule| rule.number);
         let own = rules.iter().position(|rule| Some(rule.number) == own);
-        let is_ending = scene.front.carry == Some(Carry::All) && !rules.is_empty();
+        let is_ending = scene.header.carry == Some(ChapterRole::All) && !rules.is_empty();
         (own.is_some() || is_ending).then(|| Self { rules, open: own.unwrap_or(0), own })
     }
 
@@ -92,8 +92,8 @@ impl Rule {
     }
 
     /// Returns the listing that has its hole.
-    pub(super) fn listing(&self, catalog: &Catalog) -> Option<Listing> {
-        Schedule::parse(&self.scene, catalog).ok()?.front.listing
+    pub(super) fn listing(&self, catalog: &Catalog) -> Option<ShownCode> {
+        Schedule::parse(&self.scene, catalog).ok()?.header.listing
     }
 }
 

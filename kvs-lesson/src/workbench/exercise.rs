@@ -7,7 +7,7 @@ use std::slice;
 use diffy::{DiffOptions, Line, Patch};
 use kvs_interpreter::{LatticeListing, Listing, without_switches};
 use kvs_process::store::{Catalog, ClusterConfig};
-use kvs_sim::schedule::{self, Excerpt, Hole, Idea};
+use kvs_sim::schedule::{self, Excerpt, Hole, Suggestion};
 use serde::{Deserialize, Serialize};
 
 use super::Chapter;
@@ -89,12 +89,12 @@ pub(crate) enum SourceKind {
 impl Source {
     /// Returns the file that a scene lists. None if that isn't the text of its store or of a lattice.
     pub(crate) fn of(scene: &Scene) -> Option<Self> {
-        Self::named(&scene.front.listing.as_ref()?.file, scene)
+        Self::named(&scene.header.listing.as_ref()?.file, scene)
     }
 
     fn named(file: &str, scene: &Scene) -> Option<Self> {
         let library = &scene.library;
-        if scene.front.lattice.is_some() {
+        if scene.header.lattice.is_some() {
             let own = || library.file(file).map(|file| LatticeListing { path: &file.path, text: &file.text });
             let listing = library.lattice(file).or_else(own)?;
             return Some(Self { kind: SourceKind::Lattice(listing), is_authors: library.file(listing.path).is_some() });
@@ -157,7 +157,7 @@ fn why_no_source(scene: &Scene) -> String {
     let name = scene.config().name();
     let own = "for a file of your own, write `zoo \"mine.rs\"`";
     match kvs_interpreter::listing(scene.config()) {
-        _ if scene.front.lattice.is_some() => "the file of this lattice is missing".into(),
+        _ if scene.header.lattice.is_some() => "the file of this lattice is missing".into(),
         Some(listing) => format!("a hole of `{name}` must be in \"{}\"; {own}", listing.path),
         None => {
             let editable = scene
@@ -177,7 +177,7 @@ pub struct Exercise {
     pub(super) source: Source,
     /// The names of the functions that are shown.
     pub functions: Vec<String>,
-    /// The author's instruction and ideas.
+    /// The author's instruction and suggestions.
     pub hole: Hole,
     /// The scene's store with all rules on, because the reader's code takes their place.
     pub config: ClusterConfig,
@@ -187,7 +187,7 @@ pub struct Exercise {
     pub folds: Vec<(String, String)>,
     /// The lines of each rule of the chapter, with its heading.
     rules: Vec<String>,
-    /// The index of the idea that is the book's answer.
+    /// The index of the suggestion that is the book's answer.
     pub solution: usize,
     indent: &'static str,
 }
@@ -205,8 +205,8 @@ impl Exercise {
         }
         let listing = chapter
             .open_rule()
-            .map_or_else(|| scene.front.listing.clone(), |rule| rule.listing(scene.library.catalog()));
-        let Some(schedule::Listing { file, functions, hole: Some(hole) }) = listing else {
+            .map_or_else(|| scene.header.listing.clone(), |rule| rule.listing(scene.library.catalog()));
+        let Some(schedule::ShownCode { file, functions, hole: Some(hole) }) = listing else {
             return Err("this scene has no hole".into());
         };
         let source = Source::named(&file, scene).ok_or_else(|| why_no_source(scene))?;
@@ -234,10 +234,10 @@ impl Exercise {
         Draft { code: indented(lines, self.indent), ..self.start.clone() }
     }
 
-    /// Returns the file with an idea of the author.
-    pub fn with_idea(&self, idea: &Idea) -> Draft {
-        let mut draft = self.with_code(&idea.code);
-        for (old, new) in &idea.changes {
+    /// Returns the file with a suggestion of the author.
+    pub fn with_suggestion(&self, suggestion: &Suggestion) -> Draft {
+        let mut draft = self.with_code(&suggestion.code);
+        for (old, new) in &suggestion.changes {
             let part = if draft.before.contains(old) { &mut draft.before } else { &mut draft.after };
             *part = part.replacen(old, new, 1);
         }
@@ -246,7 +246,7 @@ impl Exercise {
 
     /// Returns the file with the book's answer.
     pub fn with_solution(&self) -> Draft {
-        self.with_idea(&self.hole.ideas[self.solution])
+        self.with_suggestion(&self.hole.suggestions[self.solution])
     }
 
     /// Returns the file with a reader's changes. A patch that no longer fits follows the code as a comment.
@@ -300,7 +300,7 @@ fn around_open_rule(source: Source, chapter: &Chapter, catalog: &Catalog) -> Res
         let heading = format!("{indent}{}\n", rule.heading());
         let code = match &rule.answer {
             Some(answer) => answer.code.clone(),
-            None => indented(&hole.ideas[solution_of(hole)?].code, indent),
+            None => indented(&hole.suggestions[solution_of(hole)?].code, indent),
         };
         let lines = format!("{heading}{code}\n");
         text = text.replace(&mark(index), &lines);
@@ -326,7 +326,7 @@ fn mark(index: usize) -> String {
 }
 
 fn solution_of(hole: &Hole) -> Result<usize, &'static str> {
-    hole.ideas.iter().position(|idea| idea.answer.is_right).ok_or("a hole needs an `idea right`")
+    hole.suggestions.iter().position(|suggestion| suggestion.answer.is_right).ok_or("a hole needs a `suggestion right`")
 }
 
 fn patched(text: &str, patch: &str) -> Option<String> {

@@ -7,8 +7,8 @@ use kvs_sim::search::Search;
 use serde::{Deserialize, Serialize};
 
 use super::replay::Case;
-use super::{Reply, Stage, Tester};
-use crate::lab::{Failure, Lab, Test};
+use super::{TaskReply, TestPhase, Tester};
+use crate::lab::{Lab, LabFailure, Test};
 
 /// The seed with which `kvs lab` judges by default.
 const LAB_SEED: u32 = 1;
@@ -34,9 +34,9 @@ impl LabTest {
 
 impl Tester {
     /// Plays the script of a test, or returns its search. Without a test, that is the [usual one](Self::search).
-    fn start(&self, test: Option<&LabTest>) -> Result<Option<Search>, Failure> {
+    fn start(&self, test: Option<&LabTest>) -> Result<Option<Search>, LabFailure> {
         let Some(test) = test else { return Ok(Some(self.search())) };
-        let (lab, test) = test.find().ok_or_else(|| Failure::Invalid("the lab has no such test".into()))?;
+        let (lab, test) = test.find().ok_or_else(|| LabFailure::Invalid("the lab has no such test".into()))?;
         Ok(lab.start(test, &self.config, LAB_SEED)?.map(|search| Search { shrinks: false, ..search }))
     }
 
@@ -63,18 +63,18 @@ impl Tester {
     }
 
     /// The error says why the store can't be tested.
-    pub(super) fn begin(&self, test: Option<&LabTest>) -> Result<Reply, String> {
+    pub(super) fn begin(&self, test: Option<&LabTest>) -> Result<TaskReply, String> {
         match self.start(test) {
-            Ok(None) => Ok(Reply::Passed(Stage::Scenes, 1)),
-            Ok(Some(search)) => Ok(Reply::Begun(search.start()?.into(), search.runs)),
-            Err(Failure::Run(mut found)) => {
+            Ok(None) => Ok(TaskReply::Passed(TestPhase::Scenes, 1)),
+            Ok(Some(search)) => Ok(TaskReply::Begun(search.start()?.into(), search.runs)),
+            Err(LabFailure::Run(mut found)) => {
                 // A script calls the servers S1 and S2.
                 if !found.violation.has_users_words {
                     found.violation.what = Names::new(&found.recording.config).replace_standard(&found.violation.what);
                 }
-                Ok(Reply::Tested(Case { found: *found, play: None }.verdict(self)))
+                Ok(TaskReply::Tested(Case { found: *found, play: None }.verdict(self)))
             }
-            Err(Failure::Invalid(why)) => Err(why),
+            Err(LabFailure::Invalid(why)) => Err(why),
         }
     }
 }

@@ -17,14 +17,14 @@ const LINES_MAX: usize = 2_000;
 
 /// The contents of a link. Tests are deterministic, so it also stands for the verdict.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Shared {
+pub struct AnswerLink {
     /// The reader's code.
     pub answer: Answer,
     /// The moves with which the reader has won the scene's puzzle.
     pub attack: Vec<Move>,
 }
 
-impl Shared {
+impl AnswerLink {
     /// Returns the link to a scene on the page with this address.
     pub fn link(&self, address: &str, scene: &Scene) -> String {
         let (page, fragment) = address.split_once('#').unwrap_or((address, ""));
@@ -45,7 +45,7 @@ impl Shared {
 
 /// Returns the name of a scene in links and in the browser's storage: the words of its title, with hyphens.
 pub fn name_of(scene: &Scene) -> String {
-    name_of_title(scene.front.title.as_deref().unwrap_or_default())
+    name_of_title(scene.header.title.as_deref().unwrap_or_default())
 }
 
 pub(super) fn name_of_title(title: &str) -> String {

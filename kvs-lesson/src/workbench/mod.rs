@@ -1,7 +1,7 @@
 //! The workbench, in which a reader writes a rule, and sees the step at which it goes wrong.
 //!
 //! **The reader's text is neither checked nor run on the main thread.** [`Bench`] is the page's state. It hands out
-//! [`Task`]s, a [`Tester`] executes them in a worker, and all that comes back is plain data.
+//! [`WorkerTask`]s, a [`Tester`] executes them in a worker, and all that comes back is plain data.
 
 mod bench;
 mod chapter;
@@ -21,17 +21,17 @@ use std::ops::{Deref, DerefMut};
 
 use kvs_interpreter::Error;
 use kvs_process::store::ClusterConfig;
-use kvs_sim::schedule::Idea;
+use kvs_sim::schedule::Suggestion;
 
-pub use self::bench::{Bench, Test};
+pub use self::bench::{Bench, TestState};
 pub use self::chapter::{Chapter, Rule, schedules_of};
 pub use self::exercise::{Answer, Draft, Exercise};
 pub(crate) use self::exercise::{Source, SourceKind};
 pub use self::file::LabTest;
-pub use self::link::{Shared, name_of};
-pub use self::picture::{Picture, Run};
-pub use self::replay::{Replay, Step};
-pub use self::task::{Reply, Stage, Submission, Task, Verdict};
+pub use self::link::{AnswerLink, name_of};
+pub use self::picture::{DebuggedRun, Picture};
+pub use self::replay::{TracedRun, TracedStep};
+pub use self::task::{Submission, TaskReply, TestPhase, TestVerdict, WorkerTask};
 pub use self::tester::Tester;
 use crate::library::Library;
 use crate::scene::Scene;
@@ -43,11 +43,11 @@ pub fn cast() -> ClusterConfig {
 
 /// Where the text in the editor comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Origin {
+pub enum TextOrigin {
     /// The scene begins with it.
     Start,
-    /// The idea with this index.
-    Idea(usize),
+    /// The suggestion with this index.
+    Suggestion(usize),
     /// The reader has asked for the book's answer.
     Book,
     /// The book's answer stands in for a rule that the reader has skipped. It isn't shown.
@@ -58,7 +58,7 @@ pub enum Origin {
     Reader,
 }
 
-impl Origin {
+impl TextOrigin {
     /// Whether the text is the book's answer, and no choice of the reader.
     pub fn is_books_answer(self) -> bool {
         matches!(self, Self::Book | Self::Skipped)
@@ -69,7 +69,7 @@ impl Origin {
 pub struct Workbench {
     library: Library,
     exercise: Exercise,
-    origin: Origin,
+    origin: TextOrigin,
     bench: Bench,
 }
 
@@ -85,10 +85,10 @@ impl Workbench {
         let text = scene.text.clone().unwrap_or_default();
         let (draft, origin) = match chapter.open_rule().and_then(|rule| rule.answer.as_ref()) {
             Some(answer) => (exercise.with_answer(answer), origin_of(answer, &exercise)),
-            None if chapter.is_revisiting() => (exercise.with_solution(), Origin::Skipped),
-            None => (exercise.start.clone(), Origin::Start),
+            None if chapter.is_revisiting() => (exercise.with_solution(), TextOrigin::Skipped),
+            None => (exercise.start.clone(), TextOrigin::Start),
         };
-        let mut bench = Bench::new(Some(text), draft, scene.front.lattice.is_some());
+        let mut bench = Bench::new(Some(text), draft, scene.header.lattice.is_some());
         bench.chapter = chapter;
         Ok(Self { library: scene.library.clone(), exercise, origin, bench })
     }
@@ -96,7 +96,7 @@ impl Workbench {
     /// Takes over the test of another bench, if that has tested the same program.
     pub fn adopt_test(&mut self, other: Self) {
         let same = other.bench.test.filter(|test| test.code.draft.text() == self.draft().text());
-        self.bench.test = same.map(|test| Test { code: self.submission(), ..test });
+        self.bench.test = same.map(|test| TestState { code: self.submission(), ..test });
     }
 
     /// The stores and files that its scene can name.
@@ -116,15 +116,19 @@ impl Workbench {
 
     /// Returns the answer that the open rule is to have if the text in the editor passes.
     ///
-    /// In the rule's own scene, a reader who looks at ideas, or at the book's answer, keeps what she has typed.
+    /// In the rule's own scene, a reader who looks at suggestions, or at the book's answer, keeps what she has typed.
     pub fn answer_to_keep(&self) -> Option<Answer> {
         let (kept, is_revisiting) = (&self.chapter().open_rule()?.answer, self.chapter().is_revisiting());
-        let is_typed = kept.as_ref().is_some_and(|kept| origin_of(kept, &self.exercise) == Origin::Reader);
+        let is_typed = kept.as_ref().is_some_and(|kept| origin_of(kept, &self.exercise) == TextOrigin::Reader);
         match self.origin {
-            Origin::Reader => Some(self.answer()),
-            Origin::Idea(_) if is_revisiting || !is_typed => Some(self.answer()),
-            Origin::Book if is_revisiting => None,
-            Origin::Idea(_) | Origin::Book | Origin::Skipped | Origin::Start | Origin::Link => kept.clone(),
+            TextOrigin::Reader => Some(self.answer()),
+            TextOrigin::Suggestion(_) if is_revisiting || !is_typed => Some(self.answer()),
+            TextOrigin::Book if is_revisiting => None,
+            TextOrigin::Suggestion(_)
+            | TextOrigin::Book
+            | TextOrigin::Skipped
+            | TextOrigin::Start
+            | TextOrigin::Link => kept.clone(),
         }
     }
 
@@ -143,8 +147,8 @@ impl Workbench {
     pub fn culprit(&self) -> Option<usize> {
         let test = self.test()?;
         let index = match test.verdict.as_ref()? {
-            Verdict::Fails(replay) => replay.rule,
-            Verdict::Error(error) => self.exercise.rule_at(error.line, &test.code.draft)?,
+            TestVerdict::Fails(replay) => replay.rule,
+            TestVerdict::Error(error) => self.exercise.rule_at(error.line, &test.code.draft)?,
             _ => return None,
         };
         (index != self.chapter().open && self.chapter().rules.get(index)?.answer.is_some()).then_some(index)
@@ -168,16 +172,16 @@ impl Workbench {
     }
 
     /// Where that text comes from.
-    pub fn origin(&self) -> Origin {
+    pub fn origin(&self) -> TextOrigin {
         self.origin
     }
 
-    /// Returns the idea that is in the editor.
-    pub fn idea(&self) -> Option<&Idea> {
+    /// Returns the suggestion that is in the editor.
+    pub fn suggestion(&self) -> Option<&Suggestion> {
         match self.origin {
-            Origin::Idea(index) => self.exercise.hole.ideas.get(index),
-            Origin::Book => self.exercise.hole.ideas.get(self.exercise.solution),
-            Origin::Start | Origin::Skipped | Origin::Link | Origin::Reader => None,
+            TextOrigin::Suggestion(index) => self.exercise.hole.suggestions.get(index),
+            TextOrigin::Book => self.exercise.hole.suggestions.get(self.exercise.solution),
+            TextOrigin::Start | TextOrigin::Skipped | TextOrigin::Link | TextOrigin::Reader => None,
         }
     }
 
@@ -200,19 +204,24 @@ impl Workbench {
     /// Takes an edit of the reader.
     pub fn edit(&mut self, draft: Draft) {
         self.bench.edit(draft);
-        self.origin = Origin::Reader;
+        self.origin = TextOrigin::Reader;
     }
 
     /// Puts another text into the editor.
-    pub fn replace(&mut self, draft: Draft, origin: Origin) {
+    pub fn replace(&mut self, draft: Draft, origin: TextOrigin) {
         self.bench.edit(draft);
         (self.origin, self.bench.test) = (origin, None);
     }
 }
 
-fn origin_of(answer: &Answer, exercise: &Exercise) -> Origin {
+fn origin_of(answer: &Answer, exercise: &Exercise) -> TextOrigin {
     let draft = exercise.with_answer(answer);
-    exercise.hole.ideas.iter().position(|idea| exercise.with_idea(idea) == draft).map_or(Origin::Reader, Origin::Idea)
+    exercise
+        .hole
+        .suggestions
+        .iter()
+        .position(|suggestion| exercise.with_suggestion(suggestion) == draft)
+        .map_or(TextOrigin::Reader, TextOrigin::Suggestion)
 }
 
 impl Deref for Workbench {

@@ -1,6 +1,6 @@
 //! Draws a run of the reader's code. That replays it, so a worker does it.
 
-use kvs_draw::figure::{self, Circle, Cursor, Moves, Stop, Tone, View};
+use kvs_draw::figure::{self, Circle, FigureOptions, MoveOptions, StepCursor, Stop, Tone};
 use kvs_draw::player::Player;
 use kvs_process::store::{Catalog, EncodedConfig, Figure};
 use kvs_process::time::Time;
@@ -12,7 +12,7 @@ use super::Tester;
 
 /// A run with the stops of its cursor.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Run {
+pub struct DebuggedRun {
     /// The parts of the [`Recording`]. Only workers may know its store, so the page can't hold the recording itself.
     pub(super) config: EncodedConfig,
     pub(super) seed: u64,
@@ -31,7 +31,7 @@ pub struct Run {
     pub has_failed: bool,
 }
 
-/// The picture of a [`Run`].
+/// The picture of a [`DebuggedRun`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Picture {
     /// Several `svg` elements: the diagram, its [margins](figure::draw_margins), and a server's disk if the scene is
@@ -51,7 +51,7 @@ impl Picture {
     }
 }
 
-impl Run {
+impl DebuggedRun {
     pub(super) fn draw(
         &self,
         tester: &Tester,
@@ -65,7 +65,7 @@ impl Run {
         let mut recording = Recording::new(config.ok_or("the store of this run is unknown")?, self.seed);
         recording.swap_tail(0, self.inputs.clone());
         recording.config = tester.running(&recording.config);
-        let front = tester.scene.as_ref().map(|scene| scene.front.clone()).unwrap_or_default();
+        let front = tester.scene.as_ref().map(|scene| scene.header.clone()).unwrap_or_default();
         let (progress, chosen) = self.stops[step];
         let mut runner = Runner::new(recording.clone(), &mut ());
         while runner.replay().progress() < progress && runner.step(&mut ()) {}
@@ -78,7 +78,7 @@ impl Run {
             player.finish_seek();
             player
         };
-        let mut view = View::new(width.into(), height.into());
+        let mut view = FigureOptions::new(width.into(), height.into());
         let disk =
             (front.figure == Some(Figure::Disk)).then(|| figure::draw(Figure::Disk, &player_at(chosen.at), &view));
         view.height -= disk.as_ref().map_or(0.0, |disk| disk.height);
@@ -88,10 +88,15 @@ impl Run {
         let tone = if self.has_failed { Tone::Bad } else { Tone::Neutral };
         let circle = circled.and_then(|stop| Some(Circle { at: stop.at, node: stop.marked?, words: None, tone }));
         let shows_people = front.shows_people || self.holds_clients || recording.config.servers == 1;
-        let moves = self.moves.clone().map(|instants| Moves { instants, shows_people, ..Moves::default() });
-        let cursor = Cursor { stops: &stops, chosen, circled, world: disk.is_none().then(|| runner.world()) };
-        let view =
-            View { card: &front.card, circle: circle.as_ref(), moves: moves.as_ref(), cursor: Some(&cursor), ..view };
+        let moves = self.moves.clone().map(|instants| MoveOptions { instants, shows_people, ..MoveOptions::default() });
+        let cursor = StepCursor { stops: &stops, chosen, circled, world: disk.is_none().then(|| runner.world()) };
+        let view = FigureOptions {
+            card: &front.card,
+            circle: circle.as_ref(),
+            moves: moves.as_ref(),
+            cursor: Some(&cursor),
+            ..view
+        };
         let player = player_at(self.until);
         let diagram = figure::draw(Figure::Time, &player, &view);
         let margins = diagram.axis.as_ref().map(|axis| figure::draw_margins(&player, &view, axis)).unwrap_or_default();

@@ -17,7 +17,7 @@ use kvs_sim::{Recording, Runner, Trace, TraceEvent};
 use serde::{Deserialize, Serialize};
 
 use super::tester::is_about_code;
-use super::{Chapter, Rule, Run, Tester, Verdict};
+use super::{Chapter, DebuggedRun, Rule, TestVerdict, Tester};
 use crate::lattice_store::error_in;
 use crate::words::sentence;
 
@@ -36,24 +36,24 @@ const ROUND: Span = Span::from_ms(500);
 
 /// A run of the reader's code, as plain data. The page shows it without running that code.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Replay {
+pub struct TracedRun {
     /// The violation, in a sentence or two. Empty if the code only differs from the book's.
     pub headline: String,
     /// The number of servers, if the run has more than the scene.
     pub servers: Option<u32>,
     /// The steps, one for each stop of the run. Never empty.
-    pub steps: Vec<Step>,
+    pub steps: Vec<TracedStep>,
     /// The run, for its picture.
-    pub run: Run,
+    pub run: DebuggedRun,
     /// The line at which the code panics, if it does.
     pub panic: Option<Error>,
     /// The index of the chapter's rule that has the mistake. The steps are those in which its lines have run.
     pub rule: usize,
 }
 
-/// A step of a [`Replay`].
+/// A step of a [`TracedRun`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Step {
+pub struct TracedStep {
     /// Its place in the run: `in move 3`, or `at 1.2 s`.
     pub place: String,
     /// The event, in a sentence or two.
@@ -82,17 +82,17 @@ struct Visit {
 }
 
 impl Case {
-    pub(super) fn verdict(&self, tester: &Tester) -> Verdict {
+    pub(super) fn verdict(&self, tester: &Tester) -> TestVerdict {
         let other = self.other_culprit(tester);
         let tester = other.as_ref().unwrap_or(tester);
         let visits = visits(&self.found.recording, self.found.at, tester);
         match (self.found.violation.name(), visits.last().and_then(|visit| visit.record.trap.clone())) {
-            (DIFFERENCE, _) => Verdict::Differs(self.replay(&visits, tester).into()),
+            (DIFFERENCE, _) => TestVerdict::Differs(self.replay(&visits, tester).into()),
             (name, Some(error)) if name != PANIC => match self.panic_before_stall() {
                 Some(case) => case.verdict(tester),
-                None => Verdict::Error(error),
+                None => TestVerdict::Error(error),
             },
-            _ => Verdict::Fails(self.replay(&visits, tester).into()),
+            _ => TestVerdict::Fails(self.replay(&visits, tester).into()),
         }
     }
 
@@ -125,7 +125,7 @@ impl Case {
         if culprit == open { None } else { tester.with_chapter(Chapter { open: *culprit, ..tester.chapter.clone() }) }
     }
 
-    fn replay(&self, visits: &[Visit], tester: &Tester) -> Replay {
+    fn replay(&self, visits: &[Visit], tester: &Tester) -> TracedRun {
         let Counterexample { recording, at, .. } = &self.found;
         let names = Names::new(&recording.config);
         let mistake = self.mistake(visits, &names, tester);
@@ -150,14 +150,14 @@ impl Case {
 
         let shows_all = self.play.is_some() || (!knows_cause && middle <= NEIGHBORS_IN_MOVES_MAX);
         let neighbors = if shows_all { NEIGHBORS_IN_MOVES_MAX } else { NEIGHBORS_MAX };
-        let mut steps: Vec<(u64, Stop, Step)> = Vec::new();
+        let mut steps: Vec<(u64, Stop, TracedStep)> = Vec::new();
         for (index, Visit { node, record, stop, progress, event }) in visits.iter().enumerate() {
             let is_near = index.abs_diff(middle) <= neighbors;
             let is_told = !knows_cause && instants.len() <= NEIGHBORS_IN_MOVES_MAX && instants.contains(&stop.at);
             if (is_near || is_told) && (since..=until).contains(&stop.at) {
                 let server = names.name(*node);
                 let of_move = move_at(stop.at).map(|index| story.steps[index].text.clone());
-                let step = Step {
+                let step = TracedStep {
                     place: place(stop.at),
                     caption: of_move.unwrap_or_else(|| describe(event.as_ref(), server, &names)),
                     server: Some(server.into()),
@@ -170,8 +170,13 @@ impl Case {
         let visited: Vec<Time> = steps.iter().map(|(_, stop, _)| stop.at).collect();
         let mut add_plain = |progress: u64, at: Time, caption: &str| {
             let inputs = recording.inputs().partition_point(|(moment, _)| moment.time <= at);
-            let step =
-                Step { place: place(at), caption: caption.into(), server: None, values: Vec::new(), difference: None };
+            let step = TracedStep {
+                place: place(at),
+                caption: caption.into(),
+                server: None,
+                values: Vec::new(),
+                difference: None,
+            };
             steps.push((progress, Stop { at, inputs, marked: None }, step));
         };
         if since == Time::ZERO && !visited.contains(&since) {
@@ -185,7 +190,7 @@ impl Case {
         steps.sort_by_key(|(progress, ..)| *progress);
 
         let mistake = mistake.map(|index| &visits[index]);
-        let run = Run {
+        let run = DebuggedRun {
             config: EncodedConfig::from(&recording.config),
             seed: recording.seed,
             inputs: recording.inputs().to_vec(),
@@ -203,7 +208,7 @@ impl Case {
             Some(servers) => format!("With {servers} servers: {}", self.headline()),
             None => self.headline(),
         };
-        Replay {
+        TracedRun {
             headline,
             servers,
             steps: steps.into_iter().map(|(.., step)| step).collect(),

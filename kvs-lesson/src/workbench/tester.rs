@@ -11,7 +11,7 @@ use kvs_interpreter::{DIFFERENCE, ERROR, Error, LatticeListing, PANIC, Program};
 use kvs_process::store::{ClusterConfig, StoreInfo};
 use kvs_sim::check::Property;
 use kvs_sim::edit::with_options;
-use kvs_sim::explore::{Counterexample, Tally, Target, first_violation, shrink, stall_after, with_plain_data};
+use kvs_sim::explore::{CheckTarget, Counterexample, Tally, first_violation, shrink, stall_after, with_plain_data};
 use kvs_sim::moves::{Move, Play, in_story, needed_moves, reduce};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::search::{self, Search};
@@ -23,7 +23,7 @@ use super::exercise::with_all_rules;
 use super::lattice::Model;
 use super::replay::Case;
 use super::variations::{Variations, story_in};
-use super::{Chapter, Draft, Exercise, Reply, Stage, Submission, Verdict, schedules_of};
+use super::{Chapter, Draft, Exercise, Submission, TaskReply, TestPhase, TestVerdict, schedules_of};
 use crate::lattice_store::LatticeType;
 use crate::library::Library;
 use crate::scene::Scene;
@@ -78,7 +78,7 @@ impl Tester {
         let tester = match code.scene {
             Some(_) => {
                 let scene = Rc::new(code.scene(library)?);
-                if scene.front.lattice.is_some() {
+                if scene.header.lattice.is_some() {
                     Model::of(code, library)?.and_then(|model| Ok(Self::of_store(model.store()?, library)))
                 } else {
                     Self::of_hole(&scene, code.chapter.clone(), |_| code.draft.clone())?
@@ -158,7 +158,7 @@ impl Tester {
 
     /// Returns the search that `hunt(&server()).check_all()` makes of a whole file.
     pub(super) fn search(&self) -> Search {
-        Search { shrinks: false, ..Search::new(self.config.clone(), Target::Claims, &[]) }
+        Search { shrinks: false, ..Search::new(self.config.clone(), CheckTarget::Claims, &[]) }
     }
 
     /// Returns a store with servers that run the reader's code.
@@ -177,14 +177,14 @@ impl Tester {
         &self,
         attack: &[Move],
         scenes: &[String],
-        reply: &mut dyn FnMut(Reply),
-    ) -> Result<Verdict, String> {
+        reply: &mut dyn FnMut(TaskReply),
+    ) -> Result<TestVerdict, String> {
         let (own, programs) = self.scene.as_ref().zip(self.programs.as_ref()).ok_or("this file has no scene")?;
         if !attack.is_empty() {
             if let Some(failure) = self.failure(&Known { scene: own, moves: Some(attack) }) {
                 return Ok(self.verdict(failure, reply));
             }
-            reply(Reply::Passed(Stage::Attack, 1));
+            reply(TaskReply::Passed(TestPhase::Attack, 1));
         }
         let strict = programs.compared.failing_at_difference();
         let (mut difference, mut passed) = (None, Vec::new());
@@ -200,7 +200,7 @@ impl Tester {
             difference = violation.filter(|case: &Case| is_about_code(&case.found));
             passed.push(scene);
         }
-        reply(Reply::Passed(Stage::Scenes, u32::try_from(passed.len()).unwrap_or(u32::MAX)));
+        reply(TaskReply::Passed(TestPhase::Scenes, u32::try_from(passed.len()).unwrap_or(u32::MAX)));
         let variations = Variations::new(&passed, &self.sizes);
         let Some(difference) = difference.or_else(|| variations.find_difference(&strict)) else {
             return self.compare_random_runs(&strict, reply);
@@ -226,8 +226,8 @@ impl Tester {
         })
     }
 
-    fn compare_random_runs(&self, strict: &Program, reply: &mut dyn FnMut(Reply)) -> Result<Verdict, String> {
-        let mut search = Search::new(self.config.clone(), Target::Claims, &[]);
+    fn compare_random_runs(&self, strict: &Program, reply: &mut dyn FnMut(TaskReply)) -> Result<TestVerdict, String> {
+        let mut search = Search::new(self.config.clone(), CheckTarget::Claims, &[]);
         self.install(&mut search);
         search.hunt.config = strict.install(&search.hunt.config);
         // That check would overlook differences.
@@ -240,21 +240,21 @@ impl Tester {
         }
         let runs = driver.passed();
         if driver.is_over()
-            && let search::Verdict::Failed { counterexample, .. } = search.conclude(driver, &mut |_| true)
+            && let search::SearchVerdict::Failed { counterexample, .. } = search.conclude(driver, &mut |_| true)
         {
             return Ok(self.explain(*counterexample, reply));
         }
-        reply(Reply::Passed(Stage::Search, runs));
-        Ok(Verdict::ActsAlike(strict.compared_steps()))
+        reply(TaskReply::Passed(TestPhase::Search, runs));
+        Ok(TestVerdict::ActsAlike(strict.compared_steps()))
     }
 
     /// Returns the attacks of a hole and the other scenes of its store, each when its turn comes.
     fn others(&self, own: &Scene, scenes: &[String]) -> impl Iterator<Item = Scene> {
         let of_book =
-            schedules_of(self.config.name(), scenes, self.library.catalog()).filter(|other| other.front != own.front);
+            schedules_of(self.config.name(), scenes, self.library.catalog()).filter(|other| other.header != own.header);
         // Each of these has played when it was loaded.
         let attacks =
-            own.front.hole().into_iter().flat_map(|hole| &hole.attacks).filter_map(|name| self.library.file(name));
+            own.header.hole().into_iter().flat_map(|hole| &hole.attacks).filter_map(|name| self.library.file(name));
         attacks
             .flat_map(|file| Schedule::parse(&file.text, self.library.catalog()))
             .chain(of_book)
@@ -268,17 +268,17 @@ impl Tester {
     }
 
     /// Makes a run of the search small, and finds the reader's mistake in it.
-    pub fn explain(&self, found: Counterexample, reply: &mut dyn FnMut(Reply)) -> Verdict {
+    pub fn explain(&self, found: Counterexample, reply: &mut dyn FnMut(TaskReply)) -> TestVerdict {
         self.verdict(Case { found, play: None }, reply)
     }
 
-    fn verdict(&self, case: Case, reply: &mut dyn FnMut(Reply)) -> Verdict {
+    fn verdict(&self, case: Case, reply: &mut dyn FnMut(TaskReply)) -> TestVerdict {
         let preview = case.verdict(self);
         // The values explain a panic. If it is an endless loop, each attempt to shrink its run would be slow.
         if [ERROR, PANIC].contains(&case.found.violation.name()) || self.has_reached_limit() {
             return preview;
         }
-        reply(Reply::Preview(preview));
+        reply(TaskReply::Preview(preview));
         self.smallest(case).verdict(self)
     }
 

@@ -2,7 +2,7 @@
 
 use kvs_interpreter::LatticeListing;
 
-use super::File;
+use super::WorkshopFile;
 
 const TEST: &str = "no_run_of_the_workshop_fails";
 const HASH_ORDER: &str = "\
@@ -12,7 +12,7 @@ const HASH_ORDER: &str = "\
 /// The bytes of a block of an archive.
 const BLOCK: usize = 512;
 
-impl File {
+impl WorkshopFile {
     /// Returns the name and the bytes of a tar archive with the crate.
     pub fn to_crate(&self) -> (String, Vec<u8>) {
         // With the prefix, no name is a keyword, a number or that of a dependency.

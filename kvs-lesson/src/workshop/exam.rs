@@ -4,7 +4,7 @@ use crate::lab::Lab;
 use crate::workbench::LabTest;
 
 /// The tests of a lab, up to the first that fails.
-pub struct Exam {
+pub struct LabProgress {
     lab: &'static Lab,
     /// The indexes of all tests, in the order in which they run.
     order: Vec<usize>,
@@ -12,7 +12,7 @@ pub struct Exam {
     passed: Vec<String>,
 }
 
-impl Exam {
+impl LabProgress {
     /// Begins at the part with this number, from 1. Earlier parts come last.
     pub fn new(lab: &'static Lab, part: usize) -> Self {
         let first = lab.tests().take_while(|(number, _)| *number < part).count();

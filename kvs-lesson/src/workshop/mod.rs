@@ -7,8 +7,8 @@ mod shelf;
 
 use serde::{Deserialize, Serialize};
 
-pub use self::exam::Exam;
-pub use self::shelf::{Open, Origin, Saved, Shelf, Storage};
+pub use self::exam::LabProgress;
+pub use self::shelf::{BrowserStorage, FileOrigin, OpenFile, SavedFile, SavedFiles};
 use crate::lab::Lab;
 use crate::library::Library;
 use crate::share::encode_data;
@@ -31,7 +31,7 @@ const STARTERS: [(&str, &str, &str); 6] = [
 
 /// A store or a value that merges.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct File {
+pub struct WorkshopFile {
     name: String,
     /// Its Rust.
     pub text: String,
@@ -39,7 +39,7 @@ pub struct File {
     pub lab: Option<String>,
 }
 
-impl File {
+impl WorkshopFile {
     /// Takes a text from outside. The error is a sentence for the reader.
     pub fn new(name: &str, text: &str) -> Result<Self, &'static str> {
         let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
@@ -81,7 +81,7 @@ impl File {
         crate::lab::find(self.lab.as_ref()?)
     }
 
-    /// Returns an address for [`Shelf::open`] that contains the file.
+    /// Returns an address for [`SavedFiles::open`] that contains the file.
     pub fn address(&self) -> String {
         format!("link/{}", encode_data(self))
     }
@@ -94,11 +94,11 @@ pub struct Template {
     /// A few words about it.
     pub title: &'static str,
     /// The file.
-    pub file: File,
+    pub file: WorkshopFile,
 }
 
 impl Template {
-    /// Returns its address for [`Shelf::open`], such as `raft-lab`.
+    /// Returns its address for [`SavedFiles::open`], such as `raft-lab`.
     pub fn address(&self) -> String {
         self.file.name.trim_end_matches(".rs").replace('_', "-")
     }
@@ -108,7 +108,7 @@ impl Template {
 pub fn templates(library: &Library) -> Vec<Template> {
     let mut all = Vec::new();
     let mut add = |group, name: &str, title, text: &str, lab: Option<&str>| {
-        let file = File { name: name.into(), text: text.into(), lab: lab.map(String::from) };
+        let file = WorkshopFile { name: name.into(), text: text.into(), lab: lab.map(String::from) };
         all.push(Template { group, title, file });
     };
     for (name, title, text) in STARTERS {

@@ -6,14 +6,14 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use super::{File, Template, templates};
+use super::{Template, WorkshopFile, templates};
 use crate::library::Library;
 use crate::share::{decode_data, encode_data};
 
 const PREFIX: &str = "kvs-zoo/file/";
 
 /// The browser's local storage, which all tabs share.
-pub trait Storage {
+pub trait BrowserStorage {
     /// Returns all keys.
     fn keys(&self) -> Vec<String>;
     /// Returns the value of a key.
@@ -22,29 +22,29 @@ pub trait Storage {
     fn set(&self, key: &str, value: Option<&str>) -> bool;
 }
 
-/// A file on a [`Shelf`].
+/// A file on a [`SavedFiles`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Saved {
+pub struct SavedFile {
     /// Its number in addresses.
     pub id: u64,
     /// The time of its last edit, in milliseconds since 1970.
     pub edited_ms: u64,
     /// The file.
-    pub file: File,
+    pub file: WorkshopFile,
 }
 
 /// The file in the editor.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Open {
+pub struct OpenFile {
     /// The file, as this tab has last read or written it.
-    pub file: File,
+    pub file: WorkshopFile,
     /// Where it comes from.
-    pub origin: Origin,
+    pub origin: FileOrigin,
 }
 
 /// Where the file in the editor comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Origin {
+pub enum FileOrigin {
     /// An unchanged template.
     Template,
     /// An unchanged file of a link or a disk.
@@ -56,16 +56,16 @@ pub enum Origin {
 }
 
 /// The files that one tab sees.
-pub struct Shelf {
-    storage: Box<dyn Storage>,
+pub struct SavedFiles {
+    storage: Box<dyn BrowserStorage>,
     templates: Vec<Template>,
     /// The files that the storage has refused.
-    unsaved: BTreeMap<u64, Saved>,
+    unsaved: BTreeMap<u64, SavedFile>,
 }
 
-impl Shelf {
+impl SavedFiles {
     /// Takes the storage, and the templates of a library.
-    pub fn new(storage: Box<dyn Storage>, library: &Library) -> Self {
+    pub fn new(storage: Box<dyn BrowserStorage>, library: &Library) -> Self {
         Self { storage, templates: templates(library), unsaved: BTreeMap::new() }
     }
 
@@ -75,61 +75,64 @@ impl Shelf {
     }
 
     /// Returns all files, the latest first.
-    pub fn files(&self) -> Vec<Saved> {
+    pub fn files(&self) -> Vec<SavedFile> {
         let keys = self.storage.keys();
         let ids = keys.iter().filter_map(|key| key.strip_prefix(PREFIX)?.parse().ok());
-        let mut files: Vec<Saved> = ids.chain(self.unsaved.keys().copied()).filter_map(|id| self.get(id)).collect();
+        let mut files: Vec<SavedFile> = ids.chain(self.unsaved.keys().copied()).filter_map(|id| self.get(id)).collect();
         files.sort_unstable_by_key(|saved| Reverse(saved.edited_ms));
         files
     }
 
-    fn get(&self, id: u64) -> Option<Saved> {
+    fn get(&self, id: u64) -> Option<SavedFile> {
         self.unsaved.get(&id).cloned().or_else(|| {
             let (edited_ms, file) = decode_data(&self.storage.get(&format!("{PREFIX}{id}"))?)?;
-            Some(Saved { id, edited_ms, file })
+            Some(SavedFile { id, edited_ms, file })
         })
     }
 
     /// Returns the latest file, or else the first template.
-    pub fn latest(&self) -> Open {
+    pub fn latest(&self) -> OpenFile {
         match self.files().into_iter().next() {
-            Some(Saved { id, file, .. }) => Open { file, origin: Origin::Shelf(id) },
-            None => Open { file: self.templates[0].file.clone(), origin: Origin::Template },
+            Some(SavedFile { id, file, .. }) => OpenFile { file, origin: FileOrigin::Shelf(id) },
+            None => OpenFile { file: self.templates[0].file.clone(), origin: FileOrigin::Template },
         }
     }
 
     /// Opens the part of an address after `workshop/`: nothing, `file/ID`, `link/DATA`, or the name of a template.
     /// The error is a sentence for the reader.
-    pub fn open(&self, address: &str) -> Result<Open, &'static str> {
+    pub fn open(&self, address: &str) -> Result<OpenFile, &'static str> {
         match address.split_once('/') {
             None if address.is_empty() => Ok(self.latest()),
             Some(("file", id)) => {
                 let saved = id.parse().ok().and_then(|id| self.get(id));
                 let saved = saved.ok_or("This browser doesn't have that file. To share one, use “Copy a link”.")?;
-                Ok(Open { file: saved.file, origin: Origin::Shelf(saved.id) })
+                Ok(OpenFile { file: saved.file, origin: FileOrigin::Shelf(saved.id) })
             }
             Some(("link", data)) => {
-                let File { name, text, lab } =
+                let WorkshopFile { name, text, lab } =
                     decode_data(data).ok_or("The file in this link is damaged or too long.")?;
-                Ok(Open { file: File { lab, ..File::new(&name, &text)? }, origin: Origin::Outside })
+                Ok(OpenFile {
+                    file: WorkshopFile { lab, ..WorkshopFile::new(&name, &text)? },
+                    origin: FileOrigin::Outside,
+                })
             }
             _ => {
                 let template = self.templates.iter().find(|template| template.address() == address);
-                Ok(Open {
+                Ok(OpenFile {
                     file: template.ok_or("The Workshop has no such template.")?.file.clone(),
-                    origin: Origin::Template,
+                    origin: FileOrigin::Template,
                 })
             }
         }
     }
 
     /// Saves a change of the open file. Returns a sentence if the reader must know how that has gone.
-    pub fn save(&mut self, open: &mut Open, file: File, now_ms: u64) -> Option<&'static str> {
+    pub fn save(&mut self, open: &mut OpenFile, file: WorkshopFile, now_ms: u64) -> Option<&'static str> {
         let own = self.unchanged(open);
-        let mut saved = Saved { id: own.unwrap_or_else(|| self.new_id(now_ms)), edited_ms: now_ms, file };
+        let mut saved = SavedFile { id: own.unwrap_or_else(|| self.new_id(now_ms)), edited_ms: now_ms, file };
         let was_unsaved = self.unsaved.remove(&saved.id).is_some();
         let notice = if self.storage.set(&format!("{PREFIX}{}", saved.id), Some(&encode_data(&(now_ms, &saved.file)))) {
-            let has_forked = own.is_none() && matches!(open.origin, Origin::Shelf(_));
+            let has_forked = own.is_none() && matches!(open.origin, FileOrigin::Shelf(_));
             has_forked.then_some("Another tab has changed this file, so this text is saved as a new one.")
         } else {
             // Other tabs may go on with the stored text.
@@ -139,23 +142,23 @@ impl Shelf {
             self.unsaved.insert(saved.id, saved.clone());
             Some("This browser can't save your file. To keep it, download it or copy a link.")
         };
-        *open = Open { file: saved.file, origin: Origin::Shelf(saved.id) };
+        *open = OpenFile { file: saved.file, origin: FileOrigin::Shelf(saved.id) };
         notice
     }
 
     /// Takes the open file off the shelf. It stays in the editor.
-    pub fn delete(&mut self, open: &mut Open) {
+    pub fn delete(&mut self, open: &mut OpenFile) {
         if let Some(id) = self.unchanged(open) {
             self.unsaved.remove(&id);
             // A storage that is blocked has never had the file.
             self.storage.set(&format!("{PREFIX}{id}"), None);
         }
-        open.origin = Origin::Deleted;
+        open.origin = FileOrigin::Deleted;
     }
 
     /// Returns the ID of the open file, unless another tab has changed or deleted it.
-    fn unchanged(&self, open: &Open) -> Option<u64> {
-        let Origin::Shelf(id) = open.origin else { return None };
+    fn unchanged(&self, open: &OpenFile) -> Option<u64> {
+        let FileOrigin::Shelf(id) = open.origin else { return None };
         (self.get(id)?.file == open.file).then_some(id)
     }
 

@@ -7,17 +7,17 @@ use alloc::vec::Vec;
 
 use serde::{Serialize, Serializer};
 
-use super::{Client, ClientLibrary, ClientOptions, ClientTimer, ReadContext};
+use super::{ClientLibrary, ClientNode, ClientOptions, ClientTimer, ReadContext};
 use crate::data::SortedMap;
 use crate::message::{Call, Message, Return};
 use crate::model::transaction::TransactionOp;
 use crate::model::{
-    ClientId, KVSOperation, KVSResponse, KVStoreError, Kept, Key, Merge, Outcome, Request, RequestId, Response, Seen,
-    Value, VectorClock, Workload, numbered_key,
+    ClientId, KVSOperation, KVSResponse, KVStoreError, Key, KeyEntry, Merge, Outcome, Request, RequestId, Response,
+    Seen, Value, VectorClock, Workload, numbered_key,
 };
 use crate::process::{Context, Mark, NodeId, StoreContext};
-use crate::routing::Router;
-use crate::routing::view::View;
+use crate::routing::ClientRouter;
+use crate::routing::view::ShardView;
 
 /// The client retries after a timeout.
 pub const RETRIED: Mark = Mark("no reply: retries");
@@ -49,7 +49,7 @@ pub struct PendingOperation {
     /// The requests sent for it: one, or for a read of several keys one per shard.
     asked: Vec<SentRequest>,
     /// The results of a multi-key read so far.
-    answered: SortedMap<Key, Kept>,
+    answered: SortedMap<Key, KeyEntry>,
     retries: u32,
     /// The user's call that it belongs to.
     #[serde(rename = "is_named", serialize_with = "names_server")]
@@ -100,7 +100,7 @@ impl SentRequest {
 pub struct Connection {
     #[serde(skip)]
     pub(super) options: ClientOptions,
-    pub(super) router: Router,
+    pub(super) router: ClientRouter,
     /// The current session. A new one begins when the outcome of an operation stays unknown.
     pub(super) session: u32,
     last_sequence: u32,
@@ -117,7 +117,7 @@ pub struct Connection {
 }
 
 impl Connection {
-    pub(super) fn new(options: ClientOptions, router: Router, workload: Workload) -> Self {
+    pub(super) fn new(options: ClientOptions, router: ClientRouter, workload: Workload) -> Self {
         Self {
             options,
             router,
@@ -166,14 +166,14 @@ impl Connection {
     /// Begins an operation of the user: gives it the next ID, and enters it into the history. It lasts until its
     /// outcome is [reported](Self::report).
     #[track_caller]
-    pub fn announce(&mut self, op: KVSOperation, cx: &mut Context<'_, Client>) -> Arc<Request> {
+    pub fn announce(&mut self, op: KVSOperation, cx: &mut Context<'_, ClientNode>) -> Arc<Request> {
         let request = self.new_request(op, cx);
         cx.send(NodeId::OUTSIDE, Message::Called(request.clone()));
         request
     }
 
     /// Makes a request with the next ID. The history has only those that are [announced](Self::announce).
-    pub fn new_request(&mut self, op: KVSOperation, cx: &Context<'_, Client>) -> Arc<Request> {
+    pub fn new_request(&mut self, op: KVSOperation, cx: &Context<'_, ClientNode>) -> Arc<Request> {
         self.last_sequence += 1;
         let client = ClientId { node: cx.me(), session: self.session };
         let context = op.key().and_then(|key| self.contexts.get(key)).cloned().unwrap_or_default();
@@ -195,7 +195,7 @@ impl Connection {
         to: Option<NodeId>,
         call: Arc<Call>,
         library: &mut (impl ClientLibrary + ?Sized),
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) {
         let asked = match to {
             Some(server) => [SentRequest::new(server, request.clone())].into(),
@@ -223,7 +223,7 @@ impl Connection {
         server: NodeId,
         op: KVSOperation,
         library: &mut impl ClientLibrary,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) {
         let Some(pending) = &mut self.pending else { return };
         let request = Arc::new(Request { op, ..(*pending.request).clone() });
@@ -258,7 +258,12 @@ impl Connection {
 
     /// [Accepts](Self::accept) a response. Returns the result if the pending request has it now: with the first
     /// response, or for a read of several keys when all keys have been answered.
-    pub fn collect(&mut self, from: NodeId, response: &Response, cx: &mut Context<'_, Client>) -> Option<KVSResponse> {
+    pub fn collect(
+        &mut self,
+        from: NodeId,
+        response: &Response,
+        cx: &mut Context<'_, ClientNode>,
+    ) -> Option<KVSResponse> {
         if !self.accept(from, response) {
             return None;
         }
@@ -279,14 +284,14 @@ impl Connection {
     }
 
     /// Stops waiting for the pending request, and returns it.
-    pub fn take_pending(&mut self, cx: &mut Context<'_, Client>) -> Option<PendingOperation> {
+    pub fn take_pending(&mut self, cx: &mut Context<'_, ClientNode>) -> Option<PendingOperation> {
         cx.cancel_timer(ClientTimer::Retry);
         self.pending.take()
     }
 
     /// Ends the pending request, and reports this result for it.
     #[track_caller]
-    pub fn succeed(&mut self, result: KVSResponse, cx: &mut Context<'_, Client>) {
+    pub fn succeed(&mut self, result: KVSResponse, cx: &mut Context<'_, ClientNode>) {
         if let Some(pending) = self.take_pending(cx) {
             self.report(pending.request.id, Outcome::Ok(result), cx);
         }
@@ -294,18 +299,18 @@ impl Connection {
 
     /// Tells the user how an [announced](Self::announce) operation has ended.
     #[track_caller]
-    pub fn report(&self, id: RequestId, outcome: Outcome, cx: &mut Context<'_, Client>) {
+    pub fn report(&self, id: RequestId, outcome: Outcome, cx: &mut Context<'_, ClientNode>) {
         cx.send(NodeId::OUTSIDE, Message::Returned(Arc::new(Return { id, outcome })));
     }
 
     /// Reads a key again if its value is older than a version that another value in the result depends on. The second
     /// read waits for that version. This is the second round of `get_trans` in Lloyd et al. 2011, section 5.
-    fn read_dependencies(&self, pending: &mut PendingOperation, cx: &mut Context<'_, Client>) {
+    fn read_dependencies(&self, pending: &mut PendingOperation, cx: &mut Context<'_, ClientNode>) {
         if self.options.read_context != ReadContext::Carried {
             return;
         }
         let Some(seen) = &self.seen.versions else { return };
-        let is_stale = |kept: &&Kept| seen.0.get(&kept.key).is_some_and(|version| kept.version < Some(*version));
+        let is_stale = |kept: &&KeyEntry| seen.0.get(&kept.key).is_some_and(|version| kept.version < Some(*version));
         let stale: Vec<Key> = pending.answered.values().filter(is_stale).map(|kept| kept.key.clone()).collect();
         if stale.is_empty() {
             return;
@@ -327,7 +332,7 @@ impl Connection {
         if let (KVSOperation::Get(key), KVSResponse::GetResult { context, .. }) = (op, &response.result) {
             self.contexts.entry(key.clone()).or_default().merge(context);
         }
-        for Kept { key, context, .. } in response.result.items() {
+        for KeyEntry { key, context, .. } in response.result.items() {
             self.contexts.entry(key.clone()).or_default().merge(context);
         }
         self.seen.updates.merge(&response.seen.updates);
@@ -349,8 +354,8 @@ impl Connection {
         from: NodeId,
         id: RequestId,
         epoch: u32,
-        hint: &Arc<View>,
-        cx: &mut Context<'_, Client>,
+        hint: &Arc<ShardView>,
+        cx: &mut Context<'_, ClientNode>,
     ) {
         self.router.install(hint);
         let may_reroute = |pending: &&mut PendingOperation| pending.request.id == id && pending.reroutes < REROUTES_MAX;
@@ -383,7 +388,7 @@ impl Connection {
         from: NodeId,
         id: RequestId,
         to: Option<NodeId>,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) {
         let Some(pending) = self.pending.as_mut().filter(|pending| pending.request.id == id) else { return };
         let Some(asked) = pending.asked.iter_mut().find(|asked| asked.server == from) else { return };
@@ -406,7 +411,7 @@ impl Connection {
     pub fn retry(
         &mut self,
         library: &mut (impl ClientLibrary + ?Sized),
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) -> Option<PendingOperation> {
         let pending = self.pending.as_mut()?;
         let sequence = u64::from(pending.request.id.sequence);
@@ -441,7 +446,7 @@ impl Connection {
 
     /// Reports that a request has got no response. If a copy of it may still take effect, its outcome is unknown.
     #[track_caller]
-    pub fn give_up(&mut self, pending: &PendingOperation, may_take_effect: bool, cx: &mut Context<'_, Client>) {
+    pub fn give_up(&mut self, pending: &PendingOperation, may_take_effect: bool, cx: &mut Context<'_, ClientNode>) {
         if may_take_effect {
             self.start_session();
         }
@@ -478,6 +483,6 @@ impl Connection {
 }
 
 /// Whether the response covers every key of the request.
-fn answers(items: &[Kept], op: &KVSOperation) -> bool {
+fn answers(items: &[KeyEntry], op: &KVSOperation) -> bool {
     op.keys().iter().all(|key| items.iter().any(|item| item.key == *key))
 }

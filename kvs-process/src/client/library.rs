@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 
 use serde::{Serialize, Serializer};
 
-use super::{Client, Connection};
+use super::{ClientNode, Connection};
 use crate::data::{Boxable, Boxed};
 use crate::message::{Call, Message, Traffic};
 use crate::model::{KVSOperation, Request, Response};
@@ -22,7 +22,7 @@ use crate::process::{Context, Inspect, NodeId};
 /// Like a server, a library is plain state, which needs `#[derive(Clone, Debug, PartialEq, Serialize)]`.
 pub trait ClientLibrary: Boxable + Inspect {
     /// Starts the user's next operation. It is called when one waits, and no request is pending.
-    fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, Client>) {
+    fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
         if let Some(call) = connection.waiting().pop_front() {
             let request = connection.announce(call.op.clone(), cx);
             connection.send(request, call.to, call, self, cx);
@@ -31,7 +31,7 @@ pub trait ClientLibrary: Boxable + Inspect {
 
     /// Puts one attempt of a request on the network.
     #[track_caller]
-    fn transmit(&mut self, server: NodeId, request: &Arc<Request>, cx: &mut Context<'_, Client>) {
+    fn transmit(&mut self, server: NodeId, request: &Arc<Request>, cx: &mut Context<'_, ClientNode>) {
         cx.send(server, Message::Request(request.clone()));
     }
 
@@ -41,7 +41,7 @@ pub trait ClientLibrary: Boxable + Inspect {
         from: NodeId,
         response: &Response,
         connection: &mut Connection,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) {
         if let Some(result) = connection.collect(from, response, cx) {
             connection.succeed(result, cx);
@@ -49,7 +49,7 @@ pub trait ClientLibrary: Boxable + Inspect {
     }
 
     /// Handles the retry timer: the pending request has got no response in time.
-    fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, Client>) {
+    fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
         if let Some(pending) = connection.retry(self, cx) {
             let may_take_effect = pending.request.op.is_write();
             connection.give_up(&pending, may_take_effect, cx);
@@ -62,13 +62,13 @@ pub trait ClientLibrary: Boxable + Inspect {
         from: NodeId,
         message: &Message,
         connection: &mut Connection,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) {
         let _ = (from, message, connection, cx);
     }
 
     /// Handles one of the library's [own timers](super::ClientTimer::Library).
-    fn on_timer(&mut self, name: &str, connection: &mut Connection, cx: &mut Context<'_, Client>) {
+    fn on_timer(&mut self, name: &str, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
         let _ = (name, connection, cx);
     }
 
@@ -77,7 +77,7 @@ pub trait ClientLibrary: Boxable + Inspect {
         &mut self,
         traffic: Traffic,
         connection: &mut Connection,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) -> Vec<KVSOperation> {
         let key = cx.random_below(traffic.keys) + 1;
         let is_read = cx.random_below(100) < traffic.reads_percent;

@@ -1,7 +1,7 @@
 //! The client: it runs one operation at a time, and retries it with the same request ID until a response arrives or it
 //! gives up.
 //!
-//! A [`Client`] is the node. Its [`Connection`] has the steps that all clients take, and its [`ClientLibrary`] decides
+//! A [`ClientNode`] is the node. Its [`Connection`] has the steps that all clients take, and its [`ClientLibrary`] decides
 //! which of them come next. A store whose clients do more than send requests brings its own library.
 
 mod connection;
@@ -25,7 +25,7 @@ pub(crate) use self::server_transactions::ServerTransactions;
 use crate::message::{Call, Fill, Label, Message, Timer, Traffic, sharding};
 use crate::model::{KVSOperation, Request, Value, Workload, numbered_key};
 use crate::process::{Context, Detached, Event, Host, NodeId, Protocol};
-use crate::routing::Router;
+use crate::routing::ClientRouter;
 use crate::time::Span;
 
 /// The timers of a client.
@@ -65,14 +65,14 @@ impl ClientTimer {
 
 type ClientEvent = Event<Message, ClientTimer>;
 
-impl Protocol for Client {
+impl Protocol for ClientNode {
     type Message = Message;
     type Timer = ClientTimer;
 }
 
 /// A client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Client {
+pub struct ClientNode {
     connection: Connection,
     #[serde(skip_serializing_if = "AnyLibrary::is_plain")]
     library: AnyLibrary,
@@ -85,9 +85,9 @@ pub struct Client {
     open: Option<Box<OpenRequests>>,
 }
 
-impl Client {
+impl ClientNode {
     /// Creates a plain client that has not started.
-    pub(crate) fn new(options: ClientOptions, router: Router, workload: Workload) -> Self {
+    pub(crate) fn new(options: ClientOptions, router: ClientRouter, workload: Workload) -> Self {
         Self::of(Connection::new(options, router, workload), AnyLibrary::new(Plain).into())
     }
 
@@ -151,7 +151,7 @@ impl Client {
     }
 
     /// Returns the router with the client's shard map.
-    pub fn router(&self) -> &Router {
+    pub fn router(&self) -> &ClientRouter {
         &self.connection.router
     }
 
@@ -182,7 +182,7 @@ impl Client {
         self.step(event, &mut Detached::new(Vec::new()).context(host.reborrow(), |message, _| message, erase_timer));
     }
 
-    fn step(&mut self, event: ClientEvent, cx: &mut Context<'_, Client>) {
+    fn step(&mut self, event: ClientEvent, cx: &mut Context<'_, ClientNode>) {
         match self.take_open(event, cx) {
             Some(Event::Receive { from, message }) => self.on_message(from, message, cx),
             Some(Event::Timer(timer)) => self.on_timer(timer, cx),
@@ -198,7 +198,7 @@ impl Client {
         }
     }
 
-    fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Client>) {
+    fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, ClientNode>) {
         let connection = &mut self.connection;
         match message {
             Message::Invoke(call) => connection.waiting.push_back(call),
@@ -219,7 +219,7 @@ impl Client {
         }
     }
 
-    fn on_timer(&mut self, timer: ClientTimer, cx: &mut Context<'_, Client>) {
+    fn on_timer(&mut self, timer: ClientTimer, cx: &mut Context<'_, ClientNode>) {
         match timer {
             ClientTimer::Retry => self.library.on_timeout(&mut self.connection, cx),
             ClientTimer::NextRequest => self.on_next_request(cx),
@@ -233,7 +233,7 @@ impl Client {
         }
     }
 
-    fn on_traffic(&mut self, traffic: Option<Traffic>, cx: &mut Context<'_, Client>) {
+    fn on_traffic(&mut self, traffic: Option<Traffic>, cx: &mut Context<'_, ClientNode>) {
         self.traffic = traffic;
         match traffic {
             // Start at a random time, so that clients don't all send at once.
@@ -246,7 +246,7 @@ impl Client {
         }
     }
 
-    fn on_next_request(&mut self, cx: &mut Context<'_, Client>) {
+    fn on_next_request(&mut self, cx: &mut Context<'_, ClientNode>) {
         let Some(traffic) = self.traffic else { return };
         cx.set_timer(ClientTimer::NextRequest, traffic.every);
         // Skip this request if the last operation is still in progress.

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
-use super::{Client, ClientEvent, ClientTimer, Connection};
+use super::{ClientEvent, ClientNode, ClientTimer, Connection};
 use crate::data::SortedMap;
 use crate::message;
 use crate::message::Call;
@@ -36,7 +36,7 @@ pub(super) struct OpenRequests {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 struct Session {
-    client: Client,
+    client: ClientNode,
     /// When it retries, if it waits for a reply.
     retry_at: Option<Instant>,
 }
@@ -59,7 +59,7 @@ impl OpenRequests {
     }
 
     /// Sets the timer for the next request.
-    fn await_arrival(&mut self, cx: &mut Context<'_, Client>) {
+    fn await_arrival(&mut self, cx: &mut Context<'_, ClientNode>) {
         if let Some((traffic, clients)) = self.traffic {
             let gap = self.random.gap(Span::from_secs(u64::from(clients)), traffic.rate);
             cx.set_timer(ClientTimer::Arrival, gap);
@@ -67,7 +67,7 @@ impl OpenRequests {
     }
 
     /// Passes an event on to a session, and keeps the time of its retry.
-    fn step(&mut self, number: u32, event: ClientEvent, cx: &mut Context<'_, Client>) {
+    fn step(&mut self, number: u32, event: ClientEvent, cx: &mut Context<'_, ClientNode>) {
         let Some(session) = self.sessions.get_mut(&number) else { return };
         let was_open = session.client.is_busy();
         let mut effects = Vec::new();
@@ -97,7 +97,7 @@ impl OpenRequests {
         }
     }
 
-    pub(super) fn on_retry(&mut self, cx: &mut Context<'_, Client>) {
+    pub(super) fn on_retry(&mut self, cx: &mut Context<'_, ClientNode>) {
         while let Some((at, number)) = self.retries.front().copied() {
             let is_open = self.sessions.get(&number).is_some_and(|session| session.retry_at == Some(at));
             if is_open && at > cx.now() {
@@ -112,8 +112,8 @@ impl OpenRequests {
     }
 }
 
-impl Client {
-    pub(super) fn on_open_traffic(&mut self, message: Message, cx: &mut Context<'_, Client>) {
+impl ClientNode {
+    pub(super) fn on_open_traffic(&mut self, message: Message, cx: &mut Context<'_, ClientNode>) {
         match message {
             Message::Start { traffic, clients, seed } => {
                 let open = self.open.get_or_insert_with(|| OpenRequests::new(seed, cx.me()).into());
@@ -130,7 +130,7 @@ impl Client {
     }
 
     /// Sends a random request in a session that has no other, and sets the timer for the next one.
-    pub(super) fn on_arrival(&mut self, cx: &mut Context<'_, Client>) {
+    pub(super) fn on_arrival(&mut self, cx: &mut Context<'_, ClientNode>) {
         let Some((traffic, random)) = self.open.as_mut().and_then(|open| Some((open.traffic?.0, &mut open.random)))
         else {
             return;
@@ -159,7 +159,7 @@ impl Client {
     }
 
     /// Passes a reply to an open request on to its session. Returns other events.
-    pub(super) fn take_open(&mut self, event: ClientEvent, cx: &mut Context<'_, Client>) -> Option<ClientEvent> {
+    pub(super) fn take_open(&mut self, event: ClientEvent, cx: &mut Context<'_, ClientNode>) -> Option<ClientEvent> {
         if let (Some(open), Event::Receive { message, .. }) = (&mut self.open, &event)
             && let Some(id) = message.replied_to()
             && id.client.session >= ClientId::FIRST_OPEN_SESSION

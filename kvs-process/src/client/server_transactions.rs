@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
-use super::{Client, ClientLibrary, Connection};
+use super::{ClientLibrary, ClientNode, Connection};
 use crate::message::Traffic;
 use crate::model::transaction::TransactionOp;
 use crate::model::{KVSOperation, KVStoreError, Outcome, Response};
@@ -23,7 +23,7 @@ impl ClientLibrary for ServerTransactions {
         from: NodeId,
         response: &Response,
         connection: &mut Connection,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) {
         if let Some(pending) = connection.pending_for(response.id) {
             match (&pending.request.op, response.result.refusal()) {
@@ -40,7 +40,7 @@ impl ClientLibrary for ServerTransactions {
         }
     }
 
-    fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, Client>) {
+    fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
         let Some(pending) = connection.retry(self, cx) else { return };
         // Even after a read: a late begin or abort must not hit a later transaction.
         connection.start_session();
@@ -53,7 +53,7 @@ impl ClientLibrary for ServerTransactions {
         &mut self,
         traffic: Traffic,
         connection: &mut Connection,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) -> Vec<KVSOperation> {
         let key = cx.random_below(traffic.keys) + 1;
         let is_read = cx.random_below(100) < traffic.reads_percent;

@@ -23,7 +23,7 @@ pub use self::boxed::{Boxable, Boxed};
 pub use self::chunked::ChunkedMap;
 pub use self::encoded::{CustomPart, Encoded};
 pub use self::erased::{AnyData, Erased};
-pub use self::shared::Shared;
+pub use self::shared::SharedVec;
 pub use self::sorted::{Iter, MapEntry, SortedMap, SortedSet};
 
 /// How the message of a panic in [`fail`] begins.

@@ -15,23 +15,23 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 /// The exhaustive search, the checks and the time travel all keep old states of nodes. One step changes little of a
 /// node.
 #[derive(Clone)]
-pub struct Shared<T>(Option<Arc<Vec<T>>>);
+pub struct SharedVec<T>(Option<Arc<Vec<T>>>);
 
-impl<T> Shared<T> {
+impl<T> SharedVec<T> {
     /// Creates an empty vector without allocating.
     pub const fn new() -> Self {
         Self(None)
     }
 }
 
-impl<T: Clone> Shared<T> {
+impl<T: Clone> SharedVec<T> {
     /// Returns the vector for changes. Copies the elements if another copy shares them.
     pub fn to_mut(&mut self) -> &mut Vec<T> {
         Arc::make_mut(self.0.get_or_insert_default())
     }
 }
 
-impl<T> Deref for Shared<T> {
+impl<T> Deref for SharedVec<T> {
     type Target = [T];
 
     fn deref(&self) -> &[T] {
@@ -39,19 +39,19 @@ impl<T> Deref for Shared<T> {
     }
 }
 
-impl<T> From<Vec<T>> for Shared<T> {
+impl<T> From<Vec<T>> for SharedVec<T> {
     fn from(elements: Vec<T>) -> Self {
         Self((!elements.is_empty()).then(|| Arc::new(elements)))
     }
 }
 
-impl<T> FromIterator<T> for Shared<T> {
+impl<T> FromIterator<T> for SharedVec<T> {
     fn from_iter<I: IntoIterator<Item = T>>(elements: I) -> Self {
         Vec::from_iter(elements).into()
     }
 }
 
-impl<T: Clone> IntoIterator for Shared<T> {
+impl<T: Clone> IntoIterator for SharedVec<T> {
     type Item = T;
     type IntoIter = vec::IntoIter<T>;
 
@@ -60,51 +60,51 @@ impl<T: Clone> IntoIterator for Shared<T> {
     }
 }
 
-impl<T> Default for Shared<T> {
+impl<T> Default for SharedVec<T> {
     fn default() -> Self {
         Self::new()
     }
 }
 
-impl<T: fmt::Debug> fmt::Debug for Shared<T> {
+impl<T: fmt::Debug> fmt::Debug for SharedVec<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         (**self).fmt(f)
     }
 }
 
-impl<T: PartialEq> PartialEq for Shared<T> {
+impl<T: PartialEq> PartialEq for SharedVec<T> {
     fn eq(&self, other: &Self) -> bool {
         core::ptr::eq(&**self, &**other) || **self == **other
     }
 }
 
-impl<T: Eq> Eq for Shared<T> {}
+impl<T: Eq> Eq for SharedVec<T> {}
 
-impl<T: PartialOrd> PartialOrd for Shared<T> {
+impl<T: PartialOrd> PartialOrd for SharedVec<T> {
     fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
         (**self).partial_cmp(&**other)
     }
 }
 
-impl<T: Ord> Ord for Shared<T> {
+impl<T: Ord> Ord for SharedVec<T> {
     fn cmp(&self, other: &Self) -> Ordering {
         (**self).cmp(&**other)
     }
 }
 
-impl<T: Hash> Hash for Shared<T> {
+impl<T: Hash> Hash for SharedVec<T> {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (**self).hash(state);
     }
 }
 
-impl<T: Serialize> Serialize for Shared<T> {
+impl<T: Serialize> Serialize for SharedVec<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         (**self).serialize(serializer)
     }
 }
 
-impl<'de, T: Deserialize<'de>> Deserialize<'de> for Shared<T> {
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for SharedVec<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         Vec::deserialize(deserializer).map(Self::from)
     }

@@ -17,11 +17,11 @@ use core::{fmt, slice};
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::data::Shared;
+use crate::data::SharedVec;
 
 /// A map whose entries are sorted by key.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct SortedMap<K, V>(Shared<(K, V)>);
+pub struct SortedMap<K, V>(SharedVec<(K, V)>);
 
 /// The iterator over borrowed entries.
 pub type Iter<'a, K, V> = core::iter::Map<slice::Iter<'a, (K, V)>, fn(&'a (K, V)) -> (&'a K, &'a V)>;
@@ -29,7 +29,7 @@ pub type Iter<'a, K, V> = core::iter::Map<slice::Iter<'a, (K, V)>, fn(&'a (K, V)
 impl<K, V> SortedMap<K, V> {
     /// Creates an empty map without allocating.
     pub const fn new() -> Self {
-        Self(Shared::new())
+        Self(SharedVec::new())
     }
 
     /// Returns the number of entries.
@@ -331,12 +331,12 @@ impl<'de, K: Deserialize<'de> + Ord, V: Deserialize<'de>> Deserialize<'de> for S
 /// A set whose elements are sorted.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(transparent)]
-pub struct SortedSet<T>(Shared<T>);
+pub struct SortedSet<T>(SharedVec<T>);
 
 impl<T> SortedSet<T> {
     /// Creates an empty set without allocating.
     pub const fn new() -> Self {
-        Self(Shared::new())
+        Self(SharedVec::new())
     }
 
     /// Returns the number of elements.

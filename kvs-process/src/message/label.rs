@@ -15,8 +15,8 @@ pub struct Label<'a> {
     pub kind: Cow<'static, str>,
     /// Whether it is a heartbeat: it only says that the sender is up. Figures and reports leave it out.
     pub is_idle: bool,
-    /// Whether the words of a timer can follow the server's name: see [`deed`](Self::deed).
-    pub is_deed: bool,
+    /// Whether the words of a timer can follow the server's name: see [`action`](Self::action).
+    pub is_action: bool,
     kinds: &'static [MessageKind],
     words: Words<'a>,
     writes: Vec<Write>,
@@ -75,9 +75,9 @@ impl<'a> Label<'a> {
     }
 
     /// Creates the label of a timer that is a step of the server's own work. Captions put the words after its name:
-    /// `Label::deed("Snapshot", "takes a snapshot")`.
-    pub fn deed(kind: &'static str, words: &'static str) -> Self {
-        Self { is_deed: true, ..Self::new(kind, words) }
+    /// `Label::action("Snapshot", "takes a snapshot")`.
+    pub fn action(kind: &'static str, words: &'static str) -> Self {
+        Self { is_action: true, ..Self::new(kind, words) }
     }
 
     /// Creates a label whose words and writes are computed only if they are needed.
@@ -96,7 +96,7 @@ impl<'a> Label<'a> {
     }
 
     fn with_words(kind: Cow<'static, str>, words: Words<'a>) -> Self {
-        Self { kind, is_idle: false, is_deed: false, kinds: &[], words, writes: Vec::new() }
+        Self { kind, is_idle: false, is_action: false, kinds: &[], words, writes: Vec::new() }
     }
 
     /// Names the list that has the color and the meaning of this label's kind.

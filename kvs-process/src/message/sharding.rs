@@ -10,7 +10,7 @@ use strum::{IntoStaticStr, VariantNames};
 
 use super::{Label, Payload};
 use crate::model::{CausalVersion, Dependencies, Key, Request, RequestId, Stored, Value, Write};
-use crate::routing::view::{ShardName, View};
+use crate::routing::view::{ShardName, ShardView};
 use crate::time::Span;
 
 /// The messages about shards, between servers and to clients.
@@ -19,7 +19,7 @@ pub enum Message {
     /// Views, ordered by epoch.
     View {
         /// The views.
-        views: Arc<[Arc<View>]>,
+        views: Arc<[Arc<ShardView>]>,
     },
     /// Asks for all views after this epoch.
     ViewRequest {
@@ -55,7 +55,7 @@ pub enum Message {
         /// This server will never execute a copy that was sent in this epoch or before.
         epoch: u32,
         /// The newest view that this server knows.
-        hint: Arc<View>,
+        hint: Arc<ShardView>,
     },
     /// A forwarded request.
     Proxy(Arc<Request>),

@@ -24,7 +24,7 @@ mod workload;
 pub use self::clock::{CausalVersion, Dependencies, Dot, HybridTimestamp, ReplicaId, VectorClock};
 pub(crate) use self::command::write_list;
 pub use self::command::{BatchData, BatchResult, KVStoreError};
-pub use self::crdt::{AnyCrdt, Change, Clocks, Compared, Crdt, Flaw, Replica, Stored};
+pub use self::crdt::{AnyCrdt, ByReading, Clocks, Crdt, CrdtWrite, Flaw, Replica, Stored};
 pub use self::key::{ClientId, Key, RequestId, Sender, TooLong, Value};
 pub use self::laws::{BrokenLaw, Join, Law, check_laws};
 pub use self::machine::{
@@ -34,7 +34,7 @@ pub(crate) use self::machine::{from_request, to_answer};
 pub use self::merge::{Merge, is_at_most};
 pub use self::notification::{Cause, ChangeNotification, ChangePosition, PublishedChange, Queued, SubscriptionId};
 pub use self::operation::{
-    BatchOperation, Commands, CustomOp, KVSOperation, KVSResponse, Kept, KeyMove, Keyless, MoveStep, NoBatch,
+    BatchOperation, Commands, CustomOp, KVSOperation, KVSResponse, KeyEntry, KeyMove, Keyless, MoveStep, NoBatch,
     OperationOf, Outcome, ShownValues,
 };
 pub use self::operation_kind::{OperationKind, OperationKinds};

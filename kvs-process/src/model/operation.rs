@@ -8,7 +8,7 @@ use core::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::data::Encoded;
-use crate::model::transaction::{Answer, TransactionOp};
+use crate::model::transaction::{TransactionOp, TransactionReply};
 use crate::model::{BatchResult, CausalVersion, KVStoreError, Key, Value, VectorClock, Version, Versioned, write_list};
 use crate::time::Span;
 
@@ -333,7 +333,7 @@ impl<B: Commands> fmt::Display for OperationOf<B> {
 
 /// One key in a response about several keys.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Kept {
+pub struct KeyEntry {
     /// The key.
     pub key: Key,
     /// The values, as in [`KVSResponse::GetResult`].
@@ -360,7 +360,7 @@ pub enum KVSResponse {
         context: VectorClock,
     },
     /// The result of a read of several keys, in the order of keys. A key that does not exist has no values.
-    Items(Arc<[Kept]>),
+    Items(Arc<[KeyEntry]>),
     /// All keys that a server keeps of its shard, in order.
     All {
         /// The name of the shard.
@@ -368,7 +368,7 @@ pub enum KVSResponse {
         /// The epoch of the server's shard map.
         epoch: u32,
         /// The keys and their values.
-        items: Arc<[Kept]>,
+        items: Arc<[KeyEntry]>,
     },
     /// Whether the key exists.
     Exists(bool),
@@ -387,7 +387,7 @@ pub enum KVSResponse {
     /// The value and its version. If the key does not exist, the response is [`nothing`](Self::nothing) instead.
     GetAt(Versioned),
     /// The answer to a request of the transaction protocol.
-    Transaction(Answer),
+    Transaction(TransactionReply),
     /// A value of a user's type, or the response of a user's state machine.
     Custom(Encoded),
 }
@@ -402,7 +402,7 @@ impl KVSResponse {
     }
 
     /// Returns the keys of a response about several keys; otherwise an empty slice.
-    pub fn items(&self) -> &[Kept] {
+    pub fn items(&self) -> &[KeyEntry] {
         match self {
             Self::Items(items) | Self::All { items, .. } => items,
             _ => &[],
@@ -456,7 +456,7 @@ impl fmt::Display for KVSResponse {
             Self::GetResult { values, .. } => ShownValues(values).fmt(f),
             Self::Items(items) | Self::All { items, .. } if items.is_empty() => f.write_str("nothing"),
             Self::Items(items) | Self::All { items, .. } => {
-                for (index, Kept { key, values, .. }) in items.iter().enumerate() {
+                for (index, KeyEntry { key, values, .. }) in items.iter().enumerate() {
                     f.write_str(if index == 0 { "" } else { ", " })?;
                     key.fmt(f)?;
                     f.write_str(" = ")?;

@@ -62,12 +62,12 @@ pub struct ShardCommand {
     /// The start timestamp of the transaction, or for a read the timestamp as of which to read.
     pub start: Timestamp,
     /// What to do.
-    pub action: Action,
+    pub action: ShardAction,
 }
 
 /// What a [`ShardCommand`] does.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Action {
+pub enum ShardAction {
     /// Read the newest committed value that is not newer than the timestamp.
     Read,
     /// Lock the key, and store its new value without showing it to readers.
@@ -116,7 +116,7 @@ pub struct Lock {
 
 /// A server's answer to a [`TransactionOp`], except for a value that was read.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Answer {
+pub enum TransactionReply {
     /// The next timestamp.
     Timestamp(Timestamp),
     /// Another transaction has locked the key.
@@ -155,7 +155,7 @@ impl TransactionOp {
     /// Whether a server changes its data.
     pub fn is_write(&self) -> bool {
         match self {
-            Self::Command(command) => command.action != Action::Read,
+            Self::Command(command) => command.action != ShardAction::Read,
             Self::Commit | Self::Transfer { .. } => true,
             Self::Begin | Self::Abort | Self::Timestamp => false,
         }
@@ -185,21 +185,21 @@ impl fmt::Display for ShardCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { key, start, action } = self;
         match action {
-            Action::Read => write!(f, "read {key} as of {start}"),
-            Action::Prewrite { change: Mutation::Put(value), .. } => {
+            ShardAction::Read => write!(f, "read {key} as of {start}"),
+            ShardAction::Prewrite { change: Mutation::Put(value), .. } => {
                 write!(f, "lock {key} for {start}, new value {value}")
             }
-            Action::Prewrite { change: Mutation::Delete, .. } => write!(f, "lock {key} for {start}, to delete it"),
-            Action::Prewrite { change: Mutation::None, .. } => write!(f, "lock {key} for {start}, unchanged"),
-            Action::Commit { at } => write!(f, "commit {key} of {start} at {at}"),
-            Action::Decide { has_expired: false } => write!(f, "is {start} committed at {key}?"),
-            Action::Decide { has_expired: true } => write!(f, "roll {start} back at {key} unless it is committed"),
-            Action::RollBack => write!(f, "roll {key} of {start} back"),
+            ShardAction::Prewrite { change: Mutation::Delete, .. } => write!(f, "lock {key} for {start}, to delete it"),
+            ShardAction::Prewrite { change: Mutation::None, .. } => write!(f, "lock {key} for {start}, unchanged"),
+            ShardAction::Commit { at } => write!(f, "commit {key} of {start} at {at}"),
+            ShardAction::Decide { has_expired: false } => write!(f, "is {start} committed at {key}?"),
+            ShardAction::Decide { has_expired: true } => write!(f, "roll {start} back at {key} unless it is committed"),
+            ShardAction::RollBack => write!(f, "roll {key} of {start} back"),
         }
     }
 }
 
-impl fmt::Display for Answer {
+impl fmt::Display for TransactionReply {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Timestamp(timestamp) => write!(f, "timestamp {timestamp}"),

@@ -26,7 +26,7 @@ pub struct OptionSpec {
     /// What the option does, in a few sentences.
     pub help: &'static str,
     /// The type and range of its values.
-    pub kind: Kind,
+    pub kind: OptionKind,
     /// What the store must have, besides the component that declares the option.
     pub(crate) needs: Needs,
     /// What other options must be for this one to have an effect: all of these. Otherwise only its default is valid.
@@ -141,7 +141,7 @@ impl OptionSpec {
     /// Sets the range of a number, or of a duration in milliseconds.
     #[must_use]
     pub const fn between(self, min: u32, max: u32) -> Self {
-        Self { kind: Kind::Count { min, max }, ..self }
+        Self { kind: OptionKind::Count { min, max }, ..self }
     }
 
     /// Offers the option only in stores that have this.
@@ -179,7 +179,7 @@ impl OptionSpec {
     /// Sets the values of an option that is no field of [`options!`]: the name and the label of each.
     #[must_use]
     pub const fn among(self, choices: &'static [(&'static str, &'static str)]) -> Self {
-        Self { kind: Kind::Choice(choices), ..self }
+        Self { kind: OptionKind::Choice(choices), ..self }
     }
 
     /// Sets the help, if several components share the option. Otherwise the help is the doc comment.
@@ -193,9 +193,9 @@ impl OptionSpec {
     #[must_use]
     pub const fn of_field<T: Setting>(self, docs: &'static str) -> Self {
         let kind = match (T::KIND, self.kind) {
-            (Kind::Count { .. }, range) => range,
-            (Kind::Span { .. }, Kind::Count { min, max }) => {
-                Kind::Span { min: Span::from_ms(min as u64), max: Span::from_ms(max as u64) }
+            (OptionKind::Count { .. }, range) => range,
+            (OptionKind::Span { .. }, OptionKind::Count { min, max }) => {
+                OptionKind::Span { min: Span::from_ms(min as u64), max: Span::from_ms(max as u64) }
             }
             (kind, _) => kind,
         };
@@ -205,7 +205,7 @@ impl OptionSpec {
 
 /// The type and range of an option's values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum OptionKind {
     /// A whole number.
     Count {
         /// The minimum.
@@ -231,22 +231,22 @@ pub enum Kind {
 /// The value of an option.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OptionValue {
-    /// See [`Kind::Count`].
+    /// See [`OptionKind::Count`].
     Count(u32),
-    /// See [`Kind::Span`].
+    /// See [`OptionKind::Span`].
     Span(Span),
-    /// See [`Kind::Percent`].
+    /// See [`OptionKind::Percent`].
     Percent(Probability),
-    /// See [`Kind::Switch`].
+    /// See [`OptionKind::Switch`].
     Switch(bool),
-    /// See [`Kind::Choice`].
+    /// See [`OptionKind::Choice`].
     Choice(&'static str),
 }
 
 /// A type that the field of an option can have.
 pub trait Setting: Copy {
     /// The type of the option, with its widest range.
-    const KIND: Kind;
+    const KIND: OptionKind;
 
     /// Returns the option's value.
     fn to_value(self) -> OptionValue;
@@ -258,7 +258,7 @@ pub trait Setting: Copy {
 macro_rules! setting {
     ($Type:ty, $Variant:ident, $kind:expr) => {
         impl Setting for $Type {
-            const KIND: Kind = $kind;
+            const KIND: OptionKind = $kind;
 
             fn to_value(self) -> OptionValue {
                 OptionValue::$Variant(self)
@@ -271,13 +271,13 @@ macro_rules! setting {
     };
 }
 
-setting!(u32, Count, Kind::Count { min: 0, max: u32::MAX });
-setting!(Span, Span, Kind::Span { min: Span::ZERO, max: Span::from_ms(u32::MAX as u64) });
-setting!(Probability, Percent, Kind::Percent);
-setting!(bool, Switch, Kind::Switch);
+setting!(u32, Count, OptionKind::Count { min: 0, max: u32::MAX });
+setting!(Span, Span, OptionKind::Span { min: Span::ZERO, max: Span::from_ms(u32::MAX as u64) });
+setting!(Probability, Percent, OptionKind::Percent);
+setting!(bool, Switch, OptionKind::Switch);
 
 impl Setting for u64 {
-    const KIND: Kind = u32::KIND;
+    const KIND: OptionKind = u32::KIND;
 
     fn to_value(self) -> OptionValue {
         OptionValue::Count(u32::try_from(self).unwrap_or(u32::MAX))
@@ -413,7 +413,7 @@ macro_rules! choices {
         }
 
         impl $crate::options::Setting for $Name {
-            const KIND: $crate::options::Kind = $crate::options::Kind::Choice(&[$(($name, $label)),*]);
+            const KIND: $crate::options::OptionKind = $crate::options::OptionKind::Choice(&[$(($name, $label)),*]);
 
             fn to_value(self) -> $crate::options::OptionValue {
                 $crate::options::OptionValue::Choice(match self { $(Self::$Variant { .. } => $name,)* })
@@ -462,7 +462,7 @@ impl Limits {
     }
 }
 
-impl fmt::Display for Kind {
+impl fmt::Display for OptionKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Count { min, max } => write!(f, "a number from {min} to {max}"),
@@ -507,7 +507,7 @@ fn write_percent(f: &mut fmt::Formatter<'_>, probability: Probability) -> fmt::R
     }
 }
 
-impl Kind {
+impl OptionKind {
     /// Parses a value of this type; None if it is invalid or out of range.
     pub fn parse(self, text: &str) -> Option<OptionValue> {
         let text = text.trim();
@@ -584,7 +584,7 @@ mod tests {
             assert_eq!(parse_span(text), None, "{text}");
         }
         for text in ["0%", "2.5%", "0.0001%", "100%"] {
-            assert_eq!(Kind::Percent.parse(text).map(|value| value.to_string()), Some(text.into()));
+            assert_eq!(OptionKind::Percent.parse(text).map(|value| value.to_string()), Some(text.into()));
         }
     }
 }

@@ -177,7 +177,7 @@ mod tests {
     use super::*;
     use crate::disk::{Disk, Honesty};
     use crate::model::Request;
-    use crate::process::{Clocks, Context, Effect, Event, Host, NodeId, Process};
+    use crate::process::{ClockReadings, Context, Effect, Event, Host, NodeId, Process};
     use crate::random::{Purpose, Stream};
     use crate::store::{AnyProtocol, ClusterConfig, ProcessProtocol};
 
@@ -213,7 +213,7 @@ mod tests {
     fn boot(config: &ClusterConfig) -> ([bool; 4], Vec<&'static str>) {
         let (mut node, mut effects) = (config.build().remove(0), Vec::new());
         let (disk, choices) = (&mut Arc::new(Disk::new(Honesty::Honest)), &mut Stream::new(1, Purpose::Workload));
-        let clocks = Clocks::default();
+        let clocks = ClockReadings::default();
         node.step(Event::Boot, Host { me: NodeId(0), incarnation: 0, clocks, effects: &mut effects, disk, choices });
         effects.retain(|effect| !matches!(effect, Effect::RuleApplied(_)));
         let rule = |effect: &Effect| match effect {

@@ -17,7 +17,7 @@ pub struct Host<'a> {
     /// How often the node has crashed.
     pub incarnation: u32,
     /// The node's clocks.
-    pub clocks: Clocks,
+    pub clocks: ClockReadings,
     /// The list to which the step adds its effects.
     pub effects: &'a mut Vec<Effect>,
     /// The node's disk. It is copied before a write if a saved copy of the world shares it.
@@ -59,7 +59,7 @@ pub enum Effect {
         /// The content.
         message: Message,
         /// When the message is sent.
-        leaves: Leaves,
+        leaves: SendWhen,
         /// The line that sends it.
         line: SourceLine,
     },
@@ -93,7 +93,7 @@ pub enum Effect {
 
 /// The readings of a node's clocks during a step.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Clocks {
+pub struct ClockReadings {
     /// The monotonic clock.
     pub now: Instant,
     /// The wall clock.
@@ -102,7 +102,7 @@ pub struct Clocks {
 
 /// When a message is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Leaves {
+pub enum SendWhen {
     /// At the end of the step.
     AtOnce,
     /// When everything that the node has written by the end of the step is durable. This syncs the disk.

@@ -18,7 +18,7 @@ use core::fmt::Debug;
 
 pub use context::{Context, DAMAGED, Detached, StoreContext, SyncContext};
 pub use erased_serde::Serialize as Inspect;
-pub use host::{Clocks, Effect, Event, Host, Leaves, SourceLine};
+pub use host::{ClockReadings, Effect, Event, Host, SendWhen, SourceLine};
 pub(crate) use server::Capabilities;
 pub use server::{Server, fields};
 #[cfg(feature = "std")]

@@ -13,7 +13,7 @@ use serde::{Serialize, Serializer};
 
 use super::saved::Saved;
 use super::steps::Steps;
-use super::{Context, Effect, Event, Host, Inspect, Leaves, NodeId, Process, SourceLine, Timer};
+use super::{Context, Effect, Event, Host, Inspect, NodeId, Process, SendWhen, SourceLine, Timer};
 use crate::data::{Data, SortedSet, fail};
 use crate::message::{Codec, Message, sharding};
 use crate::model::{KVSResponse, Key, KeyValue, RequestId, StateMachine, Value, from_request};
@@ -114,7 +114,7 @@ impl Server {
         {
             let (id, epoch, hint) = (request.id, map.view().epoch, map.view().clone());
             let message = sharding::Message::WrongShard { id, epoch, hint }.into();
-            host.effects.push(Effect::Send { to: *from, message, leaves: Leaves::AtOnce, line: SourceLine::Unknown });
+            host.effects.push(Effect::Send { to: *from, message, leaves: SendWhen::AtOnce, line: SourceLine::Unknown });
             return;
         }
         if let (Event::Receive { message: Message::Request(request), .. }, Some(seen)) = (&event, &mut self.requests)

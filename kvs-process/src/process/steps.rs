@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::slice;
 
-use super::{Clocks, Event, Host, NodeId};
+use super::{ClockReadings, Event, Host, NodeId};
 use crate::disk::Disk;
 use crate::random::Choose;
 
@@ -20,7 +20,7 @@ pub(super) struct Steps {
 #[derive(Clone)]
 struct Step {
     event: Event,
-    clocks: Clocks,
+    clocks: ClockReadings,
     /// The disk before the step, unless it follows from the earlier steps.
     disk: Option<Arc<Disk>>,
 }

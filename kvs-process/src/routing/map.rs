@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::hash::{HashOf, position_of};
 use super::ring::{RingOptions, RingRouter};
-use super::view::{Shard, ShardName, View};
+use super::view::{Shard, ShardName, ShardView};
 use crate::data::SortedSet;
 use crate::model::Key;
 use crate::node_id::NodeId;
@@ -26,7 +26,7 @@ choices! {
 /// A view with the rule that assigns keys to its shards. Equal views and options give equal maps.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ShardMap {
-    view: Arc<View>,
+    view: Arc<ShardView>,
     #[serde(skip)]
     placement: Placement,
     /// None with [`Placement::Modulo`], or with a single shard.
@@ -36,7 +36,7 @@ pub struct ShardMap {
 
 impl ShardMap {
     /// Creates the map of a view.
-    pub fn new(placement: Placement, view: Arc<View>) -> Self {
+    pub fn new(placement: Placement, view: Arc<ShardView>) -> Self {
         let ring = match placement {
             Placement::Ring(options) if view.shards.len() > 1 => {
                 Some(RingRouter::new(options, view.shards.iter().map(|shard| shard.name.as_str())))
@@ -47,7 +47,7 @@ impl ShardMap {
     }
 
     /// Creates the map of another view, with the same options.
-    pub fn of(&self, view: Arc<View>) -> Self {
+    pub fn of(&self, view: Arc<ShardView>) -> Self {
         if self.has_shards_of(&view) {
             return Self { view, ..self.clone() };
         }
@@ -55,12 +55,12 @@ impl ShardMap {
     }
 
     /// Whether a view has the same shards, with any servers. Then all keys stay where they are.
-    fn has_shards_of(&self, view: &View) -> bool {
+    fn has_shards_of(&self, view: &ShardView) -> bool {
         self.view.shards.iter().map(|shard| &shard.name).eq(view.shards.iter().map(|shard| &shard.name))
     }
 
     /// Returns the view.
-    pub fn view(&self) -> &Arc<View> {
+    pub fn view(&self) -> &Arc<ShardView> {
         &self.view
     }
 

@@ -15,7 +15,7 @@ use serde::Serialize;
 
 use self::hash::HashOf;
 use self::map::ShardMap;
-use self::view::{Shard, ShardName, View};
+use self::view::{Shard, ShardName, ShardView};
 use crate::data::{CustomPart, SortedMap};
 use crate::model::{KVSOperation, Key, Request, RequestId};
 use crate::node_id::NodeId;
@@ -58,7 +58,7 @@ pub trait CustomRouter: Send + Sync {
 
 /// The routing component of a client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Router {
+pub struct ClientRouter {
     options: RoutingOptions,
     hashed: HashOf,
     map: Arc<ShardMap>,
@@ -81,7 +81,7 @@ pub struct Router {
     sites: Option<u32>,
 }
 
-impl Router {
+impl ClientRouter {
     /// Creates a router. Its first request goes to the server with index `first` in the shard, modulo the number of
     /// servers.
     pub fn new(options: RoutingOptions, hashed: HashOf, map: Arc<ShardMap>, first: u32, retries: Retries) -> Self {
@@ -132,7 +132,7 @@ impl Router {
             let nodes: Vec<NodeId> = shard.nodes.iter().copied().filter(|node| is_up(*node)).collect();
             if nodes.is_empty() { shard.clone() } else { Shard { nodes: nodes.into(), ..shard.clone() } }
         });
-        let view = View { epoch: view.epoch, shards: shards.collect() };
+        let view = ShardView { epoch: view.epoch, shards: shards.collect() };
         self.map = Arc::new(self.map.of(view.into()));
         if self.sites.is_some() {
             return Self { next: first.0, ..self };
@@ -155,7 +155,7 @@ impl Router {
     }
 
     /// Switches to a newer view. Returns false if the view is not newer.
-    pub fn install(&mut self, view: &Arc<View>) -> bool {
+    pub fn install(&mut self, view: &Arc<ShardView>) -> bool {
         let is_newer = view.epoch > self.map.view().epoch;
         if is_newer {
             self.map = Arc::new(self.map.of(view.clone()));

@@ -61,7 +61,7 @@ impl Shard {
 
 /// The shards in one epoch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct View {
+pub struct ShardView {
     /// The epoch, from 1. Each view has its own.
     pub epoch: u32,
     /// The shards.
@@ -78,7 +78,7 @@ pub enum ViewError {
     #[error("a shard needs at least one server")]
     EmptyShard,
     /// There are too many shards.
-    #[error("a shard map has at most {} shards", View::SHARDS_MAX)]
+    #[error("a shard map has at most {} shards", ShardView::SHARDS_MAX)]
     TooManyShards,
     /// Two shards have the same name.
     #[error("two shards have the same name")]
@@ -103,7 +103,7 @@ pub enum ViewError {
     WrongEpoch(u32),
 }
 
-impl View {
+impl ShardView {
     const SHARDS_MAX: usize = 64;
 
     /// Checks whether the view is valid by itself. Does not check the epoch or whether the servers exist.

@@ -8,7 +8,9 @@ use core::any::Any;
 use core::fmt::Debug;
 
 use crate::data::SortedMap;
-use crate::model::{AnyMachine, KVSOperation, KVSResponse, Kept, Key, StateMachine, Stored, VectorClock, Versioned};
+use crate::model::{
+    AnyMachine, KVSOperation, KVSResponse, Key, KeyEntry, StateMachine, Stored, VectorClock, Versioned,
+};
 
 /// The values of a replica that merges them with those of others.
 pub trait MergedValues: Any + Debug {
@@ -62,7 +64,7 @@ impl<'a> StorageRef<'a> {
         if let Self::Lattice(store) = self {
             return store.get(key).map_or_else(KVSResponse::nothing, Stored::read);
         }
-        let Kept { values, context, .. } = self.kept(key);
+        let KeyEntry { values, context, .. } = self.kept(key);
         KVSResponse::GetResult { values, context }
     }
 
@@ -72,13 +74,13 @@ impl<'a> StorageRef<'a> {
     }
 
     /// Returns the entries of all keys that have a value.
-    pub fn all(self) -> Arc<[Kept]> {
+    pub fn all(self) -> Arc<[KeyEntry]> {
         let keys = self.keys();
         keys.iter().map(|key| self.kept(key)).filter(|kept| !kept.values.is_empty()).collect()
     }
 
     /// Returns the values of a key as a reader gets them.
-    pub fn kept(self, key: &Key) -> Kept {
+    pub fn kept(self, key: &Key) -> KeyEntry {
         let (values, context, version) = match self {
             Self::Machine(machine) => (machine.value(key).into_iter().collect(), VectorClock::default(), None),
             Self::Versioned(store) => {
@@ -91,7 +93,7 @@ impl<'a> StorageRef<'a> {
                 (values, context, stored.and_then(Stored::version))
             }
         };
-        Kept { key: key.clone(), values, context, version }
+        KeyEntry { key: key.clone(), values, context, version }
     }
 
     /// Returns the keys that have a value, as text: `x = 1`, or `x = {1, 2}`.

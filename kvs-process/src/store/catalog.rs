@@ -5,7 +5,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use super::{ClusterConfig, Store};
-use crate::options::{Kind, OptionSpec};
+use crate::options::{OptionKind, OptionSpec};
 
 /// A list of stores with different names. Whatever finds a store by its name gets one as an argument.
 ///
@@ -158,7 +158,7 @@ impl Store {
     pub fn variants(&self) -> Vec<ClusterConfig> {
         let mut variants = vec![self.config()];
         for (option, _) in self.config().options() {
-            let Kind::Choice(values) = option.kind else { continue };
+            let OptionKind::Choice(values) = option.kind else { continue };
             for (value, _) in values {
                 let mut variant = self.config();
                 if variant.set(option.name, value).is_ok() {

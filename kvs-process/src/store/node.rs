@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
-use crate::client::Client;
+use crate::client::ClientNode;
 use crate::message::{Message, Timer};
 use crate::process::{Event, Host, Server};
 use crate::status::ServerStatus;
@@ -16,7 +16,7 @@ pub enum Node {
     /// A server, whatever its role.
     Server(Server),
     /// A client, which sends requests.
-    Client(Client),
+    Client(ClientNode),
 }
 
 /// The kind of work that a message makes for its receiver. [`LoadOptions`](crate::store::LoadOptions) say how
@@ -82,7 +82,7 @@ impl Node {
     }
 
     /// Returns the client, if the node is one.
-    pub fn as_client(&self) -> Option<&Client> {
+    pub fn as_client(&self) -> Option<&ClientNode> {
         match self {
             Self::Client(client) => Some(client),
             Self::Server(_) => None,

@@ -1,13 +1,13 @@
 /// The names of a protocol, or of another part that a store is made of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Part {
+pub struct PartNames {
     /// The name in links, tests and schedules, such as `multi-paxos`.
     pub name: &'static str,
     /// The label on the page.
     pub label: &'static str,
 }
 
-impl Part {
+impl PartNames {
     /// The protocol whose servers all run one [`Process`](crate::process::Process).
     pub const PROCESS: Self = Self::new("process", "Its own protocol");
 

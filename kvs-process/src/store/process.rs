@@ -8,7 +8,7 @@ use core::marker::PhantomData;
 use core::ops::Range;
 
 use super::error::check;
-use super::{Claim, ClusterConfig, OptionError, Part, StoreProtocol, Survives};
+use super::{Claim, ClusterConfig, OptionError, PartNames, StoreProtocol, Survives};
 use crate::client::ClientOptions;
 use crate::data::Data;
 use crate::message::Codec;
@@ -25,7 +25,7 @@ pub trait ProcessOptions: Options + Clone + Debug + Default + PartialEq + Send +
 impl<T: Options + Clone + Debug + Default + PartialEq + Send + Sync + 'static> ProcessOptions for T {}
 
 /// A check of the states of some servers. Its error says what doesn't hold.
-pub type Condition<P> = Arc<dyn Fn(&[&P]) -> Result<(), String> + Send + Sync>;
+pub type StateCheck<P> = Arc<dyn Fn(&[&P]) -> Result<(), String> + Send + Sync>;
 
 type SurvivesWith<O> = Arc<dyn Fn(&O) -> Option<Survives> + Send + Sync>;
 
@@ -34,7 +34,7 @@ pub struct NamedInvariant<P> {
     /// The name by which reports and schedules call it.
     pub name: &'static str,
     /// The check. It gets the servers of one shard that are up.
-    pub condition: Condition<P>,
+    pub condition: StateCheck<P>,
 }
 
 impl<P> NamedInvariant<P> {
@@ -69,7 +69,7 @@ pub struct ProcessProtocol<P: Process<M>, M: StateMachine = KeyValue> {
     /// The invariants that are checked after each step, besides the [standard ones](ConsensusInvariants).
     pub invariants: Vec<NamedInvariant<P>>,
     /// The liveness conditions, which must become true once the faults of a run have ended.
-    pub eventually: Vec<Condition<P>>,
+    pub eventually: Vec<StateCheck<P>>,
     /// The requests that it takes.
     pub operations: OperationKinds,
     /// The limits for searches. `can_clone`, `can_encode` and `has_invariants` are derived from the other fields.
@@ -98,8 +98,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> ProcessProtocol<P,
 }
 
 impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> StoreProtocol for ProcessProtocol<P, M> {
-    fn part(&self) -> Part {
-        Part::PROCESS
+    fn part(&self) -> PartNames {
+        PartNames::PROCESS
     }
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {

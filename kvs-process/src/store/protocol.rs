@@ -6,8 +6,8 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use super::{Claim, ClusterConfig, OptionError, Part, Role, Survives};
-use crate::client::Client;
+use super::{Claim, ClusterConfig, OptionError, PartNames, Role, Survives};
+use crate::client::ClientNode;
 use crate::data::{Boxable, Boxed};
 use crate::message::PacketLoss;
 use crate::model::{OperationKind, OperationKinds};
@@ -21,7 +21,7 @@ use crate::store::{Membership, Replication, Testability, Vocabulary};
 /// All that the simulator, the page and `kvs` know about a protocol. Its options implement this trait.
 pub trait StoreProtocol: Options + Boxable {
     /// Returns the name and the label of the protocol.
-    fn part(&self) -> Part;
+    fn part(&self) -> PartNames;
 
     /// Creates the servers of one instance of the protocol: all servers, or those of one shard.
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server>;
@@ -100,7 +100,7 @@ pub trait StoreProtocol: Options + Boxable {
 
     /// Turns the plain client with this index into one of this protocol, such as one with a
     /// [library](Client::with_library) of its own.
-    fn client(&self, config: &ClusterConfig, index: u32, plain: Client) -> Client {
+    fn client(&self, config: &ClusterConfig, index: u32, plain: ClientNode) -> ClientNode {
         let _ = (config, index);
         plain
     }

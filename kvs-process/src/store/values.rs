@@ -4,7 +4,7 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use super::{Claim, ClusterConfig, OptionError, Vocabulary};
-use crate::client::Client;
+use crate::client::ClientNode;
 use crate::data::{Boxable, Boxed};
 use crate::model::{KeyValue, MachineState, OperationKinds, Stored, Workload};
 use crate::options::Options;
@@ -41,7 +41,7 @@ pub trait ValueType: Options + Boxable {
     }
 
     /// Turns a plain client into one of this store.
-    fn client(&self, config: &ClusterConfig, plain: Client) -> Client {
+    fn client(&self, config: &ClusterConfig, plain: ClientNode) -> ClientNode {
         let _ = config;
         plain
     }

@@ -10,7 +10,7 @@ use kvs_process::store::{Guarantee, Names};
 use kvs_process::time::Time;
 use serde::{Deserialize, Serialize};
 
-use super::{Judge, Run, isolation, replicas};
+use super::{CheckedRun, Judge, isolation, replicas};
 use crate::{History, HistoryEvent, Recording, Replay, Runner};
 
 /// An answer that a single copy could not have given, an acknowledged write that is gone, or replicas that have
@@ -60,7 +60,7 @@ impl Anomaly {
             if !(is_disturbed || is_quiet || is_over) {
                 continue;
             }
-            if let Some(found) = judge.anomaly(&Run::so_far(&runner), budget) {
+            if let Some(found) = judge.anomaly(&CheckedRun::so_far(&runner), budget) {
                 let at = match found.kind {
                     AnomalyKind::LostWrite => {
                         when_lost(recording, judged, runner.history(), events, found.at).unwrap_or(found.at)
@@ -81,7 +81,7 @@ impl Anomaly {
 fn when_lost(recording: &Recording, mut replay: Replay, history: &History, events: usize, until: Time) -> Option<Time> {
     while replay.step(recording, &mut ()) && replay.moment().time <= until {
         let inputs = &recording.inputs()[..replay.inputs_done()];
-        if lost_write(&Run::new(&recording.config, replay.sim().world(), history, events, inputs)).is_some() {
+        if lost_write(&CheckedRun::new(&recording.config, replay.sim().world(), history, events, inputs)).is_some() {
             return Some(replay.moment().time);
         }
     }
@@ -89,7 +89,7 @@ fn when_lost(recording: &Recording, mut replay: Replay, history: &History, event
 }
 
 /// Finds an acknowledged write that is gone. Returns None for stores that may evict values.
-fn lost_write(run: &Run<'_>) -> Option<Vec<usize>> {
+fn lost_write(run: &CheckedRun<'_>) -> Option<Vec<usize>> {
     let may_evict = run.config.values.evicts();
     match replicas::durability(run, Time::ZERO) {
         Verdict::Broken(lost) if !may_evict => Some(lost.operations),
@@ -102,7 +102,7 @@ impl Judge {
     /// stopped.
     ///
     /// A wrong answer is found by any later call. A lost write is found only until another write of its key is called.
-    pub fn anomaly(&mut self, run: &Run<'_>, budget: Budget) -> Option<Anomaly> {
+    pub fn anomaly(&mut self, run: &CheckedRun<'_>, budget: Budget) -> Option<Anomaly> {
         if run.config.has_transactions() {
             return broken_isolation(run);
         }
@@ -122,7 +122,7 @@ impl Judge {
     }
 
     /// Finds the first answer that a single copy could not have given.
-    fn wrong_answer(&mut self, run: &Run<'_>, budget: Budget) -> Option<Anomaly> {
+    fn wrong_answer(&mut self, run: &CheckedRun<'_>, budget: Budget) -> Option<Anomaly> {
         use Guarantee::{
             CausalConsistency, CausalConvergence, Linearizability, MonotonicReads, ReadYourWrites, Replies,
             SnapshotReads,
@@ -160,7 +160,7 @@ impl Judge {
     }
 }
 
-fn broken_isolation(run: &Run<'_>) -> Option<Anomaly> {
+fn broken_isolation(run: &CheckedRun<'_>) -> Option<Anomaly> {
     let (guarantee, found) = isolation::broken(run.history, run.events, &Names::new(run.config))?;
     let operations = found.proof.operations;
     let (_, subject) = last_answer(run.events_so_far(), &operations)?;

@@ -6,7 +6,7 @@ use kvs_check::store::{Semantics, StoreHistory};
 use kvs_check::{Budget, Verdict};
 use kvs_process::model::{KVSOperation, Outcome};
 
-use super::run::Run;
+use super::run::CheckedRun;
 use super::translation::{answered, called};
 use crate::HistoryEvent;
 
@@ -31,7 +31,7 @@ impl RunHistory {
     }
 
     /// Reads the events of a run since the last call. Operations for which `counts` returns false are left out.
-    pub(super) fn follow(&mut self, run: &Run<'_>, counts: impl Fn(&KVSOperation) -> bool) {
+    pub(super) fn follow(&mut self, run: &CheckedRun<'_>, counts: impl Fn(&KVSOperation) -> bool) {
         let called = |op: &KVSOperation| if counts(op) { called(op) } else { StoreOp::nothing() };
         for operation in run.operations().iter().skip(self.grouped) {
             if self.history.group(&called(operation.op())) {

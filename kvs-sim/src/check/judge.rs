@@ -15,17 +15,17 @@ use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee, Names, Role};
 use kvs_process::time::{Span, Time};
 
 use super::history::RunHistory;
-use super::mistake::Mistake;
+use super::mistake::WrongRead;
 use super::proof::Proof;
 use super::replies::is_excused;
-use super::run::Run;
+use super::run::CheckedRun;
 use super::sessions::SessionChecks;
 use super::{Property, Violation, isolation, reads, replicas};
 use crate::{HistoryEvent, Input};
 
 /// The verdict on a guarantee, next to the store's claim.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Judgement {
+pub struct Judgment {
     /// The guarantee.
     pub guarantee: Guarantee,
     /// The store's claim, if it makes one.
@@ -36,7 +36,7 @@ pub struct Judgement {
     pub verdict: Verdict<Proof>,
 }
 
-impl Judgement {
+impl Judgment {
     /// Whether the store breaks a claim that no fault has ended.
     pub fn is_breach(&self) -> bool {
         self.claim.is_some() && self.ended_by.is_empty() && self.verdict.is_broken()
@@ -59,7 +59,7 @@ pub struct Judge {
     /// The shard map at the start.
     first: Arc<ShardMap>,
     /// The first reply that breaks the rule of the workload.
-    mistake: Option<Mistake>,
+    mistake: Option<WrongRead>,
     /// See [`Judge::out_of_budget`].
     out_of_budget: Vec<Guarantee>,
     /// See [`Judge::undecided`].
@@ -90,30 +90,30 @@ impl Judge {
     }
 
     /// Returns the claim about a guarantee and the faults of this run that end it.
-    pub(super) fn claim(&self, run: &Run<'_>, guarantee: Guarantee) -> Option<(Claim, SortedSet<Fault>)> {
+    pub(super) fn claim(&self, run: &CheckedRun<'_>, guarantee: Guarantee) -> Option<(Claim, SortedSet<Fault>)> {
         let claim = self.claims.iter().find(|claim| claim.guarantee == guarantee)?;
         Some((claim.clone(), claim.ended_by.intersection(&run.faults(&self.first)).copied().collect()))
     }
 
     /// Whether the store claims a guarantee, and no fault of this run has ended that.
-    pub fn is_claimed(&self, guarantee: Guarantee, run: &Run<'_>) -> bool {
+    pub fn is_claimed(&self, guarantee: Guarantee, run: &CheckedRun<'_>) -> bool {
         self.claim(run, guarantee).is_some_and(|(_, ended_by)| ended_by.is_empty())
     }
 
     /// Judges every guarantee that applies to this run, in the order of [`Guarantee::ALL`].
-    pub fn judge(&mut self, run: &Run<'_>, budget: Budget) -> Vec<Judgement> {
+    pub fn judge(&mut self, run: &CheckedRun<'_>, budget: Budget) -> Vec<Judgment> {
         self.follow(run);
         let guarantees = Guarantee::ALL.into_iter().filter(|guarantee| guarantee.applies_to(run.config));
         guarantees.filter_map(|guarantee| self.judgement(guarantee, run, budget)).collect()
     }
 
     /// Judges one guarantee, whether or not the store claims it. None if it doesn't apply to this run.
-    pub fn judge_only(&mut self, guarantee: Guarantee, run: &Run<'_>, budget: Budget) -> Option<Judgement> {
+    pub fn judge_only(&mut self, guarantee: Guarantee, run: &CheckedRun<'_>, budget: Budget) -> Option<Judgment> {
         self.follow(run);
         self.judgement(guarantee, run, budget)
     }
 
-    fn judgement(&mut self, guarantee: Guarantee, run: &Run<'_>, budget: Budget) -> Option<Judgement> {
+    fn judgement(&mut self, guarantee: Guarantee, run: &CheckedRun<'_>, budget: Budget) -> Option<Judgment> {
         let needs_read_of_several = guarantee == Guarantee::SnapshotReads && !has_reads_of_several(run);
         if !can_judge(guarantee, run.config) || needs_read_of_several {
             return None;
@@ -141,12 +141,12 @@ impl Judge {
                 _ => verdict = replicas::durability(run, Time::ZERO).map(of_replicas),
             }
         }
-        Some(Judgement { guarantee, claim, ended_by: ended_by.unwrap_or_default(), verdict })
+        Some(Judgment { guarantee, claim, ended_by: ended_by.unwrap_or_default(), verdict })
     }
 
     /// Returns the first broken guarantee that the store claims. Skips claims that a fault of this run has ended,
     /// except durability, which then covers only writes after the fault.
-    pub fn violation(&mut self, run: &Run<'_>, budget: Budget) -> Option<Violation> {
+    pub fn violation(&mut self, run: &CheckedRun<'_>, budget: Budget) -> Option<Violation> {
         self.follow(run);
         let faults = run.faults(&self.first);
         let standing: Vec<Guarantee> = self
@@ -189,7 +189,7 @@ impl Judge {
     }
 
     /// Judges one guarantee. The judge must have [followed](Self::follow) the run.
-    pub(super) fn verdict(&mut self, guarantee: Guarantee, run: &Run<'_>, budget: Budget) -> Verdict<Proof> {
+    pub(super) fn verdict(&mut self, guarantee: Guarantee, run: &CheckedRun<'_>, budget: Budget) -> Verdict<Proof> {
         let is_implied = Guarantee::Linearizability.implied().contains(&guarantee)
             || (self.is_atomic && guarantee == Guarantee::SnapshotReads);
         if is_implied && (self.is_atomic || !self.sessions.is_plain) {
@@ -211,7 +211,7 @@ impl Judge {
             Guarantee::MonotonicReads => self.sessions.judge_session(SessionGuarantee::MonotonicReads),
             Guarantee::MonotonicWrites => self.sessions.judge_session(SessionGuarantee::MonotonicWrites),
             Guarantee::WritesFollowReads => self.sessions.judge_session(SessionGuarantee::WritesFollowReads),
-            Guarantee::Replies => self.mistake.as_ref().map(Mistake::proof).map_or(Verdict::Holds, Verdict::Broken),
+            Guarantee::Replies => self.mistake.as_ref().map(WrongRead::proof).map_or(Verdict::Holds, Verdict::Broken),
             Guarantee::StrictSerializability => isolation_of(run, IsolationLevel::StrictSerializable, budget),
             Guarantee::SnapshotIsolation => isolation_of(run, IsolationLevel::StrongSnapshot, budget),
             Guarantee::ReadCommitted => isolation_of(run, IsolationLevel::ReadCommitted, budget),
@@ -222,7 +222,7 @@ impl Judge {
     }
 
     /// Returns the time before which a write must have been called for a fault to excuse its loss.
-    fn excused_until(&self, run: &Run<'_>) -> Time {
+    fn excused_until(&self, run: &CheckedRun<'_>) -> Time {
         let durability = self.claims.iter().find(|claim| claim.guarantee == Guarantee::Durability);
         let Some(Claim { ended_by, .. }) = durability else { return Time::ZERO };
         if ended_by.contains(&Fault::Tie) && run.may_have_tie() {
@@ -248,7 +248,7 @@ impl Judge {
 
     /// Judges sequential consistency. Its search is the most expensive one, so cheaper checks come first:
     /// linearizability implies it, and it implies causal convergence and causal memory.
-    fn sequential(&mut self, run: &Run<'_>, budget: Budget) -> Verdict<Proof> {
+    fn sequential(&mut self, run: &CheckedRun<'_>, budget: Budget) -> Verdict<Proof> {
         if self.verdict(Guarantee::Linearizability, run, budget) == Verdict::Holds {
             return Verdict::Holds;
         }
@@ -261,7 +261,7 @@ impl Judge {
     }
 
     /// Reads the events since the last call. Starts over if this is another run, or an earlier point of the same one.
-    pub(super) fn follow(&mut self, run: &Run<'_>) {
+    pub(super) fn follow(&mut self, run: &CheckedRun<'_>) {
         let is_here = |(index, request): &(usize, Arc<Request>)| {
             run.operations().get(*index).is_some_and(|operation| Arc::ptr_eq(&operation.request, request))
         };
@@ -288,11 +288,11 @@ impl Judge {
     }
 
     /// Checks a reply by the rule of the workload.
-    fn check_reply(&mut self, run: &Run<'_>, index: usize) {
+    fn check_reply(&mut self, run: &CheckedRun<'_>, index: usize) {
         if self.mistake.is_some() || run.config.workload().has_keys() {
             return;
         }
-        self.mistake = Mistake::of(run.config.workload(), run.history.operations(), index)
+        self.mistake = WrongRead::of(run.config.workload(), run.history.operations(), index)
             .filter(|mistake| !is_excused(mistake, run.world, run.inputs));
     }
 }
@@ -304,7 +304,7 @@ pub(crate) fn can_judge(guarantee: Guarantee, config: &ClusterConfig) -> bool {
         || (guarantee == Guarantee::Convergence && has_copies() && Guarantee::Linearizability.applies_to(config))
 }
 
-fn isolation_of(run: &Run<'_>, level: IsolationLevel, budget: Budget) -> Verdict<Proof> {
+fn isolation_of(run: &CheckedRun<'_>, level: IsolationLevel, budget: Budget) -> Verdict<Proof> {
     isolation::judge(run.history, run.events, &Names::new(run.config), level, budget).map(|found| found.proof)
 }
 
@@ -312,7 +312,7 @@ fn of_replicas(missing: replicas::Missing) -> Proof {
     Proof { operations: missing.operations, what: missing.what }
 }
 
-fn has_reads_of_several(run: &Run<'_>) -> bool {
+fn has_reads_of_several(run: &CheckedRun<'_>) -> bool {
     run.operations().iter().any(|operation| matches!(operation.op(), KVSOperation::MGet(_)))
 }
 
@@ -321,7 +321,7 @@ fn has_reads_of_several(run: &Run<'_>) -> bool {
 /// Even if each key is linearizable, a read of two keys can see one before and the other after a change of both. This
 /// is *read skew* (A5A in Berenson et al., *A Critique of ANSI SQL Isolation Levels*, SIGMOD 1995). So these reads
 /// count as atomic here. Reads of single keys are left out, because other checks cover them.
-fn snapshot_reads(run: &Run<'_>, budget: Budget) -> Verdict<Proof> {
+fn snapshot_reads(run: &CheckedRun<'_>, budget: Budget) -> Verdict<Proof> {
     if !has_reads_of_several(run) {
         return Verdict::Holds;
     }

@@ -15,18 +15,18 @@ pub(crate) const SPREADING: Span = Span::from_secs(10);
 
 /// A wrong reply to a read of a set or a counter. Operations are indices into the history.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Mistake {
+pub struct WrongRead {
     /// The read.
     pub read: usize,
     /// The way in which its reply is wrong.
-    pub kind: MistakeKind,
+    pub kind: WrongReadKind,
     /// If a write is only late: any fault after this time excuses the reply.
     pub excused_after: Option<Time>,
 }
 
 /// The ways in which a read of a set or a counter can be wrong.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum MistakeKind {
+pub enum WrongReadKind {
     /// The set has an element that no client had sent.
     Invented(Value),
     /// The set has an element twice.
@@ -37,11 +37,11 @@ pub enum MistakeKind {
     WrongSum(String),
 }
 
-impl Mistake {
+impl WrongRead {
     /// Returns the operations that prove the mistake, the read last.
     pub(super) fn operations(&self) -> Vec<usize> {
         match self.kind {
-            MistakeKind::Lacking(write, _) => vec![write, self.read],
+            WrongReadKind::Lacking(write, _) => vec![write, self.read],
             _ => vec![self.read],
         }
     }
@@ -49,10 +49,10 @@ impl Mistake {
     /// Returns these operations, with the mistake in a few words.
     pub(super) fn proof(&self) -> Proof {
         let what = match &self.kind {
-            MistakeKind::Invented(value) => format!("a read returned {value}, which no client had sent"),
-            MistakeKind::Repeated(value) => format!("a read returned {value} twice"),
-            MistakeKind::Lacking(_, value) => format!("a read lacks {value}, which was confirmed long before"),
-            MistakeKind::WrongSum(sum) => format!("a read returned a wrong sum: it must be {sum}"),
+            WrongReadKind::Invented(value) => format!("a read returned {value}, which no client had sent"),
+            WrongReadKind::Repeated(value) => format!("a read returned {value} twice"),
+            WrongReadKind::Lacking(_, value) => format!("a read lacks {value}, which was confirmed long before"),
+            WrongReadKind::WrongSum(sum) => format!("a read returned a wrong sum: it must be {sum}"),
         };
         Proof { operations: self.operations(), what }
     }

@@ -4,7 +4,7 @@ use alloc::string::{String, ToString};
 
 use kvs_check::{Budget, Verdict};
 
-use super::{Judge, Run};
+use super::{CheckedRun, Judge};
 use crate::Runner;
 use crate::schedule::{
     ExpectedVerdict, Interpreter, LineError, Problem, RunLimits, Schedule, ScheduleOutcome, Statement,
@@ -56,7 +56,7 @@ pub fn play_lines(
 
 /// Judges the run so far. Returns None if the verdict is the expected one.
 fn failure(expected: &ExpectedVerdict, judge: &mut Judge, interpreter: &Interpreter<'_>) -> Option<LineError> {
-    let judgement = judge.judge_only(expected.guarantee, &Run::so_far(interpreter.runner()), Budget::PATIENT);
+    let judgement = judge.judge_only(expected.guarantee, &CheckedRun::so_far(interpreter.runner()), Budget::PATIENT);
     let found = actual_verdict(expected, judgement.map(|judgement| judgement.verdict))?;
     let word = if expected.holds { "holds" } else { "broken" };
     let expected_words = format!("{} {word}", expected.guarantee.name());

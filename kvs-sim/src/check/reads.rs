@@ -10,7 +10,7 @@ use kvs_process::model::{KVSOperation, Key, Outcome, Value};
 use kvs_process::random::Probability;
 use kvs_process::time::{Span, Time};
 
-use super::{Proof, Run};
+use super::{CheckedRun, Proof};
 use crate::Input;
 use crate::world::MessageStatus;
 
@@ -18,7 +18,7 @@ use crate::world::MessageStatus;
 pub const RECOVERY: Span = Span::from_secs(5);
 
 /// Checks that all late reads of a key return the same values, and that a confirmed write hasn't just vanished.
-pub(super) fn convergence(run: &Run<'_>) -> Verdict<Proof> {
+pub(super) fn convergence(run: &CheckedRun<'_>) -> Verdict<Proof> {
     let Some(calm) = calm_since(run) else { return Verdict::Undecided(Undecided::NotYet("a fault is still active")) };
     let reads: Vec<_> = (0..run.operations().len()).filter_map(|index| late_read(run, index, calm)).collect();
     if reads.is_empty() {
@@ -48,7 +48,7 @@ struct LateRead<'a> {
     values: &'a [Value],
 }
 
-fn late_read<'a>(run: &Run<'a>, index: usize, calm: Time) -> Option<LateRead<'a>> {
+fn late_read<'a>(run: &CheckedRun<'a>, index: usize, calm: Time) -> Option<LateRead<'a>> {
     let read = &run.operations()[index];
     let (KVSOperation::Get(key), Outcome::Ok(reply)) = (read.op(), &run.ended(index)?.outcome) else { return None };
     let is_long_before = |time| time + RECOVERY <= read.called;
@@ -58,7 +58,7 @@ fn late_read<'a>(run: &Run<'a>, index: usize, calm: Time) -> Option<LateRead<'a>
 }
 
 /// Whether a put of the key was confirmed, and neither a delete nor a crash can have removed it.
-fn must_have_value(run: &Run<'_>, key: &Key) -> bool {
+fn must_have_value(run: &CheckedRun<'_>, key: &Key) -> bool {
     let mut writes = run.operations().iter().filter(|operation| operation.op().writes(key));
     run.world.crashes() == 0
         && writes.clone().all(|write| matches!(write.op(), KVSOperation::Put(..) | KVSOperation::Cas(..)))
@@ -66,7 +66,7 @@ fn must_have_value(run: &Run<'_>, key: &Key) -> bool {
 }
 
 /// Returns when the last fault ended; None if one is still going on.
-fn calm_since(run: &Run<'_>) -> Option<Time> {
+fn calm_since(run: &CheckedRun<'_>) -> Option<Time> {
     let (world, usual) = (run.world, run.config.links);
     let (mut since, mut links, mut holds) = (Time::ZERO, usual, Vec::new());
     for (moment, input) in run.inputs {

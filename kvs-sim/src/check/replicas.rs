@@ -9,14 +9,14 @@ use kvs_process::disk::Disk;
 use kvs_process::message::sharding::RESEND as HANDOFF_RESEND;
 use kvs_process::message::{Message, sharding};
 use kvs_process::model::{KVSOperation, Key, Outcome, Stored, Value, Write};
-use kvs_process::process::{Clocks, Event, Host, NodeId, Server};
+use kvs_process::process::{ClockReadings, Event, Host, NodeId, Server};
 use kvs_process::random::Odometer;
 use kvs_process::routing::view::Shard;
 use kvs_process::status::{MergedValues, ServerRole, ServerStatus, ShardStatus, StorageRef};
 use kvs_process::store::{ClusterConfig, ConflictResolution, Names, Replication};
 use kvs_process::time::{Span, Time};
 
-use super::Run;
+use super::CheckedRun;
 use crate::world::World;
 use crate::{Ended, Input, Operation};
 
@@ -34,8 +34,8 @@ pub(super) struct Missing {
 
 /// Checks whether all replicas have equal data once they had enough time, and whether that data includes every
 /// acknowledged write that was called after `excused_until`.
-pub(super) fn convergence(run: &Run<'_>, excused_until: Time) -> Verdict<Missing> {
-    let Run { world, config, .. } = run;
+pub(super) fn convergence(run: &CheckedRun<'_>, excused_until: Time) -> Verdict<Missing> {
+    let CheckedRun { world, config, .. } = run;
     if hides_values(world) {
         return Verdict::Undecided(HIDDEN_VALUES);
     }
@@ -70,7 +70,7 @@ pub(super) fn convergence(run: &Run<'_>, excused_until: Time) -> Verdict<Missing
 
 /// Checks that no acknowledged write is lost: each one must still be on a server or in a message. Skips writes that
 /// were called before `excused_until` or that another write may have replaced.
-pub(super) fn durability(run: &Run<'_>, excused_until: Time) -> Verdict<Missing> {
+pub(super) fn durability(run: &CheckedRun<'_>, excused_until: Time) -> Verdict<Missing> {
     if hides_values(run.world) {
         return Verdict::Undecided(HIDDEN_VALUES);
     }
@@ -90,8 +90,8 @@ fn hides_values(world: &World) -> bool {
 
 /// Whether there is nothing left to wait for: all servers run and have equal data, which includes every acknowledged
 /// write.
-pub fn have_caught_up(run: &Run<'_>) -> bool {
-    let Run { world, config, .. } = run;
+pub fn have_caught_up(run: &CheckedRun<'_>) -> bool {
+    let CheckedRun { world, config, .. } = run;
     let is_busy = |server| !world.is_up(server) || world.is_paused(server) || is_resharding(world, server);
     !config.server_ids().any(|server| is_busy(server) || holds_back(world, server))
         && groups(world).iter().all(|group| difference(world, group).is_none())
@@ -194,14 +194,14 @@ fn read_copy(world: &World, node: NodeId) -> Option<&dyn MergedValues> {
 
 /// Whether some server may not have executed all decided writes: a server is down or paused, a link is cut, or too
 /// little time has passed.
-fn may_lag(run: &Run<'_>) -> bool {
-    let Run { world, config, .. } = run;
+fn may_lag(run: &CheckedRun<'_>) -> bool {
+    let CheckedRun { world, config, .. } = run;
     let is_away = |server: NodeId| !world.is_up(server) || world.is_paused(server);
     config.server_ids().any(is_away) || world.cuts().next().is_some() || may_be_converging(run)
 }
 
 /// Whether updates may still be in flight, because not enough time has passed since the last disturbance.
-fn may_be_converging(run: &Run<'_>) -> bool {
+fn may_be_converging(run: &CheckedRun<'_>) -> bool {
     run.world.now().since(run.quiet_since) < catching_up_time(run.config)
 }
 
@@ -235,13 +235,13 @@ pub fn settling_time(config: &ClusterConfig) -> Span {
 }
 
 /// Returns an acknowledged write that is gone although no other write has replaced it.
-fn lost(run: &Run<'_>, excused_until: Time) -> Option<Missing> {
+fn lost(run: &CheckedRun<'_>, excused_until: Time) -> Option<Missing> {
     lost_put(run, excused_until).or_else(|| lost_delete(run, excused_until))
 }
 
 /// Returns the newest write of each key with its index in the history, in the order of their calls. Leaves out refused
 /// writes. Every older write may have been replaced.
-fn newest_writes<'a>(run: &Run<'a>) -> Vec<(usize, &'a Operation, &'a Key)> {
+fn newest_writes<'a>(run: &CheckedRun<'a>) -> Vec<(usize, &'a Operation, &'a Key)> {
     let mut newest: Vec<(usize, &Operation, &Key)> = Vec::new();
     for (index, operation) in run.operations().iter().enumerate().rev() {
         if let Some(key) = operation.op().written()
@@ -256,7 +256,7 @@ fn newest_writes<'a>(run: &Run<'a>) -> Vec<(usize, &'a Operation, &'a Key)> {
 }
 
 /// Returns an acknowledged put that no other write has replaced and that neither a server nor a message contains.
-fn lost_put(run: &Run<'_>, excused_until: Time) -> Option<Missing> {
+fn lost_put(run: &CheckedRun<'_>, excused_until: Time) -> Option<Missing> {
     newest_writes(run).into_iter().find_map(|(index, operation, key)| {
         let (KVSOperation::Put(_, value) | KVSOperation::PutIf(_, value, _)) = operation.op() else { return None };
         let is_lost = operation.called >= excused_until
@@ -270,7 +270,7 @@ fn lost_put(run: &Run<'_>, excused_until: Time) -> Option<Missing> {
 
 /// Returns an acknowledged delete of a value that its client knew, if a server still has the value and none knows of
 /// the deletion.
-fn lost_delete(run: &Run<'_>, excused_until: Time) -> Option<Missing> {
+fn lost_delete(run: &CheckedRun<'_>, excused_until: Time) -> Option<Missing> {
     let operations = run.operations();
     let lifetime = run.config.replication().tombstone_lifetime();
     // Without a journal, a crash erases dormant death certificates.
@@ -303,7 +303,7 @@ fn lost_delete(run: &Run<'_>, excused_until: Time) -> Option<Missing> {
 }
 
 /// Returns the values of a key that the client of an operation had written or read before it.
-fn known_before<'a>(run: &Run<'a>, index: usize, key: &Key) -> SortedSet<&'a Value> {
+fn known_before<'a>(run: &CheckedRun<'a>, index: usize, key: &Key) -> SortedSet<&'a Value> {
     let operations = run.operations();
     let client = operations[index].id.client;
     let earlier = operations[..index].iter().enumerate().filter(|(_, operation)| operation.id.client == client);
@@ -319,7 +319,7 @@ fn known_before<'a>(run: &Run<'a>, index: usize, key: &Key) -> SortedSet<&'a Val
 }
 
 /// Whether a write was acknowledged and is gone, although no other write can have replaced it.
-pub(super) fn has_lost(run: &Run<'_>, index: usize) -> bool {
+pub(super) fn has_lost(run: &CheckedRun<'_>, index: usize) -> bool {
     let operation = &run.operations()[index];
     let puts = operation.op().puts();
     let is_replaced = |key: &Key| may_be_overwritten(run, index, operation, key, Time::ZERO);
@@ -329,23 +329,23 @@ pub(super) fn has_lost(run: &Run<'_>, index: usize) -> bool {
 }
 
 /// Whether an acknowledged write is gone, although servers had enough time to learn of it.
-pub(super) fn is_lost(run: &Run<'_>, key: &Key, value: &Value) -> bool {
+pub(super) fn is_lost(run: &CheckedRun<'_>, key: &Key, value: &Value) -> bool {
     let may_be_learnt = run.config.is_one_copy() && may_lag(run);
     !may_be_learnt && !is_kept(run, key, value)
 }
 
-fn is_acknowledged(run: &Run<'_>, index: usize) -> bool {
+fn is_acknowledged(run: &CheckedRun<'_>, index: usize) -> bool {
     run.ended(index).is_some_and(|ended| ended.outcome.is_success())
 }
 
-fn is_refused(run: &Run<'_>, index: usize) -> bool {
+fn is_refused(run: &CheckedRun<'_>, index: usize) -> bool {
     run.ended(index).is_some_and(|ended| ended.outcome.is_refused())
 }
 
 /// Whether another write of the key may have replaced this one: one that had not ended when this one began, and was not
 /// refused. A write from before `excused_until` always counts as such, because a copy of its request may still reach a
 /// server that has forgotten it.
-fn may_be_overwritten(run: &Run<'_>, index: usize, put: &Operation, key: &Key, excused_until: Time) -> bool {
+fn may_be_overwritten(run: &CheckedRun<'_>, index: usize, put: &Operation, key: &Key, excused_until: Time) -> bool {
     // If only causality orders writes, a write that had ended can still win, unless this write's session knew of it.
     let known = is_ordered_by_causes(run).then(|| known_before(run, index, key));
     // The newest write comes first: it is the most likely one.
@@ -363,7 +363,7 @@ fn may_be_overwritten(run: &Run<'_>, index: usize, put: &Operation, key: &Key, e
 }
 
 /// Whether a write may lose to one that had ended before it began. With timestamps, that requires clock skew.
-fn is_ordered_by_causes(run: &Run<'_>) -> bool {
+fn is_ordered_by_causes(run: &CheckedRun<'_>) -> bool {
     match run.config.conflict_resolution() {
         Some(ConflictResolution::LogicalOrder) => true,
         Some(ConflictResolution::Timestamp) => {
@@ -374,8 +374,8 @@ fn is_ordered_by_causes(run: &Run<'_>) -> bool {
 }
 
 /// Whether a server or a message in flight knows that this value was deleted or replaced.
-fn is_known_as_replaced(run: &Run<'_>, key: &Key, value: &Value) -> bool {
-    let Run { world, config, .. } = run;
+fn is_known_as_replaced(run: &CheckedRun<'_>, key: &Key, value: &Value) -> bool {
+    let CheckedRun { world, config, .. } = run;
     let is_replaced = |stored: &Stored| !stored.values().contains(value);
     let is_replaced_in = |store: &dyn MergedValues| store.get(key).is_some_and(is_replaced);
     let knows = |node: NodeId| match server(world, node) {
@@ -427,14 +427,15 @@ fn recovers(world: &World, node: NodeId, key: &Key, value: &Value) -> bool {
     let Some(mut server) = server(world, node).cloned() else { return false };
     let disk = &mut Disk::clone(world.disk(node)).into();
     let (effects, choices) = (&mut Vec::new(), &mut Odometer::default());
-    server.step(Event::Boot, Host { me: node, incarnation: 0, clocks: Clocks::default(), effects, disk, choices });
+    server
+        .step(Event::Boot, Host { me: node, incarnation: 0, clocks: ClockReadings::default(), effects, disk, choices });
     has(&server, key, value)
 }
 
 /// Whether a server has this value and may return it. In a sharded store without copies, servers that have not reached
 /// the newest view or still give the key away have old values of it, in vain if the new owner has gone on without them.
-fn may_be_served(run: &Run<'_>, key: &Key, value: &Value) -> bool {
-    let Run { world, config, .. } = run;
+fn may_be_served(run: &CheckedRun<'_>, key: &Key, value: &Value) -> bool {
+    let CheckedRun { world, config, .. } = run;
     if config.sharding.is_none() || !config.has_plain_values() {
         return is_kept(run, key, value);
     }
@@ -445,8 +446,8 @@ fn may_be_served(run: &Run<'_>, key: &Key, value: &Value) -> bool {
 }
 
 /// Whether a server has this value, or will have it after a restart or after a message in flight.
-pub(super) fn is_kept(run: &Run<'_>, key: &Key, value: &Value) -> bool {
-    let Run { world, config, .. } = run;
+pub(super) fn is_kept(run: &CheckedRun<'_>, key: &Key, value: &Value) -> bool {
+    let CheckedRun { world, config, .. } = run;
     let keeps = |node: NodeId| match server(world, node) {
         Some(server) if world.is_up(node) => has(server, key, value),
         // The server is down: look at what it will recover from its disk.

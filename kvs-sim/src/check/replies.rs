@@ -6,7 +6,7 @@ use kvs_process::data::SortedSet;
 use kvs_process::model::{KVSOperation, Keyless, ObjectModel, Outcome, Value, Workload};
 use kvs_process::time::Time;
 
-use super::mistake::{Mistake, MistakeKind, SPREADING, answered, spreading_began};
+use super::mistake::{SPREADING, WrongRead, WrongReadKind, answered, spreading_began};
 use crate::world::{MessageStatus, Moment, World};
 use crate::{Input, Operation};
 
@@ -18,7 +18,7 @@ struct Sent<'a> {
     is_old: bool,
 }
 
-impl Mistake {
+impl WrongRead {
     /// Checks the reply to the operation with this index. None unless it is a wrong reply to a read.
     pub(super) fn of(workload: Workload, operations: &[Operation], index: usize) -> Option<Self> {
         let read = &operations[index];
@@ -49,20 +49,24 @@ fn sent(operations: &[Operation], called: Time, at: Time) -> Vec<Sent<'_>> {
     sent.collect()
 }
 
-fn wrong_set(read: usize, values: &[Value], sent: &[Sent<'_>], since: Time) -> Option<Mistake> {
+fn wrong_set(read: usize, values: &[Value], sent: &[Sent<'_>], since: Time) -> Option<WrongRead> {
     let all: SortedSet<&Value> = sent.iter().map(|write| write.value).collect();
     if let Some(value) = values.iter().find(|value| !all.contains(value)) {
-        return Some(Mistake { read, kind: MistakeKind::Invented(value.clone()), excused_after: None });
+        return Some(WrongRead { read, kind: WrongReadKind::Invented(value.clone()), excused_after: None });
     }
     let found: SortedSet<&Value> = values.iter().collect();
     if let Some((_, value)) = values.iter().enumerate().find(|(index, value)| values[..*index].contains(value)) {
-        return Some(Mistake { read, kind: MistakeKind::Repeated(value.clone()), excused_after: None });
+        return Some(WrongRead { read, kind: WrongReadKind::Repeated(value.clone()), excused_after: None });
     }
     let missing = sent.iter().find(|write| write.is_old && !found.contains(&write.value))?;
-    Some(Mistake { read, kind: MistakeKind::Lacking(missing.index, missing.value.clone()), excused_after: Some(since) })
+    Some(WrongRead {
+        read,
+        kind: WrongReadKind::Lacking(missing.index, missing.value.clone()),
+        excused_after: Some(since),
+    })
 }
 
-fn wrong_sum(read: usize, values: &[Value], sent: &[Sent<'_>], since: Time) -> Option<Mistake> {
+fn wrong_sum(read: usize, values: &[Value], sent: &[Sent<'_>], since: Time) -> Option<WrongRead> {
     let number = |value: &Value| value.as_str().parse::<i64>().ok();
     let found = values.first().and_then(number);
     // Additions that need not have arrived widen the range.
@@ -81,11 +85,11 @@ fn wrong_sum(read: usize, values: &[Value], sent: &[Sent<'_>], since: Time) -> O
         (true, true) => return None,
     };
     let sum = if least == most { format!("{least}") } else { format!("between {least} and {most}") };
-    Some(Mistake { read, kind: MistakeKind::WrongSum(sum), excused_after })
+    Some(WrongRead { read, kind: WrongReadKind::WrongSum(sum), excused_after })
 }
 
 /// Whether a write is only late, and something has kept servers from exchanging messages while it had to arrive.
-pub(super) fn is_excused(mistake: &Mistake, world: &World, inputs: &[(Moment, Input)]) -> bool {
+pub(super) fn is_excused(mistake: &WrongRead, world: &World, inputs: &[(Moment, Input)]) -> bool {
     let Some(since) = mistake.excused_after else { return false };
     let is_away = |node| !world.is_up(node) || world.is_paused(node);
     let is_held = world.in_flight().iter().any(|(_, status, _)| *status == MessageStatus::Held);
@@ -109,8 +113,8 @@ mod tests {
             wrong_set(2, &values, &sent, Time::ZERO).map(|mistake| mistake.kind)
         };
         assert!(mistake(&[&old]).is_none() && mistake(&[&new, &old]).is_none());
-        assert!(matches!(mistake(&[&old, &other]), Some(MistakeKind::Invented(value)) if value == other));
-        assert!(matches!(mistake(&[&old, &new, &old]), Some(MistakeKind::Repeated(value)) if value == old));
-        assert!(matches!(mistake(&[&new]), Some(MistakeKind::Lacking(0, _))));
+        assert!(matches!(mistake(&[&old, &other]), Some(WrongReadKind::Invented(value)) if value == other));
+        assert!(matches!(mistake(&[&old, &new, &old]), Some(WrongReadKind::Repeated(value)) if value == old));
+        assert!(matches!(mistake(&[&new]), Some(WrongReadKind::Lacking(0, _))));
     }
 }

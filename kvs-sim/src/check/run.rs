@@ -16,7 +16,7 @@ use crate::{Ended, Fate, History, HistoryEvent, Input, Operation, Runner};
 
 /// A run up to its present.
 #[derive(Clone, Copy)]
-pub struct Run<'a> {
+pub struct CheckedRun<'a> {
     /// The store and its options.
     pub config: &'a ClusterConfig,
     /// The world as it is now.
@@ -31,7 +31,7 @@ pub struct Run<'a> {
     pub quiet_since: Time,
 }
 
-impl<'a> Run<'a> {
+impl<'a> CheckedRun<'a> {
     /// Creates a run whose present is after the first `events` events of the history.
     pub fn new(
         config: &'a ClusterConfig,
@@ -194,7 +194,7 @@ impl<'a> Run<'a> {
 }
 
 impl Rerun {
-    pub(super) fn run(&self) -> Run<'_> {
-        Run::so_far(&self.runner)
+    pub(super) fn run(&self) -> CheckedRun<'_> {
+        CheckedRun::so_far(&self.runner)
     }
 }

@@ -7,7 +7,8 @@ use alloc::vec::Vec;
 use kvs_check::linearizable::memo::fingerprint;
 use kvs_check::model::{Access, Id, Modification, Observed, StoreOp};
 use kvs_process::model::{
-    BatchData, BatchOperation, BatchResult, Commands, KVSResponse, KVStoreError, Kept, Key, OperationOf, Value, Version,
+    BatchData, BatchOperation, BatchResult, Commands, KVSResponse, KVStoreError, Key, KeyEntry, OperationOf, Value,
+    Version,
 };
 
 /// Returns the ID of a key or a value. It is a fingerprint: the probability that two different texts have the same one
@@ -60,7 +61,7 @@ pub(super) fn answered<B: Commands>(op: &OperationOf<B>, response: &KVSResponse)
             StoreOp::Batch(keys.iter().map(|key| read(key, found(values(key)))).collect())
         }
         (OperationOf::GetAll, KVSResponse::All { items, .. }) => {
-            let reads = items.iter().map(|Kept { key, values, .. }| read(key, found(values)));
+            let reads = items.iter().map(|KeyEntry { key, values, .. }| read(key, found(values)));
             StoreOp::Batch([list(items.iter().map(|item| &item.key))].into_iter().chain(reads).collect())
         }
         (OperationOf::Exists(key), KVSResponse::Exists(is_there)) => {

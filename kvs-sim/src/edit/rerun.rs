@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use kvs_process::data::SortedMap;
 use kvs_process::model::{ClientId, Outcome};
 use kvs_process::process::NodeId;
-use kvs_process::routing::view::View;
+use kvs_process::routing::view::ShardView;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::time::{Span, Time};
 use serde::{Deserialize, Serialize};
@@ -139,7 +139,7 @@ impl Rerun {
             // It follows the newest view, even if this run is without an earlier one.
             (Input::View { view, to }, _) => {
                 let epoch = self.runner.sim().newest_view().map_or(view.epoch, |newest| newest.epoch + 1);
-                Input::View { view: View { epoch, ..view.clone() }, to: to.clone() }
+                Input::View { view: ShardView { epoch, ..view.clone() }, to: to.clone() }
             }
             (input, _) => input.clone(),
         };

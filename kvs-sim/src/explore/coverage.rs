@@ -3,7 +3,7 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::options::Kind;
+use kvs_process::options::OptionKind;
 use kvs_process::store::invariant::ConsensusCounts;
 use serde::{Deserialize, Serialize};
 
@@ -49,7 +49,7 @@ impl Coverage {
         let has_actions = world.actions() > 0 || store.server_ids().any(|id| !world.node(id).actions().is_empty());
         let mut rules = Vec::new();
         for option in store.protocol.specs() {
-            if let (Some(mark), Kind::Switch) = (option.mark, option.kind)
+            if let (Some(mark), OptionKind::Switch) = (option.mark, option.kind)
                 && store.has_effect(option)
             {
                 rules.push((option.name.into(), world.applied_rules().contains(&mark)));

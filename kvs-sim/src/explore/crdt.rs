@@ -6,14 +6,14 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::fmt;
 
-use kvs_process::model::{BrokenLaw, Compared, CustomOp, Flaw, KVSOperation, Key, Law, Merge, Stored};
+use kvs_process::model::{BrokenLaw, ByReading, CustomOp, Flaw, KVSOperation, Key, Law, Merge, Stored};
 use kvs_process::process::NodeId;
 use kvs_process::random::Random;
 use kvs_process::status::StorageRef;
 use kvs_process::store::{AnyValueType, ClusterConfig, Guarantee, InitialState, Names};
 
 use super::{CustomCheck, specification};
-use crate::check::{PANIC, Run, Violation, have_caught_up};
+use crate::check::{CheckedRun, PANIC, Violation, have_caught_up};
 use crate::{Input, Runner};
 
 /// The laws are checked on so many states of a key. That takes cubic time.
@@ -51,7 +51,7 @@ struct Past {
 impl Past {
     /// Adds a state, and checks it against one of the earlier ones, in turn.
     fn add(&mut self, stored: &Stored) -> Result<(), Violation> {
-        let new = State::of(Compared(stored.clone()));
+        let new = State::of(ByReading(stored.clone()));
         self.count += 1;
         if let Some(index) = self.count.checked_rem(self.states.len()) {
             let old = &self.states[index];
@@ -83,11 +83,11 @@ struct Sample {
 #[derive(Clone)]
 struct State {
     digest: u64,
-    value: Compared,
+    value: ByReading,
 }
 
 impl State {
-    fn of(value: Compared) -> Self {
+    fn of(value: ByReading) -> Self {
         Self { digest: value.0.digest(), value }
     }
 }
@@ -107,7 +107,7 @@ impl fmt::Debug for State {
 impl Sample {
     /// Adds a state, and checks the laws with it.
     fn add(&mut self, stored: &Stored) -> Result<(), Violation> {
-        let state = State::of(Compared(stored.clone()));
+        let state = State::of(ByReading(stored.clone()));
         if !self.seen.insert(state.digest) {
             return Ok(());
         }
@@ -173,7 +173,7 @@ impl CustomCheck for Checks {
 
 /// Checks that the values reflect all updates, if the replicas agree on them.
 fn check_agreed_values(runner: &Runner) -> Result<(), Violation> {
-    if !is_each_update_applied_once(runner) || !have_caught_up(&Run::so_far(runner)) {
+    if !is_each_update_applied_once(runner) || !have_caught_up(&CheckedRun::so_far(runner)) {
         return Ok(());
     }
     let agreed: BTreeMap<&Key, &Stored> = values(runner).map(|(_, key, value)| (key, value)).collect();

@@ -5,10 +5,10 @@
 //! were reached count as one and are explored once.
 //!
 //! Most steps of different nodes lead to the same state in either order. Then only one order is tried
-//! ([`Space::is_redundant`]). This skips no state, only further ways to it. Servers can't be exchanged for each other
+//! ([`StateSpace::is_redundant`]). This skips no state, only further ways to it. Servers can't be exchanged for each other
 //! to save states, because some protocols compare their IDs.
 //!
-//! [`search`] does not depend on the simulator: it works on any [`Space`], such as a model of a protocol's core.
+//! [`search`] does not depend on the simulator: it works on any [`StateSpace`], such as a model of a protocol's core.
 
 use alloc::collections::VecDeque;
 use alloc::rc::Rc;
@@ -30,12 +30,12 @@ use serde::Serialize;
 
 use super::Counterexample;
 use crate::check::invariants::Invariants;
-use crate::check::{Judge, Run, Violation};
+use crate::check::{CheckedRun, Judge, Violation};
 use crate::world::{MessageStatus, Moment, World};
 use crate::{Fate, History, Input, Operation, Recording, Sim};
 
 /// A state space: states and the choices that lead from one to the next.
-pub trait Space: Clone {
+pub trait StateSpace: Clone {
     /// A step to another state.
     type Choice: PartialEq;
 
@@ -60,7 +60,7 @@ pub trait Space: Clone {
 
 /// The result of a search.
 #[derive(Clone, Debug)]
-pub struct Searched<Found> {
+pub struct Exploration<Found> {
     /// The number of distinct states.
     pub states: u64,
     /// The number of steps that were tried.
@@ -90,14 +90,14 @@ pub struct SearchLimits {
 }
 
 /// A state that was seen and not yet explored.
-struct Unexplored<S: Space> {
+struct Unexplored<S: StateSpace> {
     state: S,
     depth: u32,
     /// The choices in the state before it, and the index of the one that led here.
     before: Option<(Rc<[S::Choice]>, usize)>,
 }
 
-impl<S: Space> Unexplored<S> {
+impl<S: StateSpace> Unexplored<S> {
     /// Whether a choice leads to a state that is also reached in another order.
     fn is_redundant(&self, choice: &S::Choice) -> bool {
         let before = self.before.as_ref();
@@ -107,15 +107,15 @@ impl<S: Space> Unexplored<S> {
 
 /// Explores reachable states until `looked_for` returns a match or the limit is reached. Returns the match with its
 /// state. Calls `may_go_on` with the number of states after every `1 << 10` of them; false stops the search.
-pub fn search<S: Space, B>(
+pub fn search<S: StateSpace, B>(
     first: S,
     limits: SearchLimits,
     looked_for: impl Fn(&S) -> Option<B>,
     may_go_on: &mut impl FnMut(u64) -> bool,
-) -> Searched<(S, B)> {
+) -> Exploration<(S, B)> {
     let mut seen = Memo::default();
     seen.insert(first.fingerprint());
-    let mut searched = Searched {
+    let mut searched = Exploration {
         states: 1,
         steps: 0,
         deepest: 0,
@@ -183,7 +183,7 @@ impl Default for Bounds {
 
 /// A state of a small cluster.
 #[derive(Clone)]
-pub struct State {
+pub struct ClusterState {
     sim: Sim,
     history: History,
     left: Bounds,
@@ -216,7 +216,7 @@ pub struct Transition {
     is_bounded: bool,
 }
 
-impl State {
+impl ClusterState {
     /// Creates the first state, in which the clients have submitted these calls. Each client runs its calls one after
     /// another.
     pub fn new(config: &ClusterConfig, calls: &[(NodeId, Call)], bounds: Bounds) -> Self {
@@ -281,12 +281,12 @@ impl State {
         }
         let events = self.history.events().len();
         let inputs = self.inputs();
-        let run = Run::new(config, self.sim.world(), &self.history, events, &inputs);
+        let run = CheckedRun::new(config, self.sim.world(), &self.history, events, &inputs);
         Judge::new(config).violation(&run, Budget::LIVE)
     }
 }
 
-impl Space for State {
+impl StateSpace for ClusterState {
     type Choice = Transition;
 
     /// Ignores the inputs that led to this state.
@@ -426,23 +426,23 @@ pub fn explore(
     calls: &[(NodeId, Call)],
     bounds: Bounds,
     may_go_on: &mut impl FnMut(u64) -> bool,
-) -> Searched<Counterexample> {
+) -> Exploration<Counterexample> {
     let config = &standing_still(config);
-    let first = State::new(config, calls, bounds);
+    let first = ClusterState::new(config, calls, bounds);
     let limits = SearchLimits { states: bounds.states, breadth: BREADTH };
     let judged = RefCell::default();
     let has_answer = Cell::new(false);
-    let violation = |state: &State| {
+    let violation = |state: &ClusterState| {
         has_answer.set(has_answer.get() || state.history.operations().iter().any(Operation::is_answered));
         state.violation(config, bounds, &judged)
     };
     let searched = search(first, limits, violation, may_go_on);
-    let Searched { states, steps, deepest, is_complete, found, is_nearest, .. } = searched;
+    let Exploration { states, steps, deepest, is_complete, found, is_nearest, .. } = searched;
     let found = found.map(|(state, violation)| {
         let at = state.sim.world().now();
         let mut recording = Recording::new(config.clone(), 0);
         recording.swap_tail(0, state.inputs());
         Counterexample::with_history(violation, recording, at, &state.history)
     });
-    Searched { states, steps, deepest, is_complete, found, is_nearest, is_vacuous: !has_answer.get() }
+    Exploration { states, steps, deepest, is_complete, found, is_nearest, is_vacuous: !has_answer.get() }
 }

@@ -10,18 +10,18 @@ use kvs_process::process::NodeId;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::{Span, Time};
 
-use super::served::{PATIENCE, Share, served};
-use crate::check::{Judge, Judgement, Run, states};
+use super::served::{PATIENCE, ServedTime, served};
+use crate::check::{CheckedRun, Judge, Judgment, states};
 use crate::world::Observer;
 use crate::{Ended, History, Input, Operation, Recording, Runner};
 
 /// The measurements of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Figures {
+pub struct Measurements {
     /// Every guarantee that applies to the run, with its verdict.
-    pub judgements: Vec<Judgement>,
+    pub judgements: Vec<Judgment>,
     /// How much of the time clients were served during the faults; see [`served`].
-    pub served: Vec<Share>,
+    pub served: Vec<ServedTime>,
     /// The number of requested operations, including those that still wait for their client to be idle.
     pub asked: u64,
     /// The number of answered operations.
@@ -93,7 +93,7 @@ pub struct Sample {
     pub at: Time,
 }
 
-impl Figures {
+impl Measurements {
     /// Replays a run up to an instant and measures it, with one point of each series per interval `every`.
     pub fn of(recording: &Recording, until: Time, every: Span) -> Self {
         let (figures, _) = Self::with_runner(recording.clone(), until, every);
@@ -112,7 +112,7 @@ impl Figures {
             runner.advance_to(at, &mut watch);
             convergence.push(Some(Sample { value: states(runner.world()) as u64, at }));
         }
-        let judgements = Judge::new(runner.config()).judge(&Run::so_far(&runner), Budget::LIVE);
+        let judgements = Judge::new(runner.config()).judge(&CheckedRun::so_far(&runner), Budget::LIVE);
         let (asked, reads) = (asked(runner.inputs(), runner.history()), reads(runner.history()));
         let mut series = Measure::ALL.map(|_| vec![None; convergence.len()]);
         series[Measure::Availability as usize] = availability(&asked, every, until, convergence.len());

@@ -10,7 +10,7 @@ use kvs_process::time::Time;
 use super::endless::EventRate;
 use super::{Counterexample, CustomCheck, custom};
 use crate::check::invariants::Invariants;
-use crate::check::{Judge, PANIC, Proof, Property, Run, Violation, have_caught_up};
+use crate::check::{CheckedRun, Judge, PANIC, Proof, Property, Violation, have_caught_up};
 use crate::world::Observer;
 use crate::{HistoryEvent, Recording, Runner};
 
@@ -19,7 +19,7 @@ const SHORT_HISTORY: usize = 400;
 
 /// The guarantees that are checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Target {
+pub enum CheckTarget {
     /// Those that the store claims, each until a fault ends it.
     Claims,
     /// This one, whether or not the store claims it.
@@ -30,7 +30,7 @@ pub enum Target {
     Assertions,
 }
 
-impl From<Option<Guarantee>> for Target {
+impl From<Option<Guarantee>> for CheckTarget {
     /// Returns the guarantee that a user has named, or else the store's own.
     fn from(named: Option<Guarantee>) -> Self {
         named.map_or(Self::Claims, Self::Goal)
@@ -43,7 +43,7 @@ impl From<Option<Guarantee>> for Target {
 /// has run out of budget. They wait until the history has grown by some fraction, so a run must end with
 /// [`judge`](Self::judge).
 pub struct RunCheck {
-    target: Target,
+    target: CheckTarget,
     invariants: Invariants,
     watches_inside: bool,
     custom: Option<Box<dyn CustomCheck>>,
@@ -70,11 +70,11 @@ pub(super) enum Gap {
 impl RunCheck {
     /// Creates the checks of a store's claims, and with `watches_inside` also of its invariants.
     pub fn new(config: &ClusterConfig, watches_inside: bool) -> Self {
-        Self::of(Target::Claims, config, watches_inside)
+        Self::of(CheckTarget::Claims, config, watches_inside)
     }
 
     /// Creates the checks of these guarantees, and with `watches_inside` also of the store's invariants.
-    pub fn of(target: Target, config: &ClusterConfig, watches_inside: bool) -> Self {
+    pub fn of(target: CheckTarget, config: &ClusterConfig, watches_inside: bool) -> Self {
         Self {
             target,
             invariants: Invariants::new(config),
@@ -92,7 +92,7 @@ impl RunCheck {
 
     /// Creates the check of invariants alone, which goes on after a guarantee has broken.
     pub fn for_invariants(config: &ClusterConfig) -> Self {
-        Self::of(Target::Invariants, config, true)
+        Self::of(CheckTarget::Invariants, config, true)
     }
 
     /// Creates the checks that find violations of a property of safety.
@@ -100,7 +100,7 @@ impl RunCheck {
         match property {
             Property::Invariant(_) | Property::Progress => Self::for_invariants(config),
             Property::Claim(_) => Self::new(config, false),
-            Property::Goal(goal) => Self::of(Target::Goal(goal), config, false),
+            Property::Goal(goal) => Self::of(CheckTarget::Goal(goal), config, false),
         }
     }
 
@@ -126,7 +126,7 @@ impl RunCheck {
 
     /// Checks whether a run that has ended with [`judge`](Self::judge) has tested a guarantee.
     pub(super) fn has_tested(&self, guarantee: Guarantee, runner: &Runner) -> Result<(), Gap> {
-        if self.target == Target::Claims && !self.judge.is_claimed(guarantee, &Run::so_far(runner)) {
+        if self.target == CheckTarget::Claims && !self.judge.is_claimed(guarantee, &CheckedRun::so_far(runner)) {
             return Err(Gap::Ended);
         }
         let is_about_states = guarantee == Guarantee::Durability
@@ -163,7 +163,7 @@ impl RunCheck {
     /// Whether all servers have equal data, which includes every acknowledged write, and agree on who belongs to the
     /// cluster.
     pub fn have_caught_up(&self, runner: &Runner) -> bool {
-        let run = Run::so_far(runner);
+        let run = CheckedRun::so_far(runner);
         have_caught_up(&run) && (!self.watches_inside || self.invariants.are_quiet(run.world))
     }
 
@@ -172,17 +172,17 @@ impl RunCheck {
         if let Some(custom) = self.custom.as_mut().filter(|_| self.watches_inside) {
             guarded(runner, || custom.after_return(runner))?;
         }
-        let run = Run::so_far(runner);
+        let run = CheckedRun::so_far(runner);
         let is_out_of_budget = match (self.target, &run.config.custom.specification) {
-            (Target::Goal(goal), _) => self.judge_one(goal, Property::Goal, runner)?,
-            (Target::Claims, Some(specification)) if self.judge.is_claimed(specification.guarantee, &run) => {
+            (CheckTarget::Goal(goal), _) => self.judge_one(goal, Property::Goal, runner)?,
+            (CheckTarget::Claims, Some(specification)) if self.judge.is_claimed(specification.guarantee, &run) => {
                 self.judge_one(specification.guarantee, Property::Claim, runner)?
             }
-            (Target::Claims, None) => {
+            (CheckTarget::Claims, None) => {
                 self.judge.violation(&run, Budget::LIVE).map_or(Ok(()), Err)?;
                 !self.out_of_budget().is_empty()
             }
-            (Target::Claims | Target::Invariants | Target::Assertions, _) => return Ok(()),
+            (CheckTarget::Claims | CheckTarget::Invariants | CheckTarget::Assertions, _) => return Ok(()),
         };
         self.due = match run.events {
             events if is_out_of_budget => events + events / 2,
@@ -206,8 +206,8 @@ impl RunCheck {
                 Ok(())
             })?;
         }
-        let verdict =
-            verdict.or_else(|| Some(self.judge.judge_only(guarantee, &Run::so_far(runner), Budget::LIVE)?.verdict));
+        let verdict = verdict
+            .or_else(|| Some(self.judge.judge_only(guarantee, &CheckedRun::so_far(runner), Budget::LIVE)?.verdict));
         self.undecided = match verdict {
             Some(Verdict::Broken(proof)) => return Err(Violation::proven(property(guarantee), proof)),
             Some(Verdict::Undecided(why)) => Some(why),
@@ -248,7 +248,7 @@ pub fn first_violation(recording: &Recording, until: Time, watches_inside: bool)
 /// Replays a recording up to an instant and returns the first violation of this guarantee, whether or not the store
 /// claims it.
 pub fn first_violation_of(goal: Guarantee, recording: &Recording, until: Time) -> Option<Counterexample> {
-    first_found(&mut RunCheck::of(Target::Goal(goal), &recording.config, false), recording, until)
+    first_found(&mut RunCheck::of(CheckTarget::Goal(goal), &recording.config, false), recording, until)
 }
 
 /// Replays a recording up to an instant and returns the first violation that a new check finds. Afterwards, the check

@@ -16,14 +16,14 @@ pub(super) const PATIENCE: Span = Span::from_secs(1);
 /// The time in which clients were served. A client counts as served while it has no open request, and if a reply comes
 /// within a second.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Share {
+pub struct ServedTime {
     /// The total time of all clients.
     pub of: Span,
     /// The part of that time in which they were served.
     pub served: Span,
 }
 
-impl Share {
+impl ServedTime {
     /// Returns the served part in thousandths; None if there are no clients.
     pub fn per_mille(self) -> Option<u32> {
         let mille = self.served.as_us().saturating_mul(1_000).checked_div(self.of.as_us())?;
@@ -32,7 +32,7 @@ impl Share {
 }
 
 /// Formats the share as a percentage. Only a full share is 100 %, and only an empty one is 0 %.
-impl fmt::Display for Share {
+impl fmt::Display for ServedTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.per_mille() {
             None => f.write_str("–"),
@@ -46,7 +46,7 @@ impl fmt::Display for Share {
 /// Returns how much of the time clients were served during the faults of a run, or during the whole run if it has none.
 /// If a single partition divides the clients, returns one share for the side with fewer servers and one for the other
 /// side. Otherwise returns one for all clients.
-pub fn served(recording: &Recording, history: &History, until: Time) -> Vec<Share> {
+pub fn served(recording: &Recording, history: &History, until: Time) -> Vec<ServedTime> {
     let Some((from, until)) = faults(recording, until).or_else(|| requests(history, until)) else { return Vec::new() };
     sides(recording).iter().map(|clients| share(history, clients, from, until)).collect()
 }
@@ -102,8 +102,8 @@ fn sides(recording: &Recording) -> Vec<Vec<NodeId>> {
     vec![config.client_ids().collect()]
 }
 
-fn share(history: &History, clients: &[NodeId], from: Time, until: Time) -> Share {
-    let mut share = Share::default();
+fn share(history: &History, clients: &[NodeId], from: Time, until: Time) -> ServedTime {
+    let mut share = ServedTime::default();
     for client in clients {
         share.of += until.since(from);
         share.served += until.since(from);
@@ -132,7 +132,7 @@ mod tests {
 
     #[test]
     fn partial_shares_are_never_rounded_to_0_or_100_percent() {
-        let of = |served, of| Share { of: Span::from_ms(of), served: Span::from_ms(served) }.to_string();
+        let of = |served, of| ServedTime { of: Span::from_ms(of), served: Span::from_ms(served) }.to_string();
         assert_eq!(
             [of(0, 0), of(0, 9), of(1, 2_000), of(1, 2), of(1_999, 2_000), of(7, 7)],
             ["–", "0%", "under 1%", "50%", "99%", "100%"]

@@ -1,7 +1,7 @@
 //! Compares stores under the same faults: which guarantees held, and which clients were served. All results come from
 //! runs that can be replayed.
 //!
-//! A [`Trial`] is one run of a [`ScenarioInputs`], but with random traffic. Clients only read for two seconds after the
+//! A [`ScenarioRun`] is one run of a [`ScenarioInputs`], but with random traffic. Clients only read for two seconds after the
 //! faults. Then the store settles, and the run is judged.
 //!
 //! A trial says nothing about cost, because random traffic differs between stores: with transactions, most of its
@@ -14,9 +14,9 @@ use kvs_process::message::Traffic;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::{Span, Time};
 
-pub use super::{FaultScenario, Share};
-use super::{Figures, ScenarioInputs};
-use crate::check::{Judge, Judgement, Run, settling_time};
+pub use super::{FaultScenario, ServedTime};
+use super::{Measurements, ScenarioInputs};
+use crate::check::{CheckedRun, Judge, Judgment, settling_time};
 use crate::{Input, Recording};
 
 /// When the final reads end.
@@ -108,7 +108,7 @@ impl ConsistencyLevel {
 
 /// A run under a fault scenario, with its results.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Trial {
+pub struct ScenarioRun {
     /// The run.
     pub recording: Recording,
     /// The strongest level that held.
@@ -117,15 +117,19 @@ pub struct Trial {
     pub is_sure: bool,
     /// The time in which clients were served: one entry for all clients; for a partition, first the minority side, then
     /// the rest.
-    pub served: Vec<Share>,
+    pub served: Vec<ServedTime>,
     /// Whether every acknowledged write was kept; None if unknown.
     pub durable: Option<bool>,
 }
 
 /// Returns the worst run of a scenario over several seeds, with the served time of all runs added up. A single run may
 /// be lucky.
-pub fn worst(config: &ClusterConfig, scenario: FaultScenario, seeds: impl IntoIterator<Item = u64>) -> Option<Trial> {
-    let mut worst: Option<Trial> = None;
+pub fn worst(
+    config: &ClusterConfig,
+    scenario: FaultScenario,
+    seeds: impl IntoIterator<Item = u64>,
+) -> Option<ScenarioRun> {
+    let mut worst: Option<ScenarioRun> = None;
     for seed in seeds {
         let trial = trial(config, scenario, seed);
         worst = Some(match worst {
@@ -135,8 +139,8 @@ pub fn worst(config: &ClusterConfig, scenario: FaultScenario, seeds: impl IntoIt
                     (trial.level, trial.durable != Some(false)) < (known.level, known.durable != Some(false));
                 let both = known.served.iter().zip(&trial.served);
                 let served =
-                    both.map(|(one, other)| Share { of: one.of + other.of, served: one.served + other.served });
-                Trial { served: served.collect(), ..if is_worse { trial.clone() } else { known.clone() } }
+                    both.map(|(one, other)| ServedTime { of: one.of + other.of, served: one.served + other.served });
+                ScenarioRun { served: served.collect(), ..if is_worse { trial.clone() } else { known.clone() } }
             }
         });
     }
@@ -144,14 +148,14 @@ pub fn worst(config: &ClusterConfig, scenario: FaultScenario, seeds: impl IntoIt
 }
 
 /// Runs a store under a fault scenario and judges it.
-pub fn trial(config: &ClusterConfig, scenario: FaultScenario, seed: u64) -> Trial {
+pub fn trial(config: &ClusterConfig, scenario: FaultScenario, seed: u64) -> ScenarioRun {
     let recording = ScenarioInputs::new(scenario, seed).recording_with(config, traffic());
-    let (Figures { served, .. }, mut runner) =
-        Figures::with_runner(recording.clone(), ScenarioInputs::FAULTS_UNTIL, ScenarioInputs::LENGTH);
+    let (Measurements { served, .. }, mut runner) =
+        Measurements::with_runner(recording.clone(), ScenarioInputs::FAULTS_UNTIL, ScenarioInputs::LENGTH);
     // Open requests are answered or time out; then replicas get time to settle.
     runner.advance_to(READ_UNTIL + Span::from_secs(20) + settling_time(config), &mut ());
     let budget = Budget { steps: 2_000_000, ..Budget::LIVE };
-    let judgements = Judge::new(runner.config()).judge(&Run::so_far(&runner), budget);
+    let judgements = Judge::new(runner.config()).judge(&CheckedRun::so_far(&runner), budget);
     let (level, is_sure) = level(&judgements);
     let durable = judgements.iter().find(|judgement| judgement.guarantee == Guarantee::Durability);
     let durable = durable.and_then(|judgement| match judgement.verdict {
@@ -159,13 +163,13 @@ pub fn trial(config: &ClusterConfig, scenario: FaultScenario, seed: u64) -> Tria
         Verdict::Broken(_) => Some(false),
         Verdict::Undecided(_) => None,
     });
-    Trial { level, is_sure, served, durable, recording }
+    ScenarioRun { level, is_sure, served, durable, recording }
 }
 
 /// Measures a store with the requests of a [`ScenarioInputs`], as the page's comparison does.
-pub fn cost(config: &ClusterConfig, scenario: FaultScenario, seed: u64) -> Figures {
+pub fn cost(config: &ClusterConfig, scenario: FaultScenario, seed: u64) -> Measurements {
     let recording = ScenarioInputs::new(scenario, seed).recording(config);
-    Figures::of(&recording, Time::ZERO + ScenarioInputs::LENGTH, ScenarioInputs::LENGTH)
+    Measurements::of(&recording, Time::ZERO + ScenarioInputs::LENGTH, ScenarioInputs::LENGTH)
 }
 
 /// Returns the requests of all clients: random ones until the faults end, then reads. A link to them is short.
@@ -176,7 +180,7 @@ fn traffic() -> impl Iterator<Item = (Time, Input)> {
 }
 
 /// Returns the strongest level that holds, and whether no stronger one is undecided.
-fn level(judgements: &[Judgement]) -> (ConsistencyLevel, bool) {
+fn level(judgements: &[Judgment]) -> (ConsistencyLevel, bool) {
     let mut is_sure = true;
     for level in ConsistencyLevel::ALL {
         // Strictly serializable transactions behave like a single copy, too.

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::random::reliable_links;
 use super::run_check::Gap;
-use super::{Coverage, Hunt, RunCheck, Target};
+use super::{CheckTarget, Coverage, RandomRuns, RunCheck};
 use crate::{Input, Operation, Runner};
 
 /// The reason why a run is undecided if a check has run out of its budget, with the remedy.
@@ -193,23 +193,23 @@ impl Tally {
     }
 
     /// Checks that the runs of a hunt could have failed.
-    pub(crate) fn check(&self, hunt: &Hunt) -> Result<(), String> {
+    pub(crate) fn check(&self, hunt: &RandomRuns) -> Result<(), String> {
         match hunt.target {
             _ if self.runs == 0 => Err("there was no run, so nothing was tested: ask for 1 or more".into()),
             _ if !hunt.guarantees().is_empty() => self.check_replies(),
-            Target::Assertions => Ok(()),
+            CheckTarget::Assertions => Ok(()),
             _ => self.check_statuses(hunt),
         }
     }
 
     /// Whether an invariant about the servers' states has applied.
-    pub(crate) fn has_invariants(&self, hunt: &Hunt) -> bool {
+    pub(crate) fn has_invariants(&self, hunt: &RandomRuns) -> bool {
         let has_status = self.has_leader.is_some() || self.has_commit.is_some();
         hunt.watches_inside && (has_status || hunt.config.testability().has_invariants)
     }
 
     /// Servers that never elect or commit violate no invariant.
-    fn check_statuses(&self, hunt: &Hunt) -> Result<(), String> {
+    fn check_statuses(&self, hunt: &RandomRuns) -> Result<(), String> {
         if !self.has_invariants(hunt) {
             return Err("there is no invariant to check: use `Servers::invariant`, or give the process a `status` \
                         with a term or a log. If its steps check themselves with `assert!`, use `check_assertions`"

@@ -6,7 +6,7 @@ use kvs_process::disk::WriteNumber;
 use kvs_process::message::Message;
 use kvs_process::process::NodeId;
 
-use super::{Action, Move, SentMessages};
+use super::{Move, MoveInput, SentMessages};
 use crate::explore::Counterexample;
 use crate::{Fate, Input, Runner, Trace, TraceEvent};
 
@@ -65,7 +65,7 @@ impl Converted {
         variants.into_iter().flatten().map(|moves: Vec<Move>| with_duplicates(&moves))
     }
 
-    fn add(&mut self, action: Action) -> u32 {
+    fn add(&mut self, action: MoveInput) -> u32 {
         let id = self.moves.last().map_or(1, |last| last.id + 1);
         self.moves.push(Move { id, action });
         id
@@ -75,7 +75,7 @@ impl Converted {
     fn reboot(&mut self, node: NodeId, durable: WriteNumber) {
         let own = self.writes.extract_if(.., |(writer, ..)| *writer == node);
         self.undone.extend(own.filter(|(_, write, _)| *write > durable).map(|(.., id)| id));
-        self.add(Action::Reboot(node));
+        self.add(MoveInput::Reboot(node));
     }
 
     /// Adds the moves of an input. Most inputs only decide which steps happen, and need none.
@@ -91,22 +91,22 @@ impl Converted {
             _ => return,
         };
         for input in inputs.into_iter().flatten() {
-            self.add(Action::Input(input));
+            self.add(MoveInput::Input(input));
         }
     }
 }
 
 /// Returns the node that takes a step at an event, and the action that causes it.
-fn step(event: &TraceEvent, sent: &SentMessages, runner: &Runner) -> Option<(NodeId, Action)> {
+fn step(event: &TraceEvent, sent: &SentMessages, runner: &Runner) -> Option<(NodeId, MoveInput)> {
     match event {
         TraceEvent::Delivered { id, to, .. } => {
-            Some((*to, Action::Message(Fate::Deliver, sent.0.get(id)?.name.clone())))
+            Some((*to, MoveInput::Message(Fate::Deliver, sent.0.get(id)?.name.clone())))
         }
         TraceEvent::Fired { node, timer } => {
-            Some((*node, Action::Input(Input::Fire { node: *node, timer: timer.name().into() })))
+            Some((*node, MoveInput::Input(Input::Fire { node: *node, timer: timer.name().into() })))
         }
         TraceEvent::Told { node, message: Message::Called(request) } => {
-            Some((*node, Action::Input(runner.sim().call_of(request)?)))
+            Some((*node, MoveInput::Input(runner.sim().call_of(request)?)))
         }
         _ => None,
     }
@@ -116,11 +116,11 @@ fn step(event: &TraceEvent, sent: &SentMessages, runner: &Runner) -> Option<(Nod
 fn with_duplicates(moves: &[Move]) -> Vec<Move> {
     let (mut all, mut last_id) = (Vec::new(), moves.last().map_or(0, |last| last.id));
     for (index, each) in moves.iter().enumerate() {
-        if let Action::Message(_, name) = &each.action
+        if let MoveInput::Message(_, name) = &each.action
             && moves[index + 1..].iter().any(|later| later.action == each.action)
         {
             last_id += 1;
-            all.push(Move { id: last_id, action: Action::Message(Fate::Duplicate, name.clone()) });
+            all.push(Move { id: last_id, action: MoveInput::Message(Fate::Duplicate, name.clone()) });
         }
         all.push(each.clone());
     }

@@ -9,7 +9,7 @@ use kvs_process::random::{Choose, Purpose, Stream};
 use kvs_process::store::Guarantee;
 
 use super::reduce::Reducer;
-use super::{Action, Fit, Move, Play, needed_moves};
+use super::{Fit, Move, MoveInput, Play, needed_moves};
 use crate::explore::{Counterexample, first_violation};
 use crate::{Fate, Input};
 
@@ -64,7 +64,7 @@ fn add_casts(moves: &[Move], story: &[Request], done: &mut Vec<Move>, casts: &mu
     let Some(next) = moves.get(done.len()) else { return casts.push(done.clone()) };
     let mut actions = Vec::new();
     match &next.action {
-        Action::Input(Input::Call { call, .. }) => {
+        MoveInput::Input(Input::Call { call, .. }) => {
             let mut open: Vec<&Request> = story.iter().filter(|request| is_open(request, done.iter())).collect();
             open.sort_by_key(|(_, op)| !op.is_write());
             actions.extend(open.into_iter().map(|request| send(request, call.to)));
@@ -83,11 +83,11 @@ fn add_casts(moves: &[Move], story: &[Request], done: &mut Vec<Move>, casts: &mu
 /// Whether a request may follow these moves: it is a read, or they don't have it.
 fn is_open<'a>((_, op): &Request, mut moves: impl Iterator<Item = &'a Move>) -> bool {
     !op.is_write()
-        || !moves.any(|made| matches!(&made.action, Action::Input(Input::Call { call, .. }) if call.op == *op))
+        || !moves.any(|made| matches!(&made.action, MoveInput::Input(Input::Call { call, .. }) if call.op == *op))
 }
 
-pub(super) fn send((client, op): &Request, to: Option<NodeId>) -> Action {
-    Action::Input(Input::Call { client: *client, call: Call { op: op.clone(), to }.into() })
+pub(super) fn send((client, op): &Request, to: Option<NodeId>) -> MoveInput {
+    MoveInput::Input(Input::Call { client: *client, call: Call { op: op.clone(), to }.into() })
 }
 
 /// Goes on from these attacks at random until the store's claim of linearizability breaks.
@@ -113,7 +113,7 @@ fn walk(mut play: Play, story: &[Request], random: &mut Stream) -> Option<Play> 
             let due =
                 play.waiting().map(|(.., sent)| &sent.name).rfind(|it| it.origin >= oldest && Some(it.to) != cut_off);
             let Some(name) = due.cloned() else { break };
-            play.act(Action::Message(Fate::Deliver, name));
+            play.act(MoveInput::Message(Fate::Deliver, name));
         }
         if play.runner().history().events().len() > events && play.holds(Guarantee::Linearizability) == Some(false) {
             return Some(play);
@@ -123,13 +123,13 @@ fn walk(mut play: Play, story: &[Request], random: &mut Stream) -> Option<Play> 
 }
 
 /// Draws a timer of any server, or a request to a leader. Returns it with that server.
-fn draw(play: &Play, story: &[Request], random: &mut Stream) -> Option<(NodeId, Action)> {
+fn draw(play: &Play, story: &[Request], random: &mut Stream) -> Option<(NodeId, MoveInput)> {
     let (world, store) = (play.runner().world(), play.runner().config());
     let node = NodeId(random.choose(store.servers));
     if random.choose(5) < 2
         && let Some((timer, _)) = pick(world.timers(node), random)
     {
-        return Some((node, Action::Input(Input::Fire { node, timer: timer.name().into() })));
+        return Some((node, MoveInput::Input(Input::Fire { node, timer: timer.name().into() })));
     }
     let leaders = store.server_ids().filter(|server| world.node(*server).status().leads);
     let server = pick(leaders.collect(), random).unwrap_or(node);

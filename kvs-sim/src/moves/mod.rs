@@ -14,7 +14,7 @@ use alloc::vec::Vec;
 
 pub use harm::in_story;
 use kvs_check::{Budget, Verdict};
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::data::SortedMap;
 use kvs_process::message::RoundId;
 use kvs_process::process::NodeId;
@@ -27,7 +27,7 @@ use serde::{Deserialize, Serialize};
 pub use vary::variation;
 use xxhash_rust::xxh64::xxh64;
 
-use crate::check::{Judge, Run};
+use crate::check::{CheckedRun, Judge};
 use crate::manual::waiting;
 use crate::schedule::Observations;
 use crate::world::{Envelope, Observer, World};
@@ -39,12 +39,12 @@ pub struct Move {
     /// Its number, by which later moves name the messages that it sends. It is unique in its run, and not 0.
     pub id: u32,
     /// The delivery, reboot or other input.
-    pub action: Action,
+    pub action: MoveInput,
 }
 
 /// The input of a [`Move`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Action {
+pub enum MoveInput {
     /// A message that waits is delivered, duplicated or dropped.
     Message(Fate, MessageName),
     /// A server crashes, and restarts at once.
@@ -70,7 +70,7 @@ pub struct MessageName {
 
 /// What is known of a message besides its content.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Sent {
+pub struct MessageInfo {
     /// Its name.
     pub name: MessageName,
     /// The ballot that it is about, or else the term that its sender had.
@@ -79,7 +79,7 @@ pub struct Sent {
 
 /// The messages of a run, by their IDs.
 #[derive(Clone, Default)]
-struct SentMessages(SortedMap<Sequence, Sent>);
+struct SentMessages(SortedMap<Sequence, MessageInfo>);
 
 impl SentMessages {
     /// Notes the messages that are new in a world. They are of the move `origin`, or copies of the message `original`.
@@ -95,7 +95,7 @@ impl SentMessages {
                         Some((RoundId::Prepare(ballot) | RoundId::Accept(ballot, _), _)) => ballot.as_term(),
                         _ => world.node(*from).status().term,
                     };
-                    Sent { name: MessageName { from: *from, to: *to, kind, content, origin }, term }
+                    MessageInfo { name: MessageName { from: *from, to: *to, kind, content, origin }, term }
                 })
             });
         }
@@ -158,12 +158,12 @@ impl Play {
     }
 
     /// Returns the messages that wait, oldest first.
-    pub fn waiting(&self) -> impl DoubleEndedIterator<Item = (Sequence, &Envelope, &Sent)> {
+    pub fn waiting(&self) -> impl DoubleEndedIterator<Item = (Sequence, &Envelope, &MessageInfo)> {
         waiting(self.runner.world()).filter_map(|(id, envelope)| Some((id, envelope, self.sent.0.get(&id)?)))
     }
 
     /// Returns what is known of a message that has waited.
-    pub fn sent(&self, id: Sequence) -> Option<&Sent> {
+    pub fn sent(&self, id: Sequence) -> Option<&MessageInfo> {
         self.sent.0.get(&id)
     }
 
@@ -177,13 +177,13 @@ impl Play {
     /// Whether a client waits for no reply.
     pub fn is_idle(&self, client: NodeId) -> bool {
         let world = self.runner.world();
-        client.index() < world.node_ids().len() && world.node(client).as_client().is_some_and(Client::is_idle)
+        client.index() < world.node_ids().len() && world.node(client).as_client().is_some_and(ClientNode::is_idle)
     }
 
     /// Judges a guarantee on the run so far. None if that is undecided, or if the store isn't checked for it.
     pub fn holds(&self, guarantee: Guarantee) -> Option<bool> {
         let mut judge = Judge::new(self.runner.config());
-        match judge.judge_only(guarantee, &Run::so_far(&self.runner), Budget::LIVE)?.verdict {
+        match judge.judge_only(guarantee, &CheckedRun::so_far(&self.runner), Budget::LIVE)?.verdict {
             Verdict::Holds => Some(true),
             Verdict::Broken(_) => Some(false),
             Verdict::Undecided(_) => None,
@@ -191,7 +191,7 @@ impl Play {
     }
 
     /// Makes a new move. Returns false, and changes nothing, if it isn't possible.
-    pub fn act(&mut self, action: Action) -> bool {
+    pub fn act(&mut self, action: MoveInput) -> bool {
         self.make(&Move { id: self.next_id(), action }, &mut ())
     }
 
@@ -234,14 +234,14 @@ impl Play {
     }
 
     /// Returns what an action is in this run, and its inputs. None if its message or its client isn't there for it.
-    fn resolve(&self, action: &Action, fit: Fit) -> Option<(Action, Vec<Input>)> {
+    fn resolve(&self, action: &MoveInput, fit: Fit) -> Option<(MoveInput, Vec<Input>)> {
         Some(match action {
-            Action::Message(fate, name) => {
+            MoveInput::Message(fate, name) => {
                 let (id, found) = self.find_with(name, fit)?;
-                (Action::Message(*fate, found.name.clone()), [Input::Message { id, fate: *fate }].into())
+                (MoveInput::Message(*fate, found.name.clone()), [Input::Message { id, fate: *fate }].into())
             }
-            Action::Reboot(node) => (action.clone(), [Input::Crash(*node), Input::Restart(*node)].into()),
-            Action::Input(Input::Call { client, call }) => {
+            MoveInput::Reboot(node) => (action.clone(), [Input::Crash(*node), Input::Restart(*node)].into()),
+            MoveInput::Input(Input::Call { client, call }) => {
                 let client = match fit {
                     _ if self.is_idle(*client) => *client,
                     Fit::Loose if !call.op.is_write() => {
@@ -250,18 +250,18 @@ impl Play {
                     Fit::Loose | Fit::Exact => return None,
                 };
                 let input = Input::Call { client, call: call.clone() };
-                (Action::Input(input.clone()), [input].into())
+                (MoveInput::Input(input.clone()), [input].into())
             }
-            Action::Input(input) => (action.clone(), [input.clone()].into()),
+            MoveInput::Input(input) => (action.clone(), [input.clone()].into()),
         })
     }
 
     /// Finds the waiting message that a move means.
-    pub fn find(&self, name: &MessageName) -> Option<(Sequence, &Sent)> {
+    pub fn find(&self, name: &MessageName) -> Option<(Sequence, &MessageInfo)> {
         self.find_with(name, Fit::Exact)
     }
 
-    fn find_with(&self, wanted: &MessageName, fit: Fit) -> Option<(Sequence, &Sent)> {
+    fn find_with(&self, wanted: &MessageName, fit: Fit) -> Option<(Sequence, &MessageInfo)> {
         let likeness = |name: &MessageName| {
             (name.content == wanted.content, name.origin == wanted.origin, name.kind == wanted.kind)
         };
@@ -275,10 +275,10 @@ impl Play {
     }
 
     /// Returns the action that applies an input. None if it is about a message that doesn't wait.
-    pub fn action_of(&self, input: &Input) -> Option<Action> {
+    pub fn action_of(&self, input: &Input) -> Option<MoveInput> {
         Some(match *input {
-            Input::Message { id, fate } => Action::Message(fate, self.sent(id)?.name.clone()),
-            _ => Action::Input(input.clone()),
+            Input::Message { id, fate } => MoveInput::Message(fate, self.sent(id)?.name.clone()),
+            _ => MoveInput::Input(input.clone()),
         })
     }
 }

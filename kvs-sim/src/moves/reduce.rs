@@ -7,7 +7,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Fault, Guarantee};
 
 use super::convert::Converted;
-use super::{Action, Fit, Move, Play};
+use super::{Fit, Move, MoveInput, Play};
 use crate::check::{Property, Violation};
 use crate::explore::{Counterexample, ENDLESS, RunCheck, first_found};
 use crate::{Fate, Input, ManualNetwork, Pattern};
@@ -87,8 +87,8 @@ fn with_direct_requests(moves: &[Move], config: &ClusterConfig, has_own_clients:
     let (mut direct, mut calls) = (Vec::<Move>::new(), Vec::<(NodeId, &Call, Option<u32>)>::new());
     for each in moves {
         match &each.action {
-            Action::Input(Input::Call { client, call }) => calls.push((*client, call, None)),
-            Action::Message(Fate::Deliver, name) if !config.is_server(name.from) => {
+            MoveInput::Input(Input::Call { client, call }) => calls.push((*client, call, None)),
+            MoveInput::Message(Fate::Deliver, name) if !config.is_server(name.from) => {
                 let Some(number) = calls.iter().rposition(|(client, ..)| *client == name.from) else { continue };
                 let (_, call, arrival) = &mut calls[number];
                 direct.retain(|earlier| Some(earlier.id) != *arrival);
@@ -96,9 +96,9 @@ fn with_direct_requests(moves: &[Move], config: &ClusterConfig, has_own_clients:
                 let client =
                     if has_own_clients { config.client_ids().nth(number).unwrap_or(name.from) } else { name.from };
                 let call = Call { op: call.op.clone(), to: Some(name.to) }.into();
-                direct.push(Move { id: each.id, action: Action::Input(Input::Call { client, call }) });
+                direct.push(Move { id: each.id, action: MoveInput::Input(Input::Call { client, call }) });
             }
-            Action::Input(Input::Fire { node, .. }) if !config.is_server(*node) => {}
+            MoveInput::Input(Input::Fire { node, .. }) if !config.is_server(*node) => {}
             _ => direct.push(each.clone()),
         }
     }
@@ -109,7 +109,7 @@ fn with_direct_requests(moves: &[Move], config: &ClusterConfig, has_own_clients:
 /// that elect the leaders.
 fn with_timers_first(moves: &[Move]) -> Vec<Move> {
     let mut sorted = moves.to_vec();
-    sorted.sort_by_key(|each| !matches!(each.action, Action::Input(Input::Fire { .. })));
+    sorted.sort_by_key(|each| !matches!(each.action, MoveInput::Input(Input::Fire { .. })));
     sorted
 }
 

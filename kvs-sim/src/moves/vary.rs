@@ -8,7 +8,7 @@ use kvs_process::random::{Choose, Stream};
 use kvs_process::store::{ClusterConfig, Guarantee};
 
 use super::harm::{Request, pick, send};
-use super::{Action, MessageName, Play};
+use super::{MessageName, MoveInput, Play};
 use crate::{Fate, Input};
 
 const ROUNDS: usize = 16;
@@ -29,16 +29,16 @@ pub fn variation(attack: &Play, story: &[Request], random: &mut Stream) -> Play 
         for _ in 0..2 * (servers / 2) + further {
             let Some(name) = next_message(&play, round, random) else { break };
             if random.choose(12) == 0 {
-                play.act(Action::Message(Fate::Duplicate, name.clone()));
+                play.act(MoveInput::Message(Fate::Duplicate, name.clone()));
             }
-            play.act(Action::Message(Fate::Deliver, name));
+            play.act(MoveInput::Message(Fate::Deliver, name));
         }
     }
     play
 }
 
 /// Draws a request to a server, or one of its timers.
-fn first_move(play: &Play, node: NodeId, story: &[Request], random: &mut Stream) -> Option<Action> {
+fn first_move(play: &Play, node: NodeId, story: &[Request], random: &mut Stream) -> Option<MoveInput> {
     let (world, store) = (play.runner().world(), play.runner().config());
     let timers = world.timers(node);
     // Without a single copy, there is no leader to wait for.
@@ -50,7 +50,7 @@ fn first_move(play: &Play, node: NodeId, story: &[Request], random: &mut Stream)
         return Some(send(&(client, op.clone()), Some(node)));
     }
     let (timer, _) = pick(timers, random)?;
-    Some(Action::Input(Input::Fire { node, timer: timer.name().into() }))
+    Some(MoveInput::Input(Input::Fire { node, timer: timer.name().into() }))
 }
 
 fn claims_linearizability(store: &ClusterConfig) -> bool {

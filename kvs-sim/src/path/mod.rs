@@ -45,7 +45,7 @@ pub struct RequestPath {
     /// The steps, in order. Each begins when the previous one ends.
     pub steps: Vec<PathStep>,
     /// How the request ends for its client.
-    pub ending: Ending,
+    pub ending: PathEnd,
     /// A sentence or two about the whole path: what the client has waited for, or that the request is stuck.
     pub conclusion: String,
     /// Why the client has waited for these servers and no others, in a sentence or two. It may be empty.
@@ -56,7 +56,7 @@ pub struct RequestPath {
 
 /// How a request ends for its client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ending {
+pub enum PathEnd {
     /// It gets a reply at this time. The reply may be a refusal.
     Reply(Time),
     /// It gives up at this time.
@@ -149,7 +149,7 @@ impl RequestPath {
             op: record.op.clone(),
             called: record.called,
             steps,
-            ending: Ending::of(&record),
+            ending: PathEnd::of(&record),
             conclusion: String::new(),
             reason: String::new(),
             caused: record.caused_messages().collect(),
@@ -167,8 +167,8 @@ impl RequestPath {
     /// Returns the time from the call to the reply. None if there is no reply.
     pub fn latency(&self) -> Option<Span> {
         match self.ending {
-            Ending::Reply(at) => Some(at.since(self.called)),
-            Ending::Timeout(_) | Ending::Pending => None,
+            PathEnd::Reply(at) => Some(at.since(self.called)),
+            PathEnd::Timeout(_) | PathEnd::Pending => None,
         }
     }
 
@@ -196,7 +196,7 @@ fn side_messages(record: &Record<'_>, link: &Link, step: &PathStep) -> Vec<(Node
     ends.into_iter().filter(|(from, to)| from != to && (*from, *to) != (step.from, step.to)).collect()
 }
 
-impl Ending {
+impl PathEnd {
     fn of(record: &Record<'_>) -> Self {
         let Some((index, outcome)) = &record.end else { return Self::Pending };
         let last = &record.steps[*index];

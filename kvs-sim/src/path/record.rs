@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::message::{Message, Timer};
 use kvs_process::model::{ClientId, KVSOperation, Outcome, RequestId};
@@ -249,7 +249,7 @@ enum TimerOrigin {
 
 impl<'a> Recorder<'a> {
     fn new(record: Record<'a>, world: &World) -> Self {
-        let calls_before = world.node(record.client).as_client().map_or(0, Client::waiting);
+        let calls_before = world.node(record.client).as_client().map_or(0, ClientNode::waiting);
         let mut recorder = Self {
             record,
             indices: SortedMap::new(),

@@ -14,7 +14,7 @@ use kvs_process::time::Span;
 use super::progress::Progress;
 use super::record::{Arrival, NodeStep, Record, SPREAD_WAIT_MAX, Trigger};
 use super::walk::{Link, Purpose, Wait};
-use super::{AnswerCount, Ending, PathStep, RequestPath, Urgency};
+use super::{AnswerCount, PathEnd, PathStep, RequestPath, Urgency};
 use crate::words::{counted, list, span};
 
 /// With more receivers or replicas than this, a sentence gives their number and not their names.
@@ -316,8 +316,8 @@ impl<'a> Narrator<'a> {
     pub(super) fn conclusion(&self, path: &RequestPath) -> String {
         let client = self.name(path.client);
         let (end, outcome, at) = match (&self.record.end, path.ending) {
-            (Some((end, outcome)), Ending::Reply(at)) => (*end, outcome, at),
-            (_, Ending::Timeout(at)) => {
+            (Some((end, outcome)), PathEnd::Reply(at)) => (*end, outcome, at),
+            (_, PathEnd::Timeout(at)) => {
                 let time = span(at.since(path.called));
                 return format!("**The request is stuck.** Unless something changes, {client} gives up after {time}.");
             }

@@ -14,7 +14,7 @@ use crate::ManualNetwork;
 
 /// The header of a scene.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Front {
+pub struct SceneHeader {
     /// The title, for screen readers and tests.
     pub title: Option<String>,
     /// The conclusion, in one sentence. Readers see it at the end.
@@ -29,20 +29,20 @@ pub struct Front {
     pub shows_clocks: bool,
     /// Whether the stage follows each request along its critical path, step by step.
     pub shows_path: bool,
-    /// The fixed speed of the reader's turn: one of [`Front::SPEEDS`].
+    /// The fixed speed of the reader's turn: one of [`SceneHeader::SPEEDS`].
     pub speed: Option<&'static str>,
     /// The reader's buttons.
-    pub buttons: Vec<Button>,
-    /// The reader's settings and dials: at most [`Front::CONTROLS_MAX`].
+    pub buttons: Vec<SceneButton>,
+    /// The reader's settings and dials: at most [`SceneHeader::CONTROLS_MAX`].
     pub controls: Vec<Control>,
     /// The code beside the stage, which the reader can change and search.
-    pub listing: Option<Listing>,
+    pub listing: Option<ShownCode>,
     /// The scene's place in a chapter whose rules add up to one program.
-    pub carry: Option<Carry>,
+    pub carry: Option<ChapterRole>,
     /// The replicas and the checks, if the listing is a value that merges.
     pub lattice: Option<LatticeScene>,
     /// The puzzles about the history of the run, which the reader solves before the stage appears.
-    pub orders: Vec<Order>,
+    pub orders: Vec<OrderTask>,
     /// The fields on the servers' cards, such as `term` and `voted-for`. If there are none, a card has all.
     pub card: Vec<String>,
     /// Whether people have lines of their own in a puzzle, although their messages arrive by themselves.
@@ -50,14 +50,14 @@ pub struct Front {
     /// The messages that arrive by themselves in a puzzle.
     pub network: ManualNetwork,
     /// The moves of a puzzle, besides deliveries and buttons.
-    pub allowed: Vec<Allowed>,
+    pub allowed: Vec<AllowedMove>,
     /// The request that a puzzle sends by itself as soon as that wins, as a button without a label.
-    pub finish: Option<Button>,
+    pub finish: Option<SceneButton>,
 }
 
 /// A kind of move that a puzzle offers at some nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Allowed {
+pub struct AllowedMove {
     /// The timer that fires, with the label of its button. None for a reboot.
     pub timer: Option<(Arc<str>, String)>,
     /// The nodes; all servers if there are none.
@@ -66,8 +66,8 @@ pub struct Allowed {
 
 /// A puzzle: find an order of the run's operations that shows a guarantee, or say that there is none.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Order {
-    /// One of [`Order::GUARANTEES`].
+pub struct OrderTask {
+    /// One of [`OrderTask::GUARANTEES`].
     pub guarantee: Guarantee,
     /// The instruction.
     pub text: String,
@@ -75,7 +75,7 @@ pub struct Order {
     pub done: String,
 }
 
-impl Order {
+impl OrderTask {
     /// The guarantees that orders of single operations define.
     pub const GUARANTEES: [Guarantee; 3] =
         [Guarantee::Linearizability, Guarantee::SequentialConsistency, Guarantee::CausalMemory];
@@ -83,7 +83,7 @@ impl Order {
 
 /// Functions of the store, with a switch on each of their rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Listing {
+pub struct ShownCode {
     /// The path of their file, or its end.
     pub file: String,
     /// Their names.
@@ -115,7 +115,7 @@ pub struct Hole {
     /// The lines with which the reader begins. They do what the scene's store does.
     pub code: Vec<String>,
     /// The answers that the reader can try without typing.
-    pub ideas: Vec<Idea>,
+    pub suggestions: Vec<Suggestion>,
     /// The files of other scenes, whose runs an answer must survive, too.
     pub attacks: Vec<String>,
     /// The other numbers of servers with which an answer must be right, too.
@@ -129,7 +129,7 @@ impl Hole {
 
 /// The place of a scene in a chapter whose rules add up to one program.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Carry {
+pub enum ChapterRole {
     /// The answer to its hole stays in the file of each hole with a higher number.
     Rule {
         /// The number of the rule in its chapter.
@@ -143,8 +143,8 @@ pub enum Carry {
 
 /// An answer for a [`Hole`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Idea {
-    /// The idea in a few plain words, and the remark after its search.
+pub struct Suggestion {
+    /// The suggestion in a few plain words, and the remark after its search.
     pub answer: QuizAnswer,
     /// The lines for the hole.
     pub code: Vec<String>,
@@ -152,7 +152,7 @@ pub struct Idea {
     pub changes: Vec<(String, String)>,
 }
 
-impl Front {
+impl SceneHeader {
     /// The speeds, in simulated seconds per real second.
     pub const SPEEDS: [&str; 11] = ["1/50", "1/20", "1/10", "1/5", "1/2", "1", "2", "5", "10", "20", "50"];
     /// With this word among the hidden names, figures don't say that an entry or a proposal is a no-op.
@@ -175,7 +175,7 @@ impl Front {
 
 /// A button that executes statements.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Button {
+pub struct SceneButton {
     /// The label. A button that sends one request needs none.
     pub label: Option<String>,
     /// The statements. None of them has an expectation.
@@ -186,14 +186,14 @@ pub struct Button {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Control {
     /// An option of the store.
-    Setting(Setting),
+    Setting(OptionControl),
     /// A number in a statement.
-    Dial(Dial),
+    Dial(Slider),
 }
 
 /// An option that the reader can change. That repeats the run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Setting {
+pub struct OptionControl {
     /// The option's name.
     pub option: &'static str,
     /// The label.
@@ -206,7 +206,7 @@ pub struct Setting {
 
 /// A slider that executes a statement with its number.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Dial {
+pub struct Slider {
     /// The label.
     pub label: String,
     /// The positions in rising order, each with its number and its statement. There are at least two.

@@ -20,9 +20,9 @@ pub struct LatticeScene {
     /// For each replica, the names of the updates that have buttons: at most [`Self::REPLICAS_MAX`] lists.
     pub replicas: Vec<Vec<String>>,
     /// The demands on the reader's code. A verdict names the first that fails.
-    pub checks: Vec<Check>,
+    pub checks: Vec<LatticeCheck>,
     /// The check that the puzzle is to break, and the text for when it has.
-    pub goal: Option<(Check, String)>,
+    pub goal: Option<(LatticeCheck, String)>,
 }
 
 impl LatticeScene {
@@ -33,7 +33,7 @@ impl LatticeScene {
 /// A demand on a value that merges. The first five are those of Shapiro et al., *Conflict-free Replicated Data Types*,
 /// 2011, §2.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Check {
+pub enum LatticeCheck {
     /// a ⊔ b = b ⊔ a.
     Commutative,
     /// a ⊔ a = a.
@@ -57,7 +57,7 @@ pub enum Check {
     },
 }
 
-impl Check {
+impl LatticeCheck {
     pub(super) const BUILT_IN: [Self; 7] = [
         Self::Commutative,
         Self::Idempotent,
@@ -101,7 +101,7 @@ impl fmt::Display for LatticeScene {
         }
         for check in &self.checks {
             match check {
-                Check::Method { name, title } => writeln!(f, "check {name}: {}", in_quotes(title))?,
+                LatticeCheck::Method { name, title } => writeln!(f, "check {name}: {}", in_quotes(title))?,
                 _ => writeln!(f, "check {}", check.name())?,
             }
         }

@@ -33,7 +33,8 @@ use alloc::vec::Vec;
 
 pub use error::{ParseError, ParseProblem};
 pub use front::{
-    Allowed, Button, Carry, Control, Dial, Excerpt, Front, Hole, Idea, Listing, Order, QuizAnswer, Setting, Task,
+    AllowedMove, ChapterRole, Control, Excerpt, Hole, OptionControl, OrderTask, QuizAnswer, SceneButton, SceneHeader,
+    ShownCode, Slider, Suggestion, Task,
 };
 use kvs_process::message::Call;
 use kvs_process::model::{Key, Value, Version, Versioned};
@@ -43,11 +44,12 @@ use kvs_process::routing::view::Shard;
 use kvs_process::store::{Catalog, ClusterConfig, Figure, Guarantee, Names};
 use kvs_process::time::{Span, Time};
 pub use run::{
-    ExpectedVerdict, Interpreter, LineError, Observations, Present, Problem, RunLimits, ScheduleOutcome, Shown, Words,
+    ExpectedVerdict, Interpreter, LineError, MetExpectation, Narration, Observations, Problem, RunLimits, RunState,
+    ScheduleOutcome,
 };
 pub use vocabulary::{message_kinds, timer_names};
 
-pub use self::lattice::{Check, LatticeScene};
+pub use self::lattice::{LatticeCheck, LatticeScene};
 use crate::world::Moment;
 use crate::{Fate, Input, Links, Pattern, Recording};
 
@@ -55,7 +57,7 @@ use crate::{Fate, Input, Links, Pattern, Recording};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Schedule {
     /// The title of a scene, its direction and its controls.
-    pub front: Front,
+    pub header: SceneHeader,
     /// The store and its environment.
     pub config: ClusterConfig,
     /// The seed of all randomness.
@@ -163,7 +165,7 @@ impl Schedule {
 
     /// A schedule without statements.
     pub(crate) fn new(config: ClusterConfig, seed: u64) -> Self {
-        Self { front: Front::default(), config, seed, lines: Vec::new(), fixed: None }
+        Self { header: SceneHeader::default(), config, seed, lines: Vec::new(), fixed: None }
     }
 
     /// Iterates over the parts of a scene: this schedule and, if there is one, the second part with the fix.

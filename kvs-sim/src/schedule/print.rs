@@ -14,14 +14,14 @@ use kvs_process::time::Span;
 
 use super::tokens::fate_word;
 use super::{
-    Allowed, Button, Carry, Control, Dial, Excerpt, Expected, Front, Hole, Idea, Line, Listing, Order, Schedule,
-    Setting, Statement, Task,
+    AllowedMove, ChapterRole, Control, Excerpt, Expected, Hole, Line, OptionControl, OrderTask, SceneButton,
+    SceneHeader, Schedule, ShownCode, Slider, Statement, Suggestion, Task,
 };
 use crate::{Input, Links, Pattern};
 
 impl fmt::Display for Schedule {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (word, text) in [("title", &self.front.title), ("rule", &self.front.rule)] {
+        for (word, text) in [("title", &self.header.title), ("rule", &self.header.rule)] {
             if let Some(text) = text {
                 writeln!(f, "{word} {}", in_quotes(text))?;
             }
@@ -38,7 +38,7 @@ impl fmt::Display for Schedule {
         if !given.is_empty() {
             writeln!(f, "names {}", given.join(" "))?;
         }
-        direction(&self.front, &names, f)?;
+        direction(&self.header, &names, f)?;
         lines(&self.lines, &names, f)?;
         let Some(second) = &self.fixed else { return Ok(()) };
         if second.config == self.config {
@@ -81,8 +81,8 @@ impl fmt::Display for Hole {
             writeln!(f)?;
         }
         self.code.iter().try_for_each(|line| writeln!(f, "| {line}"))?;
-        for Idea { answer, code, changes } in &self.ideas {
-            writeln!(f, "idea {answer}")?;
+        for Suggestion { answer, code, changes } in &self.suggestions {
+            writeln!(f, "suggestion {answer}")?;
             code.iter().try_for_each(|line| writeln!(f, "| {line}"))?;
             for (old, new) in changes {
                 writeln!(f, "also {} -> {}", in_quotes(old), in_quotes(new))?;
@@ -93,7 +93,7 @@ impl fmt::Display for Hole {
 }
 
 /// Prints the header lines that come after the store.
-fn direction(front: &Front, names: &Names, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+fn direction(front: &SceneHeader, names: &Names, f: &mut fmt::Formatter<'_>) -> fmt::Result {
     if let Some(figure) = front.figure {
         writeln!(f, "figure {}", figure.name())?;
     }
@@ -118,37 +118,37 @@ fn direction(front: &Front, names: &Names, f: &mut fmt::Formatter<'_>) -> fmt::R
     if let Some(speed) = front.speed {
         writeln!(f, "speed {speed}")?;
     }
-    if let Some(Listing { file, functions, hole }) = &front.listing {
+    if let Some(ShownCode { file, functions, hole }) = &front.listing {
         writeln!(f, "listing {} {}", in_quotes(file), functions.join(" "))?;
         if let Some(hole) = hole {
             write!(f, "{hole}")?;
         }
     }
     match &front.carry {
-        Some(Carry::Rule { number, topic }) => writeln!(f, "carry {number} {}", in_quotes(topic))?,
-        Some(Carry::All) => writeln!(f, "carry all")?,
+        Some(ChapterRole::Rule { number, topic }) => writeln!(f, "carry {number} {}", in_quotes(topic))?,
+        Some(ChapterRole::All) => writeln!(f, "carry all")?,
         None => {}
     }
     if let Some(lattice) = &front.lattice {
         write!(f, "{lattice}")?;
     }
-    for Order { guarantee, text, done } in &front.orders {
+    for OrderTask { guarantee, text, done } in &front.orders {
         writeln!(f, "order {} {}: {}", guarantee.name(), in_quotes(text), in_quotes(done))?;
     }
-    for Button { label, statements } in &front.buttons {
+    for SceneButton { label, statements } in &front.buttons {
         let label = label.as_deref().map_or_else(String::new, |label| in_quotes(label) + " ");
         let statements: Vec<String> = statements.iter().map(|statement| line(statement, names)).collect();
         writeln!(f, "button {label}{}", statements.join("; "))?;
     }
     for control in &front.controls {
         match control {
-            Control::Setting(Setting { option, label, values, is_range }) => match &values[..] {
+            Control::Setting(OptionControl { option, label, values, is_range }) => match &values[..] {
                 [first, .., last] if *is_range => {
                     writeln!(f, "setting {option} {} {first} to {last}", in_quotes(label))?;
                 }
                 _ => writeln!(f, "setting {option} {} {}", in_quotes(label), values.join(" "))?,
             },
-            Control::Dial(Dial { label, positions, start, template }) => {
+            Control::Dial(Slider { label, positions, start, template }) => {
                 let [first, second, last, start] = [0, 1, positions.len() - 1, *start].map(|index| positions[index].0);
                 let (label, step) = (in_quotes(label), second.abs_diff(first));
                 writeln!(f, "dial {label} {first} to {last} by {step} from {start}: {template}")?;
@@ -159,8 +159,8 @@ fn direction(front: &Front, names: &Names, f: &mut fmt::Formatter<'_>) -> fmt::R
 }
 
 /// Prints the header lines of a puzzle.
-fn moves(front: &Front, names: &Names, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    for Allowed { timer, nodes } in &front.allowed {
+fn moves(front: &SceneHeader, names: &Names, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    for AllowedMove { timer, nodes } in &front.allowed {
         match timer {
             Some((timer, label)) => write!(f, "allow fire {timer} {}", in_quotes(label))?,
             None => write!(f, "allow reboot")?,

@@ -7,8 +7,8 @@ use kvs_process::store::{Guarantee, Names};
 use kvs_process::time::Time;
 
 use crate::check::{PANIC, Property};
-use crate::explore::{Counterexample, Hunt, RandomRun, RunCheck, first_found};
-use crate::{Difference, Recording, Runner, Trace, TraceEvent, first_difference};
+use crate::explore::{Counterexample, RandomRun, RandomRuns, RunCheck, first_found};
+use crate::{Divergence, Recording, Runner, Trace, TraceEvent, first_difference};
 
 /// Two replays can agree by luck, as with a `HashMap` of two entries.
 const REPLAYS: u64 = 12;
@@ -55,7 +55,7 @@ pub fn check_repeatable(found: &Counterexample) -> Result<(), String> {
 }
 
 /// Checks the run of a seed that has passed.
-pub(super) fn check_seed(hunt: &Hunt, seed: u64) -> Result<(), String> {
+pub(super) fn check_seed(hunt: &RandomRuns, seed: u64) -> Result<(), String> {
     let (hunt, mut observer) = (hunt.with_options_of(seed), ());
     let mut run = RandomRun::new(&hunt, seed, &mut observer);
     match run.faults().and_then(|()| run.recover()) {
@@ -82,7 +82,7 @@ fn with_causes(what: &str) -> String {
     )
 }
 
-fn describe(difference: &Difference<'_>, names: &Names) -> String {
+fn describe(difference: &Divergence<'_>, names: &Names) -> String {
     let Some(entry) = difference.one.or(difference.other) else { return "two replays of a run differ".into() };
     let (node, what): (&NodeId, _) = match &entry.what {
         TraceEvent::Sent { from, message, .. } | TraceEvent::Lost { from, message, .. } => {

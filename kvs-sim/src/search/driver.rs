@@ -11,7 +11,7 @@ use crate::explore::{Counterexample, Tally};
 
 /// Some runs of a search, for one thread or worker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Batch {
+pub struct SeedBatch {
     /// Their positions in the search, from 0.
     pub(super) runs: Range<u32>,
     /// False once an earlier run has stalled: a second stall would only cost time.
@@ -68,13 +68,13 @@ impl Driver {
     }
 
     /// Returns up to `size` further runs. None if no more are needed.
-    pub fn next_batch(&mut self, size: u32) -> Option<Batch> {
+    pub fn next_batch(&mut self, size: u32) -> Option<SeedBatch> {
         let runs = self.started..self.needed.min(self.started.saturating_add(size));
         if runs.is_empty() {
             return None;
         }
         self.started = runs.end;
-        Some(Batch { runs, checks_progress: self.failure.is_none() })
+        Some(SeedBatch { runs, checks_progress: self.failure.is_none() })
     }
 
     /// Ends the search early. The verdict needs only the runs that are handed out already.

@@ -6,7 +6,7 @@
 //! 2. [`Search::simulate`] runs them, and the driver takes the results in any order.
 //! 3. [`Search::conclude`] shrinks the failure with the lowest seed, or says what a pass has tested.
 //!
-//! [`Search::run`] does all three on one thread. The [`Verdict`] depends only on the search, however it is spread.
+//! [`Search::run`] does all three on one thread. The [`SearchVerdict`] depends only on the search, however it is spread.
 
 mod determinism;
 mod driver;
@@ -23,14 +23,14 @@ use kvs_process::store::{ClusterConfig, Fault, Guarantee};
 
 pub use self::determinism::{check_determinism, check_repeatable};
 use self::driver::Outcome;
-pub use self::driver::{Batch, Driver, SeedResult};
+pub use self::driver::{Driver, SeedBatch, SeedResult};
 pub use self::summary::{Replayed, Summary, Untested, setting};
 #[cfg(feature = "std")]
 pub use self::threads::Limits;
 #[cfg(feature = "std")]
 pub use self::threads::parse_time;
 use crate::check::Property;
-use crate::explore::{Counterexample, Hunt, Phase, Shrinking, Tally, Target, shrink};
+use crate::explore::{CheckTarget, Counterexample, Phase, RandomRuns, Shrinking, Tally, shrink};
 use crate::story::Story;
 
 /// The least number of clients, unless the user has set one. Many races need a third.
@@ -43,7 +43,7 @@ const RUNS_AFTER_STALL: u32 = 100;
 #[derive(Clone, Debug)]
 pub struct Search {
     /// The store, its requests and faults, and what is checked.
-    pub hunt: Hunt,
+    pub hunt: RandomRuns,
     /// The seed of the first run. Each further one adds 1, and wraps around.
     pub first_seed: u64,
     /// The most runs.
@@ -56,7 +56,7 @@ pub struct Search {
 
 /// The result of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum SearchVerdict {
     /// No run has failed.
     Passed(Box<Summary>),
     /// A run has failed.
@@ -77,7 +77,7 @@ pub enum Verdict {
 
 /// The state of a search that is going on.
 #[derive(Clone, Copy, Debug)]
-pub enum Progress<'a> {
+pub enum SearchProgress<'a> {
     /// This many runs have passed.
     Searching(u32),
     /// The run of this seed has failed, and is being shrunk.
@@ -89,7 +89,7 @@ impl Search {
     ///
     /// Some runs vary the options that are marked for it, unless they differ from the store's defaults, the store's
     /// author has set them, or they are among the `fixed_options`.
-    pub fn new(mut config: ClusterConfig, target: Target, fixed_options: &[&str]) -> Self {
+    pub fn new(mut config: ClusterConfig, target: CheckTarget, fixed_options: &[&str]) -> Self {
         let by_author = config.custom.fixed_options.clone();
         let mut fixed: Vec<&str> = config.changes().map(|(option, _)| option.name).collect();
         fixed.extend(by_author.iter().map(String::as_str).chain(fixed_options.iter().copied()));
@@ -99,7 +99,7 @@ impl Search {
         Self {
             // With a safety rule off, the user wants to see the wrong reply, however rare it is.
             runs_after_stall: if config.rules_off().is_empty() { RUNS_AFTER_STALL } else { u32::MAX },
-            hunt: Hunt::new(config).with_target(target).varying_all_but(&fixed),
+            hunt: RandomRuns::new(config).with_target(target).varying_all_but(&fixed),
             first_seed: 1,
             runs: 500,
             shrinks: true,
@@ -107,14 +107,14 @@ impl Search {
     }
 
     /// Searches on this thread. If `may_go_on` returns false, the present phase ends with what it has.
-    pub fn run(&self, may_go_on: &mut dyn FnMut(Progress<'_>) -> bool) -> Verdict {
+    pub fn run(&self, may_go_on: &mut dyn FnMut(SearchProgress<'_>) -> bool) -> SearchVerdict {
         let mut driver = match self.start() {
             Ok(driver) => driver,
-            Err(why) => return Verdict::Invalid(why),
+            Err(why) => return SearchVerdict::Invalid(why),
         };
         while let Some(batch) = driver.next_batch(1) {
             driver.record(self.simulate(&batch));
-            if !may_go_on(Progress::Searching(driver.passed())) {
+            if !may_go_on(SearchProgress::Searching(driver.passed())) {
                 break;
             }
         }
@@ -128,22 +128,22 @@ impl Search {
     /// Returns a sentence if the store has nothing to check, or can't be checked for the goal.
     pub fn start(&self) -> Result<Driver, String> {
         let config = &self.hunt.config;
-        let choices = || Hunt::goals(config).map(Guarantee::name).collect::<Vec<_>>().join(", ");
+        let choices = || RandomRuns::goals(config).map(Guarantee::name).collect::<Vec<_>>().join(", ");
         match self.hunt.target {
-            Target::Goal(goal) if !config.has_clients() => {
+            CheckTarget::Goal(goal) if !config.has_clients() => {
                 return Err(format!(
                     "a protocol without clients can't break the guarantee {}: use `check_all()`",
                     goal.name()
                 ));
             }
-            Target::Goal(goal) if !Hunt::goals(config).any(|known| known == goal) => {
+            CheckTarget::Goal(goal) if !RandomRuns::goals(config).any(|known| known == goal) => {
                 return Err(format!(
                     "no run of this store can break the guarantee {}; choose one of {}",
                     goal.name(),
                     choices()
                 ));
             }
-            Target::Claims
+            CheckTarget::Claims
                 if config.claims().is_empty()
                     && config.has_clients()
                     && (!config.testability().has_invariants || !self.hunt.watches_inside) =>
@@ -159,7 +159,7 @@ impl Search {
     }
 
     /// Simulates the seeds of a batch, up to the first that violates safety.
-    pub fn simulate(&self, batch: &Batch) -> Vec<SeedResult> {
+    pub fn simulate(&self, batch: &SeedBatch) -> Vec<SeedResult> {
         let mut results = Vec::new();
         for index in batch.runs.clone() {
             let mut tally = Tally::default();
@@ -179,32 +179,38 @@ impl Search {
     }
 
     /// Gives the verdict on the runs of a driver. If `may_go_on` returns false, shrinking ends with what it has.
-    pub fn conclude(&self, driver: Driver, may_go_on: &mut dyn FnMut(Progress<'_>) -> bool) -> Verdict {
+    pub fn conclude(&self, driver: Driver, may_go_on: &mut dyn FnMut(SearchProgress<'_>) -> bool) -> SearchVerdict {
         let Some(SeedResult { index, outcome, counterexample }) = driver.failure else {
             return self.pass(&driver.tally);
         };
         if let Outcome::Aborted(why) = outcome {
-            return Verdict::Invalid(why);
+            return SearchVerdict::Invalid(why);
         }
         let (seed, runs) = (self.seed(index), index + 1);
         // A worker sends only the seed.
         let Some(first) = counterexample.or_else(|| self.hunt.run(seed).map(Box::new)) else {
-            return Verdict::Invalid(format!("the run with seed {seed} failed, but passes when it is repeated"));
+            return SearchVerdict::Invalid(format!("the run with seed {seed} failed, but passes when it is repeated"));
         };
         let start = Shrinking { inputs: first.recording.inputs().len(), ..Shrinking::default() };
-        let may_shrink = self.shrinks && may_go_on(Progress::Shrinking(seed, &first, start));
+        let may_shrink = self.shrinks && may_go_on(SearchProgress::Shrinking(seed, &first, start));
         let nondeterminism = check_repeatable(&first).err();
         if nondeterminism.is_some() || !may_shrink {
-            return Verdict::Failed { counterexample: first, seed, runs, nondeterminism };
+            return SearchVerdict::Failed { counterexample: first, seed, runs, nondeterminism };
         }
         let (seed, smallest) = self.smallest(index, &first, may_go_on);
-        Verdict::Failed { counterexample: Box::new(self.hunt.with_own_options(smallest)), seed, runs, nondeterminism }
+        SearchVerdict::Failed {
+            counterexample: Box::new(self.hunt.with_own_options(smallest)),
+            seed,
+            runs,
+            nondeterminism,
+        }
     }
 
     /// Returns the verdict on runs that have all passed.
-    fn pass(&self, tally: &Tally) -> Verdict {
+    fn pass(&self, tally: &Tally) -> SearchVerdict {
         let checked = tally.check(&self.hunt).and_then(|()| determinism::check_seed(&self.hunt, self.first_seed));
-        checked.map_or_else(Verdict::Invalid, |()| Verdict::Passed(Box::new(Summary::new(&self.hunt, tally))))
+        checked
+            .map_or_else(SearchVerdict::Invalid, |()| SearchVerdict::Passed(Box::new(Summary::new(&self.hunt, tally))))
     }
 
     /// Shrinks the failure of a run. If that was quick and the result is long, also shrinks the next few runs that
@@ -213,7 +219,7 @@ impl Search {
         &self,
         index: u32,
         first: &Counterexample,
-        may_go_on: &mut dyn FnMut(Progress<'_>) -> bool,
+        may_go_on: &mut dyn FnMut(SearchProgress<'_>) -> bool,
     ) -> (u64, Counterexample) {
         /// The number of steps of a story.
         const SHORT: usize = 8;
@@ -226,7 +232,7 @@ impl Search {
             let (before, mut has_time) = (steps, true);
             let small = shrink(found, &mut |progress| {
                 steps = before + progress.steps;
-                has_time = may_go_on(Progress::Shrinking(seed, found, *progress));
+                has_time = may_go_on(SearchProgress::Shrinking(seed, found, *progress));
                 has_time
             });
             ((Story::new(&small).steps.len(), seed, small), has_time && steps < STEPS_MAX)

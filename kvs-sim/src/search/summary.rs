@@ -9,7 +9,7 @@ use kvs_process::model::OperationKind;
 use kvs_process::process::Server;
 use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee};
 
-use crate::explore::{Coverage, Hunt, Tally, Target};
+use crate::explore::{CheckTarget, Coverage, RandomRuns, Tally};
 use crate::{Recording, Runner};
 
 const HASH_ORDER: &str =
@@ -89,9 +89,9 @@ pub enum Replayed {
 
 impl Summary {
     /// Sums up the runs of a hunt.
-    pub fn new(hunt: &Hunt, tally: &Tally) -> Self {
+    pub fn new(hunt: &RandomRuns, tally: &Tally) -> Self {
         let config = &hunt.config;
-        let claims = if hunt.target == Target::Claims { config.own_claims() } else { Vec::new() };
+        let claims = if hunt.target == CheckTarget::Claims { config.own_claims() } else { Vec::new() };
         let mut guarantees = Vec::new();
         let mut untested = untested(hunt, tally);
         for guarantee in hunt.guarantees() {
@@ -202,7 +202,7 @@ fn count(number: impl fmt::Display, noun: &str) -> String {
     format!("{number} {noun}{}", if number == "1" { "" } else { "s" })
 }
 
-fn untested(hunt: &Hunt, tally: &Tally) -> Vec<Untested> {
+fn untested(hunt: &RandomRuns, tally: &Tally) -> Vec<Untested> {
     let config = &hunt.config;
     let mut untested = Vec::new();
     let mut add = |what: &str, hint: &str| untested.push(Untested::new(what, hint));

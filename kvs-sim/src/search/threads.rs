@@ -10,7 +10,7 @@ use std::{env, thread};
 use kvs_process::store::guard::{SEED, catch, protect, warn};
 
 use super::driver::Outcome;
-use super::{Driver, Progress, Search, SeedResult, Verdict};
+use super::{Driver, Search, SearchProgress, SearchVerdict, SeedResult};
 
 /// Shrinking has a budget of steps, which mostly take a few seconds. This limit is for stores with very slow steps.
 const SHRINKING_TIME_MAX: Duration = Duration::from_secs(120);
@@ -65,23 +65,23 @@ fn variable<T>(name: &str, rule: &str, parse: fn(&str) -> Option<T>) -> Result<O
 
 impl Search {
     /// Searches on this thread and on further ones. A panic in a step fails its run. `show` is called on this thread.
-    pub fn run_on_threads(&self, limits: Limits, show: &mut dyn FnMut(Progress<'_>)) -> Verdict {
+    pub fn run_on_threads(&self, limits: Limits, show: &mut dyn FnMut(SearchProgress<'_>)) -> SearchVerdict {
         let mut search = self.clone();
         search.first_seed = limits.seed.unwrap_or(self.first_seed);
         search.runs = limits.runs.unwrap_or(if limits.time.is_some() { u32::MAX } else { self.runs });
         protect(&mut search.hunt.config);
         let verdict = match search.start() {
             Ok(driver) => search.conclude_in_time(search.drive(driver, limits, show), show),
-            Err(why) => Verdict::Invalid(why),
+            Err(why) => SearchVerdict::Invalid(why),
         };
         SEED.set(None);
         verdict
     }
 
-    fn drive(&self, driver: Driver, limits: Limits, show: &mut dyn FnMut(Progress<'_>)) -> Driver {
+    fn drive(&self, driver: Driver, limits: Limits, show: &mut dyn FnMut(SearchProgress<'_>)) -> Driver {
         let (driver, start) = (Mutex::new(driver), Instant::now());
         let lock = || driver.lock().unwrap_or_else(PoisonError::into_inner);
-        let work = |show: &mut dyn FnMut(Progress<'_>)| loop {
+        let work = |show: &mut dyn FnMut(SearchProgress<'_>)| loop {
             let Some(batch) = lock().next_batch(1) else { return };
             let (index, seed) = (batch.runs.start, self.seed(batch.runs.start));
             SEED.set(Some(seed));
@@ -92,7 +92,7 @@ impl Search {
             });
             lock().record(results);
             let passed = lock().passed();
-            show(Progress::Searching(passed));
+            show(SearchProgress::Searching(passed));
             if limits.time.is_some_and(|time| start.elapsed() >= time) {
                 return;
             }
@@ -112,11 +112,11 @@ impl Search {
         driver.into_inner().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn conclude_in_time(&self, driver: Driver, show: &mut dyn FnMut(Progress<'_>)) -> Verdict {
+    fn conclude_in_time(&self, driver: Driver, show: &mut dyn FnMut(SearchProgress<'_>)) -> SearchVerdict {
         let start = Instant::now();
         SEED.set(Some(self.first_seed));
-        let mut may_go_on = |progress: Progress<'_>| {
-            if let Progress::Shrinking(seed, ..) = progress {
+        let mut may_go_on = |progress: SearchProgress<'_>| {
+            if let SearchProgress::Shrinking(seed, ..) = progress {
                 SEED.set(Some(seed));
             }
             show(progress);

@@ -13,7 +13,7 @@ use kvs_process::message::Call;
 use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 use kvs_process::random::Probability;
-use kvs_process::routing::view::View;
+use kvs_process::routing::view::ShardView;
 use kvs_process::time::{Span, Time};
 
 use self::tighten::Tightening;
@@ -376,6 +376,6 @@ fn changed(recording: &Recording, change: Change) -> Option<Recording> {
     Some(smaller)
 }
 
-fn views(inputs: &mut [(Moment, Input)]) -> impl Iterator<Item = &mut View> {
+fn views(inputs: &mut [(Moment, Input)]) -> impl Iterator<Item = &mut ShardView> {
     inputs.iter_mut().filter_map(|(_, input)| if let Input::View { view, .. } = input { Some(view) } else { None })
 }

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use kvs_process::message::{Call, Fill, Message, OpenTraffic, Traffic, open_traffic, sharding};
 use kvs_process::model::{KVSOperation, Keyless, OperationKind, Request};
 use kvs_process::process::{NodeId, Server};
-use kvs_process::routing::view::{View, ViewError};
+use kvs_process::routing::view::{ShardView, ViewError};
 use kvs_process::store::LinkOptions;
 use kvs_process::time::Span;
 
@@ -260,11 +260,11 @@ impl Sim {
         Ok(())
     }
 
-    fn learn_view(&mut self, view: &View) {
+    fn learn_view(&mut self, view: &ShardView) {
         self.views = self.views.iter().cloned().chain([Arc::new(view.clone())]).collect();
     }
 
-    fn check_view(&self, view: &View) -> Result<(), Refusal> {
+    fn check_view(&self, view: &ShardView) -> Result<(), Refusal> {
         let newest = self.view_to_follow()?;
         if !self.may_reshard {
             return Err(Refusal::FixedShards);

@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 use kvs_process::message::{PacketLoss, sharding};
 use kvs_process::model::{OperationKinds, Workload};
 use kvs_process::process::{NodeId, SourceLine};
-use kvs_process::routing::view::{ShardName, View, ViewError};
+use kvs_process::routing::view::{ShardName, ShardView, ViewError};
 use kvs_process::store::invariant::{Sequence, WorldEvent};
 use kvs_process::store::{ClusterConfig, Resharding};
 use kvs_process::time::Time;
@@ -29,7 +29,7 @@ pub struct Sim {
     world: World,
     servers: u32,
     /// All announced views, oldest first. Empty unless the store has shards or takes its views from outside.
-    views: Arc<[Arc<View>]>,
+    views: Arc<[Arc<ShardView>]>,
     /// The refusal for an announced view in a store that takes none.
     view_refusal: Refusal,
     /// Whether a restarted server is told all views, even if there is only the first one.
@@ -89,17 +89,17 @@ impl Sim {
     }
 
     /// Returns all announced views, oldest first. Empty if the store takes no views from outside.
-    pub fn views(&self) -> &[Arc<View>] {
+    pub fn views(&self) -> &[Arc<ShardView>] {
         &self.views
     }
 
     /// Returns the newest announced view; None if there is none.
-    pub fn newest_view(&self) -> Option<&Arc<View>> {
+    pub fn newest_view(&self) -> Option<&Arc<ShardView>> {
         self.views.last()
     }
 
     /// Returns the view that the next one must follow. Refused if the store takes no views from outside.
-    pub(crate) fn view_to_follow(&self) -> Result<&Arc<View>, Refusal> {
+    pub(crate) fn view_to_follow(&self) -> Result<&Arc<ShardView>, Refusal> {
         self.newest_view().ok_or(self.view_refusal)
     }
 
@@ -121,7 +121,7 @@ impl Sim {
     /// on an order, the others join or leave with them.
     pub fn change_of_members(&self, nodes: &[NodeId], joins: bool) -> Result<Input, Refusal> {
         let newest = self.view_to_follow()?;
-        let mut view = View::clone(newest);
+        let mut view = ShardView::clone(newest);
         for node in nodes {
             let (home, _) = self.homes.get(node.index()).ok_or(ViewError::UnknownNode)?;
             let group = if self.has_groups { self.servers_of(home) } else { [*node].into() };

@@ -57,7 +57,7 @@ const STEPS_MAX: usize = 100;
 #[derive(Clone, Debug)]
 pub struct Story {
     /// The steps, in order. The last one ends with the run.
-    pub steps: Vec<Step>,
+    pub steps: Vec<StoryStep>,
     /// For programmers: the last messages that made a server do something unusual, such as to drop entries, as `Debug`
     /// prints them.
     pub messages: Vec<String>,
@@ -78,7 +78,7 @@ pub struct Culprit {
     /// The server that takes it.
     pub node: NodeId,
     /// What the server did without the rule, as a clause in the past tense.
-    pub deed: Option<String>,
+    pub action: Option<String>,
 }
 
 impl Culprit {
@@ -89,7 +89,7 @@ impl Culprit {
 
 /// A part of a run, from the end of the previous step on.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Step {
+pub struct StoryStep {
     /// A few short sentences. Requests and the names of rules stand between backticks.
     pub text: String,
     /// The time of its first event.
@@ -114,10 +114,10 @@ impl Story {
         let culprit = facts.iter().rev().find_map(|fact| {
             let Kind::Rule(_, node, mark) = fact.kind else { return None };
             let step = steps.iter().position(|step| step.progress >= fact.progress)?;
-            Some(Culprit { step, node, deed: Some(mark.0.into()) })
+            Some(Culprit { step, node, action: Some(mark.0.into()) })
         });
         let culprit = culprit.or_else(|| {
-            Some(Culprit { step: steps.len().checked_sub(1)?, node: counterexample.violation.node?, deed: None })
+            Some(Culprit { step: steps.len().checked_sub(1)?, node: counterexample.violation.node?, action: None })
         });
         Self { steps, messages, servers, culprit, outlines: None, naming }
     }
@@ -209,8 +209,8 @@ fn wrapped(margin: &str, text: &str) -> String {
 }
 
 /// Puts facts into sentences, and those into steps. The facts of one event stay together.
-fn steps(facts: &[Fact], names: &Names) -> Vec<Step> {
-    let (mut steps, mut start, mut previous) = (Vec::<Step>::new(), 0, None);
+fn steps(facts: &[Fact], names: &Names) -> Vec<StoryStep> {
+    let (mut steps, mut start, mut previous) = (Vec::<StoryStep>::new(), 0, None);
     while start < facts.len() {
         let (first, mut text, mut end) = (&facts[start], String::new(), start);
         while end < facts.len() && (end == start || is_of_same_event(&facts[end - 1], &facts[end])) {
@@ -220,13 +220,13 @@ fn steps(facts: &[Fact], names: &Names) -> Vec<Step> {
         }
         let rule = facts[start..end].iter().find_map(Fact::rule);
         let last = &facts[end - 1];
-        let step = Step { text, since: first.at.time, at: last.at, progress: last.progress, rule };
+        let step = StoryStep { text, since: first.at.time, at: last.at, progress: last.progress, rule };
         match steps.last_mut() {
             // A step ends where a rule is missing, so that a picture of its end shows that moment.
             Some(open) if open.rule.is_none() && previous.is_some_and(|previous| may_follow(previous, first)) => {
                 let text = joined(&open.text, &step.text, names);
                 if text.len() <= STEP_LENGTH {
-                    *open = Step { text, since: open.since, ..step };
+                    *open = StoryStep { text, since: open.since, ..step };
                 } else {
                     steps.push(step);
                 }

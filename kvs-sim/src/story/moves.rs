@@ -16,8 +16,8 @@ use super::change::{Change, Verb, series};
 use super::messages::{CONTENT_MAX, in_full, term_words};
 use super::passages::{Countable, Effect, Outline};
 use super::servers::{abridged, data};
-use super::{Culprit, Step};
-use crate::moves::{Action, MessageName, Play};
+use super::{Culprit, StoryStep};
+use crate::moves::{MessageName, MoveInput, Play};
 use crate::words::list;
 use crate::world::{Moment, World};
 use crate::{Fate, Input, Trace, TraceEntry, TraceEvent, describe_input};
@@ -25,7 +25,7 @@ use crate::{Fate, Input, Trace, TraceEntry, TraceEvent, describe_input};
 /// The beginning of the sentence that names a rule that is off.
 const MISSED_RULE: &str = " Without the rule";
 
-impl Step {
+impl StoryStep {
     /// Returns the text of a move without the rules that were missed in it. Their names would give a puzzle away.
     pub fn event(&self) -> &str {
         self.text.split_once(MISSED_RULE).map_or(&self.text, |(event, _)| event)
@@ -48,7 +48,7 @@ struct MissedRule {
 /// The parts of a [`Story`](super::Story) of moves.
 pub(super) struct Told {
     /// One for each move.
-    pub(super) steps: Vec<Step>,
+    pub(super) steps: Vec<StoryStep>,
     /// One for each move.
     pub(super) outlines: Vec<Outline>,
     pub(super) culprit: Option<Culprit>,
@@ -65,7 +65,7 @@ pub(super) fn tell(play: &Play, set_up: usize, failing: Option<Time>, names: &Na
         let (before, mut trace) = (present.clone(), Trace::default());
         present.make(made, &mut trace);
         let caption = Caption { action: &made.action, before: &before, after: &present, trace: trace.entries(), names };
-        if let Action::Reboot(node) | Action::Input(Input::Crash(node)) = made.action {
+        if let MoveInput::Reboot(node) | MoveInput::Input(Input::Crash(node)) = made.action {
             let forgotten = fields_only_in(&before, &present, node);
             for rule in missed.iter_mut().filter(|rule| rule.node == node) {
                 rule.is_undone |= has_unsynced(before.runner().world(), node)
@@ -85,7 +85,7 @@ pub(super) fn tell(play: &Play, set_up: usize, failing: Option<Time>, names: &Na
         actors.push(caption.actor());
         let text = caption.text();
         outlines.push(caption.outline(&text));
-        steps.push(Step { text, since: at.time, at, progress, rule: None });
+        steps.push(StoryStep { text, since: at.time, at, progress, rule: None });
     }
 
     let failing = failing.and_then(|at| steps.iter().rposition(|step| step.at.time <= at));
@@ -105,15 +105,15 @@ pub(super) fn tell(play: &Play, set_up: usize, failing: Option<Time>, names: &Na
     }
     // A puzzle's set-up is meant to be harmless.
     let culprit = match suspects.iter().find(|suspect| suspect.step >= set_up).or(suspects.first()) {
-        Some(first) => Some(Culprit { step: first.step, node: first.node, deed: Some(first.mark.0.into()) }),
-        None => failing.and_then(|step| Some(Culprit { step, node: actors[step]?, deed: None })),
+        Some(first) => Some(Culprit { step: first.step, node: first.node, action: Some(first.mark.0.into()) }),
+        None => failing.and_then(|step| Some(Culprit { step, node: actors[step]?, action: None })),
     };
     Told { steps, outlines, culprit, messages }
 }
 
 /// Returns the index of the move that has sent the message of this one.
 fn sending_move(play: &Play, index: usize) -> Option<usize> {
-    let Action::Message(_, name) = &play.moves().nth(index)?.action else { return None };
+    let MoveInput::Message(_, name) = &play.moves().nth(index)?.action else { return None };
     play.moves().position(|made| made.id == name.origin)
 }
 
@@ -140,7 +140,7 @@ fn has_unsynced(world: &World, node: NodeId) -> bool {
 
 /// One move, with the run before and after it.
 struct Caption<'a> {
-    action: &'a Action,
+    action: &'a MoveInput,
     before: &'a Play,
     after: &'a Play,
     trace: &'a [TraceEntry],
@@ -194,8 +194,8 @@ impl Caption<'_> {
     /// Returns how the caption `text` may be shortened. Faults and messages of earlier terms are told in full.
     fn outline(&self, text: &str) -> Outline {
         let is_ordinary = match self.action {
-            Action::Message(Fate::Deliver, name) => self.old_term(name).is_none(),
-            Action::Input(Input::Call { .. } | Input::Fire { .. }) => true,
+            MoveInput::Message(Fate::Deliver, name) => self.old_term(name).is_none(),
+            MoveInput::Input(Input::Call { .. } | Input::Fire { .. }) => true,
             _ => false,
         };
         match self.cause() {
@@ -211,10 +211,10 @@ impl Caption<'_> {
     fn countable(&self, cause: &str, text: &str) -> Option<Countable> {
         let config = self.before.runner().config();
         let (kind_of_cause, is_timer) = match self.action {
-            Action::Message(_, MessageName { from, to, kind, .. }) => {
+            MoveInput::Message(_, MessageName { from, to, kind, .. }) => {
                 (format!("{} gets `{kind}` from {}", self.names.name(*to), self.names.name(*from)), false)
             }
-            Action::Input(Input::Fire { node, .. }) => (cause.into(), config.is_server(*node)),
+            MoveInput::Input(Input::Fire { node, .. }) => (cause.into(), config.is_server(*node)),
             _ => return None,
         };
         let only_counts = |server| {
@@ -234,15 +234,15 @@ impl Caption<'_> {
     fn effects(&self, cause: String) -> Option<Vec<Effect>> {
         self.after.runner().world().node(self.actor()?).status().log.as_ref()?;
         let mut effects = match self.action {
-            Action::Input(Input::Call { .. }) => vec![Effect::Call(cause)],
-            Action::Input(Input::Fire { node, .. }) if Some(*node) != self.actor() => return None,
+            MoveInput::Input(Input::Call { .. }) => vec![Effect::Call(cause)],
+            MoveInput::Input(Input::Fire { node, .. }) if Some(*node) != self.actor() => return None,
             _ => Vec::new(),
         };
         for server in self.before.runner().config().server_ids() {
             let (mut changes, fields) = (self.changes(server), self.new_fields(server));
             for change in &mut changes {
                 match (change.verb, self.action) {
-                    (Verb::Become, Action::Message(_, name)) if name.to == server => {
+                    (Verb::Become, MoveInput::Message(_, name)) if name.to == server => {
                         change.object += &format!(" after {}", self.message(name));
                     }
                     (Verb::Become | Verb::Enter | Verb::Store | Verb::Commit, _) => {}
@@ -268,21 +268,21 @@ impl Caption<'_> {
     fn cause(&self) -> (Option<NodeId>, String) {
         let world = self.before.runner().world();
         match self.action {
-            Action::Message(Fate::Deliver, name) => (Some(name.to), format!("gets {}", self.message(name))),
-            Action::Message(fate, name) => {
+            MoveInput::Message(Fate::Deliver, name) => (Some(name.to), format!("gets {}", self.message(name))),
+            MoveInput::Message(fate, name) => {
                 let verb = if *fate == Fate::Duplicate { "duplicates" } else { "loses" };
                 (None, format!("The network {verb} {} on its way to {}", self.message(name), self.names.name(name.to)))
             }
-            Action::Reboot(node) if has_unsynced(world, *node) => {
+            MoveInput::Reboot(node) if has_unsynced(world, *node) => {
                 (Some(*node), "reboots before its last write is on disk".into())
             }
-            Action::Reboot(node) => (Some(*node), "reboots".into()),
-            Action::Input(Input::Call { client, call }) => {
+            MoveInput::Reboot(node) => (Some(*node), "reboots".into()),
+            MoveInput::Input(Input::Call { client, call }) => {
                 let to = call.to.map(|to| format!(" to {}", self.names.name(to))).unwrap_or_default();
                 (Some(*client), format!("sends `{}`{to}", call.op))
             }
-            Action::Input(Input::Fire { node, .. }) => (Some(*node), self.timer(*node)),
-            Action::Input(input) => {
+            MoveInput::Input(Input::Fire { node, .. }) => (Some(*node), self.timer(*node)),
+            MoveInput::Input(input) => {
                 let mut text = describe_input(input, world, self.names);
                 if let Some(first) = text.get_mut(..1) {
                     first.make_ascii_uppercase();
@@ -313,7 +313,7 @@ impl Caption<'_> {
         let words = self.trace.iter().find_map(|entry| match &entry.what {
             TraceEvent::Marked { mark: RETRIED, .. } => Some("gets no reply, and sends the request again".into()),
             TraceEvent::Marked { mark: GAVE_UP, .. } => Some("gives up".into()),
-            TraceEvent::Fired { timer, .. } if timer.label().is_deed => Some(timer.label().to_string()),
+            TraceEvent::Fired { timer, .. } if timer.label().is_action => Some(timer.label().to_string()),
             TraceEvent::Fired { timer, .. } if self.before.runner().config().is_server(node) => {
                 let detector = self.before.runner().world().node(node).status().timer;
                 let is_timeout = detector.is_some_and(|(name, _)| name == timer.name())
@@ -396,7 +396,7 @@ impl Caption<'_> {
         let new = new.filter(|field| !matches!(field.value, Some(FieldValue::Entry(_))));
         let words = |field: Field| match &field.value {
             Some(value) => Some(format!("{} {}", field.name, field_words(value, self.names))),
-            None => matches!(self.action, Action::Reboot(_)).then(|| format!("{}: none", field.name)),
+            None => matches!(self.action, MoveInput::Reboot(_)).then(|| format!("{}: none", field.name)),
         };
         // Nested structs are too hard to read in a sentence.
         let fields: Vec<String> = new.filter_map(words).filter(|text| text.matches('{').count() <= 1).collect();
@@ -408,12 +408,12 @@ impl Caption<'_> {
         let (store, network) = (self.before.runner().config(), self.before.network());
         let is_told = |to: NodeId| to != server && (store.is_server(to) || network.holds_clients(store));
         let (mut words, mut is_answer) = (Vec::new(), true);
-        for entry in self.trace.iter().filter(|_| !matches!(self.action, Action::Message(Fate::Duplicate, _))) {
+        for entry in self.trace.iter().filter(|_| !matches!(self.action, MoveInput::Message(Fate::Duplicate, _))) {
             let TraceEvent::Sent { from, to, message, .. } = &entry.what else { continue };
             if *from != server || !is_told(*to) {
                 continue;
             }
-            is_answer &= matches!(self.action, Action::Message(_, name) if name.from == *to);
+            is_answer &= matches!(self.action, MoveInput::Message(_, name) if name.from == *to);
             let quoted = quoted(message);
             if !words.contains(&quoted) {
                 words.push(quoted);

@@ -6,7 +6,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use super::Step;
+use super::StoryStep;
 use super::change::{Change, Verb, series};
 use super::repeats::{Routine, Stretch, stretches, without_digits};
 use crate::words::list;
@@ -75,7 +75,7 @@ pub(super) enum Effect {
 }
 
 /// Divides all moves into passages.
-pub(super) fn passages(steps: &[Step], moves: &[Outline]) -> Vec<Passage> {
+pub(super) fn passages(steps: &[StoryStep], moves: &[Outline]) -> Vec<Passage> {
     let routines: Vec<_> = moves.iter().map(|it| it.countable.as_ref().map(Countable::routine)).collect();
     let stretches = stretches(&routines);
     let is_long = moves.len() - stretches.iter().map(|it| it.events.len() - 1).sum::<usize>() > SHORT;
@@ -109,7 +109,7 @@ fn counted(moves: &[Outline], stretch: &Stretch) -> Passage {
 }
 
 /// Sums up as many of the first moves of a range as fit into a line. A new leader or a reply ends the passage.
-fn summarized(steps: &[Step], moves: &[Outline], range: Range<usize>) -> Passage {
+fn summarized(steps: &[StoryStep], moves: &[Outline], range: Range<usize>) -> Passage {
     let (mut passage, mut told) = (Passage::of_step(range.start), Vec::new());
     let mut is_complete = false;
     for index in range.clone() {

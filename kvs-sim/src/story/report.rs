@@ -7,7 +7,7 @@ use core::fmt;
 use super::Story;
 use crate::Recording;
 use crate::check::Anomaly;
-use crate::check::explain::{Explanation, Remedy};
+use crate::check::explain::{Explanation, Fix};
 use crate::explore::Counterexample;
 use crate::moves::{Play, reduce};
 
@@ -25,7 +25,7 @@ pub struct Report {
     /// If a guarantee is broken: what the steps can't show, the guarantee, and what prevents the failure.
     pub conclusion: Vec<String>,
     /// The option or store that prevents it.
-    pub remedy: Option<Remedy>,
+    pub remedy: Option<Fix>,
 }
 
 impl Report {

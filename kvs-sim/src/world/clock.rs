@@ -1,4 +1,4 @@
-use kvs_process::process::Clocks;
+use kvs_process::process::ClockReadings;
 use kvs_process::time::{Instant, Span, Time};
 
 /// The clocks of a node: a wall clock and a monotonic clock. The world itself counts true time, which nodes never see.
@@ -22,8 +22,8 @@ impl Clock {
         self.speed
     }
 
-    pub(super) fn read(&self, now: Time) -> Clocks {
-        Clocks { now: self.counted + self.counted_in(now.since(self.since)), wall: now.shifted(self.offset_us) }
+    pub(super) fn read(&self, now: Time) -> ClockReadings {
+        ClockReadings { now: self.counted + self.counted_in(now.since(self.since)), wall: now.shifted(self.offset_us) }
     }
 
     /// Returns how far the monotonic clock advances during a span of true time.

@@ -3,7 +3,7 @@
 use alloc::sync::Arc;
 
 use kvs_process::message::Timer;
-use kvs_process::process::{Effect, Event, Host, Leaves, NodeId};
+use kvs_process::process::{Effect, Event, Host, NodeId, SendWhen};
 use kvs_process::time::{Span, Time};
 
 use super::{DiskWork, Due, Envelope, Loss, Moment, NodeSlot, Observer, ParkedMessage, Sequence, World, WorldEvent};
@@ -160,16 +160,16 @@ impl World {
                     let envelope = Envelope { from: node, to, sent: self.now.time, message, line };
                     let slot = &mut self.nodes[node.index()];
                     let needs = match leaves {
-                        Leaves::AtOnce => None,
-                        Leaves::WhenWritten => Some(slot.disk.last_write()),
-                        Leaves::WhenSynced(write) => Some(write),
+                        SendWhen::AtOnce => None,
+                        SendWhen::WhenWritten => Some(slot.disk.last_write()),
+                        SendWhen::WhenSynced(write) => Some(write),
                     };
                     match needs {
                         // Waiting messages of a node are sent in order, so a parked one delays those behind it that
                         // also wait for writes.
                         Some(needs) if !slot.disk.admits(needs) => {
                             let id = self.queue.next_sequence();
-                            let takes_all = leaves == Leaves::WhenWritten;
+                            let takes_all = leaves == SendWhen::WhenWritten;
                             slot.parked.push_back(ParkedMessage { id, needs, takes_all, envelope });
                             has_parked = true;
                         }

@@ -2,7 +2,9 @@
 
 use kvs_process::model::{OperationKind, Outcome};
 use kvs_sim::check::AnomalyKind;
-use kvs_sim::check::explain::{Change, Contradiction, Ending, Experiment, Explanation, HopRole, Remedy, is_small};
+use kvs_sim::check::explain::{
+    Contradiction, Experiment, ExperimentResult, Explanation, Fix, FixKind, HopRole, is_small,
+};
 use kvs_sim::{Operation, Runner, Trace, TraceEvent};
 
 use super::runs::{Found, first_anomaly};
@@ -34,11 +36,11 @@ pub(crate) fn check(found: &Found, explanation: &Explanation, name: &str) {
 }
 
 /// Whether the replay of a remedy differs from the run in what it says.
-fn has_the_change(remedy: &Remedy, run: &Runner) -> bool {
+fn has_the_change(remedy: &Fix, run: &Runner) -> bool {
     let (store, other) = (run.config(), &remedy.experiment.recording.config);
     match &remedy.change {
-        Change::Option(option, value) => other.option(option.name) == Some(*value),
-        Change::Store { .. } => {
+        FixKind::Option(option, value) => other.option(option.name) == Some(*value),
+        FixKind::Store { .. } => {
             (store.servers, store.links, store.disks, store.load)
                 == (other.servers, other.links, other.disks, other.load)
         }
@@ -57,20 +59,20 @@ fn ends_as_told(found: &Found, run: &Runner, experiment: &Experiment) -> bool {
     let anomaly = || first_anomaly(&experiment.recording, experiment.at);
     match &experiment.ending {
         // A clerk adds the versions that it knows.
-        Ending::Replies(_) if run.config().takes(OperationKind::ConditionalPut) => true,
-        Ending::Replies(replies) => replies.iter().all(|(index, told)| outcome(same(*index)) == *told),
-        Ending::Unsent(index) => same(*index).is_none(),
-        Ending::Recurs => false,
-        Ending::Kept => {
+        ExperimentResult::Replies(_) if run.config().takes(OperationKind::ConditionalPut) => true,
+        ExperimentResult::Replies(replies) => replies.iter().all(|(index, told)| outcome(same(*index)) == *told),
+        ExperimentResult::Unsent(index) => same(*index).is_none(),
+        ExperimentResult::Recurs => false,
+        ExperimentResult::Kept => {
             let is_lost =
                 anomaly().is_some_and(|it| (it.kind, it.subject) == (AnomalyKind::LostWrite, found.anomaly.subject));
             !is_lost && outcome(same(found.anomaly.subject)).as_ref().is_none_or(Outcome::is_success)
         }
         // In a long run, other operations have the same numbers.
-        Ending::Gone if !is_small(&found.recording, found.anomaly.at) => {
+        ExperimentResult::Gone if !is_small(&found.recording, found.anomaly.at) => {
             anomaly().is_none_or(|it| it.guarantee != found.anomaly.guarantee)
         }
-        Ending::Allowed | Ending::Converged | Ending::Gone => {
+        ExperimentResult::Allowed | ExperimentResult::Converged | ExperimentResult::Gone => {
             anomaly().is_none_or(|it| it.subject != found.anomaly.subject)
         }
     }

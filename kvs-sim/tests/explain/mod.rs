@@ -12,7 +12,7 @@ use std::sync::Arc;
 use kvs_process::model::{KVSOperation, OperationKind, Value};
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
-use kvs_sim::check::explain::{Explanation, Remedy, is_small};
+use kvs_sim::check::explain::{Explanation, Fix, is_small};
 use kvs_sim::explore::{Counterexample, shrink_anomaly};
 use kvs_sim::schedule::{Schedule, ScheduleOutcome};
 use kvs_sim::story::{Report, Story};
@@ -72,7 +72,7 @@ fn random_runs(count: usize) -> impl Iterator<Item = (u64, Found)> {
 /// Returns the arrows and the remedy.
 fn gist(explanation: &Explanation) -> Vec<String> {
     let arrows = explanation.path.iter().map(|hop| format!("{hop:?}"));
-    arrows.chain(explanation.remedy.as_ref().map(Remedy::title)).collect()
+    arrows.chain(explanation.remedy.as_ref().map(Fix::title)).collect()
 }
 
 /// Checks the explanation of a run, and returns its report.

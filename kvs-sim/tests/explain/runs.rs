@@ -6,7 +6,7 @@ use std::sync::Arc;
 use kvs_process::message::{Call, OpenTraffic, Traffic};
 use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{BatchOperation, KVSOperation, Key, OperationKind, Value};
-use kvs_process::options::Kind;
+use kvs_process::options::OptionKind;
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Probability, Purpose, Stream};
 use kvs_process::store::{ClusterConfig, LinkOptions, Store};
@@ -57,8 +57,8 @@ fn config(store: &Store, luck: &mut Luck) -> ClusterConfig {
         let settings: Vec<(&str, String)> = (config.options())
             .filter(|(option, _)| !only_safety || option.group == "Safety")
             .flat_map(|(option, _)| match option.kind {
-                Kind::Switch => vec![(option.name, "off".into()), (option.name, "on".into())],
-                Kind::Choice(choices) => choices.iter().map(|(name, _)| (option.name, (*name).into())).collect(),
+                OptionKind::Switch => vec![(option.name, "off".into()), (option.name, "on".into())],
+                OptionKind::Choice(choices) => choices.iter().map(|(name, _)| (option.name, (*name).into())).collect(),
                 _ if ["replicas", "shards", "spares"].contains(&option.name) => {
                     [1, 2, 3, 4].iter().map(|count: &u32| (option.name, count.to_string())).collect()
                 }

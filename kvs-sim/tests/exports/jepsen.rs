@@ -14,7 +14,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Time;
-use kvs_sim::explore::{Hunt, RandomRun};
+use kvs_sim::explore::{RandomRun, RandomRuns};
 use kvs_sim::world::{Moment, Observer, World};
 use kvs_sim::{History, Input, Operation, Replay, check, export};
 
@@ -344,7 +344,7 @@ fn jepsen_export_contains_every_call_and_return() {
 
 /// Returns the linearizability verdicts of the run itself and of its export.
 fn verdicts(config: &ClusterConfig, world: &World, history: &History, inputs: &[(Moment, Input)]) -> [&'static str; 2] {
-    let run = check::Run::new(config, world, history, history.events().len(), inputs);
+    let run = check::CheckedRun::new(config, world, history, history.events().len(), inputs);
     let judgements = check::Judge::new(config).judge(&run, Budget::LIVE);
     let found = judgements.into_iter().find(|judgement| judgement.guarantee == Guarantee::Linearizability);
     let own = found.expect("every store is checked for it").verdict;
@@ -402,7 +402,7 @@ fn exported_random_runs_get_the_same_verdict() {
         for (option, value) in options {
             config.set(option, value).unwrap_or_else(|error| panic!("{name}: {error}"));
         }
-        let hunt = Hunt::new(config);
+        let hunt = RandomRuns::new(config);
         for seed in 0..30 {
             let mut nobody = ();
             let mut run = RandomRun::new(&hunt, seed, &mut nobody);
@@ -419,7 +419,7 @@ fn exported_random_runs_get_the_same_verdict() {
 }
 
 /// Returns the report on the export of a run.
-fn read_back(config: &ClusterConfig, history: &History) -> foreign::Report {
+fn read_back(config: &ClusterConfig, history: &History) -> foreign::HistoryReport {
     let text = written(|out| export::jepsen(out, config, history));
     let mut reader = foreign::Reader::default();
     let read = reader.read(text.as_bytes()).and_then(|()| reader.finish());

@@ -17,7 +17,7 @@ mod versioned;
 
 use kvs_process::store::{Fault, Faults};
 use kvs_sim::check::play;
-use kvs_sim::explore::{Counterexample, Hunt, Style, first_violation};
+use kvs_sim::explore::{Counterexample, RandomRuns, Style, first_violation};
 use kvs_sim::schedule::Schedule;
 
 use crate::effort::effort;
@@ -118,7 +118,7 @@ fn overload_alone_detects_a_lease_that_lasts_too_long() {
     let is_found = |options: &str, overload| {
         let store = parse_schedule(&format!("zoo raft reads=lease {options}")).expect("a store").config;
         let faults = Faults::of(if overload { &[Fault::Roaming, Fault::Overload] } else { &[Fault::Roaming] });
-        let hunt = Hunt { faults, style: Some(Style::Steady), checks_progress: false, ..Hunt::new(store) };
+        let hunt = RandomRuns { faults, style: Some(Style::Steady), checks_progress: false, ..RandomRuns::new(store) };
         (1..=60).any(|seed| hunt.run(seed).is_some())
     };
     let found =

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::fs;
 
-use kvs_sim::explore::Target;
-use kvs_sim::search::{self, Limits, Verdict};
+use kvs_sim::explore::CheckTarget;
+use kvs_sim::search::{self, Limits, SearchVerdict};
 
 use crate::known_seed::find_from;
 use crate::support::{catalog, parse_schedule};
@@ -56,7 +56,7 @@ impl Search {
     /// Returns the usual search, which stops at its first failure.
     fn search(&self, watches_inside: bool) -> search::Search {
         let schedule = parse_schedule(&format!("zoo {}", self.store)).unwrap_or_else(|error| panic!("{error}"));
-        let mut search = search::Search::new(schedule.config, Target::Claims, &[]);
+        let mut search = search::Search::new(schedule.config, CheckTarget::Claims, &[]);
         search.hunt.watches_inside = watches_inside;
         search::Search { shrinks: false, runs_after_stall: 0, ..search }
     }
@@ -64,8 +64,8 @@ impl Search {
     fn first_failure(&self, watches_inside: bool, runs: u32) -> Option<u32> {
         let limits = Limits { runs: Some(runs), ..Limits::default() };
         match self.search(watches_inside).run_on_threads(limits, &mut |_| {}) {
-            Verdict::Failed { runs, .. } => Some(runs),
-            Verdict::Passed(_) | Verdict::Invalid(_) => None,
+            SearchVerdict::Failed { runs, .. } => Some(runs),
+            SearchVerdict::Passed(_) | SearchVerdict::Invalid(_) => None,
         }
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use kvs_process::options::Kind;
+use kvs_process::options::OptionKind;
 use kvs_process::store::{Fault, Replication, Role};
 
 use super::{RUNS, run};
@@ -75,7 +75,7 @@ fn each_option_and_each_choice_is_used() {
     let mut missing = BTreeSet::new();
     for option in catalog().options() {
         match option.kind {
-            Kind::Choice(names) => {
+            OptionKind::Choice(names) => {
                 let safe = names.iter().map(|(name, _)| *name).filter(|name| is_safe(option, name));
                 let unused = safe.filter(|name| !used.contains(&(option.name, (*name).to_owned())));
                 missing.extend(unused.map(|name| format!("{}={name}", option.name)));

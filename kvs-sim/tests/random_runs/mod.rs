@@ -535,12 +535,12 @@ fn linearizable_keeps_its_invariants() {
 fn versioned_keeps_its_invariants() {
     use kvs_core::server::RECOVERED;
     use kvs_core::stores::versioned::clerk::{
-        COPIES_POSSIBLE, FIRST_COPY, IN_ANOTHER_LIFE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_LEFT, NEVER_THERE,
+        BEFORE_RESTART, COPIES_POSSIBLE, FIRST_COPY, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_LEFT, NEVER_THERE,
     };
     use kvs_core::stores::versioned::{ANSWER_DROPPED, COPY_DROPPED};
     use kvs_process::client::{GAVE_UP, RETRIED};
     let sent = [NEVER_LEFT, ANSWER_DROPPED, COPY_DROPPED, RETRIED, GAVE_UP, RECOVERED];
-    let concluded = [COPIES_POSSIBLE, FIRST_COPY, IN_ANOTHER_LIFE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_THERE];
+    let concluded = [COPIES_POSSIBLE, FIRST_COPY, BEFORE_RESTART, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_THERE];
     assert_seen(run("Versioned"), &[&sent[..], &concluded[..]].concat());
 }
 

@@ -1,6 +1,6 @@
 //! Draws options from their declarations, so that random runs use a new option without a change to the tests.
 
-use kvs_process::options::{Kind, OptionSpec, OptionValue};
+use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
 use kvs_process::store::{ClusterConfig, OptionError};
 use kvs_process::time::Span;
 
@@ -28,15 +28,15 @@ pub(crate) fn is_safe(option: &OptionSpec, value: &str) -> bool {
 /// Returns all values of a choice or switch, and otherwise some that are near the present one.
 fn values(option: &OptionSpec, present: OptionValue) -> Vec<String> {
     match (option.kind, present) {
-        (Kind::Choice(names), _) => names.iter().map(|(name, _)| (*name).to_owned()).collect(),
-        (Kind::Count { min, max }, OptionValue::Count(count)) => {
+        (OptionKind::Choice(names), _) => names.iter().map(|(name, _)| (*name).to_owned()).collect(),
+        (OptionKind::Count { min, max }, OptionValue::Count(count)) => {
             [count / 2, count + 1, count * 2].map(|count| count.clamp(min, max).to_string()).into()
         }
-        (Kind::Span { min, max }, OptionValue::Span(span)) => {
+        (OptionKind::Span { min, max }, OptionValue::Span(span)) => {
             let spans = [Span::from_us(span.as_us() / 2), span.saturating_mul(2).max(Span::from_ms(1))];
             spans.map(|span| span.clamp(min, max).to_string()).into()
         }
-        (Kind::Percent, _) => ["5%", "25%"].map(str::to_owned).into(),
+        (OptionKind::Percent, _) => ["5%", "25%"].map(str::to_owned).into(),
         _ => ["on", "off"].map(str::to_owned).into(),
     }
 }
@@ -48,7 +48,7 @@ pub(super) fn vary(config: &mut ClusterConfig, luck: &mut Luck, fixed: &[(&str, 
     let mut options: Vec<_> = config.options().collect();
     for index in 0.. {
         let Some((option, present)) = options.get(index).copied() else { return };
-        let is_number = !matches!(option.kind, Kind::Choice(_) | Kind::Switch);
+        let is_number = !matches!(option.kind, OptionKind::Choice(_) | OptionKind::Switch);
         let is_kept = IN_OWN_RUNS.contains(&option.name)
             || fixed.iter().any(|(name, _)| *name == option.name)
             || (is_number && chosen.contains(&option.name));

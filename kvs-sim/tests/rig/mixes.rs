@@ -1,7 +1,7 @@
 //! Mixes of faults that the default search lacks: damaged disks, large stores, and timeouts that are too short.
 
 use kvs_process::store::{ClusterConfig, Fault};
-use kvs_sim::explore::{Hunt, RequestMix, Style};
+use kvs_sim::explore::{RandomRuns, RequestMix, Style};
 
 /// The size and the timing of the store in a run, and what is checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,8 +19,8 @@ pub(crate) enum Mix {
 
 impl Mix {
     /// Returns a search through runs of this mix.
-    pub(crate) fn hunt(self, config: ClusterConfig) -> Hunt {
-        let mut hunt = Hunt::new(config);
+    pub(crate) fn hunt(self, config: ClusterConfig) -> RandomRuns {
+        let mut hunt = RandomRuns::new(config);
         // The default search leaves these out, because such a run can hardly be shrunk.
         hunt.faults = hunt.faults.with(&[Fault::FlippedBit, Fault::DamagedFile]);
         match self {

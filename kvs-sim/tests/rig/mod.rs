@@ -9,14 +9,14 @@ use std::collections::BTreeSet;
 use kvs_check::Budget;
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Outcome, Value};
-use kvs_process::options::Kind;
+use kvs_process::options::OptionKind;
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Purpose, Stream};
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{ClusterConfig, ConflictResolution, Fault, Role};
 use kvs_process::time::Time;
-use kvs_sim::check::{Judge, Run, Violation, is_stuck, settling_time};
-use kvs_sim::explore::{Counterexample, Hunt, RandomRun, RequestMix, Style, has_long_timeouts};
+use kvs_sim::check::{CheckedRun, Judge, Violation, is_stuck, settling_time};
+use kvs_sim::explore::{Counterexample, RandomRun, RandomRuns, RequestMix, Style, has_long_timeouts};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::Observer;
 use kvs_sim::{Input, Links, Runner};
@@ -49,7 +49,7 @@ impl Coverage {
     /// Adds the options and faults of a run that has ended.
     fn count(&mut self, runner: &Runner) {
         let config = runner.config();
-        let choices = config.options().filter(|(option, _)| matches!(option.kind, Kind::Choice(_)));
+        let choices = config.options().filter(|(option, _)| matches!(option.kind, OptionKind::Choice(_)));
         self.settings.extend(choices.chain(config.changes()).map(|(option, value)| (option.name, value.to_string())));
         self.roles.extend(config.server_ids().map(|server| config.role(server)));
         let has_files = |server: &NodeId| runner.world().disk(*server).files_on_medium().next().is_some();
@@ -343,7 +343,7 @@ pub(crate) fn simulate(
     if variety == Variety::All {
         declared::vary(&mut config, &mut luck, fixed, &chosen);
     }
-    let mut hunt = Hunt { workload, ..mix.hunt(config) };
+    let mut hunt = RandomRuns { workload, ..mix.hunt(config) };
     // An outage outlasts each tombstone that has a limit, and then deleted values rightly come back.
     if variety == Variety::All && hunt.config.replication().tombstone_lifetime().is_some() {
         let styles = [Style::Mixed, Style::Network, Style::Crashes, Style::OneKey, Style::Epochs];
@@ -353,13 +353,13 @@ pub(crate) fn simulate(
 }
 
 /// Simulates the run of this seed.
-pub(crate) fn simulate_hunt(hunt: &Hunt, seed: u64, coverage: &mut Coverage) -> Result<(), Box<Counterexample>> {
+pub(crate) fn simulate_hunt(hunt: &RandomRuns, seed: u64, coverage: &mut Coverage) -> Result<(), Box<Counterexample>> {
     let mut run = RandomRun::new(hunt, seed, coverage);
     let mut outcome = run.faults().and_then(|()| if hunt.checks_progress { recover(&mut run) } else { run.judge() });
     let mut is_undecided = !run.watch().out_of_budget().is_empty();
     if is_undecided && outcome.is_ok() {
         let mut judge = Judge::new(run.runner().config());
-        if let Some(violation) = judge.violation(&Run::so_far(run.runner()), FINAL_BUDGET) {
+        if let Some(violation) = judge.violation(&CheckedRun::so_far(run.runner()), FINAL_BUDGET) {
             outcome = Err(violation);
         }
         is_undecided = !judge.out_of_budget().is_empty();

@@ -5,12 +5,12 @@ use std::sync::{Arc, LazyLock};
 use kvs_process::disk::FileDamage;
 use kvs_process::message::{Call, OpenTraffic, Traffic, Watch};
 use kvs_process::model::{BatchOperation, Generation, KVSOperation, Key, Value, Version, Versioned};
-use kvs_process::options::{Kind, OptionSpec};
+use kvs_process::options::{OptionKind, OptionSpec};
 use kvs_process::process::NodeId;
 use kvs_process::random::Probability;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::{Span, Time};
-use kvs_sim::schedule::{Expected, Front, Line, QuizAnswer, Schedule, Statement, message_kinds, timer_names};
+use kvs_sim::schedule::{Expected, Line, QuizAnswer, SceneHeader, Schedule, Statement, message_kinds, timer_names};
 use kvs_sim::{Input, Links, Pattern, SLOWEST, SPEEDS};
 use proptest::prelude::*;
 use proptest::sample::Index;
@@ -249,11 +249,11 @@ pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
         for (option, choice) in turns {
             let option = *option.get(&OPTIONS);
             let value = match option.kind {
-                Kind::Count { max, .. } => max.min(5).to_string(),
-                Kind::Span { max, .. } => max.to_string(),
-                Kind::Percent => "2.5%".into(),
-                Kind::Switch => (*choice.get(&["on", "off"])).into(),
-                Kind::Choice(names) => choice.get(names).0.into(),
+                OptionKind::Count { max, .. } => max.min(5).to_string(),
+                OptionKind::Span { max, .. } => max.to_string(),
+                OptionKind::Percent => "2.5%".into(),
+                OptionKind::Switch => (*choice.get(&["on", "off"])).into(),
+                OptionKind::Choice(names) => choice.get(names).0.into(),
             };
             let before = config.clone();
             if config.set(option.name, &value).and_then(|()| config.validate()).is_err() {
@@ -275,17 +275,17 @@ pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
                 let mut config = config.clone();
                 config.set(name, value).expect("it was tried");
                 let lines = self::lines(next + 1, statements).0;
-                Schedule { front: Front::default(), config, seed, lines, fixed: None }.into()
+                Schedule { header: SceneHeader::default(), config, seed, lines, fixed: None }.into()
             });
-            Schedule { front, config: config.clone(), seed, lines, fixed }
+            Schedule { header: front, config: config.clone(), seed, lines, fixed }
         })
     })
 }
 
 /// The texts at the head of a scene.
-fn front() -> impl Strategy<Value = Front> {
+fn front() -> impl Strategy<Value = SceneHeader> {
     let words = proptest::option::of(text()).boxed();
-    (words.clone(), words).prop_map(|(title, rule)| Front { title, rule, ..Front::default() })
+    (words.clone(), words).prop_map(|(title, rule)| SceneHeader { title, rule, ..SceneHeader::default() })
 }
 
 /// Returns the switches that can be changed in this store, with their other values.

@@ -2,7 +2,7 @@
 
 use kvs_process::store::Guarantee;
 use kvs_process::time::Time;
-use kvs_sim::schedule::Words;
+use kvs_sim::schedule::Narration;
 use kvs_sim::{Fate, Input, Recording};
 
 use crate::support::parse_schedule;
@@ -104,7 +104,9 @@ fn next_expectation_answers_a_question() {
     let text =
         "ask \"What?\"\nwrong \"x\": \"no\"\nright \"none\": \"yes\"\nrun 1s\nget k -> R1 expect none\nexpect agree";
     let outcome = parse_schedule(text).expect("a valid schedule").run(&mut ());
-    let [(at, Words::Question { shown: Some(shown), .. })] = &outcome.words[..] else { panic!("{:?}", outcome.words) };
+    let [(at, Narration::Question { shown: Some(shown), .. })] = &outcome.words[..] else {
+        panic!("{:?}", outcome.words)
+    };
     assert_eq!((*at, shown.line.as_str()), (Time::ZERO, "C1: get k -> R1 expect none"));
     assert!(shown.at > Time::from_us(1_000_000), "an answer takes time");
 }
@@ -138,9 +140,9 @@ wrong \"Luck\": \"No.\"";
 fn scenes_round_trip_as_text() {
     let scene = parse_schedule(SCENE).expect("a valid schedule");
     let again = parse_schedule(&scene.to_string()).unwrap_or_else(|error| panic!("{error}\n{scene}"));
-    assert_eq!(again.front, scene.front);
+    assert_eq!(again.header, scene.header);
     assert!(again.lines.iter().map(|line| &line.statement).eq(scene.lines.iter().map(|line| &line.statement)));
-    assert_eq!((scene.front.buttons[1].statements.len(), scene.front.controls.len()), (2, 2));
+    assert_eq!((scene.header.buttons[1].statements.len(), scene.header.controls.len()), (2, 2));
 }
 
 #[test]

@@ -5,7 +5,7 @@
 //! many inputs gets no steps: the worker shrinks it, and the page offers the small run.
 
 use kvs_draw::player::Player;
-use kvs_draw::stage::Spotlight;
+use kvs_draw::stage::AnomalyHighlight;
 use kvs_lesson::share;
 use kvs_process::time::Time;
 use kvs_sim::check::explain::{Explanation, HopRole};
@@ -38,7 +38,7 @@ pub struct Explained {
     /// The run with the option or store that prevents it.
     pub remedy: Option<Twin>,
     /// The messages that explain it, for the picture.
-    pub spotlight: Option<Spotlight>,
+    pub spotlight: Option<AnomalyHighlight>,
     /// The role and label of each of these messages.
     pub legs: Vec<(HopRole, String)>,
     /// Whether the run is too long to explain it at once. The page reserves room for the sentences that follow.
@@ -126,7 +126,7 @@ impl Explained {
             outcome: explanation.outcome(),
             guarantee: explanation.guarantee(),
             legs: legs.collect(),
-            spotlight: Some(Spotlight { legs: explanation.path.clone() }),
+            spotlight: Some(AnomalyHighlight { legs: explanation.path.clone() }),
             ..Self::in_general(player, anomaly)
         }
     }

@@ -3,7 +3,7 @@
 
 use kvs_core::stores::versioned::ConditionalPuts;
 use kvs_core::stores::versioned::clerk::{
-    COPIES_POSSIBLE, FIRST_COPY, IN_ANOTHER_LIFE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_LEFT, NEVER_THERE,
+    BEFORE_RESTART, COPIES_POSSIBLE, FIRST_COPY, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE, NEVER_LEFT, NEVER_THERE,
     OVERWRITES, PUT_ON_TOP, TAKEN_FOR_SUCCESS,
 };
 use kvs_draw::player::Player;
@@ -92,7 +92,7 @@ fn explain_mark(op: &KVSOperation, mark: Mark) -> Option<String> {
             "Version conflict: {past}. The network may have copied my request, and the first copy may have changed the \
              key. I can't tell whether it did, but no other copy can succeed now."
         ),
-        IN_ANOTHER_LIFE => {
+        BEFORE_RESTART => {
             "The server has restarted since my first request. It may have executed that request before the restart, so \
              I can't tell whether the write happened."
                 .into()

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use kvs_draw::figure::is_plain;
 use kvs_draw::player::Player;
-use kvs_lesson::reading::Reading;
+use kvs_lesson::playthrough::Playthrough;
 use kvs_process::options::OptionValue;
 use kvs_process::process::{NodeId, SourceLine};
 use kvs_process::store::invariant::Sequence;
@@ -129,7 +129,7 @@ fn what_matters(step: &[TraceEntry], run: &GuidedPlayer) -> Option<Ran> {
 /// while finding the rule is the user's task.
 pub fn rules_off(run: &GuidedPlayer) -> String {
     let mut lines = String::new();
-    let is_secret = run.reading.as_ref().is_some_and(Reading::asks_later);
+    let is_secret = run.reading.as_ref().is_some_and(Playthrough::asks_later);
     for (option, value) in run.player.config().changes().filter(|_| !is_secret) {
         if option.group == "Safety" && value != OptionValue::Switch(true) {
             // Writing to a string does not fail.

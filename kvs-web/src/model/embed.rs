@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use kvs_draw::command::Speed;
-use kvs_lesson::author::{self, Mistake, Read};
+use kvs_lesson::author::{self, Mistake, ReadFile};
 use kvs_lesson::library::Library;
 use kvs_lesson::scene::Scene;
 use kvs_lesson::share::{self, Presentation, ShareError};
@@ -144,7 +144,7 @@ impl Start {
     }
 
     /// Like [`parse`](Self::parse), on an author's page: the store and the schedule can name files.
-    pub fn with_files(pairs: &[(&str, &str)], read: Read<'_>, library: &Library) -> Result<Self, EmbedError> {
+    pub fn with_files(pairs: &[(&str, &str)], read: ReadFile<'_>, library: &Library) -> Result<Self, EmbedError> {
         let (mut written, mut given) = (AttributeValues::default(), DistinctOptions::default());
         for &(name, value) in pairs {
             let index = ATTRIBUTES.iter().position(|known| *known == name);
@@ -238,7 +238,11 @@ impl Start {
     }
 
     /// Starts a run without inputs.
-    fn without_inputs(written: &AttributeValues<'_>, read: Read<'_>, library: &Library) -> Result<Self, EmbedError> {
+    fn without_inputs(
+        written: &AttributeValues<'_>,
+        read: ReadFile<'_>,
+        library: &Library,
+    ) -> Result<Self, EmbedError> {
         let store = match written.get("store") {
             Some(path) if author::is_rust(path) => {
                 author::load_store(path, &read(path).map_err(EmbedError::File)?, library)?
@@ -289,7 +293,7 @@ impl Start {
     pub(super) fn of_scene(scene: Rc<Scene>) -> Self {
         let (recording, end) = scene.first_run();
         let start = Self::new(recording.clone(), end);
-        Self { figure: scene.front.figure, hidden: scene.front.hidden.clone(), scene: Some(scene), ..start }
+        Self { figure: scene.header.figure, hidden: scene.header.hidden.clone(), scene: Some(scene), ..start }
     }
 }
 

@@ -3,17 +3,17 @@
 use std::rc::Rc;
 
 use kvs_draw::{figure, stage};
-use kvs_lesson::author::Reader;
+use kvs_lesson::author::SimulatedReader;
 use kvs_lesson::scene::Scene;
-use kvs_lesson::workbench::{Reply, Workbench};
+use kvs_lesson::workbench::{TaskReply, Workbench};
 
 /// Draws a scene before the reader has done anything, as SVG without styles. The size is in pixels. None if the scene
 /// can't begin, or if the code of its lattice has an error.
 pub fn first_picture(scene: &Rc<Scene>, width: u32, height: u32) -> Option<String> {
-    if scene.front.lattice.is_some() {
+    if scene.header.lattice.is_some() {
         return draw_lattice(scene, width, height);
     }
-    let reader = Reader::new(scene.clone()).ok()?;
+    let reader = SimulatedReader::new(scene.clone()).ok()?;
     let reading = reader.reading();
     let drawing = if let Some((game, _)) = reading.game() {
         figure::order::draw(game, width.into())
@@ -32,7 +32,7 @@ fn draw_lattice(scene: &Scene, width: u32, height: u32) -> Option<String> {
     let task = Workbench::new(scene).ok()?.draw((width, height))?;
     let mut svg = None;
     let mut keep_picture = |reply| {
-        if let Reply::Viewed(_, Ok(view)) = reply {
+        if let TaskReply::Viewed(_, Ok(view)) = reply {
             svg = Some(view.svg);
         }
     };

@@ -5,14 +5,14 @@ use std::rc::Rc;
 
 use kvs_core::catalog::parts::Composition;
 use kvs_draw::command::Command;
-use kvs_draw::player::{Changes, CommandError, Player, Standard, statements};
-use kvs_draw::stage::Direction;
-use kvs_lesson::reading::{Phase, Reading, SceneStep};
+use kvs_draw::player::{Changes, CommandError, Criterion, Player, statements};
+use kvs_draw::stage::StageOptions;
+use kvs_lesson::playthrough::{PassageState, Playthrough, SceneStep};
 use kvs_lesson::share::{self, Presentation};
-use kvs_lesson::work::{FoundRun, Report};
+use kvs_lesson::work::{FoundRun, JobReport};
 use kvs_process::store::{Catalog, ClusterConfig, Figure};
 use kvs_process::time::{Span, Time};
-use kvs_sim::path::Ending;
+use kvs_sim::path::PathEnd;
 use kvs_sim::schedule::{Line, Schedule, Statement};
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording};
@@ -34,7 +34,7 @@ pub enum GuideStep {
     /// An action in the frame of the scene.
     Scene(SceneStep),
     /// The worker that searches for the scene has made progress.
-    Searched(Report),
+    Searched(JobReport),
     /// Sets whether runs stop when a guarantee breaks.
     Stop(bool),
     /// The worker has explained the anomaly, or refuses to.
@@ -58,7 +58,7 @@ pub struct GuidedPlayer {
     /// The player.
     pub player: Player,
     /// The scene that guides the user through the run.
-    pub reading: Option<Reading>,
+    pub reading: Option<Playthrough>,
     /// Whether the run stands below the type bar, on the zoo's page or in a chapter.
     pub is_zoo: bool,
     /// The opening of a store's page, if the run tells its story.
@@ -119,7 +119,7 @@ impl GuidedPlayer {
 
     /// Takes the scene and the direction of the pictures from a start.
     pub fn direct(&mut self, start: &Start) {
-        self.reading = start.scene.clone().map(Reading::new);
+        self.reading = start.scene.clone().map(Playthrough::new);
         self.opening = if self.reading.is_none() { Opening::told_by(&start.recording, &self.catalog) } else { None };
         self.is_zoo = false;
         // In a scene, the author decides what the reader looks at.
@@ -134,13 +134,13 @@ impl GuidedPlayer {
         let old = self.player.config().clone();
         self.direct(start);
         self.is_zoo = self.reading.is_none();
-        self.player.set_standard(if self.reading.is_some() { Standard::SingleCopy } else { Standard::OwnGuarantees });
+        self.player.set_standard(if self.reading.is_some() { Criterion::SingleCopy } else { Criterion::OwnGuarantees });
         let load = Command::Load(Box::new(recording.clone()), *at);
         let commands = [load, Command::StepsBack(*steps_back), Command::SetSpeed(*speed)];
         let play = (*autoplay && !self.is_still).then_some(Command::Play);
         let changes = self.arrive(commands.into_iter().chain(play))?;
         self.compare_with(&old);
-        let is_pending = |ending| !matches!(ending, Ending::Reply(end) | Ending::Timeout(end) if end <= *at);
+        let is_pending = |ending| !matches!(ending, PathEnd::Reply(end) | PathEnd::Timeout(end) if end <= *at);
         if !self.player.follow_last_call(*at).is_some_and(|path| is_pending(path.ending)) {
             self.player.stop_following();
         }
@@ -195,7 +195,10 @@ impl GuidedPlayer {
     /// Returns the real time in milliseconds for which nothing will move while the run plays. None if something moves
     /// now, or if a scene is being told.
     pub fn rest_ms(&mut self) -> Option<f64> {
-        let is_told = self.reading.as_ref().is_some_and(|reading| !matches!(reading.phase(), Phase::Turn | Phase::End));
+        let is_told = self
+            .reading
+            .as_ref()
+            .is_some_and(|reading| !matches!(reading.phase(), PassageState::Turn | PassageState::End));
         if is_told { None } else { self.player.rest_ms() }
     }
 
@@ -236,7 +239,7 @@ impl GuidedPlayer {
     /// Returns the schedule that ends at the present, with a second figure, and without what is hidden.
     pub fn schedule(&self, figure: Option<Figure>) -> Schedule {
         let mut schedule = Schedule::from_recording(&self.past());
-        (schedule.front.figure, schedule.front.hidden) = (figure, self.hidden.clone());
+        (schedule.header.figure, schedule.header.hidden) = (figure, self.hidden.clone());
         let Moment { time, events } = self.player.world().moment();
         let events = (self.player.steps_to_end_of_instant() > 0).then_some(events);
         let number = schedule.lines.last().map_or(1, |line| line.number + 1);
@@ -252,7 +255,7 @@ impl GuidedPlayer {
     }
 
     /// Returns the direction of the stage.
-    pub fn direction(&self) -> Direction {
+    pub fn direction(&self) -> StageOptions {
         if let Some(reading) = &self.reading {
             return reading.direction(&self.player);
         }
@@ -262,10 +265,10 @@ impl GuidedPlayer {
             |example: &Example| example.is_from_search() && inputs.starts_with(example.recording.inputs());
         let direction = match &self.opening {
             Some(opening) if !self.example.as_ref().is_some_and(is_continued) => opening.direction(&self.player),
-            _ => Direction::for_play(&self.player),
+            _ => StageOptions::for_play(&self.player),
         };
         let shows_latency = self.is_zoo || self.player.followed().is_some();
-        Direction { hidden: self.hidden.clone(), shows_sites: true, shows_latency, shows_rumors: true, ..direction }
+        StageOptions { hidden: self.hidden.clone(), shows_sites: true, shows_latency, shows_rumors: true, ..direction }
     }
 
     /// Opens the run of an address, and begins its scene. `commands` take the player to its moment.
@@ -284,7 +287,7 @@ impl GuidedPlayer {
     /// Brings a new run to life: servers have elected their leader and hold a value, and time runs.
     pub fn warm_up(&mut self) -> Result<Changes, CommandError> {
         let mut changes = Changes::default();
-        let buttons = Direction::for_play(&self.player).buttons;
+        let buttons = StageOptions::for_play(&self.player).buttons;
         if let Some(first) = buttons.first() {
             changes = self.player.apply(Command::Seek(Time::ZERO + WARM_UP))?;
             self.player.finish_seek();

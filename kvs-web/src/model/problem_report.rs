@@ -3,7 +3,7 @@
 //! A report is only a link to an address that the site's owner has chosen, such as an issue form or an email. The
 //! reader sees all of it, and sends it from there.
 
-use kvs_lesson::reading::{Reading, Sheet};
+use kvs_lesson::playthrough::{Playthrough, RunDiagram};
 use kvs_lesson::share;
 use kvs_sim::schedule::Schedule;
 
@@ -25,7 +25,7 @@ impl ProblemReport {
     /// of the playground's own page, or empty if the site has none.
     pub fn new(run: &GuidedPlayer, scene_address: &str, playground: &str) -> Option<Self> {
         let reading = run.reading.as_ref()?;
-        let front = &reading.scene().front;
+        let front = &reading.scene().header;
         let title = format!("Problem with the scene “{}”", front.title.as_deref().unwrap_or("Untitled"));
         let mut body = format!("What went wrong?\n\n\nScene: {scene_address}\n");
         // A lattice has no cluster. Testing its code gives the same run again.
@@ -37,11 +37,11 @@ impl ProblemReport {
 }
 
 /// Returns a link to the run, or its schedule if no playground could open that link.
-fn describe_run(run: &GuidedPlayer, reading: &Reading, playground: &str) -> String {
+fn describe_run(run: &GuidedPlayer, reading: &Playthrough, playground: &str) -> String {
     let scene = reading.scene();
     let is_authors_file = scene.library.file(scene.config().name()).is_some();
     // In a puzzle, the player stays at the end of the author's run, and the reader's moves are on the sheet.
-    let puzzle = reading.sheet().and_then(Sheet::attempt).map(|attempt| attempt.play().runner());
+    let puzzle = reading.sheet().and_then(RunDiagram::attempt).map(|attempt| attempt.play().runner());
     if is_authors_file || playground.is_empty() {
         let schedule = puzzle.map_or_else(|| run.schedule(None), |moves| Schedule::from_recording(moves.recording()));
         // The catalog knows a file under an internal name, which `kvs run` couldn't open.

@@ -143,7 +143,7 @@ mod tests {
     fn the_address_of_a_scene_contains_it() {
         let text = "title \"Mine\"\nzoo local\nsay \"C1 writes.\"\nput x=1 expect ok";
         let scene = run(&share::encode_schedule(text)).scene.expect("a scene");
-        assert_eq!(scene.front.title.as_deref(), Some("Mine"));
+        assert_eq!(scene.header.title.as_deref(), Some("Mine"));
         let error =
             Route::parse(&share::encode_schedule("zoo elephant"), test_library()).expect_err("there is no such store");
         assert!(error.to_string().contains("elephant"), "{error}");

@@ -11,7 +11,7 @@ use std::rc::{Rc, Weak};
 
 use js_sys::{Function, Object, Reflect};
 use kvs_draw::command::{Command, Speed};
-use kvs_draw::figure::{View, to_svg};
+use kvs_draw::figure::{FigureOptions, to_svg};
 use kvs_draw::player::{Changes, CommandError, Player, statements};
 use kvs_draw::stage;
 use kvs_lesson::author;
@@ -232,7 +232,11 @@ impl Run {
     pub fn svg(&self, width: f64, height: f64) -> Result<String, JsError> {
         check_size(width, height)?;
         Ok(self.inner.store.borrow().guided(|run| match run.figure.filter(|_| run.reading.is_none()) {
-            Some(figure) => to_svg(figure, &run.player, &View { hidden: run.hidden(), ..View::new(width, height) }),
+            Some(figure) => to_svg(
+                figure,
+                &run.player,
+                &FigureOptions { hidden: run.hidden(), ..FigureOptions::new(width, height) },
+            ),
             None if let Some(puzzle) = run.reading.as_ref().and_then(|reading| reading.scene().puzzle.clone()) => {
                 Attempt::solved(puzzle).board().draw_still(width, height).into_svg()
             }
@@ -245,8 +249,8 @@ impl Run {
     pub fn figure_svg(&self, width: f64, height: f64) -> Result<Option<String>, JsError> {
         check_size(width, height)?;
         Ok(self.inner.store.borrow().guided(|run| {
-            let card = &run.reading.as_ref()?.scene().front.card;
-            let view = View { hidden: run.hidden(), card, ..View::new(width, height) };
+            let card = &run.reading.as_ref()?.scene().header.card;
+            let view = FigureOptions { hidden: run.hidden(), card, ..FigureOptions::new(width, height) };
             match run.reading.as_ref()?.scene().solved_game(width) {
                 Some(game) => Some(game.into_svg()),
                 None if run.reading.as_ref()?.scene().puzzle.is_some() => None,

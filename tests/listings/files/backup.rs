@@ -145,7 +145,7 @@ impl Process for Server {
     }
 
     fn describe_timer(timer: &Timer) -> Label<'_> {
-        if *timer == Timer::Hurry { Label::deed("Hurry", "hurries") } else { Label::new("Resend", "resend").idle() }
+        if *timer == Timer::Hurry { Label::action("Hurry", "hurries") } else { Label::new("Resend", "resend").idle() }
     }
 }
 

@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use kvs_interpreter::{Lattice, load};
 use kvs_process::message::{Label, Message};
 use kvs_process::store::{ClusterConfig, Testability};
-use kvs_sim::explore::{Hunt, RandomRun, Target};
-use kvs_sim::search::{Search, Verdict};
+use kvs_sim::explore::{CheckTarget, RandomRun, RandomRuns};
+use kvs_sim::search::{Search, SearchVerdict};
 use kvs_sim::world::World;
 use kvs_sim::{Recording, Runner};
 use kvs_zoo::NodeId;
@@ -29,10 +29,10 @@ fn backup_with(option: &str, value: &str) -> [ClusterConfig; 2] {
 
 /// Returns the seed of the first failure, and its sentence.
 fn first_failure(config: ClusterConfig, runs: u32) -> Option<(u64, String)> {
-    match (Search { runs, shrinks: false, ..Search::new(config, Target::Claims, &[]) }).run(&mut |_| true) {
-        Verdict::Failed { counterexample, seed, .. } => Some((seed, counterexample.what())),
+    match (Search { runs, shrinks: false, ..Search::new(config, CheckTarget::Claims, &[]) }).run(&mut |_| true) {
+        SearchVerdict::Failed { counterexample, seed, .. } => Some((seed, counterexample.what())),
         verdict => {
-            assert!(matches!(verdict, Verdict::Passed { .. }));
+            assert!(matches!(verdict, SearchVerdict::Passed { .. }));
             None
         }
     }
@@ -123,7 +123,7 @@ fn a_panic_or_an_endless_loop_outside_of_the_steps_fails_the_run_at_its_line() {
 
 /// Calls `look` after each step of a random run.
 fn watch<T>(config: ClusterConfig, look: impl Fn(&World) -> T) -> Vec<T> {
-    let (hunt, observer) = (Hunt::new(config), &mut ());
+    let (hunt, observer) = (RandomRuns::new(config), &mut ());
     let mut random = RandomRun::new(&hunt, 3, observer);
     random.faults().unwrap();
     let mut runner = Runner::new(random.runner().recording().clone(), &mut ());
@@ -138,7 +138,7 @@ fn labels(world: &World) -> impl Iterator<Item = Label<'_>> {
 
 #[test]
 fn a_file_is_shown_as_its_compiled_store() {
-    let text = |it: Label<'_>| format!("{it} {:?}", (&it.kind, it.is_idle, it.is_deed, it.brief(), it.look()));
+    let text = |it: Label<'_>| format!("{it} {:?}", (&it.kind, it.is_idle, it.is_action, it.brief(), it.look()));
     let look = |world: &World| {
         let server = world.node(NodeId(0));
         let status = (server.status().snapshot(), server.status().waiting, server.status().into_fields());
@@ -176,8 +176,8 @@ fn line_of(text: &str, part: &str) -> u32 {
 #[test]
 fn a_students_store_passes_and_the_verdict_names_its_tests_and_hash_maps() {
     let config = load("student", STUDENT).unwrap().config();
-    let search = Search { runs: 5, ..Search::new(config, Target::Claims, &[]) };
-    let Verdict::Passed(summary) = search.run(&mut |_| true) else { panic!("it fails") };
+    let search = Search { runs: 5, ..Search::new(config, CheckTarget::Claims, &[]) };
+    let SearchVerdict::Passed(summary) = search.run(&mut |_| true) else { panic!("it fails") };
     let summary = summary.to_string();
     for words in ["2 tests of the file passed", "a compiled test needs `BTreeMap`", "the test `the_compiled_store_c"] {
         assert!(summary.contains(words), "{summary}");

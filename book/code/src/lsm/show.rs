@@ -19,11 +19,11 @@ pub(super) fn status(server: &SmallLsm) -> ServerStatus<'_> {
 
 pub(super) fn step(step: Step) -> Label<'static> {
     match step {
-        Step::Flush => Label::deed("Flush", "begins a flush"),
-        Step::Compact => Label::deed("Compact", "merges its two newest tables"),
-        Step::WriteTable => Label::deed("WriteTable", "writes the new table"),
-        Step::SaveManifest => Label::deed("SaveManifest", "lists the new table in its manifest"),
-        Step::DeleteOld => Label::deed("DeleteOld", "deletes the files that the new table replaces"),
+        Step::Flush => Label::action("Flush", "begins a flush"),
+        Step::Compact => Label::action("Compact", "merges its two newest tables"),
+        Step::WriteTable => Label::action("WriteTable", "writes the new table"),
+        Step::SaveManifest => Label::action("SaveManifest", "lists the new table in its manifest"),
+        Step::DeleteOld => Label::action("DeleteOld", "deletes the files that the new table replaces"),
     }
 }
 

@@ -150,7 +150,7 @@ impl Process for Server {
     }
 
     fn describe_timer((): &()) -> Label<'_> {
-        Label::deed("Promise", "ends its promise")
+        Label::action("Promise", "ends its promise")
     }
 }
 

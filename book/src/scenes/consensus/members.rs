@@ -211,7 +211,7 @@ impl Process for Server {
         match timer {
             Timer::Election => Label::new("Election", "election timeout"),
             Timer::Heartbeat => Label::new("Heartbeat", "time for a heartbeat").idle(),
-            Timer::Change => Label::deed("Change", "begins the change"),
+            Timer::Change => Label::action("Change", "begins the change"),
         }
     }
 }

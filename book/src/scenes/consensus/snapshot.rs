@@ -174,8 +174,8 @@ impl Process for Server {
     fn describe_timer(timer: &Timer) -> Label<'_> {
         match timer {
             Timer::Heartbeat => Label::new("Heartbeat", "time for a heartbeat").idle(),
-            Timer::Snapshot => Label::deed("Snapshot", "takes a snapshot"),
-            Timer::TakeOver => Label::deed("TakeOver", "takes over"),
+            Timer::Snapshot => Label::action("Snapshot", "takes a snapshot"),
+            Timer::TakeOver => Label::action("TakeOver", "takes over"),
         }
     }
 }

@@ -126,7 +126,7 @@ impl Process for Database {
     }
 
     fn describe_timer((): &()) -> Label<'_> {
-        Label::deed("WorkDone", "finishes a request")
+        Label::action("WorkDone", "finishes a request")
     }
 }
 

@@ -195,7 +195,7 @@ impl Process for Server {
     }
 
     fn describe_timer((): &()) -> Label<'_> {
-        Label::deed("Round", "gossips")
+        Label::action("Round", "gossips")
     }
 }
 

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use kvs_lesson::author::{Mistake, check_opening, is_rust, load_store, named_files};
 use kvs_lesson::library::Library;
-use kvs_lesson::scene::{Moments, Picture, Scene, Still, Text};
+use kvs_lesson::scene::{Moments, PassageText, Scene, Still, StillKind};
 use serde_json::{Map, Value};
 
 use self::markdown::{Block, attribute, continuation, find_blocks, find_tags};
@@ -178,7 +178,7 @@ fn to_html(source: &Source, words: &[&str], library: &Library) -> std::result::R
     let schedule = parse(&source.link(library)?, library)?;
     let scene = Scene::new(&schedule, library)?;
     check_opening(&schedule, &scene, &source.text)?;
-    let image = |pictures: &[Picture], moments| {
+    let image = |pictures: &[StillKind], moments| {
         image_attributes(&Still::new(pictures).of_scene(&scene, &scene.parts[0], moments))
     };
     match words {
@@ -193,7 +193,10 @@ fn to_html(source: &Source, words: &[&str], library: &Library) -> std::result::R
         }
     }
     let image = image(&scene.pictures(), Moments::End);
-    let asks = scene.parts[0].passages.iter().any(|passage| matches!(passage.text, Text::Ask(_) | Text::Task(_)));
+    let asks = scene.parts[0]
+        .passages
+        .iter()
+        .any(|passage| matches!(passage.text, PassageText::Ask(_) | PassageText::Task(_)));
     // The picture shows how the run ends, so it must not appear while the scene is loading.
     let content =
         if asks { format!("<noscript><img {image}></noscript><img hidden {image}>") } else { format!("<img {image}>") };

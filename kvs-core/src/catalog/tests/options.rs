@@ -1,7 +1,7 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use kvs_process::options::{Kind, OptionSpec, OptionValue};
+use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
 use kvs_process::store::{ClusterConfig, DistinctOptions};
 
 use crate::catalog;
@@ -18,7 +18,7 @@ fn option_values_round_trip() {
             let before = config.clone();
             assert_eq!(config.set(option.name, &value.to_string()), Ok(()));
             assert_eq!(config, before, "setting {} to its current value changed something", option.name);
-            let Kind::Choice(names) = option.kind else {
+            let OptionKind::Choice(names) = option.kind else {
                 continue;
             };
             for (name, _) in names {
@@ -32,11 +32,11 @@ fn option_values_round_trip() {
 /// Returns values to try for an option, as text.
 fn some_values(option: &OptionSpec) -> Vec<String> {
     match option.kind {
-        Kind::Count { min, max } => [max.min(min + 5).to_string()].into(),
-        Kind::Span { max, .. } => [max.to_string()].into(),
-        Kind::Percent => ["2.5%".into()].into(),
-        Kind::Switch => ["on".into(), "off".into()].into(),
-        Kind::Choice(names) => names.iter().map(|(name, _)| (*name).into()).collect(),
+        OptionKind::Count { min, max } => [max.min(min + 5).to_string()].into(),
+        OptionKind::Span { max, .. } => [max.to_string()].into(),
+        OptionKind::Percent => ["2.5%".into()].into(),
+        OptionKind::Switch => ["on".into(), "off".into()].into(),
+        OptionKind::Choice(names) => names.iter().map(|(name, _)| (*name).into()).collect(),
     }
 }
 
@@ -49,7 +49,7 @@ fn any_two_changes_round_trip_as_text() {
         {
             let mut changed = first.clone();
             assert_eq!(changed.set(option.name, &value), Ok(()));
-            for (other, _) in changed.options().filter(|(option, _)| matches!(option.kind, Kind::Choice(_))) {
+            for (other, _) in changed.options().filter(|(option, _)| matches!(option.kind, OptionKind::Choice(_))) {
                 for other_value in some_values(other) {
                     let mut changed = changed.clone();
                     assert_eq!(changed.set(other.name, &other_value), Ok(()));
@@ -80,7 +80,7 @@ fn order_of_settings_never_changes_the_store() {
         };
         let all = settings(&info.config());
         // These are the options that can add, remove or replace parts.
-        let shapes = |option: &OptionSpec| option.group == "Cluster" || matches!(option.kind, Kind::Choice(_));
+        let shapes = |option: &OptionSpec| option.group == "Cluster" || matches!(option.kind, OptionKind::Choice(_));
         for (first, value) in all.iter().filter(|(option, _)| shapes(option)) {
             for (second, other) in &all {
                 let (a, b) = ((first.name, value.as_str()), (second.name, other.as_str()));

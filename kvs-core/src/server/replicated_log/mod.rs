@@ -17,14 +17,14 @@ use serde::Serialize;
 
 use self::mover::Mover;
 use super::{OUTDATED, REPEATED};
-use crate::consensus::{Agreement, Progress, ReplicaContext, Reply, Unasked};
+use crate::consensus::{Agreement, AgreementProgress, ReplicaContext, Reply, ReplyRoute};
 use crate::sharding::WRONG_SHARD;
 use crate::storage::smr::subscriptions::Notifier;
 use crate::storage::{Known, Machine};
 
 /// A server that executes requests in an agreed order. A crash loses everything but what the protocol keeps on disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct ReplicatedLog<A: ?Sized = dyn Progress> {
+pub struct ReplicatedLog<A: ?Sized = dyn AgreementProgress> {
     machine: Machine,
     /// For each client, the pending request and the node that gets the reply.
     asked: SortedMap<ClientId, (RequestId, NodeId)>,
@@ -226,9 +226,9 @@ impl<A: Agreement> ReplicatedLog<A> {
             return;
         }
         match self.agreement.unasked() {
-            Unasked::Discarded => {}
-            Unasked::Client => cx.durably().send_common_for(line, id.client.node, message),
-            Unasked::Proxies(proxies) => {
+            ReplyRoute::Discarded => {}
+            ReplyRoute::Client => cx.durably().send_common_for(line, id.client.node, message),
+            ReplyRoute::Proxies(proxies) => {
                 for proxy in proxies {
                     cx.send_common_for(line, *proxy, message.clone());
                 }

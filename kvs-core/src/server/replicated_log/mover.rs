@@ -9,12 +9,12 @@ use alloc::sync::Arc;
 use kvs_process::message::{Message, sharding};
 use kvs_process::model::{ClientId, KVSOperation, KVSResponse, Request, RequestId, Response, Seen};
 use kvs_process::process::{Context, NodeId, StoreContext};
-use kvs_process::routing::view::{ShardName, View};
+use kvs_process::routing::view::{ShardName, ShardView};
 use kvs_process::store::component::group::MoveRule;
 use serde::Serialize;
 
 use super::{LogTimer, ReplicatedLog};
-use crate::consensus::{Agreement, Progress};
+use crate::consensus::{Agreement, AgreementProgress};
 use crate::sharding::{HANDED_OVER, INSTALLED};
 use crate::storage::{Group, Machine};
 
@@ -22,7 +22,7 @@ use crate::storage::{Group, Machine};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub(super) struct Mover {
     /// All announced shard maps that the server knows, oldest first.
-    views: Arc<[Arc<View>]>,
+    views: Arc<[Arc<ShardView>]>,
     /// The last steps that the server has taken: the epoch, and whether all keys had moved.
     tried: Option<(u32, bool)>,
     /// How often the server has repeated steps.
@@ -39,7 +39,7 @@ impl Mover {
     }
 
     /// Learns shard maps, if they are newer.
-    pub(super) fn learn(&mut self, views: &Arc<[Arc<View>]>) {
+    pub(super) fn learn(&mut self, views: &Arc<[Arc<ShardView>]>) {
         if views.last().map(|view| view.epoch) > self.views.last().map(|view| view.epoch) {
             self.views = views.clone();
         }
@@ -52,7 +52,7 @@ impl Mover {
     }
 }
 
-impl<A: Progress + ?Sized> ReplicatedLog<A> {
+impl<A: AgreementProgress + ?Sized> ReplicatedLog<A> {
     /// Whether keys are moving between groups, or will move because the server knows a later shard map.
     pub fn is_moving_keys(&self) -> bool {
         let is_behind = |group: &Group| self.mover.views.last().is_some_and(|newest| newest.epoch > group.epoch());

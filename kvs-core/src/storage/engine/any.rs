@@ -26,7 +26,7 @@ pub trait OpenEngine: Storage + Send + Sync {
 
 /// Any of the engines.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub enum Engine {
+pub enum AnyEngine {
     /// In memory.
     Memory(InMemoryStorage),
     /// In a flat file.
@@ -37,7 +37,7 @@ pub enum Engine {
     Custom(CustomPart<dyn OpenEngine>),
 }
 
-impl Engine {
+impl AnyEngine {
     /// Opens the store in these files, or an empty one.
     pub fn open(options: EngineOptions, files: &mut dyn Files, incarnation: Incarnation) -> Result<Self, StorageFault> {
         Ok(match options {
@@ -57,7 +57,7 @@ impl Engine {
     }
 }
 
-impl Storage for Engine {
+impl Storage for AnyEngine {
     fn get(&self, files: &dyn Files, key: &Key) -> Result<Option<Versioned>, StorageError> {
         self.part().get(files, key)
     }

@@ -28,8 +28,8 @@ use kvs_process::model::{Key, Value};
 use super::folder::{Folder, LOCK};
 use super::ledger::{Entry, LEDGER, Ledger, NEW_LEDGER};
 use super::{
-    Batch, Engine, EngineOptions, ExpectedVersion, Files, Incarnation, KeyRange, Storage, StorageError, StorageFault,
-    Version, Versioned,
+    AnyEngine, Batch, EngineOptions, ExpectedVersion, Files, Incarnation, KeyRange, Storage, StorageError,
+    StorageFault, Version, Versioned,
 };
 
 /// A file with one byte per opening of this directory.
@@ -283,7 +283,7 @@ impl Files for Directory {
 #[derive(Debug)]
 pub struct Database {
     directory: Directory,
-    engine: Engine,
+    engine: AnyEngine,
 }
 
 impl Database {
@@ -293,7 +293,7 @@ impl Database {
         let mut directory = Directory::open(path)?;
         directory.verify()?;
         let incarnation = Incarnation::counted(directory.incarnation());
-        let engine = Engine::open(options, &mut directory, incarnation)?;
+        let engine = AnyEngine::open(options, &mut directory, incarnation)?;
         Ok(Self { directory, engine })
     }
 

@@ -45,7 +45,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt::Write as _;
 
-pub use any::{CustomEngine, Engine, OpenEngine};
+pub use any::{AnyEngine, CustomEngine, OpenEngine};
 #[cfg(feature = "std")]
 pub use directory::Database;
 #[cfg(feature = "std")]

@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::model::{
-    self, BatchData, BatchOperation, BatchResult, KVSOperation, KVSResponse, KVStoreError, Kept, Key, KeyValue,
+    self, BatchData, BatchOperation, BatchResult, KVSOperation, KVSResponse, KVStoreError, Key, KeyEntry, KeyValue,
     StateMachine, Value, VectorClock,
 };
 use kvs_process::random::Random;
@@ -124,7 +124,7 @@ impl KVStoreSMR {
         self.config.expiry == Expiry::Log && self.config.touch == Touch::Logged && self.config.dates == Dates::Log
     }
 
-    fn read_all(&mut self, keys: &[Key]) -> Arc<[Kept]> {
+    fn read_all(&mut self, keys: &[Key]) -> Arc<[KeyEntry]> {
         let commands: Vec<BatchOperation> = keys.iter().cloned().map(BatchOperation::Get).collect();
         let results = self.apply_commands(&commands);
         let kept = |(key, result): (&Key, BatchResult)| {
@@ -132,7 +132,7 @@ impl KVStoreSMR {
                 BatchResult::Success(BatchData::Value(value)) => Vec::from([value]),
                 _ => Vec::new(),
             };
-            Kept { key: key.clone(), values, context: VectorClock::default(), version: None }
+            KeyEntry { key: key.clone(), values, context: VectorClock::default(), version: None }
         };
         keys.iter().zip(results).map(kept).collect()
     }

@@ -3,7 +3,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::model::{MachineState, OperationKind, OperationKinds};
 use kvs_process::store::{Claim, ClusterConfig, Guarantee, InitialState, OptionError, ValueType, Vocabulary, check};
 
@@ -32,7 +32,7 @@ impl ValueType for KVStoreConfig {
         self.eviction != Eviction::None
     }
 
-    fn client(&self, _config: &ClusterConfig, plain: Client) -> Client {
+    fn client(&self, _config: &ClusterConfig, plain: ClientNode) -> ClientNode {
         plain.with_library(Subscriber::default())
     }
 

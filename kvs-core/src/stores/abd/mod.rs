@@ -66,7 +66,7 @@ use alloc::vec::Vec;
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::disk::journal::Journal;
 use kvs_process::message::Label;
-use kvs_process::model::{KVSOperation, KVSResponse, Kept, Key, Request, Sender, Value};
+use kvs_process::model::{KVSOperation, KVSResponse, Key, KeyEntry, Request, Sender, Value};
 use kvs_process::process::{Context, Inspect, Mark, NodeId, Process, StoreContext};
 use kvs_process::status::{ServerStatus, ServerValues, StorageRef};
 pub use message::{Message, Register, RegisterList, Round, Tag, Timer};
@@ -425,7 +425,8 @@ fn result(op: &KVSOperation, entries: &[Register]) -> KVSResponse {
     let values = |key: &Key| -> Vec<Value> {
         entries.iter().filter(|entry| entry.key == *key).filter_map(|entry| entry.value.clone()).collect()
     };
-    let kept = |key: &Key| Kept { key: key.clone(), values: values(key), context: Default::default(), version: None };
+    let kept =
+        |key: &Key| KeyEntry { key: key.clone(), values: values(key), context: Default::default(), version: None };
     match op {
         KVSOperation::Put(..) => KVSResponse::PutOk,
         KVSOperation::Delete(_) => KVSResponse::DeleteOk,

@@ -6,7 +6,7 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::Retries;
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Claim, ClusterConfig, Fault, Figure, Guarantee, OptionError, Part, Replication, Role, Store, StoreInfo,
+    Claim, ClusterConfig, Fault, Figure, Guarantee, OptionError, PartNames, Replication, Role, Store, StoreInfo,
     StoreProtocol, Survives, Vocabulary, check,
 };
 use strum::VariantNames;
@@ -36,8 +36,8 @@ pub fn store() -> Store {
 }
 
 impl StoreProtocol for Options {
-    fn part(&self) -> Part {
-        Part::new("majorities", "Majorities")
+    fn part(&self) -> PartNames {
+        PartNames::new("majorities", "Majorities")
     }
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {

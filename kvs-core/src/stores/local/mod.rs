@@ -9,7 +9,7 @@ use kvs_process::options::Options;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Claim, ClusterConfig, Fault, Figure, Guarantee, Membership, Part, Replication, Resharding, Store, StoreInfo,
+    Claim, ClusterConfig, Fault, Figure, Guarantee, Membership, PartNames, Replication, Resharding, Store, StoreInfo,
     StoreProtocol, Survives, Vocabulary,
 };
 
@@ -41,8 +41,8 @@ pub struct Unreplicated;
 impl Options for Unreplicated {}
 
 impl StoreProtocol for Unreplicated {
-    fn part(&self) -> Part {
-        Part::new("none", "None")
+    fn part(&self) -> PartNames {
+        PartNames::new("none", "None")
     }
 
     fn build(&self, config: &ClusterConfig, _servers: &Arc<[NodeId]>) -> Vec<Server> {

@@ -5,13 +5,13 @@ use alloc::sync::Arc;
 
 use kvs_process::message::Label;
 use kvs_process::model::Request;
-use kvs_process::process::{Event, Leaves, NodeId, Process, Protocol, StoreContext};
+use kvs_process::process::{Event, NodeId, Process, Protocol, SendWhen, StoreContext};
 use kvs_process::replication::ReadMode;
 use kvs_process::status::{ServerRole, ServerStatus};
 use serde::Serialize;
 
 use super::{Acceptor, Instance, Message, Proposer, Proxy, Replica, Timer};
-use crate::consensus::{Agreement, Progress, ReplicaContext};
+use crate::consensus::{Agreement, AgreementProgress, ReplicaContext};
 
 /// The proxy, proposer, acceptor and replica of one server. They share its disk, and crash together.
 ///
@@ -70,7 +70,7 @@ impl Agreement for AllRoles {
     }
 }
 
-impl Progress for AllRoles {
+impl AgreementProgress for AllRoles {
     /// Returns the proposer's status. Its log has the chosen slots of the replica, then the accepted ones after them.
     fn status(&self) -> ServerStatus<'_> {
         let (mut status, replica) = (self.proposer.status(), self.replica.status());
@@ -136,7 +136,7 @@ impl AllRoles {
     fn handle_own_messages(&mut self, cx: &mut ReplicaContext<'_, Self>) {
         // `P1a` and `P2a` wait for the proposer's ballot to be on disk. The acceptor's replies wait for that, too.
         let need_not_wait = |message: &Message, leaves| {
-            leaves == Leaves::AtOnce || matches!(message, Message::P1a { .. } | Message::P2a(_))
+            leaves == SendWhen::AtOnce || matches!(message, Message::P1a { .. } | Message::P2a(_))
         };
         while let Some(message) = cx.take_back(need_not_wait) {
             self.on_message(cx.me(), message, cx);

@@ -13,7 +13,7 @@ use kvs_process::status::{EntryState, LogEntry};
 use kvs_process::time::{Instant, Span};
 use serde::Serialize;
 
-use super::{Ballot, Cluster, Message, P2a, PaxosConfig, Proposer, Rule, Timer, TruncatesAt};
+use super::{Ballot, Message, P2a, PaxosConfig, PaxosNodes, Proposer, Rule, Timer, TruncatesAt};
 
 /// A new leader fills a gap: a slot for which no acceptor has reported a command.
 pub const FILLED: Mark = Mark("fills a gap with a no-op");
@@ -72,7 +72,7 @@ pub(super) struct Leader {
     #[serde(skip)]
     config: Arc<PaxosConfig>,
     #[serde(skip)]
-    cluster: Arc<Cluster>,
+    cluster: Arc<PaxosNodes>,
     ballot: Ballot,
     log: SortedMap<u64, Proposal>,
     next_slot: u64,
@@ -97,7 +97,7 @@ pub(super) struct Leader {
 }
 
 impl Leader {
-    pub(super) fn new(config: Arc<PaxosConfig>, cluster: Arc<Cluster>, ballot: Ballot, first: u64) -> Self {
+    pub(super) fn new(config: Arc<PaxosConfig>, cluster: Arc<PaxosNodes>, ballot: Ballot, first: u64) -> Self {
         let replicas = cluster.replicas.iter().map(|replica| (*replica, ReplicaProgress::default())).collect();
         let grants = Votes::new(config.counted);
         Self {
@@ -287,7 +287,7 @@ impl Leader {
 
     pub(super) fn on_send_i_am_leader(&mut self, cx: &mut Context<'_, Proposer>) {
         let message = Message::IAmLeader { ballot: self.ballot, commit: self.commit };
-        let Cluster { proposers, replicas, .. } = &*self.cluster;
+        let PaxosNodes { proposers, replicas, .. } = &*self.cluster;
         let others = proposers.iter().filter(|proposer| **proposer != cx.me() && !replicas.contains(proposer));
         for node in others.chain(replicas.iter()).copied().collect::<Vec<_>>() {
             cx.send(node, message.clone());

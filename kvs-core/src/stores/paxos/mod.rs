@@ -40,7 +40,7 @@ use kvs_process::status::Ballot;
 use kvs_process::time::Span;
 pub use leader::{FILLED, NO_LEASE, QUEUED, STALE_VOTE};
 pub use message::{LogValue, Message, Timer};
-pub use options::{Adopts, Cluster, GapBuffer, PaxosConfig, PaxosRole, Reproposes, Roles, Rule, TruncatesAt};
+pub use options::{Adopts, GapBuffer, PaxosConfig, PaxosNodes, PaxosRole, Reproposes, Roles, Rule, TruncatesAt};
 pub use proposer::{LEADS, Proposer, STEPPED_DOWN};
 pub use proxy::Proxy;
 pub use replica::{ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, LOST_SNAPSHOT, Replica};
@@ -52,7 +52,7 @@ pub use self::store::store;
 #[derive(Debug)]
 pub struct Instance {
     config: Arc<PaxosConfig>,
-    cluster: Arc<Cluster>,
+    cluster: Arc<PaxosNodes>,
 }
 
 /// A proposal: asks acceptors to accept a command for a slot.

@@ -233,7 +233,7 @@ impl PaxosConfig {
 
 /// The nodes of a store, by role.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Cluster {
+pub struct PaxosNodes {
     /// The replicas, in order.
     pub replicas: Arc<[NodeId]>,
     /// The proposers, in order.
@@ -244,7 +244,7 @@ pub struct Cluster {
     pub proxies: Arc<[NodeId]>,
 }
 
-impl Cluster {
+impl PaxosNodes {
     /// Assigns roles to these nodes. If the roles are separate: replicas first, then proposers, acceptors and proxies.
     pub fn new(config: &PaxosConfig, nodes: &[NodeId]) -> Self {
         let of = |wanted: PaxosRole| -> Arc<[NodeId]> {
@@ -274,7 +274,7 @@ mod tests {
         for f in 1..=2 {
             let config = PaxosConfig { f, proxies: f, ..PaxosConfig::default() };
             let nodes: alloc::vec::Vec<NodeId> = (0..config.nodes()).map(NodeId).collect();
-            let cluster = Cluster::new(&config, &nodes);
+            let cluster = PaxosNodes::new(&config, &nodes);
             let all = cluster.replicas.iter().chain(&*cluster.proposers).chain(&*cluster.acceptors);
             let all: alloc::vec::Vec<u32> = all.chain(&*cluster.proxies).map(|node| node.0).collect();
             assert_eq!(all, (0..config.nodes()).collect::<alloc::vec::Vec<u32>>());

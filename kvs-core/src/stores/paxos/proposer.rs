@@ -13,7 +13,7 @@ use kvs_process::time::Span;
 use serde::Serialize;
 
 use super::leader::Leader;
-use super::{Adopts, Ballot, Cluster, Instance, LogValue, Message, PaxosConfig, Reproposes, Rule, Timer};
+use super::{Adopts, Ballot, Instance, LogValue, Message, PaxosConfig, PaxosNodes, Reproposes, Rule, Timer};
 
 /// A proposer becomes leader.
 pub const LEADS: Mark = Mark("becomes leader: a majority of acceptors promised");
@@ -54,7 +54,7 @@ pub struct Proposer {
     #[serde(skip)]
     config: Arc<PaxosConfig>,
     #[serde(skip)]
-    cluster: Arc<Cluster>,
+    cluster: Arc<PaxosNodes>,
     /// The proposer's position among the proposers, from 1.
     proposer_id: u32,
     // On disk: the number of its last ballot, so that it never uses a ballot twice.

@@ -9,7 +9,7 @@ use kvs_process::replication::ReadMode;
 use kvs_process::status::{ServerRole, ServerStatus};
 use serde::Serialize;
 
-use super::{Ballot, Cluster, Instance, Message, PaxosConfig, Timer};
+use super::{Ballot, Instance, Message, PaxosConfig, PaxosNodes, Timer};
 use crate::storage::{Known, Machine};
 
 /// The proxy: takes requests from clients, finds the leader, and returns the first reply. Keeps no state on disk.
@@ -18,7 +18,7 @@ pub struct Proxy {
     #[serde(skip)]
     config: Arc<PaxosConfig>,
     #[serde(skip)]
-    cluster: Arc<Cluster>,
+    cluster: Arc<PaxosNodes>,
     /// The open request of each client; a client has one at a time.
     pending: SortedMap<Sender, Arc<Request>>,
     /// The highest ballot seen. Its proposer is assumed to lead.

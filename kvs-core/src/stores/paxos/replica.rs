@@ -13,8 +13,8 @@ use kvs_process::status::{EntryState, LogEntry, ServerRole, ServerStatus};
 use serde::{Deserialize, Serialize};
 
 use super::options::LOST_ORDER;
-use super::{Ballot, Cluster, GapBuffer, Message, PaxosConfig, Rule, SlotOrderEnforcer, Timer};
-use crate::consensus::{Agreement, Progress, ReplicaContext, Unasked};
+use super::{Ballot, GapBuffer, Message, PaxosConfig, PaxosNodes, Rule, SlotOrderEnforcer, Timer};
+use crate::consensus::{Agreement, AgreementProgress, ReplicaContext, ReplyRoute};
 use crate::storage::MachineSnapshot;
 
 /// A replica lacks chosen slots and asks for them.
@@ -47,7 +47,7 @@ pub struct Replica {
     #[serde(skip)]
     config: Arc<PaxosConfig>,
     #[serde(skip)]
-    cluster: Arc<Cluster>,
+    cluster: Arc<PaxosNodes>,
     // On disk: a snapshot of the machine.
     snapshots: Journal<Checkpoint, ()>,
     /// The first slot that the snapshot does not cover.
@@ -113,7 +113,7 @@ impl Agreement for Replica {
     }
 }
 
-impl Progress for Replica {
+impl AgreementProgress for Replica {
     fn status(&self) -> ServerStatus<'_> {
         let entry = |state| move |(slot, command): (&u64, &LogCommand)| LogEntry::new(*slot, command, None, state);
         let executed = self.executed.iter().map(entry(EntryState::Applied));
@@ -133,14 +133,14 @@ impl Progress for Replica {
         Some(Self::applied(self))
     }
 
-    fn unasked(&self) -> Unasked<'_> {
-        Unasked::Proxies(&self.cluster.proxies)
+    fn unasked(&self) -> ReplyRoute<'_> {
+        ReplyRoute::Proxies(&self.cluster.proxies)
     }
 }
 
 impl Replica {
     /// Creates a replica that has not booted.
-    pub fn new(config: Arc<PaxosConfig>, cluster: Arc<Cluster>) -> Self {
+    pub fn new(config: Arc<PaxosConfig>, cluster: Arc<PaxosNodes>) -> Self {
         let enforcer = SlotOrderEnforcer::new(config.gap_buffer);
         Self {
             config,

@@ -5,14 +5,14 @@ use kvs_process::client::ClientOptions;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Claim, ClusterConfig, Commit, Figure, Membership, OptionError, Part, Replication, Resharding, Role, Store,
+    Claim, ClusterConfig, Commit, Figure, Membership, OptionError, PartNames, Replication, Resharding, Role, Store,
     StoreInfo, StoreProtocol, Survives, Vocabulary, check,
 };
 use kvs_process::time::Span;
 use strum::VariantNames;
 
 use super::invariants::PaxosInvariants;
-use super::{Acceptor, AllRoles, Cluster, Instance, PaxosConfig, PaxosRole, Proposer, Proxy, Replica, Roles, Timer};
+use super::{Acceptor, AllRoles, Instance, PaxosConfig, PaxosNodes, PaxosRole, Proposer, Proxy, Replica, Roles, Timer};
 use crate::server::replicated_log;
 use crate::stores::shared_invariants::add_log_invariants;
 
@@ -38,12 +38,12 @@ pub fn store() -> Store {
 }
 
 impl StoreProtocol for PaxosConfig {
-    fn part(&self) -> Part {
-        Part::new("multi-paxos", "Multi-Paxos")
+    fn part(&self) -> PartNames {
+        PartNames::new("multi-paxos", "Multi-Paxos")
     }
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
-        let (options, cluster) = (Arc::new(self.clone()), Arc::new(Cluster::new(self, servers)));
+        let (options, cluster) = (Arc::new(self.clone()), Arc::new(PaxosNodes::new(self, servers)));
         let instance = Arc::new(Instance { config: options.clone(), cluster: cluster.clone() });
         let server = |(me, index): (&NodeId, u32)| match self.role(index, self.nodes()) {
             Role::Proposer => Server::new::<Proposer, _>(instance.clone(), servers.clone()).without_values(),

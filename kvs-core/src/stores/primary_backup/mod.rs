@@ -53,7 +53,7 @@ use kvs_process::message::Label;
 use kvs_process::model::{KVStoreError, Request, Response};
 use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::replication::LogCommand;
-use kvs_process::routing::view::View;
+use kvs_process::routing::view::ShardView;
 use kvs_process::status::{EntryState, LogEntry, ServerRole, ServerStatus, StatusSnapshot, Term};
 use kvs_process::time::Instant;
 pub use lease::{LEASED, NO_LEASE};
@@ -64,7 +64,7 @@ pub use view::{Member, PrimaryView};
 pub use view_service::{STUCK, VIEW_CHANGED, ViewService};
 
 pub use self::store::store;
-use crate::consensus::{Agreement, Progress, ReplicaContext, Unasked};
+use crate::consensus::{Agreement, AgreementProgress, ReplicaContext, ReplyRoute};
 use crate::storage::MachineSnapshot;
 
 /// The server enters a new view.
@@ -185,7 +185,7 @@ impl Agreement for PrimaryBackup {
         self.on_request(request, cx);
     }
 
-    fn announce(&mut self, views: &[Arc<View>], cx: &mut Cx<'_>) {
+    fn announce(&mut self, views: &[Arc<ShardView>], cx: &mut Cx<'_>) {
         self.on_announced(views, cx);
     }
 
@@ -198,7 +198,7 @@ impl Agreement for PrimaryBackup {
     }
 }
 
-impl Progress for PrimaryBackup {
+impl AgreementProgress for PrimaryBackup {
     fn status(&self) -> ServerStatus<'_> {
         let role = if self.options.form == Form::Chain {
             self.role_in_chain()
@@ -262,8 +262,8 @@ impl Progress for PrimaryBackup {
         !self.is_member()
     }
 
-    fn unasked(&self) -> Unasked<'_> {
-        if self.answers_for_others() { Unasked::Client } else { Unasked::Discarded }
+    fn unasked(&self) -> ReplyRoute<'_> {
+        if self.answers_for_others() { ReplyRoute::Client } else { ReplyRoute::Discarded }
     }
 }
 

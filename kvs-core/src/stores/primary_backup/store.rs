@@ -2,14 +2,14 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::model::OperationKind;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::invariant::{ClusterView, InvariantList};
 use kvs_process::store::{
-    Claim, ClusterConfig, Commit, Fault, Figure, Guarantee, Membership, OptionError, Part, Replication, Resharding,
-    Role, Store, StoreInfo, StoreProtocol, Survives, Vocabulary, check,
+    Claim, ClusterConfig, Commit, Fault, Figure, Guarantee, Membership, OptionError, PartNames, Replication,
+    Resharding, Role, Store, StoreInfo, StoreProtocol, Survives, Vocabulary, check,
 };
 use strum::VariantNames;
 
@@ -37,10 +37,10 @@ pub fn store() -> Store {
 }
 
 impl StoreProtocol for Options {
-    fn part(&self) -> Part {
+    fn part(&self) -> PartNames {
         match self.form {
-            Form::PrimaryBackup => Part::new("primary-backup", "Primary and backups"),
-            Form::Chain => Part::new("chain", "Chain"),
+            Form::PrimaryBackup => PartNames::new("primary-backup", "Primary and backups"),
+            Form::Chain => PartNames::new("chain", "Chain"),
         }
     }
 
@@ -102,7 +102,7 @@ impl StoreProtocol for Options {
         }
     }
 
-    fn client(&self, _config: &ClusterConfig, _index: u32, plain: Client) -> Client {
+    fn client(&self, _config: &ClusterConfig, _index: u32, plain: ClientNode) -> ClientNode {
         if self.passes_reads_on() { plain.answered_by_others() } else { plain }
     }
 

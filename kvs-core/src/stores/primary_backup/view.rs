@@ -2,7 +2,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::process::NodeId;
-use kvs_process::routing::view::View;
+use kvs_process::routing::view::ShardView;
 use serde::{Deserialize, Serialize};
 
 /// A server incarnation. Without a disk, a restarted server has lost its state, so it counts as a new member.
@@ -40,7 +40,7 @@ impl PrimaryView {
     }
 
     /// Makes a view from one that an administrator has announced. The server with the lowest number is primary.
-    pub(super) fn announced(members: &View) -> Self {
+    pub(super) fn announced(members: &ShardView) -> Self {
         let mut nodes: Vec<NodeId> = members.nodes().collect();
         nodes.sort_unstable();
         Self::of(members.epoch, members.epoch.saturating_sub(1), &nodes)

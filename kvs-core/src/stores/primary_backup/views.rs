@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::process::{NodeId, StoreContext};
-use kvs_process::routing::view::View;
+use kvs_process::routing::view::ShardView;
 
 use super::options::PING_INTERVAL;
 use super::{BEHIND, Cx, ENTERED, Form, Message, PrimaryBackup, PrimaryView, Timer, Views};
@@ -31,7 +31,7 @@ impl PrimaryBackup {
 
     /// Takes views that an administrator has announced. After a crash, the first announcement only tells the server
     /// which views existed before it restarted.
-    pub(super) fn on_announced(&mut self, views: &[Arc<View>], cx: &mut Cx<'_>) {
+    pub(super) fn on_announced(&mut self, views: &[Arc<ShardView>], cx: &mut Cx<'_>) {
         let views: Vec<Arc<PrimaryView>> = views.iter().map(|view| Arc::new(PrimaryView::announced(view))).collect();
         match (self.born_in, views.last()) {
             (None, Some(newest)) => {

@@ -52,7 +52,7 @@ use self::durable::{Checkpoint, Record};
 pub use self::message::{Message, Missed, Timer};
 use self::pending::Pending;
 pub use self::store::store;
-use crate::consensus::{Agreement, Progress, ReplicaContext};
+use crate::consensus::{Agreement, AgreementProgress, ReplicaContext};
 
 /// How long a replica waits for more requests before it proposes a batch.
 const BATCH_WAIT: Span = Span::from_ms(20);
@@ -254,7 +254,7 @@ impl Agreement for Rabia {
     }
 }
 
-impl Progress for Rabia {
+impl AgreementProgress for Rabia {
     fn status(&self) -> ServerStatus<'_> {
         let decided = self.decided.iter();
         let decided = decided.map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Applied));

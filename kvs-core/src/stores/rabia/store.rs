@@ -5,7 +5,7 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::replication::ReadMode;
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Claim, ClusterConfig, Commit, Figure, Membership, OptionError, Part, Replication, Resharding, Role, Store,
+    Claim, ClusterConfig, Commit, Figure, Membership, OptionError, PartNames, Replication, Resharding, Role, Store,
     StoreInfo, StoreProtocol, Survives, Vocabulary, check,
 };
 use strum::VariantNames;
@@ -37,8 +37,8 @@ pub fn store() -> Store {
 }
 
 impl StoreProtocol for RabiaOptions {
-    fn part(&self) -> Part {
-        Part::new("rabia", "Rabia")
+    fn part(&self) -> PartNames {
+        PartNames::new("rabia", "Rabia")
     }
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {

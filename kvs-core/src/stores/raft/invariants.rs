@@ -33,7 +33,7 @@ use kvs_process::store::invariant::{
 
 use super::log::Entry;
 use super::{Log, Message, Raft, RaftOptions};
-use crate::consensus::Progress;
+use crate::consensus::AgreementProgress;
 use crate::server::{ReplicatedLog, first_group};
 use crate::stores::shared_invariants::{LogProtocol, Reference, agreement};
 
@@ -113,7 +113,7 @@ impl Invariant for RaftInvariants {
         let Some(raft) = agreement::<Raft>(server) else { return Ok(()) };
         let before = self.past.replace(step, RaftState::of(raft));
         self.check_server(step.node, before.as_ref(), raft, step.cluster)?;
-        self.reference.check(server, Progress::applied(raft))
+        self.reference.check(server, AgreementProgress::applied(raft))
     }
 
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {

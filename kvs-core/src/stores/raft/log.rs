@@ -3,7 +3,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::data::Shared;
+use kvs_process::data::SharedVec;
 use kvs_process::replication::{LogCommand, Members};
 use serde::{Deserialize, Serialize};
 
@@ -32,19 +32,19 @@ pub struct Log {
     base: Position,
     /// The members at the end of the snapshot.
     base_members: Members,
-    entries: Shared<Entry>,
+    entries: SharedVec<Entry>,
     /// The last entries that the snapshot covers, up to `base`. In memory only.
     #[serde(skip)]
-    covered: Shared<Entry>,
+    covered: SharedVec<Entry>,
     /// The indices of the membership changes in `entries`.
     #[serde(skip)]
-    changes: Shared<u64>,
+    changes: SharedVec<u64>,
 }
 
 impl Log {
     /// Creates a log that continues after a snapshot, which ends at `base` with the members `base_members`.
     pub(super) fn new(base: Position, base_members: Members, entries: Vec<Entry>) -> Self {
-        let (covered, changes) = (Shared::new(), Shared::new());
+        let (covered, changes) = (SharedVec::new(), SharedVec::new());
         let mut log = Self { base, base_members, entries: entries.into(), covered, changes };
         log.find_changes();
         log

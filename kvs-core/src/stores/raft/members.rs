@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use kvs_process::process::{NodeId, StoreContext};
 use kvs_process::replication::{LogCommand, Members};
-use kvs_process::routing::view::View;
+use kvs_process::routing::view::ShardView;
 
 use super::replication::FollowerProgress;
 use super::{CATCHES_UP, Cx, JOINS, LEAVES, RETIRED, Raft, RaftRole, Rule, Timer};
@@ -34,7 +34,7 @@ impl Raft {
     }
 
     /// Takes an administrator's request for new members; ignores it if it is not newer than the last one.
-    pub(super) fn ask_for(&mut self, view: &View, cx: &mut Cx<'_>) {
+    pub(super) fn ask_for(&mut self, view: &ShardView, cx: &mut Cx<'_>) {
         if self.asked.as_ref().is_none_or(|asked| asked.view < view.epoch) {
             self.asked = Some(Members::new(view.epoch, view.nodes()));
             if let RaftRole::Leader(leadership) = &mut self.role {

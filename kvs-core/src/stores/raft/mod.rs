@@ -195,7 +195,7 @@ use kvs_process::message::Label;
 use kvs_process::model::Request;
 use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::replication::{Members, Votes};
-use kvs_process::routing::view::View;
+use kvs_process::routing::view::ShardView;
 use kvs_process::status::{EntryState, Field, LogEntry, ServerRole, ServerStatus, Term};
 use kvs_process::time::Instant;
 pub use log::{Entry, Log, Position};
@@ -207,7 +207,7 @@ use self::durable::RaftJournal;
 use self::reads::WaitingRead;
 use self::replication::Leadership;
 pub use self::store::store;
-use crate::consensus::{Agreement, Progress, ReplicaContext};
+use crate::consensus::{Agreement, AgreementProgress, ReplicaContext};
 use crate::storage::MachineSnapshot;
 
 /// A candidate received votes from a majority.
@@ -315,7 +315,7 @@ impl Agreement for Raft {
         self.on_request(request, cx);
     }
 
-    fn announce(&mut self, views: &[Arc<View>], cx: &mut Cx<'_>) {
+    fn announce(&mut self, views: &[Arc<ShardView>], cx: &mut Cx<'_>) {
         if let Some(newest) = views.last() {
             self.ask_for(newest, cx);
         }
@@ -335,7 +335,7 @@ impl Agreement for Raft {
     }
 }
 
-impl Progress for Raft {
+impl AgreementProgress for Raft {
     fn status(&self) -> ServerStatus<'_> {
         let role = match &self.role {
             RaftRole::Follower if !self.may_start_election() && self.leader.is_none() => ServerRole::NotAMember,

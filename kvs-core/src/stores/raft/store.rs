@@ -5,8 +5,8 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::invariant::{ConsensusInvariants, InvariantList};
 use kvs_process::store::{
-    Claim, ClusterConfig, Commit, Figure, Membership, OptionError, Part, Replication, Resharding, Store, StoreInfo,
-    StoreProtocol, Survives, Vocabulary, check,
+    Claim, ClusterConfig, Commit, Figure, Membership, OptionError, PartNames, Replication, Resharding, Store,
+    StoreInfo, StoreProtocol, Survives, Vocabulary, check,
 };
 use strum::VariantNames;
 
@@ -35,8 +35,8 @@ pub fn store() -> Store {
 }
 
 impl StoreProtocol for RaftOptions {
-    fn part(&self) -> Part {
-        Part::new("raft", "Raft")
+    fn part(&self) -> PartNames {
+        PartNames::new("raft", "Raft")
     }
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {

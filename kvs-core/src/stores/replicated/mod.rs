@@ -12,7 +12,7 @@ use kvs_process::store::component::server::Timestamps;
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
     CausalityTracking, Claim, ClusterConfig, ConflictResolution, Fault, Guarantee, Membership, Names, OptionError,
-    Part, Replication, Resharding, Role, Store, StoreInfo, StoreProtocol, Survives, Vocabulary, check,
+    PartNames, Replication, Resharding, Role, Store, StoreInfo, StoreProtocol, Survives, Vocabulary, check,
 };
 use kvs_process::time::Span;
 use strum::VariantNames;
@@ -46,8 +46,8 @@ pub fn store() -> Store {
 }
 
 impl StoreProtocol for GossipConfig {
-    fn part(&self) -> Part {
-        Part::new("gossip", "Gossip")
+    fn part(&self) -> PartNames {
+        PartNames::new("gossip", "Gossip")
     }
 
     fn build(&self, config: &ClusterConfig, _servers: &Arc<[NodeId]>) -> Vec<Server> {

@@ -16,14 +16,14 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::message::Message;
 use kvs_process::message::sharding::Message as ShardingMessage;
 use kvs_process::model::{ClientId, Key, RequestId};
 use kvs_process::process::NodeId;
 use kvs_process::routing::map::{Placement, ShardMap};
-use kvs_process::routing::view::{ShardName, View};
+use kvs_process::routing::view::{ShardName, ShardView};
 use kvs_process::store::invariant::{
     Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, violated, violated_at,
 };
@@ -43,7 +43,7 @@ pub(in crate::stores) struct ShardingInvariants {
     is_single: bool,
     keys: SortedSet<Key>,
     /// The views that servers use, by epoch.
-    views: SortedMap<u32, Arc<View>>,
+    views: SortedMap<u32, Arc<ShardView>>,
     /// The shard maps of these views, by epoch. Computed here, so that they don't depend on the servers that are
     /// checked.
     maps: SortedMap<u32, Arc<ShardMap>>,
@@ -231,12 +231,12 @@ impl ShardingInvariants {
         }
     }
 
-    fn map_of(&mut self, view: &Arc<View>) -> Arc<ShardMap> {
+    fn map_of(&mut self, view: &Arc<ShardView>) -> Arc<ShardMap> {
         self.maps.entry(view.epoch).or_insert_with(|| self.first.of(view.clone()).into()).clone()
     }
 
     /// A client sends a request. Checks that it agrees with the servers on the owner of every key.
-    fn check_routing(&mut self, client: &Client) -> Checked {
+    fn check_routing(&mut self, client: &ClientNode) -> Checked {
         let router = client.router();
         let map = self.map_of(router.map().view());
         match self.keys.iter().find(|key| router.shard(key) != map.owner(key)) {

@@ -5,7 +5,7 @@ use alloc::collections::VecDeque;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::message::{Call, Traffic};
 use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, Key, Outcome, Value, numbered_key};
@@ -31,7 +31,7 @@ struct Transfer {
 }
 
 /// Returns a transfer, or a transaction that reads the accounts.
-pub(super) fn random_transaction(traffic: Traffic, cx: &mut Context<'_, Client>) -> Vec<KVSOperation> {
+pub(super) fn random_transaction(traffic: Traffic, cx: &mut Context<'_, ClientNode>) -> Vec<KVSOperation> {
     let Traffic { keys, reads_percent, .. } = traffic;
     let account = |number: u32| numbered_key(number % keys.max(1) + 1);
     let reads = cx.random_below(100) < reads_percent || keys < 2;

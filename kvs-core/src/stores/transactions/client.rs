@@ -3,9 +3,9 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::client::{Client, ClientLibrary, ClientTimer, Connection};
+use kvs_process::client::{ClientLibrary, ClientNode, ClientTimer, Connection};
 use kvs_process::message::{Call, Traffic};
-use kvs_process::model::transaction::{Answer, TransactionOp};
+use kvs_process::model::transaction::{TransactionOp, TransactionReply};
 use kvs_process::model::{KVSOperation, KVSResponse, Request, Response};
 use kvs_process::process::{Context, NodeId};
 use kvs_process::time::Span;
@@ -32,12 +32,12 @@ impl TransactionClient {
         mut next: Next,
         mut call: Arc<Call>,
         connection: &mut Connection,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) {
         loop {
             next = match next {
                 Next::Ask(op @ TransactionOp::Timestamp) if self.coordinator.has_own_timestamps() => {
-                    let timestamp = Answer::Timestamp(cx.wall_clock().as_us());
+                    let timestamp = TransactionReply::Timestamp(cx.wall_clock().as_us());
                     self.coordinator.answered(&op, &KVSResponse::Transaction(timestamp), cx.now())
                 }
                 Next::Ask(op) => {
@@ -66,7 +66,7 @@ impl TransactionClient {
 }
 
 impl ClientLibrary for TransactionClient {
-    fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, Client>) {
+    fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
         if let Some(call) = connection.waiting().front().cloned() {
             self.go_on(Next::Idle, call, connection, cx);
         }
@@ -77,7 +77,7 @@ impl ClientLibrary for TransactionClient {
         from: NodeId,
         response: &Response,
         connection: &mut Connection,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) {
         if !connection.accept(from, response) {
             return;
@@ -97,7 +97,7 @@ impl ClientLibrary for TransactionClient {
         }
     }
 
-    fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, Client>) {
+    fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
         if self.coordinator.is_waiting() {
             let next = self.coordinator.next(cx.now());
             if let Some(pending) = connection.take_pending(cx) {
@@ -115,7 +115,7 @@ impl ClientLibrary for TransactionClient {
         &mut self,
         traffic: Traffic,
         _connection: &mut Connection,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) -> Vec<KVSOperation> {
         if self.coordinator.has_begun() { Vec::new() } else { bank::random_transaction(traffic, cx) }
     }

@@ -12,7 +12,9 @@ use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use kvs_process::data::{SortedMap, SortedSet};
-use kvs_process::model::transaction::{Action, Answer, Lock, Mutation, ShardCommand, Timestamp, TransactionOp};
+use kvs_process::model::transaction::{
+    Lock, Mutation, ShardAction, ShardCommand, Timestamp, TransactionOp, TransactionReply,
+};
 use kvs_process::model::{KVSOperation, KVSResponse, KVStoreError, Key, Outcome, RequestId, Version};
 use kvs_process::process::NodeId;
 use kvs_process::time::Instant;
@@ -189,21 +191,21 @@ impl Coordinator {
             (KVSOperation::Get(key), Some(start)) => {
                 let is_latest = self.options.isolation == Isolation::ReadCommitted && !open.is_single;
                 match if is_latest { open.at } else { Some(start) } {
-                    Some(at) => command(key, at, Action::Read),
+                    Some(at) => command(key, at, ShardAction::Read),
                     None => Next::Ask(TransactionOp::Timestamp),
                 }
             }
             (_, Some(start)) => match (open.locks.get(open.locked), open.at) {
                 (Some((key, change)), _) => {
                     let (primary, change) = (open.locks[0].0.clone(), change.clone());
-                    command(key, start, Action::Prewrite { primary, change })
+                    command(key, start, ShardAction::Prewrite { primary, change })
                 }
                 // The operation neither reads nor writes a single key.
                 (None, _) if open.locks.is_empty() => {
                     self.end(Outcome::Ok(KVSResponse::Refused(KVStoreError::Unsupported)))
                 }
                 (None, None) => Next::Ask(TransactionOp::Timestamp),
-                (None, Some(at)) => command(&open.locks[self.first(open)].0, start, Action::Commit { at }),
+                (None, Some(at)) => command(&open.locks[self.first(open)].0, start, ShardAction::Commit { at }),
             },
         }
     }
@@ -218,7 +220,7 @@ impl Coordinator {
     pub(super) fn answered(&mut self, asked: &TransactionOp, result: &KVSResponse, now: Instant) -> Next {
         let Some(open) = self.open.as_mut().filter(|_| self.op.is_some()) else { return self.next(now) };
         let (answer, command) = match (result, asked) {
-            (KVSResponse::Transaction(Answer::Timestamp(timestamp)), _) => {
+            (KVSResponse::Transaction(TransactionReply::Timestamp(timestamp)), _) => {
                 let index = if open.start.is_none() { &mut open.start } else { &mut open.at };
                 *index = Some(*timestamp);
                 return self.next(now);
@@ -231,28 +233,28 @@ impl Coordinator {
         };
         if let Some(met) = self.met.as_mut().filter(|met| met.fate != LockOwner::Over) {
             met.fate = match (answer, &command.action) {
-                (Answer::Running, _) if open.locked > 0 => return self.fail(now),
-                (Answer::Running, _) => LockOwner::Running,
-                (Answer::Committed(at), Action::Decide { .. }) => LockOwner::Committed(*at),
-                (_, Action::Decide { .. }) => LockOwner::RolledBack,
+                (TransactionReply::Running, _) if open.locked > 0 => return self.fail(now),
+                (TransactionReply::Running, _) => LockOwner::Running,
+                (TransactionReply::Committed(at), ShardAction::Decide { .. }) => LockOwner::Committed(*at),
+                (_, ShardAction::Decide { .. }) => LockOwner::RolledBack,
                 _ => LockOwner::Over,
             };
             return if self.is_waiting() { Next::Idle } else { self.next(now) };
         }
         match answer {
-            Answer::Locked(lock) => {
+            TransactionReply::Locked(lock) => {
                 let known = self.met.take().filter(|met| met.key == command.key && met.lock == *lock);
                 let since = known.map_or(now, |met| met.since);
                 self.met = Some(Met { key: command.key.clone(), lock: lock.clone(), since, fate: LockOwner::Unknown });
                 self.next(now)
             }
-            Answer::Prewritten => {
+            TransactionReply::Prewritten => {
                 open.locked += 1;
                 self.next(now)
             }
-            Answer::Committed(at) => {
+            TransactionReply::Committed(at) => {
                 let at = *at;
-                self.finish(&Action::Commit { at });
+                self.finish(&ShardAction::Commit { at });
                 self.end(Outcome::Ok(KVSResponse::PutAt(Version::new(at))))
             }
             _ => self.fail(now),
@@ -266,14 +268,14 @@ impl Coordinator {
             (open.start, open.at, open.locked) = (None, None, 0);
             return self.next(now);
         }
-        self.finish(&Action::RollBack);
+        self.finish(&ShardAction::RollBack);
         self.end(Outcome::Ok(KVSResponse::Refused(KVStoreError::Conflict)))
     }
 
     /// Ends the transaction. Its other locked keys are committed or rolled back when the user has the reply.
-    fn finish(&mut self, action: &Action) {
+    fn finish(&mut self, action: &ShardAction) {
         let Some(open) = self.open.take() else { return };
-        let done = if *action == Action::RollBack { None } else { Some(self.first(&open)) };
+        let done = if *action == ShardAction::RollBack { None } else { Some(self.first(&open)) };
         let locked = open.locks.iter().take(open.locked).enumerate().filter(|(index, _)| Some(*index) != done);
         debug_assert!(open.start.is_some() || open.locked == 0, "a lock has the start timestamp");
         let Some(start) = open.start else { return };
@@ -288,7 +290,7 @@ impl Coordinator {
         };
         let is_about_lock = self.met.as_ref().is_some_and(|met| met.fate != LockOwner::Over);
         let is_commit =
-            matches!(asked, TransactionOp::Command(command) if matches!(command.action, Action::Commit { .. }));
+            matches!(asked, TransactionOp::Command(command) if matches!(command.action, ShardAction::Commit { .. }));
         if op.is_write() {
             self.open = None;
         }
@@ -313,11 +315,11 @@ impl Met {
         let Lock { start, primary, .. } = &self.lock;
         let (key, action) = match self.fate {
             LockOwner::Over => return None,
-            LockOwner::Committed(at) => (&self.key, Action::Commit { at }),
-            LockOwner::RolledBack => (&self.key, Action::RollBack),
+            LockOwner::Committed(at) => (&self.key, ShardAction::Commit { at }),
+            LockOwner::RolledBack => (&self.key, ShardAction::RollBack),
             LockOwner::Unknown | LockOwner::Running => {
                 self.fate = LockOwner::Unknown;
-                (primary, Action::Decide { has_expired: now.since(self.since) >= options.lock_timeout })
+                (primary, ShardAction::Decide { has_expired: now.since(self.since) >= options.lock_timeout })
             }
         };
         Some(ShardCommand { key: key.clone(), start: *start, action })

@@ -17,7 +17,9 @@ use alloc::sync::Arc;
 
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::message::Message;
-use kvs_process::model::transaction::{Action, Answer, Mutation, ShardCommand, Timestamp, TransactionOp};
+use kvs_process::model::transaction::{
+    Mutation, ShardAction, ShardCommand, Timestamp, TransactionOp, TransactionReply,
+};
 use kvs_process::model::{KVSOperation, KVSResponse, Key, Request, RequestId, Response};
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::{
@@ -99,16 +101,16 @@ impl Invariant for TransactionInvariants {
             return Ok(());
         };
         match (op, answer) {
-            (_, Answer::Timestamp(timestamp)) => {
+            (_, TransactionReply::Timestamp(timestamp)) => {
                 let first = *self.given.entry(*timestamp).or_insert(request.id);
                 check(first == request.id, "unique timestamps", || {
                     format!("{first} and {} got the timestamp {timestamp}", request.id)
                 })?;
             }
-            (TransactionOp::Command(command), Answer::Prewritten) => {
+            (TransactionOp::Command(command), TransactionReply::Prewritten) => {
                 self.transactions.entry(command.start).or_default().locked.insert(command.key.clone());
             }
-            (TransactionOp::Command(command), Answer::Committed(at)) => {
+            (TransactionOp::Command(command), TransactionReply::Committed(at)) => {
                 let known = self.transactions.entry(command.start).or_default();
                 if let Some(other) = known.at.filter(|other| other != at) {
                     return violated(
@@ -131,7 +133,7 @@ impl Invariant for TransactionInvariants {
                 return known.check(command.start);
             }
             // A key that was only read keeps no trace of the transaction.
-            (TransactionOp::Command(command), Answer::RolledBack) => {
+            (TransactionOp::Command(command), TransactionReply::RolledBack) => {
                 let known = self.transactions.entry(command.start).or_default();
                 known.is_rolled_back |= known.written.contains(&command.key);
                 return known.check(command.start);
@@ -211,18 +213,21 @@ impl TransactionInvariants {
     /// A client sends a command. Checks that it has locked what it has read.
     fn sent(&mut self, client: NodeId, command: &ShardCommand) -> Checked {
         let known = self.transactions.entry(command.start).or_default();
-        if matches!(command.action, Action::Commit { .. } | Action::RollBack | Action::Decide { has_expired: true }) {
+        if matches!(
+            command.action,
+            ShardAction::Commit { .. } | ShardAction::RollBack | ShardAction::Decide { has_expired: true }
+        ) {
             known.released.insert(command.key.clone());
         }
         match &command.action {
-            Action::Prewrite { primary, change } => {
+            ShardAction::Prewrite { primary, change } => {
                 known.client = Some(client);
                 known.primary = Some(primary.clone());
                 if *change != Mutation::None {
                     known.written.insert(command.key.clone());
                 }
             }
-            Action::Commit { .. }
+            ShardAction::Commit { .. }
                 if self.is_serializable
                     && !known.is_committing
                     && known.client == Some(client)

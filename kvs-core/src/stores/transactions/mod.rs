@@ -14,7 +14,7 @@ mod timestamps;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::model::{MachineState, OperationKind, OperationKinds};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::{Claim, ClusterConfig, Guarantee, InitialState, Shards, Store, StoreInfo, ValueType};
@@ -65,7 +65,7 @@ impl ValueType for TransactionOptions {
         claims
     }
 
-    fn client(&self, config: &ClusterConfig, plain: Client) -> Client {
+    fn client(&self, config: &ClusterConfig, plain: ClientNode) -> ClientNode {
         match config.timestamp_server() {
             Some(server) => plain.with_library(TransactionClient::new(*self, server)),
             None => plain,

@@ -7,7 +7,9 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_process::data::{ChunkedMap, SortedMap, SortedSet};
-use kvs_process::model::transaction::{Action, Answer, Lock, Mutation, ShardCommand, Timestamp, TransactionOp};
+use kvs_process::model::transaction::{
+    Lock, Mutation, ShardAction, ShardCommand, Timestamp, TransactionOp, TransactionReply,
+};
 use kvs_process::model::{KVSOperation, KVSResponse, Key, Snapshot, StateMachine, Value, Version, Versioned};
 use kvs_process::random::Random;
 use serde::{Deserialize, Serialize};
@@ -49,7 +51,7 @@ impl StateMachine for Records {
 
     /// Returns a read. Only a client that runs the whole protocol can write.
     fn random_command(random: &mut Random<'_>) -> KVSOperation {
-        let read = ShardCommand { key: Key::abridged("k1"), start: random.unique().into(), action: Action::Read };
+        let read = ShardCommand { key: Key::abridged("k1"), start: random.unique().into(), action: ShardAction::Read };
         KVSOperation::Transaction(TransactionOp::Command(read.into()))
     }
 
@@ -112,7 +114,7 @@ impl Records {
         let Some(record) = self.keys.get(key) else { return KVSResponse::nothing() };
         match &record.lock {
             Some(lock) if lock.is_write && lock.start <= at && self.options.heeds_locks => {
-                KVSResponse::Transaction(Answer::Locked(lock.clone()))
+                KVSResponse::Transaction(TransactionReply::Locked(lock.clone()))
             }
             _ => record.version(at).map_or_else(KVSResponse::nothing, |(committed, value)| {
                 KVSResponse::GetAt(Versioned { value: value.clone(), version: Version::new(committed) })
@@ -123,7 +125,7 @@ impl Records {
     fn execute(&mut self, command: &ShardCommand) -> KVSResponse {
         let options = self.options;
         let ShardCommand { key, start, action } = command;
-        if *action == Action::Read {
+        if *action == ShardAction::Read {
             return self.read(key, *start);
         }
         if self.keys.get(key).is_none() {
@@ -133,10 +135,10 @@ impl Records {
         debug_assert!(record.is_some(), "the key has a record by now");
         let Some(record) = record else { return KVSResponse::nothing() };
         KVSResponse::Transaction(match action {
-            Action::Prewrite { primary, change } => record.prewrite(*start, primary, change, options),
-            Action::Commit { at } => record.commit(*start, *at),
-            Action::Decide { has_expired } => record.decide(*start, *has_expired, options),
-            Action::Read | Action::RollBack => record.roll_back(*start, options),
+            ShardAction::Prewrite { primary, change } => record.prewrite(*start, primary, change, options),
+            ShardAction::Commit { at } => record.commit(*start, *at),
+            ShardAction::Decide { has_expired } => record.decide(*start, *has_expired, options),
+            ShardAction::Read | ShardAction::RollBack => record.roll_back(*start, options),
         })
     }
 }
@@ -163,15 +165,21 @@ impl KeyRecord {
         self.lock.as_ref().is_some_and(|lock| lock.start == start)
     }
 
-    fn prewrite(&mut self, start: Timestamp, primary: &Key, change: &Mutation, options: TransactionOptions) -> Answer {
+    fn prewrite(
+        &mut self,
+        start: Timestamp,
+        primary: &Key,
+        change: &Mutation,
+        options: TransactionOptions,
+    ) -> TransactionReply {
         let checks = options.checks_conflicts && options.isolation != Isolation::ReadCommitted;
         let has_newer = checks && self.writes.range(start..).next().is_some();
         // A late copy of a command of a committed transaction must not lock the key again.
         if has_newer || self.rollbacks.contains(&start) || self.committed(start).is_some() {
-            return Answer::Conflict;
+            return TransactionReply::Conflict;
         }
         if let Some(lock) = self.lock.as_ref().filter(|lock| lock.start != start) {
-            return Answer::Locked(lock.clone());
+            return TransactionReply::Locked(lock.clone());
         }
         let value = match change {
             Mutation::Put(value) => Some(Some(value.clone())),
@@ -180,30 +188,30 @@ impl KeyRecord {
         };
         self.lock = Some(Lock { start, primary: primary.clone(), is_write: value.is_some() });
         self.values.extend(value.map(|value| (start, value)));
-        Answer::Prewritten
+        TransactionReply::Prewritten
     }
 
-    fn commit(&mut self, start: Timestamp, at: Timestamp) -> Answer {
+    fn commit(&mut self, start: Timestamp, at: Timestamp) -> TransactionReply {
         match self.lock.take_if(|lock| lock.start == start) {
             Some(lock) => {
                 if lock.is_write {
                     self.writes.insert(at, start);
                 }
-                Answer::Committed(at)
+                TransactionReply::Committed(at)
             }
-            None => self.committed(start).map_or(Answer::RolledBack, Answer::Committed),
+            None => self.committed(start).map_or(TransactionReply::RolledBack, TransactionReply::Committed),
         }
     }
 
-    fn decide(&mut self, start: Timestamp, has_expired: bool, options: TransactionOptions) -> Answer {
+    fn decide(&mut self, start: Timestamp, has_expired: bool, options: TransactionOptions) -> TransactionReply {
         match self.committed(start) {
-            Some(at) => Answer::Committed(at),
-            None if self.is_locked_by(start) && !has_expired => Answer::Running,
+            Some(at) => TransactionReply::Committed(at),
+            None if self.is_locked_by(start) && !has_expired => TransactionReply::Running,
             None => self.roll_back(start, options),
         }
     }
 
-    fn roll_back(&mut self, start: Timestamp, options: TransactionOptions) -> Answer {
+    fn roll_back(&mut self, start: Timestamp, options: TransactionOptions) -> TransactionReply {
         if self.lock.take_if(|lock| lock.start == start).is_some() {
             self.values.remove(&start);
         }
@@ -211,6 +219,6 @@ impl KeyRecord {
         if options.notes_rollbacks {
             self.rollbacks.insert(start);
         }
-        Answer::RolledBack
+        TransactionReply::RolledBack
     }
 }

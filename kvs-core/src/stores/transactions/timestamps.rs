@@ -1,7 +1,7 @@
 //! The timestamp server of a store with transactions: gives out ever larger numbers, each once.
 
 use kvs_process::disk::journal::Journal;
-use kvs_process::model::transaction::{Answer, Timestamp, TransactionOp};
+use kvs_process::model::transaction::{Timestamp, TransactionOp, TransactionReply};
 use kvs_process::model::{KVSOperation, KVSResponse, Request};
 use kvs_process::process::{Context, Inspect, Mark, NodeId, Process, StoreContext};
 use kvs_process::status::{Activity, ServerRole, ServerStatus};
@@ -50,7 +50,7 @@ impl Process for TimestampServer {
             self.journal.checkpoint(cx.disk(), &self.bound);
             cx.mark(RESERVED, self.bound);
         }
-        cx.durably().reply(request.id, KVSResponse::Transaction(Answer::Timestamp(self.last)));
+        cx.durably().reply(request.id, KVSResponse::Transaction(TransactionReply::Timestamp(self.last)));
     }
 
     fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
@@ -73,7 +73,7 @@ mod tests {
     use kvs_process::disk::{CrashFate, Disk, Honesty};
     use kvs_process::message::Message;
     use kvs_process::model::{ClientId, RequestId};
-    use kvs_process::process::{Clocks, Event, Host, Server};
+    use kvs_process::process::{ClockReadings, Event, Host, Server};
     use kvs_process::random::{Purpose, Stream};
     use kvs_process::time::{Instant, Time};
 
@@ -84,7 +84,7 @@ mod tests {
     fn no_timestamp_is_given_out_twice_whenever_the_server_crashes() {
         let mut disk = Arc::new(Disk::new(Honesty::Honest));
         let mut random = Stream::new(1, Purpose::Workload);
-        let clocks = Clocks { now: Instant::START, wall: Time::ZERO };
+        let clocks = ClockReadings { now: Instant::START, wall: Time::ZERO };
         let mut last = 0;
         for between_crashes in 0..=2 * AT_ONCE + 1 {
             let mut server = Server::new::<TimestampServer, _>(Arc::default(), [NodeId(0)].into());

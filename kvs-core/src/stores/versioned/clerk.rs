@@ -18,7 +18,7 @@
 
 use alloc::sync::Arc;
 
-use kvs_process::client::{Client, ClientLibrary, Connection};
+use kvs_process::client::{ClientLibrary, ClientNode, Connection};
 use kvs_process::data::SortedMap;
 use kvs_process::message::Message;
 use kvs_process::model::{
@@ -94,7 +94,7 @@ pub const FIRST_COPY: Mark = Mark("version conflict on the only attempt: the wri
 /// An earlier copy may have been executed.
 pub const MAY_HAVE_ARRIVED: Mark = Mark("version conflict on retry: the first attempt may have succeeded (ErrMaybe)");
 /// An earlier copy may have been executed before the server restarted.
-pub const IN_ANOTHER_LIFE: Mark =
+pub const BEFORE_RESTART: Mark =
     Mark("version conflict after a server restart: an earlier attempt may have succeeded (ErrMaybe)");
 /// The network may have duplicated the request.
 pub const COPIES_POSSIBLE: Mark = Mark("version conflict, but the network may have duplicated the request (ErrMaybe)");
@@ -137,7 +137,7 @@ enum Conclusion {
 
 impl ClientLibrary for Clerk {
     /// A put without a version gets the version that this client last read or wrote.
-    fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, Client>) {
+    fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
         let Some(call) = connection.waiting().pop_front() else { return };
         self.attempt = 0;
         self.copies = 0;
@@ -154,7 +154,7 @@ impl ClientLibrary for Clerk {
     }
 
     /// Sends a request, unless the client drops it.
-    fn transmit(&mut self, server: NodeId, request: &Arc<Request>, cx: &mut Context<'_, Client>) {
+    fn transmit(&mut self, server: NodeId, request: &Arc<Request>, cx: &mut Context<'_, ClientNode>) {
         self.attempt += 1;
         if PacketLossWrapper::new(self.options.request_loss).drops(cx) {
             cx.mark(NEVER_LEFT, u64::from(request.id.sequence));
@@ -164,7 +164,7 @@ impl ClientLibrary for Clerk {
         cx.send(server, ClerkMessage::Ask { request: request.clone(), attempt: self.attempt }.into());
     }
 
-    fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, Client>) {
+    fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
         if let Some(pending) = connection.retry(self, cx) {
             let may_take_effect = pending.request.op.is_write() && self.copies > 0;
             connection.give_up(&pending, may_take_effect, cx);
@@ -176,7 +176,7 @@ impl ClientLibrary for Clerk {
         from: NodeId,
         message: &Message,
         connection: &mut Connection,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) {
         if let Message::PacketLoss(loss) = message {
             self.options.request_loss = loss.requests;
@@ -198,7 +198,7 @@ impl Clerk {
         response: &Response,
         incarnation: u32,
         connection: &mut Connection,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) {
         self.incarnation = self.incarnation.max(incarnation);
         let Some(pending) = connection.pending_for(response.id) else { return };
@@ -223,7 +223,7 @@ impl Clerk {
         op: &KVSOperation,
         asked: &KVSOperation,
         result: &KVSResponse,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
         subject: u64,
     ) -> Conclusion {
         let is_certain = self.incarnation == self.incarnation_before;
@@ -251,7 +251,7 @@ impl Clerk {
                     // The key may be created and reach that version before another copy arrives.
                     (MAY_STILL_ARRIVE, Outcome::Maybe)
                 } else if !is_certain {
-                    (IN_ANOTHER_LIFE, Outcome::MaybeClosed)
+                    (BEFORE_RESTART, Outcome::MaybeClosed)
                 } else {
                     (NEVER_THERE, Outcome::Ok(result.clone()))
                 };
@@ -285,7 +285,7 @@ impl Clerk {
         named: Version,
         error: KVStoreError,
         is_certain: bool,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
         subject: u64,
     ) -> Conclusion {
         if let (KVSOperation::PutIf(key, value, _), OnMismatch::Blind, KVStoreError::VersionMismatch { actual, .. }) =
@@ -315,7 +315,7 @@ impl Clerk {
         } else if self.copies > 1 {
             (MAY_HAVE_ARRIVED, Outcome::MaybeClosed)
         } else if !is_certain {
-            (IN_ANOTHER_LIFE, Outcome::MaybeClosed)
+            (BEFORE_RESTART, Outcome::MaybeClosed)
         } else {
             (FIRST_COPY, Outcome::Ok(KVSResponse::Refused(error)))
         };

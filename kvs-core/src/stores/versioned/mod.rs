@@ -11,7 +11,7 @@ mod storage;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::data;
 use kvs_process::message::PacketLoss;
 use kvs_process::model::{OperationKind, OperationKinds};
@@ -20,7 +20,8 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::random::Probability;
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Claim, ClusterConfig, Fault, Guarantee, Part, Replication, Store, StoreInfo, StoreProtocol, Survives, Vocabulary,
+    Claim, ClusterConfig, Fault, Guarantee, PartNames, Replication, Store, StoreInfo, StoreProtocol, Survives,
+    Vocabulary,
 };
 
 use self::clerk::{Clerk, ClerkOptions};
@@ -79,8 +80,8 @@ impl Options for ConditionalPuts {
 }
 
 impl StoreProtocol for ConditionalPuts {
-    fn part(&self) -> Part {
-        Part::new("versions", "None")
+    fn part(&self) -> PartNames {
+        PartNames::new("versions", "None")
     }
 
     fn build(&self, _config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
@@ -88,7 +89,7 @@ impl StoreProtocol for ConditionalPuts {
         vec![Server::new::<VersionedServer, _>(options, servers.clone()); servers.len()]
     }
 
-    fn client(&self, _config: &ClusterConfig, index: u32, plain: Client) -> Client {
+    fn client(&self, _config: &ClusterConfig, index: u32, plain: ClientNode) -> ClientNode {
         let request_loss = self.own_request_loss.get(index as usize).copied().unwrap_or(self.clerk.request_loss);
         plain.with_library(Clerk::new(ClerkOptions { request_loss, ..self.clerk.clone() }))
     }

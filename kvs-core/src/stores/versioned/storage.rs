@@ -6,7 +6,7 @@ use kvs_process::model::{KVSResponse, KVStoreError, Key, Value, Version, Version
 use serde::Serialize;
 
 use crate::storage::engine::{
-    CustomEngine, Engine, ExpectedVersion, Files, Incarnation, KeyRange, Storage as _, StorageError, admit_put,
+    AnyEngine, CustomEngine, ExpectedVersion, Files, Incarnation, KeyRange, Storage as _, StorageError, admit_put,
 };
 use crate::stores::versioned::VersionedOptions;
 
@@ -14,7 +14,7 @@ use crate::stores::versioned::VersionedOptions;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct KeyValueServer {
     /// None before the store is opened.
-    engine: Option<Engine>,
+    engine: Option<AnyEngine>,
     /// A copy of the values, for readers that have no access to the engine's files.
     shown: SortedMap<Key, Versioned>,
 }
@@ -37,8 +37,8 @@ impl KeyValueServer {
         let incarnation =
             if options.counts_generations { Incarnation::counted(incarnation) } else { Incarnation::UNCOUNTED };
         let engine = match custom {
-            Some(custom) => Engine::Custom(custom.open(files, incarnation)?),
-            None => Engine::open(options.engine, files, incarnation)?,
+            Some(custom) => AnyEngine::Custom(custom.open(files, incarnation)?),
+            None => AnyEngine::open(options.engine, files, incarnation)?,
         };
         let shown = engine.scan(files, &KeyRange::all())?.into_iter().collect();
         Ok(Self { engine: Some(engine), shown })

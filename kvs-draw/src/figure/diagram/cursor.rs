@@ -10,7 +10,7 @@ use super::lines::SIGN;
 use super::{Axis, CIRCLE, Diagram, cards};
 use crate::figure::canvas::{Canvas, MARGIN, MIDDLE};
 use crate::figure::faults::Stamp;
-use crate::figure::{Drawing, Run, View, WIDTH_MIN};
+use crate::figure::{Drawing, FigureOptions, Run, WIDTH_MIN};
 use crate::geometry::{Area, point};
 use crate::player::Player;
 
@@ -36,7 +36,7 @@ impl Stop {
 
 /// The steps of a run in a debugger, and the one that is chosen.
 #[derive(Clone, Copy)]
-pub struct Cursor<'a> {
+pub struct StepCursor<'a> {
     /// All stops, in order. A run in real time is drawn from shortly before the first.
     pub stops: &'a [Stop],
     /// The chosen stop.
@@ -49,7 +49,7 @@ pub struct Cursor<'a> {
 
 /// Draws the parts of a debugger that stay in view while its diagram scrolls: the figure `names` if time runs
 /// downwards, and the figure `cards` if the cursor has a world. `axis` is the diagram's.
-pub fn draw_margins(player: &Player, view: &View<'_>, axis: &Axis) -> Vec<Drawing> {
+pub fn draw_margins(player: &Player, view: &FigureOptions<'_>, axis: &Axis) -> Vec<Drawing> {
     let run = Run { player, view, config: player.config(), world: player.world() };
     let width = view.width.max(WIDTH_MIN);
     let finish = |canvas: Canvas, name: &str, title: &str, height: f64| {
@@ -77,7 +77,7 @@ pub fn draw_margins(player: &Player, view: &View<'_>, axis: &Axis) -> Vec<Drawin
 
 impl Diagram<'_> {
     /// Draws the cursor up to `far` across the axis, fades what follows it, and marks the steps.
-    pub(super) fn cursor(&self, canvas: &mut Canvas, cursor: &Cursor<'_>, far: f64) {
+    pub(super) fn cursor(&self, canvas: &mut Canvas, cursor: &StepCursor<'_>, far: f64) {
         let along = self.axis.x(cursor.chosen.stamp());
         canvas.line("stroke", &[self.at(along, MARGIN), self.at(along, far)]);
         canvas.in_foreground(|canvas| {

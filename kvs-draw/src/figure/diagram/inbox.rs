@@ -2,7 +2,7 @@
 
 use kvs_process::process::NodeId;
 use kvs_process::status::Term;
-use kvs_sim::moves::Action;
+use kvs_sim::moves::MoveInput;
 
 use super::events::Events;
 use super::{BAR, Diagram};
@@ -32,7 +32,7 @@ pub struct Controls {
     /// The buttons. The picture has those of servers.
     pub offers: Vec<Offer>,
     /// The move that a hint points at.
-    pub hinted: Option<Action>,
+    pub hinted: Option<MoveInput>,
     /// The inbox that the reader has turned, and by how many pages.
     pub turned: Option<(NodeId, usize)>,
     /// Whether the reader can only look at the messages, as during the set-up.
@@ -41,7 +41,7 @@ pub struct Controls {
 
 impl Controls {
     fn is_hinted(&self, message: &WaitingMessage) -> bool {
-        matches!(&self.hinted, Some(Action::Message(_, name)) if *name == message.name)
+        matches!(&self.hinted, Some(MoveInput::Message(_, name)) if *name == message.name)
     }
 
     /// Returns the messages that an inbox shows, by sender, and the number of the others. Those that were replaced by a

@@ -18,14 +18,14 @@ mod real_time;
 mod values;
 
 pub use axis::Axis;
-pub use cursor::{Cursor, Stop, draw_margins};
+pub use cursor::{StepCursor, Stop, draw_margins};
 pub use events::is_plain;
 use events::{Events, Flight};
 pub use inbox::Controls;
 use kvs_process::process::{Mark, NodeId};
 use kvs_process::time::Time;
 use kvs_sim::story::Culprit;
-pub use moves::Moves;
+pub use moves::MoveOptions;
 
 use super::Run;
 use super::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, breadth};

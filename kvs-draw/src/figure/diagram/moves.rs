@@ -31,7 +31,7 @@ const GRIP: f64 = 40.0;
 
 /// How a run that is made of moves is shown.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Moves {
+pub struct MoveOptions {
     /// The instant of each move of the whole run.
     pub instants: Vec<Time>,
     /// How many of them are the set-up. The others are numbered.
@@ -50,7 +50,7 @@ struct Arrow {
     is_culprit: bool,
 }
 
-pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], moves: &Moves) -> Axis {
+pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], moves: &MoveOptions) -> Axis {
     let (events, controls) = (Events::new(run, canvas.width, &[]), moves.controls.as_ref());
     let rows = rows(run, &events, moves);
     let servers: Vec<NodeId> = rows.iter().copied().filter(|node| run.config.is_server(*node)).collect();
@@ -118,7 +118,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, states: &[ServerState], mo
 }
 
 /// Returns the nodes that get a line: the first person, the servers, and the other people.
-fn rows(run: Run<'_>, events: &Events<'_>, moves: &Moves) -> Vec<NodeId> {
+fn rows(run: Run<'_>, events: &Events<'_>, moves: &MoveOptions) -> Vec<NodeId> {
     let asks = |person: &NodeId| events.bars.iter().any(|bar| bar.operation.client() == *person);
     let mut people = run.config.client_ids().filter(|person| moves.shows_people && asks(person));
     let servers = run.config.server_ids().filter(|server| !run.hides(*server));
@@ -164,7 +164,13 @@ fn signs(run: Run<'_>, events: &Events<'_>, states: &[ServerState], servers: &[N
 
 /// Returns the moments that get a column, with their natural positions: the beginning, each move that a node notices,
 /// and the arrival of each message that follows from a move by itself. Signs on one line get the room that they need.
-fn columns(run: Run<'_>, moves: &Moves, arrows: &[&Flight<'_>], signs: &[Sign], runs_down: bool) -> Vec<(Stamp, f64)> {
+fn columns(
+    run: Run<'_>,
+    moves: &MoveOptions,
+    arrows: &[&Flight<'_>],
+    signs: &[Sign],
+    runs_down: bool,
+) -> Vec<(Stamp, f64)> {
     let is_noticed = |time: &&Time| {
         let mut inputs = run.player.recording().inputs().iter().filter(|(at, _)| at.time == **time);
         inputs.any(|(_, input)| !matches!(input, Input::Message { fate: Fate::Drop | Fate::Duplicate, .. }))
@@ -193,7 +199,7 @@ fn columns(run: Run<'_>, moves: &Moves, arrows: &[&Flight<'_>], signs: &[Sign], 
 
 impl Diagram<'_> {
     /// Draws the present, the numbers of the moves, and the end of the set-up.
-    fn ruler(&self, canvas: &mut Canvas, moves: &Moves) {
+    fn ruler(&self, canvas: &mut Canvas, moves: &MoveOptions) {
         let (runs_down, has_handle) = (self.axis.runs_down, !self.run.view.is_file && self.run.view.cursor.is_none());
         let far = if runs_down { canvas.width - HANDLE - 2.0 } else { self.axis.height - BELOW / 2.0 };
         let (numbers, anchor) = if runs_down { (MARGIN, START) } else { (far, MIDDLE) };
@@ -383,7 +389,7 @@ impl Diagram<'_> {
 
     /// Writes what servers say: the last mark of each step, and each text once. The set-up is silent once it is over,
     /// and a phone has room only for the last move and for the culprit.
-    fn reasons(&self, canvas: &mut Canvas, events: &Events<'_>, moves: &Moves, states: &[&ServerState]) {
+    fn reasons(&self, canvas: &mut Canvas, events: &Events<'_>, moves: &MoveOptions, states: &[&ServerState]) {
         let first = moves.instants.get(moves.set_up).copied().filter(|first| *first <= self.now.0).unwrap_or_default();
         let mut last_step = None;
         for &(at, node, mark) in events.marks.iter().rev() {

@@ -1,10 +1,10 @@
 //! The controls below the disk in a puzzle: the server's next steps, its plug, and the present.
 
 use kvs_process::process::NodeId;
-use kvs_sim::moves::Action;
+use kvs_sim::moves::MoveInput;
 
 use crate::figure::canvas::{Canvas, START, breadth};
-use crate::figure::{Axis, Controls, Moves, Offer, Run};
+use crate::figure::{Axis, Controls, MoveOptions, Offer, Run};
 use crate::geometry::{Area, point};
 
 /// The heights of the buttons and of the slider, and the room around them.
@@ -21,7 +21,7 @@ const DOT: f64 = 2.5;
 const INSTRUCTION: &str = "drag to go back";
 
 /// Draws the buttons and the slider. Returns the axis of the slider.
-pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, node: NodeId, moves: &Moves, area: Area) -> Axis {
+pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, node: NodeId, moves: &MoveOptions, area: Area) -> Axis {
     if let Some(controls) = &moves.controls {
         buttons(run, canvas, node, controls, Area { top: area.top + GAP, bottom: area.bottom - SLIDER, ..area });
     }
@@ -42,7 +42,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, node: NodeId, moves: &Move
 
 /// The plug keeps its place at the right, so that one tap too many on a step doesn't pull it.
 fn buttons(run: Run<'_>, canvas: &mut Canvas, node: NodeId, controls: &Controls, area: Area) {
-    let is_step = |offer: &Offer| offer.node == Some(node) && offer.action != Action::Reboot(node);
+    let is_step = |offer: &Offer| offer.node == Some(node) && offer.action != MoveInput::Reboot(node);
     let steps = controls.offers.iter().filter(|offer| is_step(offer)).count();
     let pitch = ((area.width() - PLUG) / steps.max(1) as f64).min(BUTTON_MAX);
     let mut left = area.left;

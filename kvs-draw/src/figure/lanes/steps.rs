@@ -1,7 +1,9 @@
 //! Reads the steps of transactions from the trace, and finds the dependencies between them.
 
 use kvs_process::message::Message;
-use kvs_process::model::transaction::{Action, Answer, Mutation, ShardCommand, Timestamp, TransactionOp};
+use kvs_process::model::transaction::{
+    Mutation, ShardAction, ShardCommand, Timestamp, TransactionOp, TransactionReply,
+};
 use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Request, ShownValues};
 use kvs_process::process::NodeId;
 use kvs_sim::{Input, Links, Operation, TraceEvent};
@@ -175,28 +177,30 @@ impl<'a> Reader<'a> {
     }
 
     /// Adds what a shard's answer tells about locks.
-    fn answer(&mut self, run: Run<'_>, client: NodeId, command: &'a ShardCommand, answer: &Answer) {
+    fn answer(&mut self, run: Run<'_>, client: NodeId, command: &'a ShardCommand, answer: &TransactionReply) {
         let ShardCommand { key, start, action } = command;
         let lock = self.locks.iter().position(|lock| (lock.0, lock.1) == (key, *start));
         let (kind, verb, result) = match (action, answer) {
-            (Action::Prewrite { change, .. }, Answer::Prewritten) => {
+            (ShardAction::Prewrite { change, .. }, TransactionReply::Prewritten) => {
                 self.locks.push((key, *start, client));
                 return self.add(client, Kind::Lock(key, change), Default::default(), "");
             }
-            (_, Answer::Locked(_)) => (Kind::Other, format!("{key} is"), "locked"),
-            (_, Answer::Running) => (Kind::Other, format!("check {key}"), "undecided"),
-            (_, Answer::Committed(_) | Answer::RolledBack) if let Some(lock) = lock => {
-                let is_committed = matches!(answer, Answer::Committed(_));
+            (_, TransactionReply::Locked(_)) => (Kind::Other, format!("{key} is"), "locked"),
+            (_, TransactionReply::Running) => (Kind::Other, format!("check {key}"), "undecided"),
+            (_, TransactionReply::Committed(_) | TransactionReply::RolledBack) if let Some(lock) = lock => {
+                let is_committed = matches!(answer, TransactionReply::Committed(_));
                 let (kind, owner) = (Kind::Unlock(key, is_committed), self.locks.remove(lock).2);
                 match (action, is_committed) {
                     _ if owner == client => (kind, String::new(), ""),
-                    (Action::Decide { .. }, _) => (kind, "lock expired".into(), "roll back"),
+                    (ShardAction::Decide { .. }, _) => (kind, "lock expired".into(), "roll back"),
                     (_, true) => (kind, format!("finish {}'s", run.name(owner)), "commit"),
                     (_, false) => (kind, format!("unlock {key}"), "roll back"),
                 }
             }
-            (Action::Decide { .. }, Answer::Committed(_)) => (Kind::Other, format!("check {key}"), "committed"),
-            (Action::Decide { .. }, _) => (Kind::Other, format!("check {key}"), "rolled back"),
+            (ShardAction::Decide { .. }, TransactionReply::Committed(_)) => {
+                (Kind::Other, format!("check {key}"), "committed")
+            }
+            (ShardAction::Decide { .. }, _) => (Kind::Other, format!("check {key}"), "rolled back"),
             _ => return,
         };
         self.add(client, kind, [verb, result.into()], "muted");

@@ -25,7 +25,7 @@ struct Written {
     kind: String,
     words: String,
     is_idle: bool,
-    is_deed: bool,
+    is_action: bool,
     look: Option<(String, Color, String, Routine)>,
     writes: Vec<(Key, model::Value)>,
 }
@@ -49,9 +49,9 @@ impl OwnLabel {
     }
 
     fn label(&self) -> Label<'_> {
-        let Written { kind, words, is_idle, is_deed, writes, .. } = &self.written;
+        let Written { kind, words, is_idle, is_action, writes, .. } = &self.written;
         let mut label = Label::new("", words.clone()).among(self.kinds);
-        (label.kind, label.is_idle, label.is_deed) = (kind.clone().into(), *is_idle, *is_deed);
+        (label.kind, label.is_idle, label.is_action) = (kind.clone().into(), *is_idle, *is_action);
         writes.iter().fold(label, |label, (key, value)| label.carrying(key, value))
     }
 }

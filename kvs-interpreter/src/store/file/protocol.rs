@@ -14,8 +14,8 @@ use kvs_process::store::invariant::{
     Checked, ClusterView, ConsensusInvariants, Facts, Invariant, InvariantList, violated,
 };
 use kvs_process::store::{
-    AnyProtocol, Claim, ClusterConfig, Fault, Guarantee, OptionError, Part, Store, StoreInfo, StoreProtocol, Survives,
-    Testability, broken_invariant,
+    AnyProtocol, Claim, ClusterConfig, Fault, Guarantee, OptionError, PartNames, Store, StoreInfo, StoreProtocol,
+    Survives, Testability, broken_invariant,
 };
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -92,8 +92,8 @@ impl Protocol {
 }
 
 impl StoreProtocol for Protocol {
-    fn part(&self) -> Part {
-        Part::PROCESS
+    fn part(&self) -> PartNames {
+        PartNames::PROCESS
     }
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {

@@ -6,7 +6,7 @@ use kvs_process::routing::RoutingOptions;
 
 use crate::lab::common::{all_restart, any_minority_lost, random_crashes, random_partitions};
 use crate::lab::failure::Checked;
-use crate::lab::grader::{Lab, Part, Test, tests};
+use crate::lab::grader::{Lab, LabPart, Test, tests};
 use crate::lab::run::{PATIENCE, Run, S1, S2, S3, S4, S5, Server, get, link, put, replies};
 use crate::lab::setup::Setup;
 
@@ -16,9 +16,9 @@ pub static PAXOS: Lab = Lab {
     title: "Paxos",
     skeleton: include_str!("../../../skeletons/paxos.rs"),
     parts: &[
-        Part { title: "One proposer", tests: ONE_PROPOSER },
-        Part { title: "Rivals", tests: RIVALS },
-        Part { title: "Crashes", tests: CRASHES },
+        LabPart { title: "One proposer", tests: ONE_PROPOSER },
+        LabPart { title: "Rivals", tests: RIVALS },
+        LabPart { title: "Crashes", tests: CRASHES },
     ],
     routing: RoutingOptions::Sticky,
 };

@@ -10,7 +10,7 @@ mod steps;
 
 use kvs_process::routing::RoutingOptions;
 
-use crate::lab::grader::{Lab, Part};
+use crate::lab::grader::{Lab, LabPart};
 
 /// The lab of the chapter "Raft from scratch".
 pub static RAFT: Lab = Lab {
@@ -18,12 +18,12 @@ pub static RAFT: Lab = Lab {
     title: "Raft",
     skeleton: include_str!("../../../skeletons/raft.rs"),
     parts: &[
-        Part { title: "Elections", tests: elections::TESTS },
-        Part { title: "The log", tests: log::TESTS },
-        Part { title: "New leaders", tests: new_leaders::TESTS },
-        Part { title: "Crashes", tests: crashes::TESTS },
-        Part { title: "Retries", tests: retries::TESTS },
-        Part { title: "Snapshots", tests: snapshots::TESTS },
+        LabPart { title: "Elections", tests: elections::TESTS },
+        LabPart { title: "The log", tests: log::TESTS },
+        LabPart { title: "New leaders", tests: new_leaders::TESTS },
+        LabPart { title: "Crashes", tests: crashes::TESTS },
+        LabPart { title: "Retries", tests: retries::TESTS },
+        LabPart { title: "Snapshots", tests: snapshots::TESTS },
     ],
     routing: RoutingOptions::Leader,
 };

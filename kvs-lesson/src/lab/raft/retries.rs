@@ -4,7 +4,7 @@ use kvs_process::model::{KVSResponse, Value};
 use kvs_sim::search::Search;
 
 use crate::lab::common::random_crashes;
-use crate::lab::failure::{Checked, Failure};
+use crate::lab::failure::{Checked, LabFailure};
 use crate::lab::grader::{Test, tests};
 use crate::lab::run::{Run, S1, S2, S3, get, put, replies, requests};
 use crate::lab::setup::Setup;
@@ -22,7 +22,7 @@ pub(super) const TESTS: &[Test] = tests! {
 };
 
 /// Starts a run in which S1 has committed `x=1`. The reply is lost, and a copy of the request is on its way to S1.
-fn with_lost_reply(setup: &Setup) -> Result<Run, Failure> {
+fn with_lost_reply(setup: &Setup) -> Result<Run, LabFailure> {
     let mut run = Run::with_leader(&setup.with_retries(), &[S2, S3])?;
     run.send(S1, put("x", "1"))?;
     run.deliver_and_keep(requests(S1))?;
@@ -74,6 +74,6 @@ fn no_false_refusal(setup: &Setup) -> Checked {
     run.finish()
 }
 
-pub(super) fn random_retries(setup: &Setup) -> Result<Search, Failure> {
+pub(super) fn random_retries(setup: &Setup) -> Result<Search, LabFailure> {
     random_crashes(&setup.with_retries())
 }

@@ -3,7 +3,7 @@
 use kvs_sim::search::Search;
 
 use super::retries::{late_retry, random_retries};
-use crate::lab::failure::{Checked, Failure};
+use crate::lab::failure::{Checked, LabFailure};
 use crate::lab::grader::{Test, tests};
 use crate::lab::run::{Run, S1, S2, S3, Server, link, put};
 use crate::lab::setup::Setup;
@@ -30,7 +30,7 @@ pub(super) const TESTS: &[Test] = tests! {
 /// Starts a run in which S1 and S2 have `x=1` only in their snapshots. S3 has heard of no write.
 ///
 /// Each test begins with it, so that servers without snapshots pass none.
-fn with_snapshots(setup: &Setup, snapshot_after: usize) -> Result<Run, Failure> {
+fn with_snapshots(setup: &Setup, snapshot_after: usize) -> Result<Run, LabFailure> {
     let mut run = Run::with_leader(&setup.snapshot_after(snapshot_after), &[S2, S3])?;
     run.commit(S1, &[S2], put("x", "1"))?;
     for value in 1..=snapshot_after {
@@ -142,7 +142,7 @@ fn retry_after_snapshot(setup: &Setup) -> Checked {
     late_retry(&setup.snapshot_after(1))
 }
 
-fn random_snapshots(setup: &Setup) -> Result<Search, Failure> {
+fn random_snapshots(setup: &Setup) -> Result<Search, LabFailure> {
     with_snapshots(setup, 3)?;
     random_retries(&setup.snapshot_after(3))
 }

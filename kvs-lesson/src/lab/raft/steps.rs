@@ -7,7 +7,7 @@ use kvs_process::model::KVSOperation;
 use kvs_process::status::{LogEntry, Term};
 use kvs_process::time::Span;
 
-use crate::lab::failure::{Checked, Failure};
+use crate::lab::failure::{Checked, LabFailure};
 use crate::lab::run::{PATIENCE, Run, S1, S2, S3, Server, join, link, put, replies};
 use crate::lab::setup::Setup;
 
@@ -20,7 +20,7 @@ pub(super) const HEARTBEATS_MAX: u32 = 24;
 ///
 /// The grader can't see when a timer is due. So it measures that in one run, and in an equal run it delivers the
 /// messages just before that moment.
-pub(super) fn expect_timer_runs_on(messages: &str, script: impl Fn() -> Result<Run, Failure>) -> Checked {
+pub(super) fn expect_timer_runs_on(messages: &str, script: impl Fn() -> Result<Run, LabFailure>) -> Checked {
     const STEP: Span = Span::from_ms(10);
     let mut undisturbed = script()?;
     let (term, mut timeout) = (undisturbed.term(S2)?, Span::ZERO);
@@ -44,14 +44,14 @@ pub(super) fn expect_timer_runs_on(messages: &str, script: impl Fn() -> Result<R
 
 impl Run {
     /// Starts a run by hand in which S1 leads, and all others have its log.
-    pub(super) fn with_leader(setup: &Setup, followers: &[Server]) -> Result<Self, Failure> {
+    pub(super) fn with_leader(setup: &Setup, followers: &[Server]) -> Result<Self, LabFailure> {
         let mut run = Self::by_hand(setup)?;
         run.elect(S1, followers)?;
         run.replicate(S1, followers)?;
         Ok(run)
     }
 
-    pub(super) fn with_diverged_logs(setup: &Setup) -> Result<Self, Failure> {
+    pub(super) fn with_diverged_logs(setup: &Setup) -> Result<Self, LabFailure> {
         let mut run = Self::with_leader(setup, &[S2, S3])?;
         run.diverge()?;
         Ok(run)
@@ -70,11 +70,11 @@ impl Run {
         self.status(server).leads
     }
 
-    pub(super) fn term(&self, server: Server) -> Result<Term, Failure> {
+    pub(super) fn term(&self, server: Server) -> Result<Term, LabFailure> {
         self.status(server).term.ok_or_else(|| self.fail(format!("{server}'s status has no term")))
     }
 
-    pub(super) fn log(&self, server: Server) -> Result<Vec<LogEntry>, Failure> {
+    pub(super) fn log(&self, server: Server) -> Result<Vec<LogEntry>, LabFailure> {
         match self.status(server).log {
             Some(log) => Ok(log.collect()),
             None => Err(self.fail(format!("{server}'s status has no log"))),
@@ -82,7 +82,7 @@ impl Run {
     }
 
     /// Returns the index of a server's last entry, which may be in its snapshot.
-    pub(super) fn length(&self, server: Server) -> Result<u64, Failure> {
+    pub(super) fn length(&self, server: Server) -> Result<u64, LabFailure> {
         Ok(self.log(server)?.last().map_or(self.executed(server), |entry| entry.index))
     }
 
@@ -162,7 +162,7 @@ impl Run {
         )))
     }
 
-    fn have_caught_up(&self, leader: Server, followers: &[Server]) -> Result<bool, Failure> {
+    fn have_caught_up(&self, leader: Server, followers: &[Server]) -> Result<bool, LabFailure> {
         let executed = self.executed(leader);
         let mut open = self.log(leader)?;
         open.retain(|entry| entry.index > executed);
@@ -197,7 +197,7 @@ impl Run {
     }
 
     /// Waits in real time until a connected server leads. Of several, returns the one with the latest term.
-    pub(super) fn await_leader(&mut self) -> Result<Server, Failure> {
+    pub(super) fn await_leader(&mut self) -> Result<Server, LabFailure> {
         let deadline = self.now() + PATIENCE;
         while self.now() < deadline {
             self.wait(Span::from_ms(100))?;

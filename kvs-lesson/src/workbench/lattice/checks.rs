@@ -3,9 +3,9 @@
 //! The laws are tested only on states that replicas have at the same moment. States of different runs need not merge:
 //! one ID may stand for different writes in them.
 
-use kvs_interpreter::{Error, Operation};
+use kvs_interpreter::{Error, LatticeOp};
 use kvs_process::model::{BrokenLaw, Law};
-use kvs_sim::schedule::Check;
+use kvs_sim::schedule::LatticeCheck;
 
 use super::cluster::{Cluster, Model};
 use super::table::State;
@@ -37,7 +37,7 @@ impl Violation {
 }
 
 impl Model {
-    pub(super) fn violation(&mut self, check: &Check, cluster: &Cluster) -> Result<Option<Violation>, Error> {
+    pub(super) fn violation(&mut self, check: &LatticeCheck, cluster: &Cluster) -> Result<Option<Violation>, Error> {
         let replicas = self.replicas().filter(|&replica| !cluster.heard[replica].is_empty());
         for one in replicas.clone() {
             for other in replicas.clone() {
@@ -51,7 +51,7 @@ impl Model {
 
     fn violation_at(
         &mut self,
-        check: &Check,
+        check: &LatticeCheck,
         cluster: &Cluster,
         one: usize,
         other: usize,
@@ -59,15 +59,15 @@ impl Model {
         let Cluster { states, heard, retraction, .. } = cluster;
         let (a, b) = (states[one], states[other]);
         Ok(match check {
-            Check::Commutative if one < other => self.broken(Law::Commutativity, [a, b, b])?,
-            Check::Idempotent if one == other => self.broken(Law::Idempotence, [a, a, a])?,
-            Check::Associative => self.regrouping(a, b, cluster)?,
-            Check::Inflationary if heard[other].includes(heard[one]) && heard[other] != heard[one] => {
+            LatticeCheck::Commutative if one < other => self.broken(Law::Commutativity, [a, b, b])?,
+            LatticeCheck::Idempotent if one == other => self.broken(Law::Idempotence, [a, a, a])?,
+            LatticeCheck::Associative => self.regrouping(a, b, cluster)?,
+            LatticeCheck::Inflationary if heard[other].includes(heard[one]) && heard[other] != heard[one] => {
                 self.broken(Law::Inflation, [a, b, b])?
             }
-            Check::Convergent if heard[one] == heard[other] && a != b => Some(Violation::Divergence(one, other)),
-            Check::Monotonic => retraction.map(|(replica, before)| Violation::Retraction(replica, before)),
-            Check::Method { name, .. } if one == other => {
+            LatticeCheck::Convergent if heard[one] == heard[other] && a != b => Some(Violation::Divergence(one, other)),
+            LatticeCheck::Monotonic => retraction.map(|(replica, before)| Violation::Retraction(replica, before)),
+            LatticeCheck::Method { name, .. } if one == other => {
                 self.complaint(name, cluster, one)?.map(|words| Violation::Complaint(one, words))
             }
             _ => None,
@@ -75,7 +75,7 @@ impl Model {
     }
 
     fn broken(&mut self, law: Law, operands: [State; 3]) -> Result<Option<Violation>, Error> {
-        let broken = law.check(operands.each_ref(), &mut |a, b| self.lattice.apply(Operation::Merge(*a, *b)))?;
+        let broken = law.check(operands.each_ref(), &mut |a, b| self.lattice.apply(LatticeOp::Merge(*a, *b)))?;
         Ok(broken.map(Violation::Law))
     }
 

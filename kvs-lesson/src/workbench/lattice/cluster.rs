@@ -5,11 +5,11 @@ use std::iter::zip;
 use std::ops::Range;
 use std::rc::Rc;
 
-use kvs_interpreter::{Error, Lattice, Operation};
+use kvs_interpreter::{Error, Lattice, LatticeOp};
 use kvs_process::model::ReplicaId;
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Names};
-use kvs_sim::schedule::{Check, LatticeScene};
+use kvs_sim::schedule::{LatticeCheck, LatticeScene};
 use serde::{Deserialize, Serialize};
 
 use super::super::{Draft, Exercise, Submission, cast};
@@ -21,7 +21,7 @@ use crate::workbench::SourceKind;
 
 /// A move of a run. Replicas are numbered from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Move {
+pub enum LatticeMove {
     /// A replica applies an update of its client.
     Update {
         /// The replica.
@@ -40,7 +40,7 @@ pub enum Move {
     Exchange(usize, usize),
 }
 
-impl Move {
+impl LatticeMove {
     /// Returns the replica whose state this one gets.
     pub(super) fn sender(self, receiver: usize) -> Option<usize> {
         match self {
@@ -72,20 +72,20 @@ impl Cluster {
 
     /// Returns the code that a move runs at a replica. As in a map, a replica without a value takes the first that it
     /// hears, and doesn't merge.
-    pub(super) fn operation(&self, next: Move, at: usize) -> Option<Operation<State>> {
-        if let Move::Update { replica, update } = next {
+    pub(super) fn operation(&self, next: LatticeMove, at: usize) -> Option<LatticeOp<State>> {
+        if let LatticeMove::Update { replica, update } = next {
             return (replica == at).then(|| update_at(replica, self.states[at], update));
         }
         let from = next.sender(at)?;
         let have_values = !self.heard[at].is_empty() && !self.heard[from].is_empty();
-        have_values.then_some(Operation::Merge(self.states[at], self.states[from]))
+        have_values.then_some(LatticeOp::Merge(self.states[at], self.states[from]))
     }
 }
 
 /// Returns the update of a state by the replica with this number.
-pub(super) fn update_at(replica: usize, state: State, update: usize) -> Operation<State> {
+pub(super) fn update_at(replica: usize, state: State, update: usize) -> LatticeOp<State> {
     let node = NodeId(u32::try_from(replica).unwrap_or(u32::MAX));
-    Operation::Update { state, update, replica: ReplicaId { node, ..ReplicaId::default() } }
+    LatticeOp::Update { state, update, replica: ReplicaId { node, ..ReplicaId::default() } }
 }
 
 /// A check's name, a state, all updates that have led to it, and the latest of them.
@@ -99,7 +99,7 @@ pub(in super::super) struct Model {
     /// The name of each replica, and of its client.
     pub(super) places: Vec<(String, String)>,
     /// The moves that have buttons.
-    pub(super) moves: Vec<Move>,
+    pub(super) moves: Vec<LatticeMove>,
     pub(super) answers: BTreeMap<State, Option<Rc<str>>>,
     pub(super) complaints: BTreeMap<Question, Option<String>>,
 }
@@ -113,14 +113,14 @@ impl Model {
         let scene = code.scene(library)?;
         let exercise = Exercise::new(&scene)?;
         let store = scene.config();
-        let (SourceKind::Lattice(listing), Some(lattice_scene)) = (exercise.source.kind, scene.front.lattice.clone())
+        let (SourceKind::Lattice(listing), Some(lattice_scene)) = (exercise.source.kind, scene.header.lattice.clone())
         else {
             return Err("this scene has no lattice".into());
         };
         let methods = lattice_scene
             .checks
             .iter()
-            .filter(|check| matches!(check, Check::Method { .. }))
+            .filter(|check| matches!(check, LatticeCheck::Method { .. }))
             .map(|check| check.name().into());
         let (text, own_lines) = (code.draft.text(), exercise.own_lines(&code.draft));
         let lattice = match Lattice::new(listing, &text, &own_lines, methods.collect()).and_then(Table::new) {
@@ -158,16 +158,19 @@ impl Model {
         for (replica, names) in scene.replicas.iter().enumerate() {
             for name in names {
                 let update = lattice.code.updates().position(|known| known == name);
-                moves.push(Move::Update { replica, update: update.ok_or(format!("the file has no update `{name}`"))? });
+                moves.push(LatticeMove::Update {
+                    replica,
+                    update: update.ok_or(format!("the file has no update `{name}`"))?,
+                });
             }
         }
         if count < 2 || moves.is_empty() || scene.checks.is_empty() {
             return Err("a `lattice` needs two lines with `replica`, an update, and a `check`".into());
         }
         for from in 0..count {
-            moves.extend((0..count).filter(|to| *to != from).map(|to| Move::Gossip { from, to }));
+            moves.extend((0..count).filter(|to| *to != from).map(|to| LatticeMove::Gossip { from, to }));
         }
-        moves.extend((0..count * (count - 1) / 2).map(|one| Move::Exchange(one, (one + 1) % count)));
+        moves.extend((0..count * (count - 1) / 2).map(|one| LatticeMove::Exchange(one, (one + 1) % count)));
 
         let names = Names::new(config);
         let nodes = zip(config.server_ids(), config.client_ids()).take(count);
@@ -180,19 +183,19 @@ impl Model {
     }
 
     pub(super) fn merge(&mut self, mine: State, theirs: State) -> Result<State, Error> {
-        Ok(self.lattice.apply(Operation::Merge(mine, theirs))?.0)
+        Ok(self.lattice.apply(LatticeOp::Merge(mine, theirs))?.0)
     }
 
     /// Returns the answer of a state, if the scene is about a question.
     pub(super) fn answer(&mut self, state: State) -> Result<Option<Rc<str>>, Error> {
-        if self.scene.checks.contains(&Check::Monotonic) && !self.answers.contains_key(&state) {
+        if self.scene.checks.contains(&LatticeCheck::Monotonic) && !self.answers.contains_key(&state) {
             self.answers.insert(state, self.lattice.answer(state)?.map(Rc::from));
         }
         Ok(self.answers.get(&state).cloned().flatten())
     }
 
     /// Returns the cluster after a move.
-    pub(super) fn step(&mut self, before: &Cluster, next: Move) -> Result<Cluster, Error> {
+    pub(super) fn step(&mut self, before: &Cluster, next: LatticeMove) -> Result<Cluster, Error> {
         let mut after = Cluster { retraction: None, ..before.clone() };
         for replica in self.replicas() {
             if let Some(from) = next.sender(replica) {
@@ -209,7 +212,7 @@ impl Model {
                 after.retraction = Some((replica, before.states[replica]));
             }
         }
-        if let Move::Update { replica, update } = next {
+        if let LatticeMove::Update { replica, update } = next {
             after.heard[replica].0[replica] += 1;
             let (history, event) = (Rc::make_mut(&mut after.history), (after.heard[replica], update));
             history.insert(history.partition_point(|earlier| *earlier < event), event);
@@ -218,7 +221,7 @@ impl Model {
     }
 
     /// Returns the cluster at the end of a run.
-    pub(super) fn play(&mut self, moves: &[Move]) -> Result<Cluster, Error> {
+    pub(super) fn play(&mut self, moves: &[LatticeMove]) -> Result<Cluster, Error> {
         moves.iter().try_fold(Cluster::new(), |cluster, next| self.step(&cluster, *next))
     }
 }

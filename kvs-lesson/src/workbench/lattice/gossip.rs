@@ -2,12 +2,12 @@
 
 use kvs_process::model::Law;
 use kvs_process::store::{ClusterConfig, Fault, StoreInfo};
-use kvs_sim::explore::{Counterexample, Style, Target};
-use kvs_sim::schedule::Check;
+use kvs_sim::explore::{CheckTarget, Counterexample, Style};
+use kvs_sim::schedule::LatticeCheck;
 use kvs_sim::search::Search;
 
-use super::super::{Reply, Tester, Verdict};
-use super::{Judgment, Model, exhaustive};
+use super::super::{TaskReply, TestVerdict, Tester};
+use super::{LatticeVerdict, Model, exhaustive};
 use crate::lattice_store::{COMPLAINT, LatticeType, RETRACTION};
 use crate::library::Library;
 
@@ -27,31 +27,33 @@ impl Model {
     }
 
     /// Gives the verdict. If a run on the real gossip fails, `reply` gets the judgment, and the verdict is that run.
-    pub(in super::super) fn judge(&mut self, library: &Library, reply: &mut dyn FnMut(Reply)) -> Verdict {
+    pub(in super::super) fn judge(&mut self, library: &Library, reply: &mut dyn FnMut(TaskReply)) -> TestVerdict {
         let mut judgment = self.judge_short_runs();
         // Without the laws, gossip would never come to rest.
         if judgment.counterexample.is_some() || judgment.breaks_other_law {
-            return Verdict::Judged(judgment);
+            return TestVerdict::Judged(judgment);
         }
         let config = match self.store() {
             Ok(config) => config,
-            Err(error) => return Verdict::Error(error),
+            Err(error) => return TestVerdict::Error(error),
         };
         let Some(found) = self.search(&config, &mut judgment) else {
-            return Verdict::Judged(self.with_constant_answer(judgment, &config));
+            return TestVerdict::Judged(self.with_constant_answer(judgment, &config));
         };
         match self.failed_check(&found) {
             Some(index) => judgment.passed = index,
-            None if is_about_a_law(&found) => return Verdict::Judged(Judgment { breaks_other_law: true, ..judgment }),
+            None if is_about_a_law(&found) => {
+                return TestVerdict::Judged(LatticeVerdict { breaks_other_law: true, ..judgment });
+            }
             None => judgment.passed = 0,
         }
-        reply(Reply::Judged(judgment));
+        reply(TaskReply::Judged(judgment));
         Tester::of_store(config, library).explain(found, reply)
     }
 
     /// Returns the first random run that fails, and counts those that pass.
-    fn search(&self, config: &ClusterConfig, judgment: &mut Judgment) -> Option<Counterexample> {
-        let mut hunt = Search::new(config.clone(), Target::Claims, &["clients"]).hunt;
+    fn search(&self, config: &ClusterConfig, judgment: &mut LatticeVerdict) -> Option<Counterexample> {
+        let mut hunt = Search::new(config.clone(), CheckTarget::Claims, &["clients"]).hunt;
         // The values of the book count by server, so no server may forget its count.
         hunt.faults = hunt.faults.without(&[Fault::Crash, Fault::Wipe]);
         hunt.checks_progress = false;
@@ -73,20 +75,20 @@ impl Model {
     fn failed_check(&self, found: &Counterexample) -> Option<usize> {
         let name = found.violation.name();
         self.scene.checks.iter().position(|check| match check {
-            Check::Commutative => name == Law::Commutativity.name(),
-            Check::Idempotent => name == Law::Idempotence.name(),
-            Check::Associative => name == Law::Associativity.name(),
-            Check::Inflationary => name == Law::Inflation.name(),
-            Check::Convergent => found.violation.property.guarantee().is_some(),
-            Check::Nontrivial => false,
-            Check::Monotonic => name == RETRACTION,
-            Check::Method { .. } => name == COMPLAINT,
+            LatticeCheck::Commutative => name == Law::Commutativity.name(),
+            LatticeCheck::Idempotent => name == Law::Idempotence.name(),
+            LatticeCheck::Associative => name == Law::Associativity.name(),
+            LatticeCheck::Inflationary => name == Law::Inflation.name(),
+            LatticeCheck::Convergent => found.violation.property.guarantee().is_some(),
+            LatticeCheck::Nontrivial => false,
+            LatticeCheck::Monotonic => name == RETRACTION,
+            LatticeCheck::Method { .. } => name == COMPLAINT,
         })
     }
 
     /// Fails a question to which all states give the same answer, if the scene demands otherwise.
-    fn with_constant_answer(&self, judgment: Judgment, config: &ClusterConfig) -> Judgment {
-        let Some(passed) = self.scene.checks.iter().position(|check| *check == Check::Nontrivial) else {
+    fn with_constant_answer(&self, judgment: LatticeVerdict, config: &ClusterConfig) -> LatticeVerdict {
+        let Some(passed) = self.scene.checks.iter().position(|check| *check == LatticeCheck::Nontrivial) else {
             return judgment;
         };
         let has_seen = |has_answer: bool| {
@@ -98,8 +100,8 @@ impl Model {
             (false, _) => "**No state that the search reached gets a yes.**",
             (true, false) => "**Every state that the search reached gets a yes,** even the empty one.",
         };
-        let found = exhaustive::Counterexample { headline: headline.into(), moves: Vec::new(), panic: None };
-        Judgment { passed, counterexample: Some(found), ..judgment }
+        let found = exhaustive::LatticeFailure { headline: headline.into(), moves: Vec::new(), panic: None };
+        LatticeVerdict { passed, counterexample: Some(found), ..judgment }
     }
 }
 

@@ -12,19 +12,19 @@ mod table;
 mod view;
 
 use kvs_interpreter::Error;
-use kvs_sim::schedule::Check;
+use kvs_sim::schedule::LatticeCheck;
 use serde::{Deserialize, Serialize};
 
+pub use self::cluster::LatticeMove;
 pub(super) use self::cluster::Model;
-pub use self::cluster::Move;
-pub use self::exhaustive::{Counterexample, Judgment};
-pub use self::view::{ReplicaView, View};
+pub use self::exhaustive::{LatticeFailure, LatticeVerdict};
+pub use self::view::{LatticeView, ReplicaView};
 
 /// The most moves of a run.
 const MOVES_MAX: usize = 40;
 
 /// The demand that the figure of a whole file watches.
-const FILE_CHECKS: [Check; 1] = [Check::Convergent];
+const FILE_CHECKS: [LatticeCheck; 1] = [LatticeCheck::Convergent];
 
 /// How much of a puzzle the search solves for the reader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,17 +37,17 @@ pub enum Help {
 
 /// The run in the figure. Its moves stay while the reader edits, so they are repeated with each new text.
 #[derive(Default)]
-pub struct Session {
-    moves: Vec<Move>,
+pub struct LatticeSession {
+    moves: Vec<LatticeMove>,
     shown: usize,
     is_readers: bool,
-    view: Option<View>,
+    view: Option<LatticeView>,
     is_stale: bool,
 }
 
-impl Session {
+impl LatticeSession {
     /// All moves, also those after the one that is shown.
-    pub fn moves(&self) -> &[Move] {
+    pub fn moves(&self) -> &[LatticeMove] {
         &self.moves
     }
 
@@ -67,7 +67,7 @@ impl Session {
     }
 
     /// The last view that a worker has sent.
-    pub fn view(&self) -> Option<&View> {
+    pub fn view(&self) -> Option<&LatticeView> {
         self.view.as_ref()
     }
 
@@ -77,7 +77,7 @@ impl Session {
     }
 
     /// Makes a move after those that are shown, and drops the later ones.
-    pub fn make(&mut self, next: Move) {
+    pub fn make(&mut self, next: LatticeMove) {
         if !self.is_full() {
             self.moves.truncate(self.shown);
             self.moves.push(next);
@@ -86,7 +86,7 @@ impl Session {
     }
 
     /// Shows the end of another run.
-    pub fn replace(&mut self, moves: Vec<Move>) {
+    pub fn replace(&mut self, moves: Vec<LatticeMove>) {
         (self.shown, self.moves, self.is_readers) = (moves.len(), moves, false);
     }
 
@@ -99,7 +99,7 @@ impl Session {
     }
 
     /// Takes the view of the present text. Returns the error of that text, if any.
-    pub(super) fn receive(&mut self, view: Result<Box<View>, Error>) -> Option<Error> {
+    pub(super) fn receive(&mut self, view: Result<Box<LatticeView>, Error>) -> Option<Error> {
         self.is_stale = view.is_err();
         view.map_or_else(Some, |view| self.view.insert(*view).panic.clone())
     }

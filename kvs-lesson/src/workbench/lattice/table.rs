@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use kvs_interpreter::{Error, Lattice, LineValues, Operation};
+use kvs_interpreter::{Error, Lattice, LatticeOp, LineValues};
 use kvs_process::store::Names;
 
 /// The [work](Lattice::work) after which all new calls fail: a few seconds.
@@ -21,9 +21,9 @@ impl State {
 /// A [`Lattice`] with the states that it has had. Once a call has reached a limit, all new ones fail.
 pub(super) struct Table {
     pub(super) code: Arc<Lattice>,
-    states: Vec<kvs_interpreter::State>,
+    states: Vec<kvs_interpreter::LatticeValue>,
     numbers: BTreeMap<Arc<[u8]>, State>,
-    results: BTreeMap<Operation<State>, (State, bool)>,
+    results: BTreeMap<LatticeOp<State>, (State, bool)>,
 }
 
 impl Table {
@@ -36,7 +36,7 @@ impl Table {
     }
 
     /// Returns the state after an update or a merge, and the result of `merge`.
-    pub(super) fn apply(&mut self, operation: Operation<State>) -> Result<(State, bool), Error> {
+    pub(super) fn apply(&mut self, operation: LatticeOp<State>) -> Result<(State, bool), Error> {
         if let Some(known) = self.results.get(&operation) {
             return Ok(*known);
         }
@@ -70,7 +70,7 @@ impl Table {
 
     pub(super) fn values(
         &self,
-        operation: Option<Operation<State>>,
+        operation: Option<LatticeOp<State>>,
         read: Option<State>,
         names: &Names,
     ) -> Vec<LineValues> {
@@ -86,16 +86,16 @@ impl Table {
         }
     }
 
-    fn resolve(&self, operation: Operation<State>) -> Operation<&kvs_interpreter::State> {
+    fn resolve(&self, operation: LatticeOp<State>) -> LatticeOp<&kvs_interpreter::LatticeValue> {
         match operation {
-            Operation::Update { state, update, replica } => {
-                Operation::Update { state: &self.states[state.0], update, replica }
+            LatticeOp::Update { state, update, replica } => {
+                LatticeOp::Update { state: &self.states[state.0], update, replica }
             }
-            Operation::Merge(mine, theirs) => Operation::Merge(&self.states[mine.0], &self.states[theirs.0]),
+            LatticeOp::Merge(mine, theirs) => LatticeOp::Merge(&self.states[mine.0], &self.states[theirs.0]),
         }
     }
 
-    fn number(&mut self, state: kvs_interpreter::State) -> State {
+    fn number(&mut self, state: kvs_interpreter::LatticeValue) -> State {
         *self.numbers.entry(state.bytes().clone()).or_insert_with(|| {
             self.states.push(state);
             State(self.states.len() - 1)

@@ -2,11 +2,11 @@
 
 use kvs_draw::figure::lattice as figure;
 use kvs_interpreter::{Error, LineValues};
-use kvs_sim::schedule::Check;
+use kvs_sim::schedule::LatticeCheck;
 use serde::{Deserialize, Serialize};
 
 use super::checks::Violation;
-use super::cluster::{Cluster, Model, Move, update_at};
+use super::cluster::{Cluster, LatticeMove, Model, update_at};
 use super::table::State;
 
 /// The most states that the figure has besides those of the run.
@@ -14,7 +14,7 @@ const BACKGROUND_MAX: usize = 20;
 
 /// A moment of a run, as plain data.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct View {
+pub struct LatticeView {
     /// The figure.
     pub svg: String,
     /// The last move, in a sentence.
@@ -31,7 +31,7 @@ pub struct View {
     pub panic: Option<Error>,
 }
 
-/// A replica in a [`View`].
+/// A replica in a [`LatticeView`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReplicaView {
     /// Its name.
@@ -39,12 +39,17 @@ pub struct ReplicaView {
     /// For each client, the number of its updates that have reached this replica.
     pub heard: Vec<u32>,
     /// Its buttons: a label, a name for screen readers, and the move if it is possible.
-    pub buttons: Vec<(String, String, Option<Move>)>,
+    pub buttons: Vec<(String, String, Option<LatticeMove>)>,
 }
 
 impl Model {
     /// Returns the moment after `shown` moves, with a figure for a room of this size. A panic ends the run early.
-    pub(in super::super) fn view(&mut self, moves: &[Move], shown: usize, size: (u32, u32)) -> Result<View, Error> {
+    pub(in super::super) fn view(
+        &mut self,
+        moves: &[LatticeMove],
+        shown: usize,
+        size: (u32, u32),
+    ) -> Result<LatticeView, Error> {
         let (mut clusters, mut panic) = (vec![Cluster::new()], None);
         for (index, &next) in moves.iter().enumerate() {
             match self.step(&clusters[index], next) {
@@ -67,22 +72,24 @@ impl Model {
             let before = &clusters[tried - 1];
             let effect = if panic.is_none() && before.states == now.states { " That changes nothing." } else { "" };
             caption = format!("**Move {tried}:** {}.{effect}", self.describe(last, before));
-            let (Move::Update { replica, .. } | Move::Gossip { to: replica, .. } | Move::Exchange(replica, _)) = last;
+            let (LatticeMove::Update { replica, .. }
+            | LatticeMove::Gossip { to: replica, .. }
+            | LatticeMove::Exchange(replica, _)) = last;
             let read = panic.is_none().then_some(now.states[replica]);
             let lines = self.lattice.values(before.operation(last, replica), read, &self.names);
             values = Some((self.places[replica].0.clone(), lines));
         }
         let violation = violation.map(|violation| self.explain(&violation, now)).transpose()?;
         let replicas = self.replicas().map(|replica| self.replica_view(replica, now, moves)).collect();
-        Ok(View { svg, caption, violation, is_won, replicas, values, panic })
+        Ok(LatticeView { svg, caption, violation, is_won, replicas, values, panic })
     }
 
     /// Returns a violation that one can see in the replicas, and whether it is the puzzle's goal.
     fn visible_violation(&mut self, cluster: &Cluster) -> Result<(Option<Violation>, bool), Error> {
         let goal = self.scene.goal.clone().map(|(check, _)| check);
         let mut others = self.scene.checks.clone();
-        others.retain(|check| matches!(check, Check::Monotonic | Check::Method { .. }));
-        for check in goal.iter().chain([&Check::Convergent]).chain(&others) {
+        others.retain(|check| matches!(check, LatticeCheck::Monotonic | LatticeCheck::Method { .. }));
+        for check in goal.iter().chain([&LatticeCheck::Convergent]).chain(&others) {
             if let Some(violation) = self.violation(check, cluster)? {
                 return Ok((Some(violation), goal.as_ref() == Some(check)));
             }
@@ -94,23 +101,23 @@ impl Model {
         self.lattice.code.updates().nth(update).unwrap_or_default()
     }
 
-    pub(super) fn describe(&self, next: Move, before: &Cluster) -> String {
+    pub(super) fn describe(&self, next: LatticeMove, before: &Cluster) -> String {
         let name = |replica: usize| &self.places[replica].0;
         match next {
-            Move::Update { replica, update } => {
+            LatticeMove::Update { replica, update } => {
                 format!("{} tells {}: “{}”", self.places[replica].1, name(replica), self.name_of_update(update))
             }
-            Move::Gossip { from, to } if before.heard[to].is_empty() => {
+            LatticeMove::Gossip { from, to } if before.heard[to].is_empty() => {
                 format!("{} has no value yet, and takes {}'s", name(to), name(from))
             }
-            Move::Gossip { from, to } => format!("{} merges {}'s value into its own", name(to), name(from)),
-            Move::Exchange(one, other) => {
+            LatticeMove::Gossip { from, to } => format!("{} merges {}'s value into its own", name(to), name(from)),
+            LatticeMove::Exchange(one, other) => {
                 format!("The messages of {} and {} cross, and each merges the other's value", name(one), name(other))
             }
         }
     }
 
-    fn replica_view(&self, own: usize, cluster: &Cluster, run: &[Move]) -> ReplicaView {
+    fn replica_view(&self, own: usize, cluster: &Cluster, run: &[LatticeMove]) -> ReplicaView {
         let has_value = |replica: usize| !cluster.heard[replica].is_empty();
         let mut buttons = Vec::new();
         // The search has more updates than the scene. The reader can repeat those of its run.
@@ -122,9 +129,9 @@ impl Model {
         }
         for next in offered {
             let (label, is_possible) = match next {
-                Move::Update { replica, update } if replica == own => (self.name_of_update(update).into(), true),
-                Move::Gossip { from, to } if from == own => (format!("→ {}", self.places[to].0), has_value(own)),
-                Move::Exchange(one, other) if one == own => {
+                LatticeMove::Update { replica, update } if replica == own => (self.name_of_update(update).into(), true),
+                LatticeMove::Gossip { from, to } if from == own => (format!("→ {}", self.places[to].0), has_value(own)),
+                LatticeMove::Exchange(one, other) if one == own => {
                     (format!("⇄ {}", self.places[other].0), has_value(own) && has_value(other))
                 }
                 _ => continue,
@@ -143,7 +150,7 @@ impl Model {
             for _ in 0..self.scene.drawn {
                 for state in alone.clone().into_iter().take(BACKGROUND_MAX) {
                     for next in &self.moves {
-                        if let Move::Update { replica, update } = *next
+                        if let LatticeMove::Update { replica, update } = *next
                             && replica == own
                             && let Ok((new, _)) = self.lattice.apply(update_at(replica, state, update))
                         {
@@ -168,13 +175,13 @@ impl Model {
     fn figure(
         &mut self,
         clusters: &[Cluster],
-        shown: &[Move],
+        shown: &[LatticeMove],
         violation: Option<&Violation>,
-    ) -> Result<figure::Lattice, Error> {
-        let (mut states, mut figure) = (self.background(), figure::Lattice::default());
+    ) -> Result<figure::LatticeFigure, Error> {
+        let (mut states, mut figure) = (self.background(), figure::LatticeFigure::default());
         for own in self.replicas() {
             let (name, is_wrong) = (self.places[own].0.clone(), violation.is_some_and(|it| it.concerns(own)));
-            let mut replica = figure::Replica { name, path: Vec::new(), has_moved: false, merged: None, is_wrong };
+            let mut replica = figure::ReplicaTrail { name, path: Vec::new(), has_moved: false, merged: None, is_wrong };
             for (index, pair) in clusters.windows(2).enumerate() {
                 let [from, to] = [0, 1].map(|end| index_of(pair[end].states[own], &mut states));
                 figure.origins.push((from, to));
@@ -188,7 +195,7 @@ impl Model {
         for (low, &state) in states.iter().enumerate() {
             let contents = (self.scene.shows_contents && low > 0).then(|| self.lattice.contents(state, &self.names));
             let (label, answer) = (self.lattice.label(state)?, self.answer(state)?.as_deref().map(String::from));
-            figure.states.push(figure::State { label, contents: contents.unwrap_or_default(), answer });
+            figure.states.push(figure::LatticeNode { label, contents: contents.unwrap_or_default(), answer });
             for (high, &other) in states.iter().enumerate().skip(1).filter(|(high, _)| *high != low) {
                 let merged = if low == 0 { Ok(other) } else { self.merge(state, other) };
                 if merged == Ok(other) && (low == 0 || self.merge(other, state) == merged) {

@@ -6,16 +6,16 @@ mod running;
 use std::cell::RefCell;
 
 use kvs_draw::markup::Element;
-use kvs_draw::stage::Part;
+use kvs_draw::stage::StagePart;
 use kvs_interpreter::LineValues;
 use kvs_process::model::KVSOperation;
 use kvs_process::store::ClusterConfig;
-use kvs_sim::moves::Action;
+use kvs_sim::moves::MoveInput;
 use serde::{Deserialize, Serialize};
 
 use self::network::Network;
 use self::running::Running;
-use super::{Submission, Tester, Verdict};
+use super::{Submission, TestVerdict, Tester};
 use crate::lattice_store::LatticeType;
 use crate::library::Library;
 
@@ -25,7 +25,7 @@ thread_local! {
 
 /// A way to play with a store. Each has a run of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Mode {
+pub enum LiveMode {
     /// Time passes on the stage.
     Running,
     /// Time stands still, and the reader makes each move.
@@ -40,7 +40,7 @@ pub enum Click {
     /// Asks for the steps of the failure.
     Explain,
     /// Clicks a part of the stage.
-    Stage(Part),
+    Stage(StagePart),
     /// Plays or pauses.
     TogglePlay,
     /// Goes on with statements of a schedule.
@@ -48,7 +48,7 @@ pub enum Click {
     /// Presses a [button](crate::puzzle::Turn::BUTTONS) of the diagram.
     Board(String, usize),
     /// Makes a move.
-    Move(Action),
+    Move(MoveInput),
     /// Takes a move back.
     Undo,
     /// Shows the moment that is so many moves later.
@@ -59,11 +59,11 @@ pub enum Click {
 
 /// The request for the next picture.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Order {
+pub struct FrameRequest {
     /// A file without errors. With a new one, the stage begins anew, and the reader's moves are repeated.
     pub code: Submission,
     /// The run to go on with.
-    pub mode: Mode,
+    pub mode: LiveMode,
     /// The actions since the last picture.
     pub clicks: Vec<Click>,
     /// The real time since then. None for a reader who prefers reduced motion: the run skips to its next quiet moment.
@@ -74,18 +74,18 @@ pub struct Order {
 
 /// A moment of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Frame {
+pub struct LiveFrame {
     /// The stage or the diagram.
     pub picture: Element,
     /// The texts and buttons around it.
-    pub status: Status,
+    pub status: LiveStatus,
     /// The answer to [`Click::Explain`].
-    pub verdict: Option<Verdict>,
+    pub verdict: Option<TestVerdict>,
 }
 
-/// The part of a [`Frame`] that seldom changes.
+/// The part of a [`LiveFrame`] that seldom changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Status {
+pub struct LiveStatus {
     /// Whether time passes.
     pub is_playing: bool,
     /// Whether the picture can change without a click.
@@ -95,16 +95,16 @@ pub struct Status {
     /// The last move, or the reason why a click was refused.
     pub caption: String,
     /// Each person's name and buttons, if the picture lacks them.
-    pub people: Vec<(String, Vec<(String, Action)>)>,
+    pub people: Vec<(String, Vec<(String, MoveInput)>)>,
     /// For each of them, the [outcome](crate::words::outcome) of the last request.
     pub outcomes: Vec<Option<String>>,
     /// The name of the server that has taken the last step, and the values of its lines.
     pub values: Option<(String, Vec<LineValues>)>,
 }
 
-impl Order {
+impl FrameRequest {
     /// Fails if the file has an error.
-    pub(super) fn execute(self, library: &Library) -> Result<Frame, String> {
+    pub(super) fn execute(self, library: &Library) -> Result<LiveFrame, String> {
         let tester = Tester::of_valid(&self.code, library)?;
         let (mut running, mut network) = match CLUSTERS.take() {
             Some((code, running, network)) if code == self.code => (running, network),
@@ -114,10 +114,10 @@ impl Order {
             }
         };
         let ((picture, status), failure) = match self.mode {
-            Mode::Running => (running.go_on(&self, &tester), &running.failure),
-            Mode::Network => (network.go_on(&self, &tester), &network.failure),
+            LiveMode::Running => (running.go_on(&self, &tester), &running.failure),
+            LiveMode::Network => (network.go_on(&self, &tester), &network.failure),
         };
-        let mut frame = Frame { picture, status, verdict: None };
+        let mut frame = LiveFrame { picture, status, verdict: None };
         if let Some(case) = failure {
             frame.status.failure = Some(case.headline());
             frame.verdict = self.clicks.contains(&Click::Explain).then(|| case.verdict(&tester));

@@ -8,11 +8,11 @@ use kvs_process::store::Names;
 use kvs_sim::ManualNetwork;
 use kvs_sim::explore::first_violation;
 use kvs_sim::moves::{Move, Play};
-use kvs_sim::schedule::{Allowed, Button, Front, Statement};
+use kvs_sim::schedule::{AllowedMove, SceneButton, SceneHeader, Statement};
 
 use super::super::Tester;
 use super::super::replay::{Case, last_values};
-use super::{Click, Order, Status, updates_of};
+use super::{Click, FrameRequest, LiveStatus, updates_of};
 use crate::puzzle::{Attempt, Puzzle, Turn};
 use crate::words::outcome;
 
@@ -42,8 +42,8 @@ impl Network {
             None => Statement::ExpectViolation(String::new()),
         };
         let front = match &tester.scene {
-            Some(scene) => scene.front.clone(),
-            None => Front { buttons: requests(&play).unwrap_or_default(), ..Front::default() },
+            Some(scene) => scene.header.clone(),
+            None => SceneHeader { buttons: requests(&play).unwrap_or_default(), ..SceneHeader::default() },
         };
         let mut puzzle = Puzzle::of_attack(&play, goal, &front);
         puzzle.front.allowed = allowed(&play);
@@ -55,7 +55,7 @@ impl Network {
         self.attempt.play().moves().cloned().collect()
     }
 
-    pub(super) fn go_on(&mut self, order: &Order, tester: &Tester) -> (Element, Status) {
+    pub(super) fn go_on(&mut self, order: &FrameRequest, tester: &Tester) -> (Element, LiveStatus) {
         let (width, height) = (order.size.0.into(), order.size.1.into());
         for click in &order.clicks {
             if let Some(turn) = self.turn(click, width, height) {
@@ -90,8 +90,8 @@ impl Network {
         }
     }
 
-    fn status(&self, tester: &Tester) -> Status {
-        let (play, offers, mut status) = (self.attempt.shown(), self.attempt.offers(), Status::default());
+    fn status(&self, tester: &Tester) -> LiveStatus {
+        let (play, offers, mut status) = (self.attempt.shown(), self.attempt.offers(), LiveStatus::default());
         let (store, shown) = (play.runner().config(), play.moves().len());
         let names = Names::new(store);
         for client in store.client_ids() {
@@ -109,22 +109,23 @@ impl Network {
 }
 
 /// Lets the reader fire each timer that a server has now, and reboot any server.
-fn allowed(play: &Play) -> Vec<Allowed> {
+fn allowed(play: &Play) -> Vec<AllowedMove> {
     let (world, mut allowed) = (play.runner().world(), Vec::new());
     for server in play.runner().config().server_ids() {
         for timer in world.timers(server).into_iter().map(|(timer, _)| timer).chain(world.node(server).actions()) {
-            let button = Allowed { timer: Some((timer.name().into(), timer.name().to_lowercase())), nodes: Vec::new() };
+            let button =
+                AllowedMove { timer: Some((timer.name().into(), timer.name().to_lowercase())), nodes: Vec::new() };
             if allowed.len() < TIMERS_MAX && !allowed.contains(&button) {
                 allowed.push(button);
             }
         }
     }
-    allowed.push(Allowed { timer: None, nodes: Vec::new() });
+    allowed.push(AllowedMove { timer: None, nodes: Vec::new() });
     allowed
 }
 
 /// Lets each person write a new number to `x`, or else send an update of the value that merges, and read it.
-fn requests(play: &Play) -> Option<Vec<Button>> {
+fn requests(play: &Play) -> Option<Vec<SceneButton>> {
     let writes = play.runner().history().operations().iter().filter(|operation| operation.op().is_write()).count();
     let (key, value) = (Key::new("x").ok()?, Value::new(&(writes + 1).to_string()).ok()?);
     let config = play.runner().config();
@@ -134,7 +135,7 @@ fn requests(play: &Play) -> Option<Vec<Button>> {
     for client in config.client_ids() {
         for (label, op) in requests.clone() {
             let request = Statement::Call { client, call: Call { op, to: None }.into(), expect: None };
-            buttons.push(Button { label, statements: [request].into() });
+            buttons.push(SceneButton { label, statements: [request].into() });
         }
     }
     Some(buttons)

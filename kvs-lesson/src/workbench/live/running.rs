@@ -4,8 +4,8 @@ use std::iter;
 
 use kvs_draw::command::Command;
 use kvs_draw::markup::Element;
-use kvs_draw::player::{Player, Standard, statements};
-use kvs_draw::stage::{Button, Direction, Interaction, Part, Stage};
+use kvs_draw::player::{Criterion, Player, statements};
+use kvs_draw::stage::{Interaction, RequestButton, Stage, StageOptions, StagePart};
 use kvs_process::message::Call;
 use kvs_process::time::{Span, Time};
 use kvs_sim::explore::{Counterexample, RunCheck};
@@ -13,7 +13,7 @@ use kvs_sim::{Fate, Input, Recording, Runner};
 
 use super::super::Tester;
 use super::super::replay::Case;
-use super::{Click, Order, Status, updates_of};
+use super::{Click, FrameRequest, LiveStatus, updates_of};
 use crate::words::sentence;
 
 /// The picture still changes for so long after the last event: its marks fade.
@@ -33,7 +33,7 @@ impl Running {
     pub(super) fn new(tester: &Tester) -> Self {
         let recording = Recording::new(tester.running(&tester.config), 1);
         let (mut player, mut check) = (Player::new(recording.clone()), RunCheck::for_invariants(&tester.config));
-        player.set_standard(Standard::OwnGuarantees);
+        player.set_standard(Criterion::OwnGuarantees);
         player.set_stops(true);
         // In a scene, the author decides what the reader looks at.
         player.set_follows(tester.scene.is_none());
@@ -41,11 +41,11 @@ impl Running {
         let mut running = Self { player, checked, active: Time::ZERO, refusal: String::new(), failure: None };
         // A store without timers would stand still, so it gets a first request. In a scene, that is the reader's.
         let is_still = running.player.next_instant().is_none() && tester.scene.is_none();
-        running.click(&if is_still { Click::Stage(Part::Button(0)) } else { Click::TogglePlay }, tester);
+        running.click(&if is_still { Click::Stage(StagePart::Button(0)) } else { Click::TogglePlay }, tester);
         running
     }
 
-    pub(super) fn go_on(&mut self, order: &Order, tester: &Tester) -> (Element, Status) {
+    pub(super) fn go_on(&mut self, order: &FrameRequest, tester: &Tester) -> (Element, LiveStatus) {
         for click in &order.clicks {
             self.click(click, tester);
         }
@@ -60,28 +60,28 @@ impl Running {
         let is_playing = self.player.is_playing() && self.failure.is_none();
         let is_moving = is_playing && self.player.now() < self.active + FADING;
         let shows_latency = self.player.follows();
-        let direction = Direction { is_locked: self.failure.is_some(), shows_latency, ..self.direction(tester) };
+        let direction = StageOptions { is_locked: self.failure.is_some(), shows_latency, ..self.direction(tester) };
         let stage = Stage::new(&self.player, &direction, order.size.0.into(), order.size.1.into());
         let caption = match self.player.followed() {
             Some(followed) if self.refusal.is_empty() && self.failure.is_none() => followed.caption(),
             _ => self.refusal.clone(),
         };
-        let status = Status { is_playing, is_moving, caption, ..Status::default() };
+        let status = LiveStatus { is_playing, is_moving, caption, ..LiveStatus::default() };
         (stage.draw(&Interaction::default()), status)
     }
 
-    fn direction(&self, tester: &Tester) -> Direction {
+    fn direction(&self, tester: &Tester) -> StageOptions {
         if let Some(scene) = &tester.scene {
             return scene.direction(&self.player, &mut iter::empty());
         }
-        let Some(updates) = updates_of(&tester.config) else { return Direction::for_play(&self.player) };
+        let Some(updates) = updates_of(&tester.config) else { return StageOptions::for_play(&self.player) };
         let mut buttons = Vec::new();
         for client in tester.config.client_ids().take(2) {
             for (label, op) in updates.clone() {
-                buttons.push(Button { client, call: Call { op, to: None }.into(), label });
+                buttons.push(RequestButton { client, call: Call { op, to: None }.into(), label });
             }
         }
-        Direction { buttons, ..Direction::default() }
+        StageOptions { buttons, ..StageOptions::default() }
     }
 
     fn pass(&mut self, elapsed_ms: Option<u32>) {
@@ -103,7 +103,9 @@ impl Running {
             Click::Restart => *self = Self::new(tester),
             _ if self.failure.is_some() || self.player.broken().is_some() => {}
             Click::TogglePlay => self.apply(Command::TogglePlay),
-            Click::Stage(Part::Message(id)) => self.act(Command::Input(Input::Message { id: *id, fate: Fate::Drop })),
+            Click::Stage(StagePart::Message(id)) => {
+                self.act(Command::Input(Input::Message { id: *id, fate: Fate::Drop }))
+            }
             Click::Stage(part) => {
                 if let Some(input) = part.input(&self.player, &self.direction(tester)) {
                     self.act(Command::Input(input));

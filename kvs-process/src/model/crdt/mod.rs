@@ -7,7 +7,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::time::Duration;
 
-pub use stored::{AnyCrdt, Change, Compared, Flaw, Stored};
+pub use stored::{AnyCrdt, ByReading, CrdtWrite, Flaw, Stored};
 
 use crate::data::Data;
 use crate::model::{

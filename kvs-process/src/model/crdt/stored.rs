@@ -62,14 +62,14 @@ impl Flaw {
 
 /// A client's write of a value `V` with updates `U`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum Change<V, U> {
+pub enum CrdtWrite<V, U> {
     /// Apply an update.
     Update(U),
     /// Merge a whole value.
     Merge(V),
 }
 
-impl<V: Crdt> Change<V, V::Update> {
+impl<V: Crdt> CrdtWrite<V, V::Update> {
     /// Returns the operation that makes this change to a key.
     pub fn to_op(&self, key: Key) -> KVSOperation {
         let text = match self {
@@ -89,12 +89,12 @@ impl<V: Crdt> AnyCrdt for V {
     fn updated(&self, op: &KVSOperation, replica: Replica<'_>) -> Result<Stored, KVStoreError> {
         let change = match op {
             KVSOperation::Custom(op) => op.data.to().ok_or(KVStoreError::Unsupported)?,
-            _ => Change::Update(self.update_for(op, replica.id)?),
+            _ => CrdtWrite::Update(self.update_for(op, replica.id)?),
         };
         let mut new = self.clone();
         match change {
-            Change::Update(update) => new.update(&update, replica),
-            Change::Merge(value) => _ = new.merge(&value),
+            CrdtWrite::Update(update) => new.update(&update, replica),
+            CrdtWrite::Merge(value) => _ = new.merge(&value),
         }
         Ok(Stored::new(new))
     }
@@ -119,7 +119,7 @@ impl<V: Crdt> AnyCrdt for V {
     fn check_updates(&self, writes: &[&CustomOp]) -> Result<(), String> {
         let mut updates = Vec::new();
         for write in writes {
-            let Change::<V, V::Update>::Update(update) = decode(&write.data.bytes) else { return Ok(()) };
+            let CrdtWrite::<V, V::Update>::Update(update) = decode(&write.data.bytes) else { return Ok(()) };
             updates.push(update);
         }
         Crdt::check_updates(self, &updates)
@@ -249,7 +249,7 @@ impl Stored {
 
     /// Checks that an update has only added to this value.
     fn check_growth(&self, new: &Self) -> Result<(), Flaw> {
-        let states = [Compared(self.clone()), Compared(new.clone())];
+        let states = [ByReading(self.clone()), ByReading(new.clone())];
         let Ok(Some(undone)) = Law::Inflation.check([&states[0], &states[1], &states[1]], &mut join) else {
             return Ok(());
         };
@@ -286,21 +286,21 @@ impl Merge for Stored {
 
 /// A value as the laws of merging see it: by its [`Crdt::reading`], if it has one.
 #[derive(Clone)]
-pub struct Compared(pub Stored);
+pub struct ByReading(pub Stored);
 
-impl PartialEq for Compared {
+impl PartialEq for ByReading {
     fn eq(&self, other: &Self) -> bool {
         self.0.is_equivalent(&other.0)
     }
 }
 
-impl fmt::Debug for Compared {
+impl fmt::Debug for ByReading {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0.text())
     }
 }
 
-impl Merge for Compared {
+impl Merge for ByReading {
     /// A change that can't be read is none.
     fn merge(&mut self, other: &Self) -> bool {
         let before = self.0.reading();

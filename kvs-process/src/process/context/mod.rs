@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 pub use self::store::StoreContext;
 pub use self::sync::SyncContext;
 use super::saved::Saved;
-use super::{Effect, Host, Leaves, Mark, NodeId, PeerMessage, Process, Protocol, SourceLine, Timer};
+use super::{Effect, Host, Mark, NodeId, PeerMessage, Process, Protocol, SendWhen, SourceLine, Timer};
 use crate::data::{decode, fail, to_bytes};
 use crate::disk::Disk;
 use crate::message::{Codec, Message};
@@ -31,7 +31,7 @@ pub struct Context<'a, P: Protocol<M>, M = KeyValue> {
     options: &'a dyn Any,
     rules_off: &'a [&'static OptionSpec],
     saved: &'a mut Saved,
-    leaves: Leaves,
+    leaves: SendWhen,
     codec: Option<&'static Codec>,
     erase_message: EraseMessage<P::Message>,
     erase_timer: fn(P::Timer) -> Timer,
@@ -59,7 +59,7 @@ impl Detached {
         erase_message: EraseMessage<P::Message>,
         erase_timer: fn(P::Timer) -> Timer,
     ) -> Context<'a, P> {
-        let (Self { rules_off, saved }, leaves) = (self, Leaves::AtOnce);
+        let (Self { rules_off, saved }, leaves) = (self, SendWhen::AtOnce);
         Context { host, servers: &[], options: &(), rules_off, saved, leaves, codec: None, erase_message, erase_timer }
     }
 }
@@ -157,10 +157,10 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
     /// Returns a context whose messages and replies wait until everything written by the end of this step is durable:
     /// `cx.durably().reply(id, response)`. A crash before that loses the messages along with the writes.
     pub fn durably(&mut self) -> Context<'_, P, M> {
-        self.leaving(Leaves::WhenWritten)
+        self.leaving(SendWhen::WhenWritten)
     }
 
-    fn leaving(&mut self, leaves: Leaves) -> Context<'_, P, M> {
+    fn leaving(&mut self, leaves: SendWhen) -> Context<'_, P, M> {
         Context { leaves, ..self.with_types(self.erase_message, self.erase_timer) }
     }
 
@@ -207,7 +207,7 @@ impl<'a, P: Process<M>, M: StateMachine> Context<'a, P, M> {
         codec: Option<&'static Codec>,
     ) -> Self {
         let (erase_message, erase_timer) = (Self::erased_message, Self::erased_timer);
-        Self { host, servers, options, rules_off, saved, leaves: Leaves::AtOnce, codec, erase_message, erase_timer }
+        Self { host, servers, options, rules_off, saved, leaves: SendWhen::AtOnce, codec, erase_message, erase_timer }
     }
 
     fn erased_message(message: P::Message, codec: Option<&'static Codec>) -> Message {

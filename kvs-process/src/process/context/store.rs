@@ -2,7 +2,7 @@ use super::{Context, DAMAGED, is_on_or_mark};
 use crate::disk::StorageFault;
 use crate::message::Message;
 use crate::options::OptionSpec;
-use crate::process::{Effect, Leaves, Mark, NodeId, Protocol, SourceLine};
+use crate::process::{Effect, Mark, NodeId, Protocol, SendWhen, SourceLine};
 
 /// The methods of a [`Context`] that only the built-in stores and the interpreter need.
 pub trait StoreContext<P: Protocol<M>, M> {
@@ -32,7 +32,7 @@ pub trait StoreContext<P: Protocol<M>, M> {
 
     /// Takes back the first message that this step has sent to its own node and that `is_wanted`, so that the node can
     /// handle it in the same step.
-    fn take_back(&mut self, is_wanted: fn(&P::Message, Leaves) -> bool) -> Option<P::Message>
+    fn take_back(&mut self, is_wanted: fn(&P::Message, SendWhen) -> bool) -> Option<P::Message>
     where
         P::Message: Clone + 'static;
 
@@ -76,7 +76,7 @@ impl<P: Protocol<M>, M> StoreContext<P, M> for Context<'_, P, M> {
         self.with_types(self.erase_message, self.erase_timer)
     }
 
-    fn take_back(&mut self, is_wanted: fn(&P::Message, Leaves) -> bool) -> Option<P::Message>
+    fn take_back(&mut self, is_wanted: fn(&P::Message, SendWhen) -> bool) -> Option<P::Message>
     where
         P::Message: Clone + 'static,
     {

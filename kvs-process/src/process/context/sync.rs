@@ -1,5 +1,5 @@
 use super::Context;
-use crate::process::{Effect, Leaves, Protocol};
+use crate::process::{Effect, Protocol, SendWhen};
 
 /// Other ways to wait for the disk than [`Context::durably`], for code that syncs its files by itself, or that must
 /// know when they are durable.
@@ -19,12 +19,12 @@ pub trait SyncContext<P: Protocol<M>, M> {
 
 impl<P: Protocol<M>, M> SyncContext<P, M> for Context<'_, P, M> {
     fn durably_if(&mut self, waits: bool) -> Context<'_, P, M> {
-        self.leaving(if waits { Leaves::WhenWritten } else { self.leaves })
+        self.leaving(if waits { SendWhen::WhenWritten } else { self.leaves })
     }
 
     fn when_synced(&mut self) -> Context<'_, P, M> {
         self.saved.write_shared(self.host.disk);
-        self.leaving(Leaves::WhenSynced(self.host.disk.asked()))
+        self.leaving(SendWhen::WhenSynced(self.host.disk.asked()))
     }
 
     fn sync_then(&mut self, timer: P::Timer) {

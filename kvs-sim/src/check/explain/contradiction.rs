@@ -9,7 +9,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::{Guarantee, Names};
 use kvs_process::time::Time;
 
-use crate::check::{Anomaly, AnomalyKind, Mistake, Run, answered, isolation, replicas};
+use crate::check::{Anomaly, AnomalyKind, CheckedRun, WrongRead, answered, isolation, replicas};
 use crate::edit::is_open;
 use crate::world::World;
 use crate::{HistoryEvent, Operation};
@@ -38,7 +38,7 @@ pub enum Contradiction {
     /// Two replicas have different values for a key.
     Diverged(Key, [(NodeId, Vec<Value>); 2]),
     /// The reply breaks the rule of the workload.
-    Mistake(Mistake),
+    Mistake(WrongRead),
     /// Transactions were not isolated from each other. The check says who read what, and which operations missed a
     /// write.
     NotIsolated(Phenomenon, String, Vec<usize>),
@@ -64,7 +64,7 @@ pub enum KnownBy {
 
 impl Contradiction {
     /// Finds what contradicts the reply of an anomaly, without a replay.
-    pub fn of(run: &Run<'_>, anomaly: &Anomaly) -> Self {
+    pub fn of(run: &CheckedRun<'_>, anomaly: &Anomaly) -> Self {
         let (store, operations, subject) = (run.config, run.operations(), anomaly.subject);
         if store.has_transactions() {
             // The client can have called its next operation in the same step.
@@ -75,7 +75,7 @@ impl Contradiction {
                 }
             }
         }
-        if let Some(mistake) = Mistake::of(store.workload(), operations, subject) {
+        if let Some(mistake) = WrongRead::of(store.workload(), operations, subject) {
             return Self::Mistake(mistake);
         }
         match anomaly.kind {
@@ -172,7 +172,7 @@ pub(super) fn shown(world: &World, node: NodeId, key: &Key) -> Option<Vec<Value>
     }
 }
 
-fn diverged(run: &Run<'_>, write: usize) -> Option<Contradiction> {
+fn diverged(run: &CheckedRun<'_>, write: usize) -> Option<Contradiction> {
     let key = run.operations()[write].op().written()?;
     for group in replicas::groups(run.world) {
         let mut sides = group.into_iter().filter_map(|node| Some((node, shown(run.world, node, key)?)));

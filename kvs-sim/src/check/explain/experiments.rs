@@ -11,9 +11,9 @@ use kvs_process::time::{Span, Time};
 
 use super::contradiction::{found, signs};
 use super::record::Record;
-use super::{Contradiction, Ending, Explanation};
+use super::{Contradiction, ExperimentResult, Explanation};
 use crate::Recording;
-use crate::check::{Anomaly, AnomalyKind, Judge, Mistake, isolation, replicas};
+use crate::check::{Anomaly, AnomalyKind, Judge, WrongRead, isolation, replicas};
 use crate::edit::{OperationRef, Rerun, Step};
 use crate::world::{Moment, Timing};
 
@@ -71,7 +71,7 @@ impl<'a> Lab<'a> {
         let same_timing = (0, Some(self.record.timing.clone()));
         for (nth_seed, timing) in [same_timing].into_iter().chain((0..SEEDS).map(|nth| (nth, None))) {
             let run = self.play(config.clone(), &[], nth_seed, timing);
-            if self.ending(&run) == Ending::Recurs {
+            if self.ending(&run) == ExperimentResult::Recurs {
                 return true;
             }
         }
@@ -107,7 +107,7 @@ impl<'a> Lab<'a> {
         } else {
             run.advance(Moment { events: u32::MAX, ..self.record.run.world().moment() }, &witnesses);
         }
-        if *self.contradiction == Contradiction::Lost && self.ending(&run) == Ending::Kept {
+        if *self.contradiction == Contradiction::Lost && self.ending(&run) == ExperimentResult::Kept {
             run.advance((self.anomaly.at + CATCH_UP).into(), &[]);
         }
         let judging = (run.operations().len() as u64).pow(2) / PAIRS_PER_EVENT;
@@ -117,30 +117,30 @@ impl<'a> Lab<'a> {
     }
 
     /// Compares a replay with the run.
-    pub(super) fn ending(&self, run: &Rerun) -> Ending {
+    pub(super) fn ending(&self, run: &Rerun) -> ExperimentResult {
         if !self.is_small {
-            return if self.is_broken(run) { Ending::Recurs } else { Ending::Gone };
+            return if self.is_broken(run) { ExperimentResult::Recurs } else { ExperimentResult::Gone };
         }
         let subject = self.anomaly.subject;
-        let Some(index) = self.index_in(run, subject) else { return Ending::Unsent(subject) };
+        let Some(index) = self.index_in(run, subject) else { return ExperimentResult::Unsent(subject) };
         let Some(outcome) = self.outcome_in(run, subject) else { return self.replies(run, &[subject]) };
         if *self.contradiction == Contradiction::Lost {
             if self.differs(run, subject) && !outcome.is_success() {
                 return self.replies(run, &[subject]);
             }
-            return if self.is_lost(run, index) { Ending::Recurs } else { Ending::Kept };
+            return if self.is_lost(run, index) { ExperimentResult::Recurs } else { ExperimentResult::Kept };
         }
         if self.anomaly.kind == AnomalyKind::Divergence {
             let is_equal = replicas::convergence(&run.run(), Time::MAX) == Verdict::Holds;
-            return if is_equal { Ending::Converged } else { Ending::Recurs };
+            return if is_equal { ExperimentResult::Converged } else { ExperimentResult::Recurs };
         }
         if self.has_contradiction(run, index) {
-            return Ending::Recurs;
+            return ExperimentResult::Recurs;
         }
         let changed: Vec<usize> = self.witnesses.iter().copied().filter(|it| self.differs(run, *it)).collect();
         match *changed {
-            [] if self.is_broken(run) => Ending::Recurs,
-            [] => Ending::Allowed,
+            [] if self.is_broken(run) => ExperimentResult::Recurs,
+            [] => ExperimentResult::Allowed,
             _ if self.config().has_transactions() => self.ending_of_transactions(run, &changed),
             [first, ..] => match changed.iter().find(|it| **it != subject && self.is_unconfirmed(run, **it)) {
                 Some(write) => self.replies(run, &[*write, subject]),
@@ -151,14 +151,14 @@ impl<'a> Lab<'a> {
     }
 
     /// Picks one of the many changed replies to transactions: a refusal of the subject, or else that of a read.
-    fn ending_of_transactions(&self, run: &Rerun, changed: &[usize]) -> Ending {
+    fn ending_of_transactions(&self, run: &Rerun, changed: &[usize]) -> ExperimentResult {
         let subject = self.anomaly.subject;
         if changed.contains(&subject) && self.outcome_in(run, subject).is_some_and(Outcome::is_refused) {
             return self.replies(run, &[subject]);
         }
         match changed.iter().find(|it| self.record.operations()[**it].op().key().is_some()) {
             Some(index) => self.replies(run, &[*index]),
-            None => Ending::Gone,
+            None => ExperimentResult::Gone,
         }
     }
 
@@ -173,7 +173,7 @@ impl<'a> Lab<'a> {
             Contradiction::Siblings(key) => {
                 found(&run.operations()[subject], key).is_some_and(|values| values.len() > 1) && self.is_broken(run)
             }
-            Contradiction::Mistake(_) => Mistake::of(store.workload(), run.operations(), subject).is_some(),
+            Contradiction::Mistake(_) => WrongRead::of(store.workload(), run.operations(), subject).is_some(),
             _ => false,
         }
     }
@@ -215,8 +215,10 @@ impl<'a> Lab<'a> {
         self.record.operations()[index].op().is_write() && !self.outcome_in(run, index).is_some_and(Outcome::is_success)
     }
 
-    fn replies(&self, run: &Rerun, operations: &[usize]) -> Ending {
-        Ending::Replies(operations.iter().map(|index| (*index, self.outcome_in(run, *index).cloned())).collect())
+    fn replies(&self, run: &Rerun, operations: &[usize]) -> ExperimentResult {
+        ExperimentResult::Replies(
+            operations.iter().map(|index| (*index, self.outcome_in(run, *index).cloned())).collect(),
+        )
     }
 
     /// Whether a replay breaks the guarantee that the anomaly breaks, with any reply.

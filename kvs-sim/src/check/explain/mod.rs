@@ -29,7 +29,7 @@ pub use path::{Hop, HopRole};
 
 use self::experiments::Lab;
 use self::record::{Record, Sightings};
-use super::{Anomaly, Judge, Run};
+use super::{Anomaly, CheckedRun, Judge};
 use crate::{Fate, Input, Operation, Recording};
 
 /// What is wrong with a run, and what prevents it.
@@ -42,7 +42,7 @@ pub struct Explanation {
     /// The way from the client that wrote to the client that got the wrong answer.
     pub path: Vec<Hop>,
     /// The option or store that prevents the anomaly, if one was found.
-    pub remedy: Option<Remedy>,
+    pub remedy: Option<Fix>,
     /// Whether the run [is small](is_small).
     pub is_small: bool,
     /// If the store claims the guarantee: the faults of the run that end the claim.
@@ -58,18 +58,18 @@ pub struct Explanation {
 
 /// A change that prevents an anomaly, with the replay that shows it.
 #[derive(Clone, Debug)]
-pub struct Remedy {
+pub struct Fix {
     /// The change.
-    pub change: Change,
+    pub change: FixKind,
     /// The same requests and faults after the change.
     pub experiment: Experiment,
     /// If the changed store claims the guarantee: the faults of the run that end the claim.
     claim: Option<SortedSet<Fault>>,
 }
 
-/// The change of a [`Remedy`].
+/// The change of a [`Fix`].
 #[derive(Clone, Debug)]
-pub enum Change {
+pub enum FixKind {
     /// An option gets this value.
     Option(&'static OptionSpec, OptionValue),
     /// Another store guarantees what broke.
@@ -89,12 +89,12 @@ pub struct Experiment {
     /// The instant that corresponds to the anomaly.
     pub at: Time,
     /// How it ends.
-    pub ending: Ending,
+    pub ending: ExperimentResult,
 }
 
 /// How an experiment ends.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Ending {
+pub enum ExperimentResult {
     /// With the same anomaly.
     Recurs,
     /// These operations of the explained run have other outcomes. None: the client still waits.
@@ -111,7 +111,7 @@ pub enum Ending {
     Converged,
 }
 
-impl Ending {
+impl ExperimentResult {
     /// Whether a client is left without an answer.
     fn is_silent(&self) -> bool {
         match self {
@@ -182,7 +182,7 @@ impl Explanation {
 }
 
 /// Returns the faults of a run that end a store's claim about a guarantee. None if the store doesn't claim it.
-fn claim(run: &Run<'_>, config: &ClusterConfig, guarantee: Guarantee) -> Option<SortedSet<Fault>> {
+fn claim(run: &CheckedRun<'_>, config: &ClusterConfig, guarantee: Guarantee) -> Option<SortedSet<Fault>> {
     let (claim, mut ended_by) = Judge::new(config).claim(run, guarantee)?;
     // A server that loses its disk also crashes, and that may be enough.
     if ended_by.contains(&Fault::Wipe) && claim.ended_by.contains(&Fault::Crash) {

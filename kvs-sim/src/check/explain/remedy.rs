@@ -7,12 +7,12 @@
 use alloc::string::ToString;
 use alloc::vec::Vec;
 
-use kvs_process::options::{Kind, OptionSpec, OptionValue};
+use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
 use kvs_process::store::{ClaimChange, ClusterConfig, CustomParts, Guarantee, Store};
 
 use super::experiments::{Lab, SEEDS};
-use super::{Change, Ending, Experiment, Remedy, claim};
-use crate::check::{AnomalyKind, Run};
+use super::{Experiment, ExperimentResult, Fix, FixKind, claim};
+use crate::check::{AnomalyKind, CheckedRun};
 use crate::edit::Step;
 use crate::{Input, Pattern, Sim};
 
@@ -23,7 +23,7 @@ const COUNTS_MAX: usize = 10;
 type Setting = (&'static OptionSpec, OptionValue);
 
 /// Returns the first change that prevents the anomaly.
-pub(super) fn find(lab: &mut Lab<'_>) -> Option<Remedy> {
+pub(super) fn find(lab: &mut Lab<'_>) -> Option<Fix> {
     let (store, guarantee, run) = (lab.config(), lab.anomaly.guarantee, &lab.record.run.run());
     // If not even an unchanged replay has the anomaly, a changed one shows nothing.
     if !is_built_in(store) || (lab.is_small && !lab.recurs(store)) {
@@ -41,13 +41,13 @@ pub(super) fn find(lab: &mut Lab<'_>) -> Option<Remedy> {
         let is_correction = is_correction && lab.is_small;
         let is_better = is_guaranteed || (is_correction && guarantees_more(run, store, &changed));
         if is_better || (is_correction && !is_count(option)) {
-            candidates.push((is_better, Change::Option(option, value), changed));
+            candidates.push((is_better, FixKind::Option(option, value), changed));
         }
     }
     candidates.sort_by_key(|(is_better, ..)| !is_better);
     for (_, change, changed) in candidates {
         if let Some(experiment) = attempt(lab, &changed, &[]) {
-            return Some(Remedy { change, experiment, claim: claim(run, &changed, guarantee) });
+            return Some(Fix { change, experiment, claim: claim(run, &changed, guarantee) });
         }
     }
     let other = counterpart(store).filter(|other| needs_more && keeps(run, other, guarantee))?;
@@ -61,19 +61,19 @@ pub(super) fn find(lab: &mut Lab<'_>) -> Option<Remedy> {
         left_out += usize::from(step.input.fault().is_some() || matches!(step.input, Input::View { .. }));
     }
     let experiment = attempt(lab, &other, &skipped)?;
-    Some(Remedy {
-        change: Change::Store { store: *other.info(), left_out },
+    Some(Fix {
+        change: FixKind::Store { store: *other.info(), left_out },
         experiment,
         claim: claim(run, &other, guarantee),
     })
 }
 
 /// Whether a store gives a guarantee under the faults of a run.
-fn keeps(run: &Run<'_>, config: &ClusterConfig, guarantee: Guarantee) -> bool {
+fn keeps(run: &CheckedRun<'_>, config: &ClusterConfig, guarantee: Guarantee) -> bool {
     claim(run, config, guarantee).is_some_and(|ended_by| ended_by.is_empty())
 }
 
-fn guarantees_more(run: &Run<'_>, config: &ClusterConfig, changed: &ClusterConfig) -> bool {
+fn guarantees_more(run: &CheckedRun<'_>, config: &ClusterConfig, changed: &ClusterConfig) -> bool {
     changed.claims().iter().any(|new| keeps(run, changed, new.guarantee) && !keeps(run, config, new.guarantee))
 }
 
@@ -118,7 +118,7 @@ fn changes(
 }
 
 fn is_count(option: &OptionSpec) -> bool {
-    matches!(option.kind, Kind::Count { .. })
+    matches!(option.kind, OptionKind::Count { .. })
 }
 
 /// Returns a run of a changed store without some steps, if the change prevents the anomaly.
@@ -131,7 +131,7 @@ fn attempt(lab: &mut Lab<'_>, changed: &ClusterConfig, skipped: &[usize]) -> Opt
         // Other faults of the run can be too much for any store. But the replay that is shown must be right.
         let is_due = lab.anomaly.kind == AnomalyKind::WrongAnswer
             && (nth == 0 || keeps(&run.run(), changed, lab.anomaly.guarantee));
-        if lab.is_exhausted || ending == Ending::Recurs || (is_due && lab.is_broken(&run)) {
+        if lab.is_exhausted || ending == ExperimentResult::Recurs || (is_due && lab.is_broken(&run)) {
             return None;
         }
         if nth == 0 {
@@ -185,10 +185,10 @@ fn is_built_in(config: &ClusterConfig) -> bool {
 /// Returns the values of an option that are worth a try: all of them, but of a number only the smallest ones.
 fn alternatives(option: &OptionSpec) -> Vec<OptionValue> {
     match option.kind {
-        Kind::Switch => [false, true].map(OptionValue::Switch).into(),
-        Kind::Choice(names) => names.iter().map(|(name, _)| OptionValue::Choice(name)).collect(),
-        Kind::Count { min, max } => (min..=max).take(COUNTS_MAX).map(OptionValue::Count).collect(),
-        Kind::Span { .. } | Kind::Percent => Vec::new(),
+        OptionKind::Switch => [false, true].map(OptionValue::Switch).into(),
+        OptionKind::Choice(names) => names.iter().map(|(name, _)| OptionValue::Choice(name)).collect(),
+        OptionKind::Count { min, max } => (min..=max).take(COUNTS_MAX).map(OptionValue::Count).collect(),
+        OptionKind::Span { .. } | OptionKind::Percent => Vec::new(),
     }
 }
 
@@ -205,13 +205,13 @@ fn changed_options(config: &ClusterConfig, guarantee: Guarantee) -> Vec<Setting>
     let (mut plain, mut defaults) = (config.with_defaults(), Vec::new());
     for (option, value) in config.changes() {
         let Some(default) = plain.option(option.name).filter(|default| *default != value) else { continue };
-        let is_choice = matches!(option.kind, Kind::Switch | Kind::Choice(_))
+        let is_choice = matches!(option.kind, OptionKind::Switch | OptionKind::Choice(_))
             || option.group == "Safety"
             || costs_a_claim(config, option, default);
         if plain.set(option.name, &value.to_string()).is_ok()
             && is_choice
             // Less loss makes an anomaly rarer, and prevents none.
- && option.kind != Kind::Percent
+ && option.kind != OptionKind::Percent
             && with_option(config, option, default).is_some_and(|reset| is_no_weaker(config, &reset, guarantee))
         {
             defaults.push((option, default));

@@ -21,9 +21,9 @@ use kvs_process::store::{ClusterConfig, ConflictResolution, Guarantee, Names};
 use kvs_process::time::Time;
 
 use super::anomaly::{Anomaly, AnomalyKind};
-use super::mistake::Mistake;
+use super::mistake::WrongRead;
 use super::replies::is_excused;
-use super::run::Run;
+use super::run::CheckedRun;
 use super::translation::{answered, called, id};
 use super::{isolation, replicas};
 use crate::world::{Moment, Observer, World};
@@ -49,7 +49,7 @@ pub struct LiveCheck {
     /// All requests without keys. None if clients ask for keys.
     keyless: Option<(Workload, History)>,
     /// A reply that is wrong if nothing has kept servers from exchanging messages.
-    suspect: Option<Mistake>,
+    suspect: Option<WrongRead>,
     /// Whether a lack of isolation was reported. Later transactions would only repeat it.
     has_found_transactions: bool,
     /// The key that was checked last for a lost write.
@@ -94,7 +94,7 @@ impl LiveCheck {
         }
         let history = History::default();
         let quiet_since = self.last_event.max(last_input);
-        let run = Run { config, world, history: &history, events: 0, inputs: &[], quiet_since };
+        let run = CheckedRun { config, world, history: &history, events: 0, inputs: &[], quiet_since };
         for _ in 0..keys.min(self.keys.len()) {
             let after = self.looked_for.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
             let next = self.keys.range((after, Bound::Unbounded)).next().or_else(|| self.keys.first_key_value());
@@ -128,7 +128,7 @@ impl LiveCheck {
     fn keyless_returned(&mut self, now: Time) {
         let Some((workload, history)) = &self.keyless else { return };
         let Some(HistoryEvent::Returned(index)) = history.events().last() else { return };
-        match Mistake::of(*workload, history.operations(), *index) {
+        match WrongRead::of(*workload, history.operations(), *index) {
             Some(mistake) if mistake.excused_after.is_some() => self.suspect = Some(mistake),
             Some(mistake) => self.found = Some(anomaly(&mistake, now)),
             None => {}
@@ -261,7 +261,7 @@ impl Observer for LiveCheck {
     }
 }
 
-fn anomaly(mistake: &Mistake, at: Time) -> Anomaly {
+fn anomaly(mistake: &WrongRead, at: Time) -> Anomaly {
     let (operations, subject) = (mistake.operations(), mistake.read);
     Anomaly { kind: AnomalyKind::WrongAnswer, operations, subject, guarantee: Guarantee::Replies, at }
 }

@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::message::{Call, OpenTraffic, PacketLoss, Watch as Subscription};
 use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{BatchOperation, KVSOperation, Key, OperationKind, Value, Version, numbered_key};
@@ -375,7 +375,7 @@ impl RandomRun<'_> {
     }
 
     pub(super) fn queued(&self, client: NodeId) -> usize {
-        self.runner.world().node(client).as_client().map_or(0, Client::waiting)
+        self.runner.world().node(client).as_client().map_or(0, ClientNode::waiting)
     }
 }
 

@@ -7,7 +7,7 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::message::Call;
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
@@ -259,7 +259,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
         }
         let count = self.run.random.pick(&[0, 0, 1, 1, 1, 2, 2, 3], 1);
         let world = self.run.runner().world();
-        let is_idle = |client: &NodeId| world.node(*client).as_client().is_some_and(Client::is_idle);
+        let is_idle = |client: &NodeId| world.node(*client).as_client().is_some_and(ClientNode::is_idle);
         let idle: Vec<NodeId> = self.run.clients.iter().copied().filter(is_idle).take(count).collect();
         for client in idle {
             let Some(op) = self.run.draw_operation() else { continue };

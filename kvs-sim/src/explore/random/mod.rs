@@ -36,7 +36,7 @@ pub(super) use self::leaders::Leader;
 pub(super) use self::recovery::{releases, reliable_links, repairs_of};
 pub use self::style::Style;
 use self::swarm::Swarm;
-use super::{Counterexample, RunCheck, Tally, Target};
+use super::{CheckTarget, Counterexample, RunCheck, Tally};
 use crate::check::{Violation, can_judge};
 use crate::world::Observer;
 use crate::{Fate, Input, Pattern, Recording, Runner};
@@ -77,7 +77,7 @@ pub(crate) enum Phase {
 
 /// The random runs of one store: each seed gives one. A [`Search`](crate::search::Search) tries many of them.
 #[derive(Clone, Debug)]
-pub struct Hunt {
+pub struct RandomRuns {
     /// The configuration under test.
     pub config: ClusterConfig,
     /// The requests.
@@ -87,7 +87,7 @@ pub struct Hunt {
     /// The style of all runs. None to let the seeds take turns among those that fit the store.
     pub style: Option<Style>,
     /// The guarantees to check.
-    pub target: Target,
+    pub target: CheckTarget,
     /// Whether internal invariants are checked as well, or only the guarantees to clients.
     pub watches_inside: bool,
     /// Whether the store must make progress after the faults, if it says what it survives.
@@ -98,7 +98,7 @@ pub struct Hunt {
     pub sizes: Vec<u32>,
 }
 
-impl Hunt {
+impl RandomRuns {
     /// Creates the runs with the default requests and every kind of fault that applies.
     pub fn new(config: ClusterConfig) -> Self {
         let mut faults = Faults::INJECTABLE;
@@ -128,7 +128,7 @@ impl Hunt {
             workload,
             faults,
             style: None,
-            target: Target::Claims,
+            target: CheckTarget::Claims,
             watches_inside: true,
             checks_progress: true,
             varied: Vec::new(),
@@ -139,8 +139,8 @@ impl Hunt {
     /// Sets the guarantees to check. A claim says which faults end it, and a goal doesn't. So with a goal, no disk is
     /// lost, and clients keep to their routers if it is about their sessions.
     #[must_use]
-    pub fn with_target(mut self, target: Target) -> Self {
-        if let Target::Goal(goal) = target {
+    pub fn with_target(mut self, target: CheckTarget) -> Self {
+        if let CheckTarget::Goal(goal) = target {
             self.faults = self.faults.without(&[Fault::Wipe]);
             if Guarantee::Linearizability.implied().contains(&goal) {
                 self.faults = self.faults.without(&[Fault::Roaming]);
@@ -152,12 +152,12 @@ impl Hunt {
     /// Returns the guarantees that are checked, without those that follow from them.
     pub fn guarantees(&self) -> Vec<Guarantee> {
         match self.target {
-            Target::Claims => {
+            CheckTarget::Claims => {
                 let claimed = self.config.own_claims().into_iter().map(|claim| claim.guarantee);
                 claimed.filter(|guarantee| can_judge(*guarantee, &self.config)).collect()
             }
-            Target::Goal(goal) => vec![goal],
-            Target::Invariants | Target::Assertions => Vec::new(),
+            CheckTarget::Goal(goal) => vec![goal],
+            CheckTarget::Invariants | CheckTarget::Assertions => Vec::new(),
         }
     }
 
@@ -237,7 +237,7 @@ impl Hunt {
 /// One random run.
 pub struct RandomRun<'a> {
     /// The search that the run belongs to.
-    hunt: &'a Hunt,
+    hunt: &'a RandomRuns,
     /// The source of the run's choices.
     random: Random,
     style: Style,
@@ -259,7 +259,7 @@ pub struct RandomRun<'a> {
 
 impl<'a> RandomRun<'a> {
     /// Starts the run of a seed.
-    pub fn new(hunt: &'a Hunt, seed: u64, observer: &'a mut dyn Observer) -> Self {
+    pub fn new(hunt: &'a RandomRuns, seed: u64, observer: &'a mut dyn Observer) -> Self {
         let mut random = Random::new(seed);
         let recording = Recording::new(hunt.config.clone(), seed);
         let mut watch = hunt.checks();
@@ -349,7 +349,7 @@ impl<'a> RandomRun<'a> {
         self.act(Input::LinksEverywhere(links))
     }
 
-    /// Runs both phases. With `checks_progress`, returns the state between them, for [`Hunt::find_stall`].
+    /// Runs both phases. With `checks_progress`, returns the state between them, for [`RandomRuns::find_stall`].
     fn play(&mut self, checks_progress: bool) -> Result<Option<Runner>, Violation> {
         self.faults()?;
         let after_faults = checks_progress.then(|| self.runner.clone());

@@ -11,8 +11,8 @@ use kvs_process::store::{ClusterConfig, Fault, Guarantee, LinkOptions};
 use kvs_process::time::Span;
 
 use super::RandomRun;
-use crate::check::{RECOVERY, Run, SPREADING, Violation, catching_up_time, is_stuck};
-use crate::explore::Target;
+use crate::check::{CheckedRun, RECOVERY, SPREADING, Violation, catching_up_time, is_stuck};
+use crate::explore::CheckTarget;
 use crate::world::{MessageStatus, World};
 use crate::{Fate, Input, Operation};
 
@@ -143,11 +143,11 @@ impl RandomRun<'_> {
         let must_converge = self.hunt.guarantees().contains(&Guarantee::Convergence);
         // States have shown all that reads could, and further writes would only leave their verdict open.
         let has_compared_states = (must_converge && config.has_comparable_replicas())
-            || self.hunt.target == Target::Goal(Guarantee::Durability);
+            || self.hunt.target == CheckTarget::Goal(Guarantee::Durability);
         if has_compared_states || !config.workload().has_keys() {
             return Ok(());
         }
-        let quiet = self.now().since(Run::so_far(&self.runner).quiet_since);
+        let quiet = self.now().since(CheckedRun::so_far(&self.runner).quiet_since);
         self.let_pass(RECOVERY - quiet.min(RECOVERY))?;
         // Without reads at each server, convergence isn't tested. That is all right if this run is for another claim.
         let is_meant_to_stay =
@@ -260,6 +260,6 @@ impl RandomRun<'_> {
     pub fn clients_are_idle(&self) -> bool {
         let world = self.runner.world();
         let mut clients = self.clients.iter().filter_map(|node| world.node(*node).as_client());
-        clients.all(kvs_process::client::Client::is_idle)
+        clients.all(kvs_process::client::ClientNode::is_idle)
     }
 }

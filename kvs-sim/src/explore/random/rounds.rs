@@ -9,7 +9,7 @@ use alloc::borrow::Cow;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::store::Fault;
@@ -180,7 +180,7 @@ impl<'r, 'a> Rounds<'r, 'a> {
         for _ in 0..WAITING_EVENTS_MAX {
             let world = self.run.runner.world();
             let mut idle = self.run.clients.clone();
-            idle.retain(|client| world.node(*client).as_client().is_some_and(Client::is_idle));
+            idle.retain(|client| world.node(*client).as_client().is_some_and(ClientNode::is_idle));
             if let Some(client) = self.run.random.choose(&idle) {
                 return Ok(Some(*client));
             }

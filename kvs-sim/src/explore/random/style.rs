@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::{Fault, Faults, Guarantee};
 
-use super::{Hunt, Random, RequestMix};
+use super::{Random, RandomRuns, RequestMix};
 use crate::Runner;
 
 /// A style of random run: its faults, and how it times them.
@@ -40,7 +40,7 @@ const SEEDS_PER_STEADY_RUN: u64 = 6;
 
 impl Style {
     /// Returns the style of a run that has just booted.
-    pub(super) fn of(hunt: &Hunt, seed: u64, runner: &Runner) -> Self {
+    pub(super) fn of(hunt: &RandomRuns, seed: u64, runner: &Runner) -> Self {
         if let Some(style) = hunt.style {
             return style;
         }
@@ -56,7 +56,7 @@ impl Style {
     }
 
     /// Returns the styles among which the seeds of a store take turns. Each occurs as often as its weight says.
-    pub(super) fn all_for(hunt: &Hunt, runner: &Runner) -> Vec<Self> {
+    pub(super) fn all_for(hunt: &RandomRuns, runner: &Runner) -> Vec<Self> {
         use Style::{Calm, Crashes, Epochs, Mixed, Network, OneKey, Outage, Rounds};
         let config = &hunt.config;
         let has_terms = config.server_ids().any(|server| runner.world().node(server).status().term.is_some());

@@ -6,8 +6,8 @@
 use kvs_process::random::Choose;
 use kvs_process::store::{Claim, Fault, Faults};
 
-use super::{Hunt, Random, Style};
-use crate::explore::Target;
+use super::{Random, RandomRuns, Style};
+use crate::explore::CheckTarget;
 
 /// One of so many runs may have the faults that end a claim. Invariants and progress are still checked after them.
 const RUNS_PER_UNRESTRICTED_RUN: u32 = 5;
@@ -29,7 +29,7 @@ pub(super) struct Swarm {
 }
 
 impl Swarm {
-    pub(super) fn draw(hunt: &Hunt, style: Style, random: &mut Random) -> Self {
+    pub(super) fn draw(hunt: &RandomRuns, style: Style, random: &mut Random) -> Self {
         let allowed = style.faults(hunt.faults).difference(faults_that_end_a_claim(hunt, random));
         Self {
             allowed,
@@ -43,8 +43,8 @@ impl Swarm {
 }
 
 /// Draws the claim that a run is meant to test, and returns the faults that would end it.
-fn faults_that_end_a_claim(hunt: &Hunt, random: &mut Random) -> Faults {
-    if hunt.target != Target::Claims || random.one_in(RUNS_PER_UNRESTRICTED_RUN) {
+fn faults_that_end_a_claim(hunt: &RandomRuns, random: &mut Random) -> Faults {
+    if hunt.target != CheckTarget::Claims || random.one_in(RUNS_PER_UNRESTRICTED_RUN) {
         return Faults::NONE;
     }
     let claims = hunt.config.own_claims();
@@ -54,7 +54,7 @@ fn faults_that_end_a_claim(hunt: &Hunt, random: &mut Random) -> Faults {
     if faults.contains(Fault::DamagedDisk) { faults.with(&[Fault::FlippedBit, Fault::DamagedFile]) } else { faults }
 }
 
-fn draw_faults(hunt: &Hunt, style: Style, allowed: Faults, random: &mut Random) -> Faults {
+fn draw_faults(hunt: &RandomRuns, style: Style, allowed: Faults, random: &mut Random) -> Faults {
     use Fault::{
         BadLinks, Crash, CutLink, DamagedFile, Delay, Drift, Duplicate, EarlyTimer, FlippedBit, Loss, Overload,
         Partition, Pause, Resharding, Skew, Wipe,

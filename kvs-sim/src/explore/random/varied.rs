@@ -6,14 +6,14 @@ use alloc::vec::Vec;
 
 use kvs_process::options::OptionSpec;
 
-use super::{Counterexample, Hunt, Random};
+use super::{Counterexample, Random, RandomRuns};
 use crate::explore::{RunCheck, first_found, without_needless_inputs};
 
 /// From seed 1 on, this many seeds use the store as it is, then as many vary it, and so on. So a mistake that is easy
 /// to find is reported with the options that the user knows.
 const SEEDS_PER_TURN: u64 = 100;
 
-impl Hunt {
+impl RandomRuns {
     /// Lets the search vary the marked options of its store, except for those that the user has set.
     #[must_use]
     pub fn varying_all_but(mut self, set_by_user: &[&str]) -> Self {

@@ -16,14 +16,14 @@ use kvs_process::store::{ClusterConfig, Survives};
 
 use self::trial::{End, Trial};
 use self::victims::Victims;
-use super::{Counterexample, Hunt, Shrinking, Tally};
+use super::{Counterexample, RandomRuns, Shrinking, Tally};
 use crate::shrink::Shrinker;
 use crate::{Recording, Runner};
 
 /// The most events of a replay or a trial. Servers that send ever more messages must not hang the search.
 const EVENTS_MAX: u64 = 300_000;
 
-impl Hunt {
+impl RandomRuns {
     /// Returns the losses under which the search demands progress, or the reason why it demands none.
     pub fn demanded_progress(&self) -> Result<Survives, &'static str> {
         if self.checks_progress { promise(&self.config) } else { Err("its check is switched off") }

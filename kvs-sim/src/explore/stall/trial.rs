@@ -8,7 +8,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::message::Call;
 use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, KVStoreError, Outcome};
@@ -322,7 +322,7 @@ impl Trial {
 
     fn await_idle_clients(&mut self) -> Result<(), End> {
         for client in self.runner.config().client_ids() {
-            while !self.runner.world().node(client).as_client().is_none_or(Client::is_idle) {
+            while !self.runner.world().node(client).as_client().is_none_or(ClientNode::is_idle) {
                 self.step()?;
             }
         }

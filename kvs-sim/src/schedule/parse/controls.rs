@@ -3,10 +3,10 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use kvs_process::options::Kind;
+use kvs_process::options::OptionKind;
 
 use super::super::tokens::{Token, tokens};
-use super::super::{Button, Control, Dial, Setting, Statement};
+use super::super::{Control, OptionControl, SceneButton, Slider, Statement};
 use super::ParseError;
 use super::cursor::{Cursor, Parsed};
 
@@ -15,7 +15,7 @@ const POSITIONS_MAX: usize = 101;
 
 impl Cursor<'_> {
     /// Parses `Alice: get x` or `"Reboot" crash S1; restart S1`.
-    pub(super) fn button(&mut self) -> Parsed<Button> {
+    pub(super) fn button(&mut self) -> Parsed<SceneButton> {
         let has_label = matches!(self.peek(), Some(Token::Quoted(_)));
         let label = if has_label { Some(self.words("a label")?) } else { None };
         let (mut statements, mut group) = (Vec::new(), Vec::new());
@@ -35,17 +35,17 @@ impl Cursor<'_> {
             return self.expected("a label in quotes, because this button doesn't send a single request");
         }
         self.index = self.tokens.len();
-        Ok(Button { label, statements })
+        Ok(SceneButton { label, statements })
     }
 
     /// Parses `Alice: get seat`.
-    pub(super) fn finish(&mut self) -> Parsed<Button> {
+    pub(super) fn finish(&mut self) -> Parsed<SceneButton> {
         let statements = self.actions(&self.tokens[self.index..])?;
         if !matches!(statements[..], [Statement::Call { .. }]) {
             return self.expected("a request, such as `Alice: get seat`");
         }
         self.index = self.tokens.len();
-        Ok(Button { label: None, statements })
+        Ok(SceneButton { label: None, statements })
     }
 
     /// Parses tokens as a statement that the reader executes.
@@ -75,8 +75,10 @@ impl Cursor<'_> {
         let is_range = matches!(self.tokens.get(self.index + 1), Some((_, Token::Word(word))) if word == "to");
         let mut words: Vec<String> = match option.kind {
             _ if is_range => self.range(false)?.iter().map(i32::to_string).collect(),
-            Kind::Switch if self.peek().is_none() => ["off", "on"].map(String::from).into(),
-            Kind::Choice(names) if self.peek().is_none() => names.iter().map(|(name, _)| (*name).into()).collect(),
+            OptionKind::Switch if self.peek().is_none() => ["off", "on"].map(String::from).into(),
+            OptionKind::Choice(names) if self.peek().is_none() => {
+                names.iter().map(|(name, _)| (*name).into()).collect()
+            }
             _ => Vec::new(),
         };
         while words.len() < 2 || (!is_range && self.peek().is_some()) {
@@ -89,7 +91,7 @@ impl Cursor<'_> {
             set.map_err(|error| ParseError { line: self.line, column, problem: error.into() })?;
             values.push(option.kind.parse(&word).map_or(word, |value| value.to_string()));
         }
-        Ok(Control::Setting(Setting { option: option.name, label, values, is_range }))
+        Ok(Control::Setting(OptionControl { option: option.name, label, values, is_range }))
     }
 
     /// Parses `"Requests" 50 to 600 by 50 from 100: open-traffic {}/s`. `line` is the text of the whole line.
@@ -117,7 +119,7 @@ impl Cursor<'_> {
             }
         }
         self.index = self.tokens.len();
-        Ok(Control::Dial(Dial { label, positions, start, template }))
+        Ok(Control::Dial(Slider { label, positions, start, template }))
     }
 
     /// Parses `1 to 5`, or `50 to 600 by 50` if it may have a step. Returns the numbers.

@@ -5,16 +5,45 @@ use alloc::vec::Vec;
 
 use kvs_process::store::{GivenNames, Guarantee};
 
-use super::super::{Allowed, Carry, Excerpt, Figure, Front, Hole, Idea, Listing, Order, QuizAnswer, Statement};
+use super::super::{
+    AllowedMove, ChapterRole, Excerpt, Figure, Hole, OrderTask, QuizAnswer, SceneHeader, ShownCode, Statement,
+    Suggestion,
+};
 use super::ParseProblem;
 use super::cursor::{Cursor, Parsed};
-use crate::{Automatic, Sim};
+use crate::{AutoDelivery, Sim};
 
 /// The first words of header lines.
 pub(super) const HEAD: [&str; 29] = [
-    "zoo", "seed", "names", "title", "rule", "figure", "hide", "show", "speed", "button", "setting", "dial", "listing",
-    "hole", "fold", "idea", "also", "attack", "carry", "order", "card", "allow", "auto", "lattice", "replica", "check",
-    "break", "finish", "servers",
+    "zoo",
+    "seed",
+    "names",
+    "title",
+    "rule",
+    "figure",
+    "hide",
+    "show",
+    "speed",
+    "button",
+    "setting",
+    "dial",
+    "listing",
+    "hole",
+    "fold",
+    "suggestion",
+    "also",
+    "attack",
+    "carry",
+    "order",
+    "card",
+    "allow",
+    "auto",
+    "lattice",
+    "replica",
+    "check",
+    "break",
+    "finish",
+    "servers",
 ];
 
 /// A line that belongs to the statement above it.
@@ -41,14 +70,14 @@ impl Detail {
     }
 }
 
-fn hole_of(front: &mut Front) -> Option<&mut Hole> {
+fn hole_of(front: &mut SceneHeader) -> Option<&mut Hole> {
     front.listing.as_mut()?.hole.as_mut()
 }
 
-/// Adds a line that begins with `|` to the last idea, or else to the hole. Returns false if the line is something else.
-pub(super) fn add_code(front: &mut Front, line: &str) -> bool {
+/// Adds a line that begins with `|` to the last suggestion, or else to the hole. Returns false if the line is something else.
+pub(super) fn add_code(front: &mut SceneHeader, line: &str) -> bool {
     let (Some(code), Some(hole)) = (line.trim_start().strip_prefix('|'), hole_of(front)) else { return false };
-    let lines = hole.ideas.last_mut().map_or(&mut hole.code, |idea| &mut idea.code);
+    let lines = hole.suggestions.last_mut().map_or(&mut hole.code, |suggestion| &mut suggestion.code);
     lines.push(code.strip_prefix(' ').unwrap_or(code).trim_end().into());
     true
 }
@@ -80,14 +109,14 @@ impl Cursor<'_> {
         while hidden.is_empty() || self.peek().is_some() {
             let is_kind = self.word().is_some_and(|word| self.kind_of(word).as_deref() == Some(word));
             let known =
-                |word: &str| (is_kind || word == Front::NO_OP || names.node(word).is_some()).then(|| word.into());
+                |word: &str| (is_kind || word == SceneHeader::NO_OP || names.node(word).is_some()).then(|| word.into());
             hidden.push(self.meaning("a node or a kind of message", known)?);
         }
         Ok(hidden)
     }
 
     /// Parses `quorums clocks`.
-    fn extras(&mut self, front: &mut Front) -> Parsed<()> {
+    fn extras(&mut self, front: &mut SceneHeader) -> Parsed<()> {
         loop {
             if self.take_word("quorums") {
                 front.shows_quorums = true;
@@ -109,7 +138,7 @@ impl Cursor<'_> {
     /// Parses `term voted-for log`.
     fn card(&mut self) -> Parsed<Vec<String>> {
         let sim = Sim::new(&self.schedule.config, self.schedule.seed, &mut ());
-        let mut known: Vec<String> = Front::CARD.map(String::from).into();
+        let mut known: Vec<String> = SceneHeader::CARD.map(String::from).into();
         for server in self.schedule.config.server_ids() {
             for field in sim.world().node(server).status().into_fields() {
                 let word = field.name.replace(' ', "-");
@@ -124,7 +153,7 @@ impl Cursor<'_> {
     }
 
     /// Parses `fire Election "time out" Berlin`, `reboot Lima` or `deliver Response`.
-    fn allow(&mut self, front: &mut Front) -> Parsed<()> {
+    fn allow(&mut self, front: &mut SceneHeader) -> Parsed<()> {
         if self.take_word("deliver") {
             front.network.manual.push(self.pattern()?);
             return Ok(());
@@ -140,27 +169,27 @@ impl Cursor<'_> {
         while self.peek().is_some() {
             nodes.push(if timer.is_some() { self.node()? } else { self.server()? });
         }
-        front.allowed.push(Allowed { timer, nodes });
+        front.allowed.push(AllowedMove { timer, nodes });
         Ok(())
     }
 
     /// Parses `Stored`, or `Mismatch: fire Heartbeat`.
-    fn automatic(&mut self) -> Parsed<Automatic> {
+    fn automatic(&mut self) -> Parsed<AutoDelivery> {
         let pattern = self.pattern()?;
         if !self.take_sign(":") {
-            return Ok(Automatic { pattern, timer: None });
+            return Ok(AutoDelivery { pattern, timer: None });
         }
         self.meaning("`fire`", |word| (word == "fire").then_some(()))?;
-        Ok(Automatic { pattern, timer: Some(self.timer()?) })
+        Ok(AutoDelivery { pattern, timer: Some(self.timer()?) })
     }
 
     /// Parses `"raft.rs" on_vote on_append`.
-    fn listing(&mut self) -> Parsed<Listing> {
+    fn listing(&mut self) -> Parsed<ShownCode> {
         let (file, mut functions) = (self.words("the path of a file")?, Vec::new());
         while functions.is_empty() || self.peek().is_some() {
             functions.push(self.meaning("the name of a function", |word| Some(word.to_string()))?);
         }
-        Ok(Listing { file, functions, hole: None })
+        Ok(ShownCode { file, functions, hole: None })
     }
 
     /// Parses `on_vote from "let votes" until "self.role":`. The function must be a listed one.
@@ -175,8 +204,8 @@ impl Cursor<'_> {
     /// Parses `on_vote: "Write the rule."`.
     fn hole(&mut self, listed: &[String]) -> Parsed<Hole> {
         let (lines, text) = (self.excerpt(listed)?, self.words("an instruction")?);
-        let (folds, code, ideas, attacks, sizes) = Default::default();
-        Ok(Hole { lines, folds, text, code, ideas, attacks, sizes })
+        let (folds, code, suggestions, attacks, sizes) = Default::default();
+        Ok(Hole { lines, folds, text, code, suggestions, attacks, sizes })
     }
 
     /// Reads the numbers of servers in a line such as `servers 4 5`.
@@ -191,9 +220,9 @@ impl Cursor<'_> {
     }
 
     /// Parses `wrong "count the votes": "Why."`.
-    fn idea(&mut self) -> Parsed<Idea> {
+    fn suggestion(&mut self) -> Parsed<Suggestion> {
         match self.quiz_answer()? {
-            Some(answer) => Ok(Idea { answer, code: Vec::new(), changes: Vec::new() }),
+            Some(answer) => Ok(Suggestion { answer, code: Vec::new(), changes: Vec::new() }),
             None => self.expected("`right` or `wrong`"),
         }
     }
@@ -217,12 +246,12 @@ impl Cursor<'_> {
     }
 
     /// Parses `linearizable "Find an order.": "Why."`.
-    fn order(&mut self) -> Parsed<Order> {
-        let known = |word: &str| Guarantee::named(word).filter(|guarantee| Order::GUARANTEES.contains(guarantee));
+    fn order(&mut self) -> Parsed<OrderTask> {
+        let known = |word: &str| Guarantee::named(word).filter(|guarantee| OrderTask::GUARANTEES.contains(guarantee));
         let guarantee = self.meaning("linearizable, sequentially-consistent or causal-memory", known)?;
         let text = self.words("an instruction")?;
         self.sign(":")?;
-        Ok(Order { guarantee, text, done: self.words("an explanation")? })
+        Ok(OrderTask { guarantee, text, done: self.words("an explanation")? })
     }
 
     /// Parses a line with `right`, `wrong`, `goal` or `done`. Returns None if the line is something else.
@@ -244,7 +273,7 @@ impl Cursor<'_> {
     }
 
     /// Parses a header line, whose text is `line`. Returns false if the line is something else.
-    pub(super) fn front(&mut self, front: &mut Front, line: &str) -> Parsed<bool> {
+    pub(super) fn front(&mut self, front: &mut SceneHeader, line: &str) -> Parsed<bool> {
         let Some(word) = self.word().map(ToString::to_string) else { return Ok(false) };
         let is_there = match word.as_str() {
             "title" => front.title.is_some(),
@@ -260,10 +289,10 @@ impl Cursor<'_> {
             "break" => front.lattice.as_ref().is_some_and(|scene| scene.goal.is_some()),
             "finish" => front.finish.is_some(),
             "card" => !front.card.is_empty(),
-            "setting" | "dial" if front.controls.len() == Front::CONTROLS_MAX => {
+            "setting" | "dial" if front.controls.len() == SceneHeader::CONTROLS_MAX => {
                 return self.fail(ParseProblem::TooManyControls);
             }
-            "show" | "button" | "setting" | "dial" | "fold" | "idea" | "also" | "order" | "allow" | "auto"
+            "show" | "button" | "setting" | "dial" | "fold" | "suggestion" | "also" | "order" | "allow" | "auto"
             | "attack" | "replica" | "check" => false,
             _ => return Ok(false),
         };
@@ -280,8 +309,8 @@ impl Cursor<'_> {
             }
             "hide" => front.hidden = self.hidden()?,
             "speed" => {
-                let expected = format!("a speed ({})", Front::SPEEDS.join(", "));
-                let known = |word: &str| Front::SPEEDS.into_iter().find(|speed| *speed == word);
+                let expected = format!("a speed ({})", SceneHeader::SPEEDS.join(", "));
+                let known = |word: &str| SceneHeader::SPEEDS.into_iter().find(|speed| *speed == word);
                 front.speed = Some(self.meaning(&expected, known)?);
             }
             "listing" => front.listing = Some(self.listing()?),
@@ -290,18 +319,18 @@ impl Cursor<'_> {
                 None => return self.expected("a `listing` above this line"),
             },
             "fold" => match &mut front.listing {
-                Some(Listing { functions, hole: Some(hole), .. }) => {
+                Some(ShownCode { functions, hole: Some(hole), .. }) => {
                     hole.folds.push((self.excerpt(functions)?, self.words("a label")?));
                 }
                 _ => return self.expected("a `hole` above this line"),
             },
-            "idea" => match hole_of(front) {
-                Some(hole) => hole.ideas.push(self.idea()?),
+            "suggestion" => match hole_of(front) {
+                Some(hole) => hole.suggestions.push(self.suggestion()?),
                 None => return self.expected("a `hole` above this line"),
             },
-            "also" => match hole_of(front).and_then(|hole| hole.ideas.last_mut()) {
-                Some(idea) => idea.changes.push(self.change_of_code()?),
-                None => return self.expected("an `idea` above this line"),
+            "also" => match hole_of(front).and_then(|hole| hole.suggestions.last_mut()) {
+                Some(suggestion) => suggestion.changes.push(self.change_of_code()?),
+                None => return self.expected("a `suggestion` above this line"),
             },
             "attack" => match hole_of(front) {
                 Some(hole) => hole.attacks.push(self.words("the path of a scene")?),
@@ -311,11 +340,11 @@ impl Cursor<'_> {
                 Some(hole) => hole.sizes = self.sizes()?,
                 None => return self.expected("a `hole` above this line"),
             },
-            "carry" if self.take_word("all") => front.carry = Some(Carry::All),
+            "carry" if self.take_word("all") => front.carry = Some(ChapterRole::All),
             "carry" | "lattice" if front.hole().is_none() => return self.expected("a `hole` above this line"),
             "carry" => {
                 let number = self.number("the number of the rule, or `all`")?;
-                front.carry = Some(Carry::Rule { number, topic: self.words("the topic of the rule")? });
+                front.carry = Some(ChapterRole::Rule { number, topic: self.words("the topic of the rule")? });
             }
             "lattice" => front.lattice = Some(self.lattice()?),
             "replica" | "check" | "break" => match &mut front.lattice {

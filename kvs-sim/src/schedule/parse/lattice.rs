@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use super::super::{Check, LatticeScene};
+use super::super::{LatticeCheck, LatticeScene};
 use super::cursor::{Cursor, Parsed};
 
 impl Cursor<'_> {
@@ -40,8 +40,8 @@ impl Cursor<'_> {
                 }
             }
             _ => {
-                let methods = scene.checks.iter().filter(|check| matches!(check, Check::Method { .. })).cloned();
-                let mut goals = methods.chain([Check::Convergent, Check::Monotonic]);
+                let methods = scene.checks.iter().filter(|check| matches!(check, LatticeCheck::Method { .. })).cloned();
+                let mut goals = methods.chain([LatticeCheck::Convergent, LatticeCheck::Monotonic]);
                 let expected = "`convergent`, `monotonic` or a method that is checked above";
                 let goal = self.meaning(expected, |word| goals.find(|check| check.name() == word))?;
                 self.sign(":")?;
@@ -52,13 +52,13 @@ impl Cursor<'_> {
     }
 
     /// Parses `commutative`, or `keeps_the_milk: "No milk is lost"`.
-    fn lattice_check(&mut self) -> Parsed<Check> {
-        if let Some(check) = Check::BUILT_IN.into_iter().find(|check| self.take_word(check.name())) {
+    fn lattice_check(&mut self) -> Parsed<LatticeCheck> {
+        if let Some(check) = LatticeCheck::BUILT_IN.into_iter().find(|check| self.take_word(check.name())) {
             return Ok(check);
         }
         let is_name = |word: &str| word.chars().all(|sign| sign.is_ascii_alphanumeric() || sign == '_');
         let name = self.meaning("a law, or the name of a method", |word| is_name(word).then(|| word.into()))?;
         self.sign(":")?;
-        Ok(Check::Method { name, title: self.words("the requirement, in a few words")? })
+        Ok(LatticeCheck::Method { name, title: self.words("the requirement, in a few words")? })
     }
 }

@@ -14,7 +14,7 @@ use kvs_process::store::{Catalog, ClusterConfig, Names, OptionError};
 
 use self::cursor::Cursor;
 use super::tokens::{Token, tokens};
-use super::{Control, Front, Line, ParseError, ParseProblem, Schedule, Statement};
+use super::{Control, Line, ParseError, ParseProblem, SceneHeader, Schedule, Statement};
 use crate::{Fate, Input, ManualNetwork};
 
 /// Where a schedule gets its store from.
@@ -31,7 +31,7 @@ pub(super) fn parse(text: &str, source: &StoreSource<'_>) -> Result<Schedule, Pa
         StoreSource::Given(config) => (*config).clone(),
     };
     let mut schedule = Schedule::new(config, 1);
-    let mut front = Front::default();
+    let mut front = SceneHeader::default();
     // The first part if there was a `fix` or an `instead`.
     let mut first = None::<Schedule>;
     let mut names = Names::new(&schedule.config);
@@ -130,12 +130,12 @@ pub(super) fn parse(text: &str, source: &StoreSource<'_>) -> Result<Schedule, Pa
         check_texts(&part.lines, &front)?;
     }
     check_puzzle(&schedule, &front)?;
-    schedule.front = front;
+    schedule.header = front;
     Ok(schedule)
 }
 
 /// Checks the answers of each question, and the place of each text and each `set` in a part.
-fn check_texts(lines: &[Line], front: &Front) -> Result<(), ParseError> {
+fn check_texts(lines: &[Line], front: &SceneHeader) -> Result<(), ParseError> {
     let (mut has_task, mut has_last_question) = (false, false);
     for Line { number, statement } in lines {
         let problem = match statement {
@@ -167,12 +167,12 @@ fn check_texts(lines: &[Line], front: &Front) -> Result<(), ParseError> {
 }
 
 /// Whether a header has `allow`, `auto` or `finish`.
-fn has_moves(front: &Front) -> bool {
+fn has_moves(front: &SceneHeader) -> bool {
     !front.allowed.is_empty() || front.network != ManualNetwork::default() || front.finish.is_some()
 }
 
 /// Checks that a puzzle consists of moves, and that only a puzzle says which are allowed.
-fn check_puzzle(schedule: &Schedule, front: &Front) -> Result<(), ParseError> {
+fn check_puzzle(schedule: &Schedule, front: &SceneHeader) -> Result<(), ParseError> {
     let fail =
         |line: Option<&Line>, problem| Err(ParseError { line: line.map_or(1, |it| it.number), column: 1, problem });
     if schedule.halves().all(|part| part.puzzle().is_none()) {

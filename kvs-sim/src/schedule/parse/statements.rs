@@ -9,7 +9,7 @@ use kvs_process::client::ClientTimer;
 use kvs_process::disk::FileDamage;
 use kvs_process::message::{Message, OpenTraffic, Traffic, Watch, sharding};
 use kvs_process::model::Key;
-use kvs_process::options::{Kind, OptionValue, Options, parse_span};
+use kvs_process::options::{OptionKind, OptionValue, Options, parse_span};
 use kvs_process::process::NodeId;
 use kvs_process::routing::view::{Shard, ShardName};
 use kvs_process::store::{DistinctOptions, LinkOptions, Replication};
@@ -311,10 +311,13 @@ impl Cursor<'_> {
             if !self.take_sign("=") {
                 return self.expected("`=`");
             }
-            *rate = Some(self.meaning(&Kind::Percent.to_string(), |word| match Kind::Percent.parse(word)? {
-                OptionValue::Percent(loss) => Some(loss),
-                _ => None,
-            })?);
+            *rate = Some(self.meaning(
+                &OptionKind::Percent.to_string(),
+                |word| match OptionKind::Percent.parse(word)? {
+                    OptionValue::Percent(loss) => Some(loss),
+                    _ => None,
+                },
+            )?);
         }
         Ok(Statement::PacketLoss { requests, replies })
     }

@@ -57,7 +57,7 @@ impl Observer for Observations {
 }
 
 /// A run at one moment, as far as expectations refer to it.
-pub struct Present<'a> {
+pub struct RunState<'a> {
     /// The store and its options.
     pub config: &'a ClusterConfig,
     /// The names of the nodes.
@@ -70,7 +70,7 @@ pub struct Present<'a> {
     pub last_operation: &'a dyn Fn(NodeId) -> Option<&'a Operation>,
 }
 
-impl Present<'_> {
+impl RunState<'_> {
     /// Checks an expectation about the state of the run. All other statements pass, also those that expect a verdict or
     /// a violated invariant.
     pub fn check(&self, statement: &Statement) -> Result<(), Problem> {
@@ -203,7 +203,7 @@ fn found((command, result): (&BatchOperation, &BatchResult)) -> Option<Vec<Value
 }
 
 pub(super) fn is_idle(world: &World) -> bool {
-    world.node_ids().filter_map(|node| world.node(node).as_client()).all(kvs_process::client::Client::is_idle)
+    world.node_ids().filter_map(|node| world.node(node).as_client()).all(kvs_process::client::ClientNode::is_idle)
 }
 
 /// Whether all running servers of each shard have and show the same data, all views are in effect, and no handoff is

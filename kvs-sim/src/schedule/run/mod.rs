@@ -7,15 +7,15 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-pub use assertions::{Observations, Present};
+pub use assertions::{Observations, RunState};
 use assertions::{agrees, ended, expect, is_idle};
 use kvs_process::message::PacketLoss;
 use kvs_process::process::NodeId;
-use kvs_process::routing::view::View;
+use kvs_process::routing::view::ShardView;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::store::{ClusterConfig, LinkOptions, Names};
 use kvs_process::time::{Span, Time};
-pub use outcome::{ExpectedVerdict, LineError, Problem, ScheduleOutcome, Shown, Words};
+pub use outcome::{ExpectedVerdict, LineError, MetExpectation, Narration, Problem, ScheduleOutcome};
 
 use super::parse::set_link_options;
 use super::print::outcome;
@@ -57,7 +57,7 @@ pub struct Interpreter<'a> {
     /// The store's configuration. Its `links` are the options that were last set for all links.
     links_everywhere: ClusterConfig,
     verdicts: Vec<ExpectedVerdict>,
-    words: Vec<(Time, Words)>,
+    words: Vec<(Time, Narration)>,
     /// The question that no expectation has answered yet: its index in `words`, and its line.
     open: Option<(usize, u32)>,
     /// Whether the lines are the solution of a task. A question after it needs no expectation.
@@ -71,7 +71,7 @@ pub struct Interpreter<'a> {
 impl<'a> Interpreter<'a> {
     /// Prepares a run of a schedule. Boots the nodes, but executes no line.
     pub fn new(schedule: &'a Schedule, observer: &mut dyn Observer) -> Self {
-        let (manual, mut story) = (schedule.puzzle().map(|_| &schedule.front.network), Observations::default());
+        let (manual, mut story) = (schedule.puzzle().map(|_| &schedule.header.network), Observations::default());
         let observer = &mut (&mut *observer, &mut story);
         let runner = match manual {
             Some(network) => network.start(&schedule.config, schedule.seed, observer),
@@ -130,10 +130,10 @@ impl<'a> Interpreter<'a> {
     fn show(&mut self, statement: &Statement) {
         if statement.expects()
             && let Some((index, _)) = self.open.take()
-            && let Some((_, Words::Question { shown, .. })) = self.words.get_mut(index)
+            && let Some((_, Narration::Question { shown, .. })) = self.words.get_mut(index)
         {
             let at = self.runner.now();
-            *shown = Some(Shown { at, line: print::line(statement, &self.names) });
+            *shown = Some(MetExpectation { at, line: print::line(statement, &self.names) });
         }
     }
 
@@ -164,7 +164,7 @@ impl<'a> Interpreter<'a> {
     fn leave_answer(&mut self, observer: &mut dyn Observer) -> Result<(), Problem> {
         let now = self.world().now();
         match self.words.last() {
-            Some((_, Words::Question { shown: Some(shown), .. })) if shown.at == now => {
+            Some((_, Narration::Question { shown: Some(shown), .. })) if shown.at == now => {
                 self.pass(now + QUESTION, None, observer)
             }
             _ => Ok(()),
@@ -220,7 +220,7 @@ impl<'a> Interpreter<'a> {
             Statement::View { epoch, shards, to } => {
                 let newest = self.runner.sim().view_to_follow()?;
                 let epoch = epoch.unwrap_or(newest.epoch + 1);
-                Input::View { view: View { epoch, shards: shards.into() }, to }
+                Input::View { view: ShardView { epoch, shards: shards.into() }, to }
             }
             Statement::Join(nodes) => self.runner.sim().change_of_members(&nodes, true)?,
             Statement::Leave(nodes) => self.runner.sim().change_of_members(&nodes, false)?,
@@ -249,7 +249,7 @@ impl<'a> Interpreter<'a> {
                 self.is_solving = matches!(statement, Statement::Task(_));
                 self.close_question();
                 self.leave_answer(observer)?;
-                self.words.push((self.world().now(), Words::Caption(words)));
+                self.words.push((self.world().now(), Narration::Caption(words)));
                 return Ok(());
             }
             Statement::Ask { question, answers } => {
@@ -257,7 +257,7 @@ impl<'a> Interpreter<'a> {
                 if !self.is_solving {
                     self.open = Some((self.words.len(), self.schedule.lines[self.next - 1].number));
                 }
-                self.words.push((self.world().now(), Words::Question { question, answers, shown: None }));
+                self.words.push((self.world().now(), Narration::Question { question, answers, shown: None }));
                 return self.pass(self.world().now() + QUESTION, None, observer);
             }
             Statement::Set { option, value } => return self.repeat_with(&option, &value),
@@ -267,7 +267,7 @@ impl<'a> Interpreter<'a> {
             | Statement::ExpectLast { .. }
             | Statement::ExpectMark { .. }
             | Statement::ExpectHeard { .. } => {
-                let present = Present {
+                let present = RunState {
                     config: self.runner.config(),
                     names: &self.names,
                     world: self.world(),
@@ -346,7 +346,7 @@ impl<'a> Interpreter<'a> {
         observer: &mut dyn Observer,
     ) -> Result<(), Problem> {
         // The client first completes the operations that are already waiting. The new one comes after them.
-        let waiting = self.world().node(client).as_client().map_or(0, kvs_process::client::Client::waiting);
+        let waiting = self.world().node(client).as_client().map_or(0, kvs_process::client::ClientNode::waiting);
         let before = self.runner.history().operations().len();
         self.act(input, observer)?;
         if *expected == Expected::Pending {

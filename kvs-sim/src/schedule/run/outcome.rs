@@ -21,14 +21,14 @@ pub struct ScheduleOutcome {
     /// The expected verdicts. The run does not check them; [`check::play`](crate::check::play) does.
     pub verdicts: Vec<ExpectedVerdict>,
     /// The captions and questions, with their times.
-    pub words: Vec<(Time, Words)>,
+    pub words: Vec<(Time, Narration)>,
     /// The line that failed, if any. The run ends there.
     pub failure: Option<LineError>,
 }
 
 /// A text for readers.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Words {
+pub enum Narration {
     /// A caption about what happens, or a task.
     Caption(String),
     /// A question about what will happen.
@@ -38,13 +38,13 @@ pub enum Words {
         /// The possible answers, in display order.
         answers: Vec<QuizAnswer>,
         /// The expectation that shows the right answer.
-        shown: Option<Shown>,
+        shown: Option<MetExpectation>,
     },
 }
 
 /// An expectation that held during the run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Shown {
+pub struct MetExpectation {
     /// The time.
     pub at: Time,
     /// The text of its line.

@@ -3,8 +3,8 @@
 use kvs_check::Verdict;
 use kvs_process::store::Guarantee;
 use kvs_process::time::Span;
-use kvs_sim::check::Judgement;
-use kvs_sim::explore::{Figures, Share};
+use kvs_sim::check::Judgment;
+use kvs_sim::explore::{Measurements, ServedTime};
 
 /// Whether a figure is good or bad.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,7 +37,7 @@ pub const SERVED: &str = "How much of the time clients got replies within a seco
     faults, the whole run counts.";
 
 /// Returns all figures. Every run has the same ones, in the same order.
-pub fn rows(figures: &Figures) -> Vec<Row> {
+pub fn rows(figures: &Measurements) -> Vec<Row> {
     let row = |name, label, (value, tone): (String, Tone), help| Row { name, label, value, help, tone };
     let judgements = &figures.judgements;
     vec![
@@ -78,12 +78,12 @@ pub fn rows(figures: &Figures) -> Vec<Row> {
     ]
 }
 
-fn guarantees(judgements: &[Judgement]) -> (String, Tone) {
-    let titles = |which: fn(&Judgement) -> bool| -> Vec<&str> {
+fn guarantees(judgements: &[Judgment]) -> (String, Tone) {
+    let titles = |which: fn(&Judgment) -> bool| -> Vec<&str> {
         let promised = judgements.iter().filter(|judgement| judgement.claim.is_some() && which(judgement));
         promised.map(|judgement| judgement.guarantee.title()).collect()
     };
-    let broken = titles(Judgement::is_breach);
+    let broken = titles(Judgment::is_breach);
     if let Some((first, rest)) = broken.split_first() {
         let more = if rest.is_empty() { String::new() } else { format!(" and {} more", rest.len()) };
         return (format!("✕ broken: {first}{more}"), Tone::Trouble);
@@ -97,9 +97,9 @@ fn guarantees(judgements: &[Judgement]) -> (String, Tone) {
     }
 }
 
-fn linearizable(judgements: &[Judgement]) -> (String, Tone) {
+fn linearizable(judgements: &[Judgment]) -> (String, Tone) {
     let judgement = judgements.iter().find(|judgement| judgement.guarantee == Guarantee::Linearizability);
-    let Some(Judgement { claim, ended_by, verdict, .. }) = judgement else {
+    let Some(Judgment { claim, ended_by, verdict, .. }) = judgement else {
         return ("… not checked".into(), Tone::Plain);
     };
     let aside = match claim {
@@ -115,7 +115,7 @@ fn linearizable(judgements: &[Judgement]) -> (String, Tone) {
 }
 
 /// Says for how much of the time clients were served: all of them, or those on each side of a partition.
-pub fn served(shares: &[Share]) -> String {
+pub fn served(shares: &[ServedTime]) -> String {
     match shares {
         [few, rest] if few.to_string() == rest.to_string() => format!("{few} of the time on both sides"),
         [few, rest] => format!("{few} of the time on the minority side, {rest} on the majority side"),
@@ -124,7 +124,7 @@ pub fn served(shares: &[Share]) -> String {
     }
 }
 
-fn answered(figures: &Figures) -> (String, Tone) {
+fn answered(figures: &Measurements) -> (String, Tone) {
     let mut text = format!("{} of {} requests", figures.answered, figures.asked);
     for (count, word) in [(figures.failed, "failed"), (figures.unknown, "unknown"), (figures.open(), "open")] {
         if count > 0 {
@@ -134,7 +134,7 @@ fn answered(figures: &Figures) -> (String, Tone) {
     (text, Tone::Plain)
 }
 
-fn waited(figures: &Figures) -> (String, Tone) {
+fn waited(figures: &Measurements) -> (String, Tone) {
     let text = figures.latency.map_or_else(
         || String::from("no replies"),
         |latency| format!("half within {}, 99% within {}", span_words(latency.p50), span_words(latency.p99)),
@@ -142,7 +142,7 @@ fn waited(figures: &Figures) -> (String, Tone) {
     (text, Tone::Plain)
 }
 
-fn stale(figures: &Figures) -> (String, Tone) {
+fn stale(figures: &Measurements) -> (String, Tone) {
     match figures.stale {
         0 if figures.reads == 0 => ("no reads".into(), Tone::Plain),
         0 => (format!("none of {}", figures.reads), Tone::Plain),
@@ -150,7 +150,7 @@ fn stale(figures: &Figures) -> (String, Tone) {
     }
 }
 
-fn messages(figures: &Figures) -> (String, Tone) {
+fn messages(figures: &Measurements) -> (String, Tone) {
     let each = figures.tenths_of_messages_an_operation();
     let text = each
         .map_or_else(|| format!("{}", figures.messages), |tenths| format!("{:.1} per operation", tenths as f64 / 10.0));

@@ -4,7 +4,7 @@ use kvs_draw::command::{Command, Speed};
 use kvs_draw::player::Player;
 use kvs_process::time::{Span, Time};
 use kvs_sim::Recording;
-use kvs_sim::explore::Figures;
+use kvs_sim::explore::Measurements;
 
 /// Number of intervals in a chart.
 const STRETCHES: u64 = 40;
@@ -17,7 +17,7 @@ pub struct Lane {
     title: String,
     name: String,
     player: Player,
-    figures: Option<Figures>,
+    figures: Option<Measurements>,
 }
 
 impl Lane {
@@ -37,7 +37,7 @@ impl Lane {
     }
 
     /// The run's figures. None until it has been computed to its end.
-    pub fn figures(&self) -> Option<&Figures> {
+    pub fn figures(&self) -> Option<&Measurements> {
         self.figures.as_ref()
     }
 }
@@ -118,7 +118,7 @@ impl Comparison {
         let Some(lane) = self.lanes.iter_mut().find(|lane| lane.figures.is_none()) else { return false };
         go(&mut lane.player, Command::Seek(horizon));
         go(&mut lane.player, Command::Seek(now));
-        lane.figures = Some(Figures::of(lane.player.recording(), horizon, every));
+        lane.figures = Some(Measurements::of(lane.player.recording(), horizon, every));
         true
     }
 

@@ -7,7 +7,7 @@
 use std::fmt::Write;
 
 use kvs_lesson::share;
-use kvs_process::options::{Kind, OptionSpec, OptionValue, parse_span};
+use kvs_process::options::{OptionKind, OptionSpec, OptionValue, parse_span};
 use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, OptionError, Store};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
@@ -197,7 +197,7 @@ pub(crate) fn title(config: &ClusterConfig, all: &[ClusterConfig]) -> String {
     };
     let words = match what.as_slice() {
         // If the stores differ only in this choice, its label is enough.
-        [(OptionSpec { kind: Kind::Choice(labels), .. }, OptionValue::Choice(name))] if !others.is_empty() => {
+        [(OptionSpec { kind: OptionKind::Choice(labels), .. }, OptionValue::Choice(name))] if !others.is_empty() => {
             labels.iter().find(|(known, _)| known == name).map_or(*name, |(_, label)| *label).to_owned()
         }
         what => what.iter().map(|(option, value)| format!("{}={value}", option.name)).collect::<Vec<_>>().join(", "),

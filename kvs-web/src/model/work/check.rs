@@ -7,7 +7,7 @@ use kvs_lesson::share::ShareError;
 use kvs_process::data::SortedSet;
 use kvs_process::store::{Catalog, Claim, Fault, Guarantee};
 use kvs_process::time::Time;
-use kvs_sim::check::{Judge, Run};
+use kvs_sim::check::{CheckedRun, Judge};
 use kvs_sim::world::Moment;
 use kvs_sim::{History, Recording, Runner, check};
 use serde::{Deserialize, Serialize};
@@ -56,7 +56,7 @@ impl Checked {
         Some(Self::new(judge.judge(&run, Budget::GLANCE), None))
     }
 
-    fn new(judgements: Vec<check::Judgement>, only: Option<Beginning>) -> Self {
+    fn new(judgements: Vec<check::Judgment>, only: Option<Beginning>) -> Self {
         Self { guarantees: judgements.into_iter().map(GuaranteeResult::from).collect(), only }
     }
 
@@ -94,9 +94,9 @@ impl GuaranteeResult {
     }
 }
 
-impl From<check::Judgement> for GuaranteeResult {
-    fn from(judgement: check::Judgement) -> Self {
-        let check::Judgement { guarantee, claim, ended_by, verdict } = judgement;
+impl From<check::Judgment> for GuaranteeResult {
+    fn from(judgement: check::Judgment) -> Self {
+        let check::Judgment { guarantee, claim, ended_by, verdict } = judgement;
         let is_open = matches!(verdict, Verdict::Undecided(Undecided::OutOfSteps | Undecided::OutOfMemory));
         let (holds, why, operations) = match verdict {
             Verdict::Holds => (Some(true), None, Vec::new()),
@@ -207,7 +207,7 @@ impl Checker {
         if only.is_none() {
             runner.advance_to(until, &mut ());
         }
-        let run = Run::so_far(runner);
+        let run = CheckedRun::so_far(runner);
         let budget = Budget { steps: Budget::LIVE.steps << looks.min(8), ..Budget::LIVE };
         let checked = Checked::new(judge.judge(&run, budget), only);
         *last = only.is_some().then(|| checked.clone());

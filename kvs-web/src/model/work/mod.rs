@@ -9,7 +9,7 @@ pub mod load;
 pub use check::{Beginning, Check, Checked, Checker, GuaranteeResult, Verdicts};
 pub use explain::Explain;
 use kvs_lesson::library::Library;
-use kvs_lesson::work::{Job, Report};
+use kvs_lesson::work::{Job, JobReport};
 pub use load::LoadCurve;
 use serde::{Deserialize, Serialize};
 
@@ -46,7 +46,7 @@ impl WorkerJob {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum WorkerReport {
     /// News about a search, or about a reader's code.
-    Lesson(Report),
+    Lesson(JobReport),
     /// The worker is ready for a job.
     Ready,
     /// The guarantees of a run have been judged.

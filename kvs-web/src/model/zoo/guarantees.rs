@@ -2,12 +2,12 @@
 
 use kvs_lesson::share::{self, ShareError};
 use kvs_lesson::words::sentence;
-use kvs_lesson::work::{FoundRun, Search};
+use kvs_lesson::work::{FoundRun, SearchJob};
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::{Catalog, CausalityTracking, Claim, ClusterConfig, Fault, Guarantee, Survives};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
-use kvs_sim::explore::Hunt;
+use kvs_sim::explore::RandomRuns;
 
 /// How many random runs "Show me" tries.
 const RUNS: u32 = 2_000;
@@ -38,7 +38,7 @@ pub fn given(config: &ClusterConfig) -> Vec<Claim> {
 pub fn lacking(config: &ClusterConfig) -> Vec<Guarantee> {
     let claims = given(config);
     let is_given = |goal| claims.iter().any(|it| it.guarantee == goal || it.guarantee.implied().contains(&goal));
-    Hunt::goals(config).filter(|goal| WELL_KNOWN.contains(goal) && !is_given(*goal)).collect()
+    RandomRuns::goals(config).filter(|goal| WELL_KNOWN.contains(goal) && !is_given(*goal)).collect()
 }
 
 /// Says in a few words who is answered while servers are cut off, and then in full. The search demands this.
@@ -68,7 +68,7 @@ pub fn fine_print(claim: &Claim) -> String {
 }
 
 /// Returns the search for a run that shows that a store lacks a guarantee.
-pub fn search_against(guarantee: Guarantee, config: &ClusterConfig) -> Search {
+pub fn search_against(guarantee: Guarantee, config: &ClusterConfig) -> SearchJob {
     // A crash that erases a write breaks all guarantees alike, and shows nothing about this one. So can keys that move.
     let mut without = vec![Fault::Crash, Fault::Resharding];
     let claims = config.claims();
@@ -76,7 +76,7 @@ pub fn search_against(guarantee: Guarantee, config: &ClusterConfig) -> Search {
     // Clients go where the router in the type sends them.
     without.push(Fault::Roaming);
     let run = share::encode(&Recording::new(config.clone(), 1), Time::ZERO);
-    Search {
+    SearchJob {
         run,
         seed: 1,
         runs: RUNS,

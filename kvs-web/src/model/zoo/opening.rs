@@ -4,13 +4,13 @@
 //! the reader's.
 
 use kvs_draw::player::Player;
-use kvs_draw::stage::{Button, Direction};
+use kvs_draw::stage::{RequestButton, StageOptions};
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, ObjectType, Value};
 use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, Names, Store};
 use kvs_sim::check::play_within;
-use kvs_sim::schedule::{Front, RunLimits, Schedule, Statement};
+use kvs_sim::schedule::{RunLimits, SceneHeader, Schedule, Statement};
 use kvs_sim::{Input, Recording};
 
 use super::retell::request;
@@ -22,7 +22,7 @@ const GROCERIES: [[&str; 4]; 2] = [["milk", "tea", "jam", "oats"], ["eggs", "ric
 /// The opening of a store's page.
 pub struct Opening {
     start: Start,
-    front: Front,
+    front: SceneHeader,
     caption: String,
     /// The inputs after the captions. They do what the captions ask for.
     solution: Vec<Input>,
@@ -58,8 +58,8 @@ impl Opening {
             return None;
         }
         let start =
-            Start { figure: schedule.front.figure, autoplay: true, ..Start::new(outcome.recording, outcome.end) };
-        Some(Self { start, front: schedule.front, caption: captions.join(" "), solution })
+            Start { figure: schedule.header.figure, autoplay: true, ..Start::new(outcome.recording, outcome.end) };
+        Some(Self { start, front: schedule.header, caption: captions.join(" "), solution })
     }
 
     /// Returns the opening whose story a run tells: that of its store or of the default store, if the run has its first
@@ -120,7 +120,7 @@ impl Opening {
     }
 
     /// Returns the direction of the stage, with the buttons translated to the values of the player's store.
-    pub fn direction(&self, player: &Player) -> Direction {
+    pub fn direction(&self, player: &Player) -> StageOptions {
         let own = &self.start.recording.config;
         let config = player.config();
         let mut buttons = Vec::new();
@@ -134,7 +134,7 @@ impl Opening {
             };
             let op = request(&own_op, *own_client, own, config);
             let label = if op == own_op { own_label } else { None };
-            buttons.push(Button { client, call: Call { op, to: None }.into(), label });
+            buttons.push(RequestButton { client, call: Call { op, to: None }.into(), label });
         }
         let mut keys: Vec<_> = buttons.iter().map(|button| button.call.op.key()).collect();
         keys.dedup();
@@ -143,7 +143,7 @@ impl Opening {
             [only] => only.cloned(),
             _ => None,
         };
-        Direction { buttons, key, shows_quorums: self.front.shows_quorums, ..Direction::default() }
+        StageOptions { buttons, key, shows_quorums: self.front.shows_quorums, ..StageOptions::default() }
     }
 }
 

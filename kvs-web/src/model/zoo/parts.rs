@@ -3,9 +3,9 @@
 //! The parts are those that `KVSServer` has. A link has to name the store, so each choice leads to a store of the
 //! catalog with some options.
 
-use kvs_core::catalog::parts::{Backend, Composition, Values};
+use kvs_core::catalog::parts::{BackendKind, Composition, ValueKind};
 use kvs_lesson::words::sentence;
-use kvs_process::options::{Kind, OptionValue, Setting as _};
+use kvs_process::options::{OptionKind, OptionValue, Setting as _};
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::{Catalog, ClusterConfig, MenuEntry};
 
@@ -77,7 +77,7 @@ impl<'a> StoreType<'a> {
         };
         match slot {
             Slot::Values => {
-                for values in Values::in_menu() {
+                for values in ValueKind::in_menu() {
                     let MenuEntry { type_name, about } = values.menu();
                     offer(type_name, about, self.with_values(values));
                 }
@@ -88,7 +88,7 @@ impl<'a> StoreType<'a> {
                 }
             }
             Slot::Storage => {
-                for &backend in Backend::ALL {
+                for &backend in BackendKind::ALL {
                     offer(backend.menu.type_name, backend.menu.about, self.with_backend(backend));
                 }
             }
@@ -99,7 +99,7 @@ impl<'a> StoreType<'a> {
                 }
             }
             Slot::Router => {
-                let Kind::Choice(routers) = RoutingOptions::KIND else { return choices };
+                let OptionKind::Choice(routers) = RoutingOptions::KIND else { return choices };
                 for router in
                     routers.iter().filter_map(|(name, _)| RoutingOptions::from_value(OptionValue::Choice(name)))
                 {
@@ -122,23 +122,23 @@ impl<'a> StoreType<'a> {
         }
     }
 
-    fn with_values(&self, values: Values) -> Result<ClusterConfig, String> {
+    fn with_values(&self, values: ValueKind) -> Result<ClusterConfig, String> {
         if self.parts.backend.takes(values) {
             return self.build(Composition { values, ..self.parts });
         }
         let reason = match (values, self.parts.values) {
-            (Values::Crdt(_), _) => "Needs Gossip: only its replicas merge values.",
-            (_, Values::Crdt(_)) => "Gossip needs values that merge.",
-            (Values::Versioned, _) => "Needs InMemory, FlatFile or EmbeddedDb.",
-            (_, Values::Versioned) => "This engine stores versions.",
+            (ValueKind::Crdt(_), _) => "Needs Gossip: only its replicas merge values.",
+            (_, ValueKind::Crdt(_)) => "Gossip needs values that merge.",
+            (ValueKind::Versioned, _) => "Needs InMemory, FlatFile or EmbeddedDb.",
+            (_, ValueKind::Versioned) => "This engine stores versions.",
             _ => "Needs servers that agree on an order.",
         };
         Err(reason.into())
     }
 
     /// A backend that can't keep the values brings the first ones that it takes.
-    fn with_backend(&self, backend: Backend) -> Result<ClusterConfig, String> {
-        let mut candidates = [self.parts.values].into_iter().chain(Values::in_menu());
+    fn with_backend(&self, backend: BackendKind) -> Result<ClusterConfig, String> {
+        let mut candidates = [self.parts.values].into_iter().chain(ValueKind::in_menu());
         let values = candidates.find(|values| backend.takes(*values)).unwrap_or(self.parts.values);
         self.build(Composition { values, backend, ..self.parts })
     }

@@ -1,6 +1,6 @@
 //! Writes a store as a Rust program. `book/code/tests/zoo.rs` compiles these, and compares them with the page.
 
-use kvs_core::catalog::parts::{Composition, Values};
+use kvs_core::catalog::parts::{Composition, ValueKind};
 use kvs_core::crdt::CRDTS;
 use kvs_process::store::ClusterConfig;
 
@@ -11,12 +11,12 @@ impl StoreType<'_> {
     pub fn program(&self) -> String {
         let values = match self.parts.values {
             // Only an option selects a broken merge, in Rust as on the page.
-            Values::Crdt(crdt) if !crdt.is_lattice => Values::Crdt(CRDTS[0]),
+            ValueKind::Crdt(crdt) if !crdt.is_lattice => ValueKind::Crdt(CRDTS[0]),
             values => values,
         };
         let mut storage = self.name(Slot::Storage);
         let mut backend =
-            if matches!(values, Values::Crdt(_)) { format!("{storage}::default()") } else { storage.clone() };
+            if matches!(values, ValueKind::Crdt(_)) { format!("{storage}::default()") } else { storage.clone() };
         let mut backends = storage.clone();
         if let Some(shards) = self.parts.shards {
             backends = format!("{{{storage}, Sharded}}");
@@ -24,7 +24,7 @@ impl StoreType<'_> {
             backend = format!("Sharded::new({shards}, {backend})");
         }
         let options = option_calls(self.without_options(values), self.config);
-        let module = if let Values::Crdt(crdt) = values { crdt.module } else { "values" };
+        let module = if let ValueKind::Crdt(crdt) = values { crdt.module } else { "values" };
         let values = values.menu().type_name;
         let without_parameters = values.split_once('<').map_or(values, |(name, _)| name);
         let router = self.name(Slot::Router);
@@ -47,7 +47,7 @@ fn main() -> Result<(), Error> {{
     }
 
     /// Returns the store that `KVSServer::new` builds from these parts.
-    fn without_options(&self, values: Values) -> ClusterConfig {
+    fn without_options(&self, values: ValueKind) -> ClusterConfig {
         let config = Composition { values, ..self.parts }.config().routed(self.config.routing);
         // A search or a cluster brings its own clients.
         ClusterConfig { clients: self.config.clients, ..config }

@@ -57,7 +57,7 @@ impl App {
     pub(super) fn name_page(&self) {
         name_page(&self.store.guided(|run| {
             let store = || run.player.config().info().title.into();
-            run.reading.as_ref().and_then(|reading| reading.scene().front.title.clone()).unwrap_or_else(store)
+            run.reading.as_ref().and_then(|reading| reading.scene().header.title.clone()).unwrap_or_else(store)
         }));
     }
 

@@ -1,7 +1,7 @@
 //! The code beside the picture: the function that has sent the selected message, or that has just run.
 
 use kvs_draw::Selection;
-use kvs_lesson::library::File;
+use kvs_lesson::library::AuthorFile;
 use yew::prelude::*;
 
 use super::turns::PanelGroup;
@@ -14,7 +14,7 @@ use crate::ui::panels::with_element::WithElement;
 
 impl App {
     /// Returns the file of the store, if an author's page has brought it. No link to the playground can have it.
-    pub(super) fn authors_file(&self) -> Option<&'static File> {
+    pub(super) fn authors_file(&self) -> Option<&'static AuthorFile> {
         library().file(self.store.read(|player| player.config().name()))
     }
 

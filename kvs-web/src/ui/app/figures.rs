@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use kvs_draw::command::Command;
-use kvs_draw::figure::{Axis, View, draw};
+use kvs_draw::figure::{Axis, FigureOptions, draw};
 use kvs_draw::{Selection, markup};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
@@ -50,7 +50,12 @@ impl FigureCanvas {
             let mut pointer = self.pointer.borrow_mut();
             let direction = run.direction();
             let spare = (!direction.is_locked).then(|| pointer.spare.map(|(_, way)| way).unwrap_or_default());
-            let view = View { hidden: run.hidden(), card: &direction.card, spare, ..View::new(width, height) };
+            let view = FigureOptions {
+                hidden: run.hidden(),
+                card: &direction.card,
+                spare,
+                ..FigureOptions::new(width, height)
+            };
             let mut drawing = draw(run.shown_figure(), &run.player, &view);
             if pointer.pressed.is_none() {
                 pointer.axis = drawing.axis;

@@ -5,8 +5,8 @@ use std::rc::Rc;
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
 use kvs_draw::player::Changes;
-use kvs_draw::player::statements::Lit;
-use kvs_lesson::reading::{Pane, Success};
+use kvs_draw::player::statements::Highlight;
+use kvs_lesson::playthrough::{Pane, Success};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use yew::AttrValue;
@@ -38,7 +38,7 @@ pub enum Msg {
     /// A script changed the player.
     Changed(Changes),
     /// Highlight something in the picture that the text refers to.
-    Light(Lit),
+    Light(Highlight),
     /// Whether the run is scrolled into view.
     InSight(bool),
     /// Highlight operations in the timeline, by their positions in the history.

@@ -33,9 +33,9 @@ use kvs_draw::Selection;
 use kvs_draw::command::Command;
 use kvs_draw::keyspace::standing_by;
 use kvs_draw::player::{Changes, CommandError, Player};
-use kvs_lesson::reading::{Pane, Success};
+use kvs_lesson::playthrough::{Pane, Success};
 use kvs_lesson::words::sentence;
-use kvs_lesson::work::Report;
+use kvs_lesson::work::JobReport;
 use kvs_process::store::Figure;
 use listeners::listeners;
 use memory::MemoryMonitor;
@@ -273,7 +273,7 @@ impl App {
             Msg::Step(step) => {
                 match step {
                     GuideStep::Show(_) | GuideStep::Try(_) => self.bring_into_view(".stage"),
-                    GuideStep::Searched(Report::Found(_)) => self.pane = None,
+                    GuideStep::Searched(JobReport::Found(_)) => self.pane = None,
                     _ => {}
                 }
                 self.change(ctx, |run| run.step(step))

@@ -1,6 +1,6 @@
 //! The tabs of a scene's frame. `styles/panes.css` hides those of panes that have room beside each other.
 
-use kvs_lesson::reading::{Pane, Reading};
+use kvs_lesson::playthrough::{Pane, Playthrough};
 use yew::prelude::*;
 
 use super::{App, Msg};
@@ -16,7 +16,7 @@ pub(super) fn name(pane: Pane) -> &'static str {
 }
 
 /// Returns a tab for each pane, if there are several.
-pub(super) fn tabs(ctx: &Context<App>, reading: &Reading, panes: &[Pane], front: Pane) -> Html {
+pub(super) fn tabs(ctx: &Context<App>, reading: &Playthrough, panes: &[Pane], front: Pane) -> Html {
     let tab = |&pane: &Pane| {
         let label = match pane {
             Pane::Stage if reading.sheet().is_some() => "The puzzle",

@@ -2,11 +2,11 @@
 
 use kvs_draw::command::Command;
 use kvs_draw::player::{Followed, Player};
+use kvs_lesson::playthrough::{Pane, PassageState, Playthrough, RuleExperiment, SceneStep, Success, clock_reading};
 use kvs_lesson::puzzle::Turn;
-use kvs_lesson::reading::{Pane, Phase, Reading, SceneStep, Success, Trial, clock_reading};
 use kvs_lesson::words::place_of;
-use kvs_process::options::Kind;
-use kvs_sim::schedule::{Button, Control, Setting, Statement};
+use kvs_process::options::OptionKind;
+use kvs_sim::schedule::{Control, OptionControl, SceneButton, Statement};
 use yew::prelude::*;
 
 use super::turns::PanelGroup;
@@ -28,22 +28,22 @@ impl App {
             .unwrap_or_default()
     }
 
-    fn scene_frame(&self, ctx: &Context<Self>, run: &GuidedPlayer, reading: &Reading) -> Html {
+    fn scene_frame(&self, ctx: &Context<Self>, run: &GuidedPlayer, reading: &Playthrough) -> Html {
         let player = &run.player;
         let scene = reading.scene();
         let on_step = ctx.link().callback(|step| Msg::Step(GuideStep::Scene(step)));
         let clients: Vec<String> = player.config().client_ids().map(|id| player.names().name(id).into()).collect();
         let reserved = |is_head| html! { <Reserved scene={scene.clone()} clients={clients.clone()} {is_head} /> };
         let phase = match reading.phase() {
-            Phase::Playing => "playing",
-            Phase::Asking => "asking",
-            Phase::Waiting => "waiting",
-            Phase::Turn => "turn",
-            Phase::End => "end",
+            PassageState::Playing => "playing",
+            PassageState::Asking => "asking",
+            PassageState::Waiting => "waiting",
+            PassageState::Turn => "turn",
+            PassageState::End => "end",
         };
         let success = reading.success().map(|by| if by == Success::Reader { "reader" } else { "author" });
         let time = match reading.phase() {
-            Phase::Asking => "Time stands still until you answer.",
+            PassageState::Asking => "Time stands still until you answer.",
             _ if reading.waits_for_action(player) => "Time stands still until you act.",
             _ => "",
         };
@@ -51,7 +51,7 @@ impl App {
         let front = reading.front_pane(&panes, self.pane);
         let tabs = || panes::tabs(ctx, reading, &panes, front);
         let body = html! {
-            if scene.front.lattice.is_some() {
+            if scene.header.lattice.is_some() {
                 // The workbench draws it.
             } else if let Some((game, is_last)) = reading.game() {
                 { order::frame(game, is_last, &clients, &on_step) }
@@ -60,7 +60,7 @@ impl App {
                     sheet, None, reading.success(), settings(reading, player, false, &on_step), &clients,
                     &on_step.reform(SceneStep::Turn),
                 ) }</div>
-            } else if scene.front.listing.is_some() {
+            } else if scene.header.listing.is_some() {
                 <div class="scene-box">
                     <header>
                         <div class="scene-texts"><div>{ head(reading.head(), &clients) }</div></div>
@@ -88,7 +88,7 @@ impl App {
                     { tabs() }
                     <p class="scene-time" role="status" data-testid="scene-time">{ time }</p>
                 </div>
-                if scene.front.shows_path { { path_steps(ctx, reading, player, &clients) } }
+                if scene.header.shows_path { { path_steps(ctx, reading, player, &clients) } }
                 { controls(reading, player, &clients, &on_step) }
                 <div class="scene-texts">
                     <div class="scene-foot" aria-live="polite" tabindex="-1" data-testid="scene-foot">
@@ -99,12 +99,12 @@ impl App {
             </div> }
         };
         html! {
-            <section class="scene" aria-label={scene.front.title.clone().unwrap_or_else(|| "Scene".into())}
+            <section class="scene" aria-label={scene.header.title.clone().unwrap_or_else(|| "Scene".into())}
                 data-testid="scene" data-phase={phase} data-success={success}
                 data-captioned={reading.fits_caption().then_some("")}
                 data-stroke={reading.awaits_stroke(player).then_some("")}>
                 { notice::notice(self.notice.as_ref(), ctx.link().callback(|()| Msg::Notice(None))) }
-                if scene.front.has_workbench() {
+                if scene.header.has_workbench() {
                     <WorkbenchView scene={scene.clone()} clients={clients.clone()} attack={reading.attack().to_vec()}
                         page={ctx.props().embedded().map(|embedded| embedded.page.to_string()).unwrap_or_default()}
                         is_finished={reading.is_finished()} on_reveal={ctx.link().callback(|()| Msg::Redraw)}
@@ -141,7 +141,7 @@ impl App {
     }
 
     /// Returns the ways out of the scene: to its first part, to the store's page, and from the front page to the book.
-    fn scene_links(&self, ctx: &Context<Self>, reading: &Reading, on_step: &Callback<SceneStep>) -> Html {
+    fn scene_links(&self, ctx: &Context<Self>, reading: &Playthrough, on_step: &Callback<SceneStep>) -> Html {
         let embedded = ctx.props().embedded();
         let take_over = self.turns.show(PanelGroup::Origin, || {
             let page = embedded.map_or("", |embedded| &embedded.page);
@@ -169,10 +169,10 @@ impl App {
                         href={FIRST_CHAPTER} data-testid="first-chapter">{ "Start with chapter 1" }</a>
                 }
                 // A workbench has its own link, which adds the reader's code.
-                if !reading.scene().front.has_workbench() {
+                if !reading.scene().header.has_workbench() {
                     { problem_report::link(self.on_report(ctx).reform(|_| address())) }
                 }
-                if reading.sheet().is_none() && !reading.scene().front.has_workbench()
+                if reading.sheet().is_none() && !reading.scene().header.has_workbench()
                     && self.authors_file().is_none() {
                     { take_over }
                 }
@@ -185,7 +185,7 @@ impl App {
 fn code_and_search(
     ctx: &Context<App>,
     run: &GuidedPlayer,
-    (reading, trial): (&Reading, &Trial),
+    (reading, trial): (&Playthrough, &RuleExperiment),
     clients: &[String],
 ) -> Html {
     let on_step = ctx.link().callback(|step| Msg::Step(GuideStep::Scene(SceneStep::Trial(step))));
@@ -202,7 +202,7 @@ fn code_and_search(
 }
 
 /// Returns Next, Show me, Again and Pause. A scene always shows the same ones, so that none of them moves.
-fn verbs(ctx: &Context<App>, run: &GuidedPlayer, reading: &Reading, on_step: &Callback<SceneStep>) -> Html {
+fn verbs(ctx: &Context<App>, run: &GuidedPlayer, reading: &Playthrough, on_step: &Callback<SceneStep>) -> Html {
     let button = |step: SceneStep, testid: &'static str, label: &'static str, is_enabled: bool, is_primary: bool| {
         let onclick = on_step.reform(move |_: MouseEvent| step.clone());
         html! {
@@ -211,7 +211,7 @@ fn verbs(ctx: &Context<App>, run: &GuidedPlayer, reading: &Reading, on_step: &Ca
             </button>
         }
     };
-    let is_due = matches!(reading.phase(), Phase::Waiting | Phase::End) || reading.success().is_some();
+    let is_due = matches!(reading.phase(), PassageState::Waiting | PassageState::End) || reading.success().is_some();
     html! {
         <div class="scene-verbs">
             if reading.scene().has_stops() {
@@ -226,7 +226,7 @@ fn verbs(ctx: &Context<App>, run: &GuidedPlayer, reading: &Reading, on_step: &Ca
     }
 }
 
-fn pause(ctx: &Context<App>, run: &GuidedPlayer, reading: &Reading) -> Html {
+fn pause(ctx: &Context<App>, run: &GuidedPlayer, reading: &Playthrough) -> Html {
     let label = match (run.is_still, run.player.is_playing()) {
         (true, _) => "Step",
         (false, true) => "Pause",
@@ -234,13 +234,13 @@ fn pause(ctx: &Context<App>, run: &GuidedPlayer, reading: &Reading) -> Html {
     };
     html! {
         <button class="scene-pause" data-testid="scene-pause"
-            disabled={matches!(reading.phase(), Phase::Asking | Phase::Waiting)}
+            disabled={matches!(reading.phase(), PassageState::Asking | PassageState::Waiting)}
             onclick={ctx.link().callback(|_: MouseEvent| Msg::Command(Command::TogglePlay))}>{ label }</button>
     }
 }
 
 /// Returns the sentence about the current step of a request, between buttons for the previous and the next one.
-fn path_steps(ctx: &Context<App>, reading: &Reading, player: &Player, clients: &[String]) -> Html {
+fn path_steps(ctx: &Context<App>, reading: &Playthrough, player: &Player, clients: &[String]) -> Html {
     let followed = player.followed();
     let sentence = followed.map_or_else(|| "The steps of a request appear here.".into(), Followed::caption);
     let previous = followed.and_then(|followed| followed.position.checked_sub(1));
@@ -260,9 +260,9 @@ fn path_steps(ctx: &Context<App>, reading: &Reading, player: &Player, clients: &
 }
 
 /// Returns the settings and the dials.
-fn settings(reading: &Reading, player: &Player, disabled: bool, on_step: &Callback<SceneStep>) -> Vec<Html> {
+fn settings(reading: &Playthrough, player: &Player, disabled: bool, on_step: &Callback<SceneStep>) -> Vec<Html> {
     let mut all = Vec::new();
-    for (control, each) in reading.scene().front.controls.iter().enumerate() {
+    for (control, each) in reading.scene().header.controls.iter().enumerate() {
         let on_move = on_step.reform(move |position| SceneStep::Move { control, position });
         let state = ControlState { position: reading.position(control, player), disabled, on_move };
         all.push(match each {
@@ -283,11 +283,11 @@ fn settings(reading: &Reading, player: &Player, disabled: bool, on_step: &Callba
 }
 
 /// Returns the settings, the dials, and the buttons that are not on the stage.
-fn controls(reading: &Reading, player: &Player, clients: &[String], on_step: &Callback<SceneStep>) -> Html {
-    let front = &reading.scene().front;
+fn controls(reading: &Playthrough, player: &Player, clients: &[String], on_step: &Callback<SceneStep>) -> Html {
+    let front = &reading.scene().header;
     let disabled = reading.is_locked();
     let mut all = settings(reading, player, disabled, on_step);
-    for (index, Button { label, statements }) in front.buttons.iter().enumerate() {
+    for (index, SceneButton { label, statements }) in front.buttons.iter().enumerate() {
         if !matches!(statements[..], [Statement::Call { .. }]) {
             let onclick = on_step.reform(move |_: MouseEvent| SceneStep::Press(index));
             let label = with_people(label.as_deref().unwrap_or_default(), clients);
@@ -326,11 +326,11 @@ impl ControlState {
     }
 
     /// Returns a switch, or a button for each value.
-    fn choice(&self, setting: &Setting, player: &Player) -> Html {
+    fn choice(&self, setting: &OptionControl, player: &Player) -> Html {
         let (testid, disabled) = (format!("scene-{}", setting.option), self.disabled);
         let option = player.config().options().find(|(option, _)| option.name == setting.option);
         let labels = match option.map(|(option, _)| option.kind) {
-            Some(Kind::Switch) => {
+            Some(OptionKind::Switch) => {
                 let is_on = self.position.is_some_and(|position| setting.values[position] == "on");
                 let other = usize::from(self.position == Some(0));
                 return html! {
@@ -340,7 +340,7 @@ impl ControlState {
                     </button>
                 };
             }
-            Some(Kind::Choice(labels)) => labels,
+            Some(OptionKind::Choice(labels)) => labels,
             _ => &[],
         };
         let button = |(position, value): (usize, &String)| {

@@ -1,6 +1,6 @@
 //! Tells the page around a scene who has solved it. `embed/kvs-zoo.js` passes the event on.
 
-use kvs_lesson::reading::Success;
+use kvs_lesson::playthrough::Success;
 use wasm_bindgen::JsValue;
 use web_sys::{CustomEvent, Element};
 use yew::Context;
@@ -13,7 +13,7 @@ impl App {
     /// Reports on the scene, unless its workbench does.
     pub(super) fn report_scene(&mut self, ctx: &Context<Self>) {
         let report = self.store.guided(|run| match &run.reading {
-            Some(reading) if !reading.scene().front.has_workbench() => Some(reading.solved_by()),
+            Some(reading) if !reading.scene().header.has_workbench() => Some(reading.solved_by()),
             _ => None,
         });
         if let Some(solved_by) = report {

@@ -3,8 +3,8 @@
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
-use kvs_draw::player::statements::Lit;
-use kvs_draw::stage::{Interaction, Part, Point, Segment, Stage};
+use kvs_draw::player::statements::Highlight;
+use kvs_draw::stage::{Interaction, Point, Segment, Stage, StagePart};
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::Sequence;
 use kvs_sim::Input;
@@ -28,17 +28,17 @@ const SLIP: f64 = 9.0;
 #[derive(Clone, Copy, Debug)]
 pub enum Gesture {
     /// A pointer is pressed on a part.
-    Press(Part, Point),
+    Press(StagePart, Point),
     /// A pointer has moved to a part.
-    Move(Part, Point),
+    Move(StagePart, Point),
     /// The pointer is released, or has left the stage.
     Release,
     /// The browser has taken the pointer over, to scroll.
     Cancel,
     /// A part is clicked, or Enter is pressed on it.
-    Click(Part, InputDevice),
+    Click(StagePart, InputDevice),
     /// A part has got the keyboard focus.
-    Focus(Part),
+    Focus(StagePart),
 }
 
 /// The stage's element, and what the reader is doing there.
@@ -46,7 +46,7 @@ pub enum Gesture {
 pub(super) struct StageState {
     pub(super) canvas: Canvas,
     /// The part that the text refers to.
-    pub(super) lit: Lit,
+    pub(super) lit: Highlight,
     /// Whether the menu of the selected part is open.
     pub(super) has_menu: bool,
     /// The node and the link that Tab moves to.
@@ -59,7 +59,7 @@ pub(super) struct StageState {
 /// The last press of a pointer, until its click.
 struct Press {
     /// A message may move on before the click, so this part counts.
-    part: Part,
+    part: StagePart,
     /// From the press to the pointer.
     way: Segment,
     is_down: bool,
@@ -74,7 +74,7 @@ impl StageState {
 
     fn stroke(&self) -> Option<Segment> {
         let press = self.press.as_ref().filter(|press| press.is_down && press.has_dragged)?;
-        (!matches!(press.part, Part::Clock(_))).then_some(press.way)
+        (!matches!(press.part, StagePart::Clock(_))).then_some(press.way)
     }
 
     /// Looks at the stage in its present size. None while it isn't shown.
@@ -87,7 +87,7 @@ impl StageState {
         let of_author = run.reading.as_ref().and_then(|reading| reading.highlight(run.player.now()));
         let interaction = Interaction {
             selection,
-            lit: of_author.filter(|_| self.lit == Lit::Nothing).unwrap_or(&self.lit).clone(),
+            lit: of_author.filter(|_| self.lit == Highlight::Nothing).unwrap_or(&self.lit).clone(),
             node_stop: self.node_stop,
             link_stop: self.link_stop,
             inspects,
@@ -167,8 +167,8 @@ impl App {
             },
             Gesture::Focus(part) => {
                 match part {
-                    Part::Node(node) => self.stage.node_stop = Some(node),
-                    Part::Link(a, b) => self.stage.link_stop = Some((a, b)),
+                    StagePart::Node(node) => self.stage.node_stop = Some(node),
+                    StagePart::Link(a, b) => self.stage.link_stop = Some((a, b)),
                     _ => return false,
                 }
                 self.paint();
@@ -186,12 +186,12 @@ impl App {
         !self.store.guided(GuidedPlayer::direction).is_locked
     }
 
-    fn pointer_moved(&mut self, ctx: &Context<Self>, part: Part, to: Point) -> bool {
-        self.stage.is_pointing_at_message = matches!(part, Part::Message(_));
+    fn pointer_moved(&mut self, ctx: &Context<Self>, part: StagePart, to: Point) -> bool {
+        self.stage.is_pointing_at_message = matches!(part, StagePart::Message(_));
         let Some(press) = self.stage.press.as_mut().filter(|press| press.is_down) else { return false };
         press.way.to = to;
         press.has_dragged |= press.way.length() > SLIP;
-        if let (Part::Clock(node), true) = (press.part, press.has_dragged) {
+        if let (StagePart::Clock(node), true) = (press.part, press.has_dragged) {
             let offset_us = self.store.guided(|run| {
                 let offset_us = self.stage.look(run, |stage| stage.clock_offset_us(node, to))??;
                 (offset_us != run.player.world().clock_offset_us(node)).then_some(offset_us)
@@ -203,18 +203,18 @@ impl App {
     }
 
     /// Does what a click on a part does. While a menu is open, a click beside it only closes it.
-    pub(super) fn click(&mut self, ctx: &Context<Self>, part: Part, by: InputDevice) -> bool {
+    pub(super) fn click(&mut self, ctx: &Context<Self>, part: StagePart, by: InputDevice) -> bool {
         let is_server = |node: NodeId| self.store.read(|player| player.config().is_server(node));
         let selection = match part {
-            Part::Menu(node) => Selection::Node(node),
-            Part::Node(node) if !is_server(node) => Selection::Node(node),
-            Part::Node(server) if self.inspects() => return self.select(Selection::Node(server), false),
-            Part::Message(id) => Selection::Message(id),
-            Part::Button(_) => Selection::Nothing,
+            StagePart::Menu(node) => Selection::Node(node),
+            StagePart::Node(node) if !is_server(node) => Selection::Node(node),
+            StagePart::Node(server) if self.inspects() => return self.select(Selection::Node(server), false),
+            StagePart::Message(id) => Selection::Message(id),
+            StagePart::Button(_) => Selection::Nothing,
             _ if self.stage.has_menu => return self.select(Selection::Nothing, false),
             _ => Selection::Nothing,
         };
-        if matches!(part, Part::Button(_)) && self.store.guided(|run| run.is_zoo) {
+        if matches!(part, StagePart::Button(_)) && self.store.guided(|run| run.is_zoo) {
             // On a phone, the sentence of each step may be above the window.
             self.bring_into_view(".stage");
         }
@@ -261,7 +261,7 @@ impl App {
 
     /// Returns the list of the messages in flight.
     pub(super) fn strip(&self, ctx: &Context<Self>) -> Html {
-        let on_pick = ctx.link().callback(|(id, by)| Msg::Gesture(Gesture::Click(Part::Message(id), by)));
+        let on_pick = ctx.link().callback(|(id, by)| Msg::Gesture(Gesture::Click(StagePart::Message(id), by)));
         strip(&self.store, self.selection, &on_pick)
     }
 
@@ -303,25 +303,25 @@ impl App {
 }
 
 /// Returns the part of the stage that an event belongs to.
-pub(crate) fn part_of(event: &Event) -> Option<Part> {
+pub(crate) fn part_of(event: &Event) -> Option<StagePart> {
     let target = event.target()?.dyn_into::<Element>().ok()?;
-    let Some(found) = target.closest("svg [role=button]").ok()? else { return Some(Part::Ground) };
+    let Some(found) = target.closest("svg [role=button]").ok()? else { return Some(StagePart::Ground) };
     let number = |name: &str| found.get_attribute(name)?.parse::<u64>().ok();
     let node = |name: &str| Some(NodeId(number(name)?.try_into().ok()?));
     Some(if let Some(id) = number("data-message") {
-        Part::Message(Sequence(id))
+        StagePart::Message(Sequence(id))
     } else if let Some(index) = number("data-button") {
-        Part::Button(index.try_into().ok()?)
+        StagePart::Button(index.try_into().ok()?)
     } else if let Some(node) = node("data-id") {
-        Part::Node(node)
+        StagePart::Node(node)
     } else if let Some(server) = node("data-menu") {
-        Part::Menu(server)
+        StagePart::Menu(server)
     } else if let Some(server) = node("data-clock") {
-        Part::Clock(server)
+        StagePart::Clock(server)
     } else if found.has_attribute("data-wall") {
-        Part::Wall
+        StagePart::Wall
     } else {
-        Part::Link(node("data-a")?, node("data-b")?)
+        StagePart::Link(node("data-a")?, node("data-b")?)
     })
 }
 
@@ -330,7 +330,9 @@ pub(crate) fn key_on_stage(event: &KeyboardEvent) -> Option<Gesture> {
     let target = event.target()?.dyn_into::<Element>().ok()?.closest("[role=button]").ok()??;
     let layer = target.parent_element()?;
     let gesture = match event.key().as_str() {
-        "Enter" | " " => Some(Gesture::Click(part_of(event).filter(|part| *part != Part::Ground)?, InputDevice::Key)),
+        "Enter" | " " => {
+            Some(Gesture::Click(part_of(event).filter(|part| *part != StagePart::Ground)?, InputDevice::Key))
+        }
         // Outside of scenes, these two step through time. With Alt or Command, they go through the browser's history.
         "ArrowLeft" | "ArrowRight"
             if event.alt_key() || event.meta_key() || target.closest(".scene").ok()?.is_none() =>

@@ -1,6 +1,6 @@
 //! Shows one run of a comparison: its small picture and its figures.
 
-use kvs_draw::stage::{Direction, Interaction, Stage};
+use kvs_draw::stage::{Interaction, Stage, StageOptions};
 use kvs_process::time::Time;
 use wasm_bindgen::JsValue;
 use yew::prelude::*;
@@ -19,7 +19,7 @@ pub struct LanePicture {
 impl LanePicture {
     /// Paints the run at its current time.
     pub fn paint(&mut self, lane: &Lane) -> Result<(), JsValue> {
-        let direction = Direction { is_locked: true, ..Direction::default() };
+        let direction = StageOptions { is_locked: true, ..StageOptions::default() };
         self.canvas
             .paint(|width, height| Stage::new(lane.player(), &direction, width, height).draw(&Interaction::default()))
     }

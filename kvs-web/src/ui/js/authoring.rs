@@ -1,13 +1,13 @@
 //! The functions that tools for authors need: the checks of a scene, and the programs of the book.
 
-use kvs_lesson::author::{self, Effort, Mistake, Review};
+use kvs_lesson::author::{self, Mistake, Review, SearchEffort};
 use serde::Serialize;
 use wasm_bindgen::prelude::*;
 
 use super::{js, read_file};
 use crate::ui::library;
 
-/// The number of random runs that a right idea must pass, as in `kvs scenes`.
+/// The number of random runs that a right suggestion must pass, as in `kvs scenes`.
 const RUNS: u32 = 200;
 
 /// A [`Mistake`], as scripts get it.
@@ -21,7 +21,7 @@ struct MistakeView {
 
 /// Checks a scene as `kvs scenes` does: it must play, and a reader must be able to win it. Returns its mistakes.
 ///
-/// With `attacks`, the ideas of its hole are tested, too, which takes some seconds. They are the texts of further
+/// With `attacks`, the suggestions of its hole are tested, too, which takes some seconds. They are the texts of further
 /// scenes with which the book's stores are attacked.
 #[wasm_bindgen(js_name = checkScene, unchecked_return_type = "Mistake[]")]
 pub fn check_scene(
@@ -33,7 +33,9 @@ pub fn check_scene(
         let linked = author::link(schedule, &|path| read_file(files, path), library())?;
         let review = Review::new(&linked, library())?;
         review.play()?;
-        Ok(attacks.map(|scenes| review.try_ideas(Effort { runs: RUNS, scenes: &scenes })).unwrap_or_default())
+        Ok(attacks
+            .map(|scenes| review.try_suggestions(SearchEffort { runs: RUNS, scenes: &scenes }))
+            .unwrap_or_default())
     };
     let mistakes = check().unwrap_or_else(|first| vec![first]);
     let view = |Mistake { file, line, column, message }| MistakeView { file, line, column, message };

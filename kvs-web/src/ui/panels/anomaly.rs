@@ -1,7 +1,7 @@
 use std::rc::Rc;
 
 use kvs_draw::command::Command;
-use kvs_draw::stage::Spotlight;
+use kvs_draw::stage::AnomalyHighlight;
 use kvs_lesson::share;
 use kvs_sim::check::Anomaly;
 use kvs_sim::check::explain::HopRole;
@@ -133,7 +133,7 @@ fn use_view_of(explained: Option<&Explained>, scrolls: bool) -> NodeRef {
 
 /// Returns a message that explains the anomaly.
 fn leg((number, (role, words)): (u32, &(HopRole, String))) -> Html {
-    html! { <li class={Spotlight::class(*role)} data-number={number.to_string()}>{ words }</li> }
+    html! { <li class={AnomalyHighlight::class(*role)} data-number={number.to_string()}>{ words }</li> }
 }
 
 /// Returns a step. The figures mark its evidence while it has the pointer or the focus.

@@ -4,7 +4,7 @@ use kvs_draw::Selection;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_lesson::words::sentence;
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::data::SortedSet;
 use kvs_process::message::{Call, Traffic};
 use kvs_process::model::transaction::TransactionOp;
@@ -229,7 +229,7 @@ fn writes(player: &Player) -> usize {
 
 /// Returns the buttons that begin and end a client's transaction.
 fn transaction(player: &Player, client: NodeId, send: &dyn Fn(TransactionOp) -> Callback<MouseEvent>) -> Html {
-    let is_open = player.world().node(client).as_client().is_some_and(Client::has_begun);
+    let is_open = player.world().node(client).as_client().is_some_and(ClientNode::has_begun);
     let button = |testid, op, word, is_possible: bool| {
         html! { <button data-testid={testid} disabled={!is_possible} onclick={send(op)}>{ word }</button> }
     };

@@ -1,5 +1,5 @@
 use kvs_draw::command::Command;
-use kvs_process::options::{Kind, OptionSpec, OptionValue};
+use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
 use kvs_process::store::ClusterConfig;
 use yew::prelude::*;
 
@@ -104,7 +104,7 @@ fn control(option: &OptionSpec, value: OptionValue, id: &str, help: &str, change
     let onchange = change.reform(|event: Event| value_of(&event));
     let (id, help) = (id.to_owned(), help.to_owned());
     match (option.kind, value) {
-        (Kind::Switch, OptionValue::Switch(on)) => {
+        (OptionKind::Switch, OptionValue::Switch(on)) => {
             let onclick = change.reform(move |_: MouseEvent| String::from(if on { "off" } else { "on" }));
             html! {
                 <button {id} class="switch" role="switch" aria-checked={on.to_string()} aria-describedby={help}
@@ -113,18 +113,18 @@ fn control(option: &OptionSpec, value: OptionValue, id: &str, help: &str, change
                 </button>
             }
         }
-        (Kind::Choice(names), OptionValue::Choice(chosen)) => html! {
+        (OptionKind::Choice(names), OptionValue::Choice(chosen)) => html! {
             <select {id} aria-describedby={help} onkeydown={open_list} {onchange}>
                 { for names.iter().map(|(name, label)| html! {
                     <option value={*name} selected={*name == chosen}>{ *label }</option>
                 }) }
             </select>
         },
-        (Kind::Count { min, max }, value) => html! {
+        (OptionKind::Count { min, max }, value) => html! {
             <input {id} type="number" min={min.to_string()} max={max.to_string()} value={value.to_string()}
                 aria-describedby={help} {onchange} />
         },
-        (Kind::Percent, value) => {
+        (OptionKind::Percent, value) => {
             // The unit is part of the value. A bare number means percent.
             let onchange = change.reform(|event: Event| {
                 let text = value_of(&event);

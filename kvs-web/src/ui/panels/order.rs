@@ -1,8 +1,8 @@
 //! The game of orders in the frame of a scene: its task, its board, and what the checker says.
 
 use kvs_draw::figure::order::{draw_with_sliders, fraction_at};
-use kvs_draw::order::{Game, Move, Outcome};
-use kvs_lesson::reading::SceneStep;
+use kvs_draw::order::{OrderGame, OrderMove, OrderStatus};
+use kvs_lesson::playthrough::SceneStep;
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
@@ -11,7 +11,7 @@ use super::emphasis::with_people;
 use crate::ui::canvas::Canvas;
 
 /// Renders the frame. After the last game of a scene comes its stage.
-pub fn frame(game: &Game, is_last: bool, clients: &[String], on_step: &Callback<SceneStep>) -> Html {
+pub fn frame(game: &OrderGame, is_last: bool, clients: &[String], on_step: &Callback<SceneStep>) -> Html {
     let button = |step: SceneStep, testid: &'static str, label: String, is_pressed: Option<bool>, disabled: bool| {
         html! {
             <button class={(step == SceneStep::Next && !disabled).then_some("primary")} data-testid={testid} {disabled}
@@ -22,7 +22,13 @@ pub fn frame(game: &Game, is_last: bool, clients: &[String], on_step: &Callback<
     let mut readers = Vec::new();
     for (index, (name, is_right)) in game.readers().into_iter().enumerate() {
         let label = format!("{} {name}'s order", if is_right { '✓' } else { '✕' });
-        readers.push(button(SceneStep::Order(Move::Turn(index)), "reader", label, Some(index == game.shown()), false));
+        readers.push(button(
+            SceneStep::Order(OrderMove::Turn(index)),
+            "reader",
+            label,
+            Some(index == game.shown()),
+            false,
+        ));
     }
     let (class, state) = match game.complaint() {
         Some(complaint) => ("trouble", complaint),
@@ -30,12 +36,12 @@ pub fn frame(game: &Game, is_last: bool, clients: &[String], on_step: &Callback<
         None => ("", "This order is right. Now try the next one.".into()),
     };
     let verdict = match (game.outcome(), game.has_order()) {
-        (Outcome::Open, _) => "",
-        (Outcome::Refuted, _) => "✕ The checker found an order. Keep looking.",
-        (Outcome::Solved, true) => "✓ You did it. ",
-        (Outcome::Solved, false) => "✓ The checker agrees: no order exists. ",
-        (Outcome::Shown, true) => "✓ ",
-        (Outcome::Shown, false) => "✓ No order exists. ",
+        (OrderStatus::Open, _) => "",
+        (OrderStatus::Refuted, _) => "✕ The checker found an order. Keep looking.",
+        (OrderStatus::Solved, true) => "✓ You did it. ",
+        (OrderStatus::Solved, false) => "✓ The checker agrees: no order exists. ",
+        (OrderStatus::Shown, true) => "✓ ",
+        (OrderStatus::Shown, false) => "✓ No order exists. ",
     };
     let (next, is_over) = (if is_last { "Look inside" } else { "Next" }, game.is_over());
     html! {
@@ -43,8 +49,8 @@ pub fn frame(game: &Game, is_last: bool, clients: &[String], on_step: &Callback<
             <header>
                 <div class="scene-texts"><p aria-live="polite">{ with_people(&game.task().text, clients) }</p></div>
                 <div class="scene-verbs">
-                    { button(SceneStep::Order(Move::Deny), "order-deny", "No order exists".into(), None, is_over) }
-                    { button(SceneStep::Order(Move::Show), "scene-show", "Show me".into(), None, false) }
+                    { button(SceneStep::Order(OrderMove::Deny), "order-deny", "No order exists".into(), None, is_over) }
+                    { button(SceneStep::Order(OrderMove::Show), "scene-show", "Show me".into(), None, false) }
                     { button(SceneStep::Next, "scene-next", next.into(), None, !is_over) }
                 </div>
             </header>
@@ -63,8 +69,8 @@ pub fn frame(game: &Game, is_last: bool, clients: &[String], on_step: &Callback<
 /// `on_move` is new in every render, so the board is painted again when the window changes its size.
 #[derive(PartialEq, Properties)]
 struct BoardProps {
-    game: Game,
-    on_move: Callback<Move>,
+    game: OrderGame,
+    on_move: Callback<OrderMove>,
 }
 
 #[derive(Default)]
@@ -87,7 +93,7 @@ impl Component for Board {
             ("pointermove", Some(bar), Some(board)) => {
                 let bounds = board.get_bounding_client_rect();
                 let fraction = fraction_at(f64::from(event.client_x()) - bounds.left(), bounds.width());
-                ctx.props().on_move.emit(Move::Drag(bar, fraction));
+                ctx.props().on_move.emit(OrderMove::Drag(bar, fraction));
             }
             ("pointermove", ..) => {}
             ("pointerdown", ..) if let Some((point, bar)) = point_of(&event) => {
@@ -103,8 +109,8 @@ impl Component for Board {
         let (pointer, on_move) = (ctx.link().callback(|event: PointerEvent| event), ctx.props().on_move.clone());
         let onkeydown = move |event: KeyboardEvent| {
             let action = match (event.key().as_str(), point_of(&event)) {
-                ("ArrowLeft" | "ArrowDown", Some((_, bar))) => Move::Earlier(bar),
-                ("ArrowRight" | "ArrowUp", Some((_, bar))) => Move::Later(bar),
+                ("ArrowLeft" | "ArrowDown", Some((_, bar))) => OrderMove::Earlier(bar),
+                ("ArrowRight" | "ArrowUp", Some((_, bar))) => OrderMove::Later(bar),
                 _ => return,
             };
             event.prevent_default();

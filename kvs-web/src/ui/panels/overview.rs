@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use kvs_lesson::words::sentence;
-use kvs_lesson::work::Report;
+use kvs_lesson::work::JobReport;
 use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee};
 use yew::prelude::*;
 
@@ -16,7 +16,7 @@ use crate::model::zoo::guarantees::{availability, fine_print, given, lacking, se
 use crate::model::zoo::numbers::{Numbers, REQUESTS_MAX};
 use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
-use crate::ui::worker::Team;
+use crate::ui::worker::WorkerPool;
 
 #[derive(Properties, PartialEq)]
 pub struct OverviewProps {
@@ -81,23 +81,23 @@ fn use_search(config: &ClusterConfig, on_step: &Callback<GuideStep>) -> UseState
     use_effect_with(goal, move |goal| {
         let team = goal.and_then(|goal| {
             let on_report = move |report| match report {
-                Report::Found(found) => {
+                JobReport::Found(found) => {
                     setter.set(Showing::Idle);
                     on_step.emit(GuideStep::Show(found));
                 }
-                Report::Nothing(runs, _) => {
+                JobReport::Nothing(runs, _) => {
                     let words = format!("It held in {runs} random runs. That doesn't prove that it always holds.");
                     setter.set(Showing::Nothing(goal, words));
                 }
-                Report::Refused(why) => setter.set(Showing::Nothing(goal, sentence(&why))),
+                JobReport::Refused(why) => setter.set(Showing::Nothing(goal, sentence(&why))),
                 _ => {}
             };
             if let Some(written) = written_example(goal, &config, library()) {
-                on_report(Report::Found(written));
+                on_report(JobReport::Found(written));
                 return None;
             }
-            let team = Team::search(&search_against(goal, &config), on_report.clone());
-            team.map_err(|why| on_report(Report::Refused(why))).ok()
+            let team = WorkerPool::search(&search_against(goal, &config), on_report.clone());
+            team.map_err(|why| on_report(JobReport::Refused(why))).ok()
         });
         move || drop(team)
     });

@@ -3,8 +3,8 @@
 use gloo_timers::callback::Timeout;
 use kvs_draw::colors::hue_of_client;
 use kvs_draw::figure::Offer;
+use kvs_lesson::playthrough::{RunDiagram, Success};
 use kvs_lesson::puzzle::{Attempt, Hint, Turn};
-use kvs_lesson::reading::{Sheet, Success};
 use kvs_lesson::words::outcome;
 use kvs_process::store::Names;
 use kvs_sim::words::counted;
@@ -28,7 +28,7 @@ const LEGEND_OF_DISK: &str = "Each row shows a file or an in-memory table. A rec
 
 /// Renders the frame. `verdict` says what is wrong, if the search has found the run. `settings` replay its moves.
 pub fn frame(
-    sheet: &Sheet,
+    sheet: &RunDiagram,
     verdict: Option<Html>,
     success: Option<Success>,
     settings: Vec<Html>,

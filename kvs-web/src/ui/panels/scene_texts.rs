@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use kvs_lesson::reading::{Foot, Head, Success, feet, heads};
+use kvs_lesson::playthrough::{Success, TextAbove, TextBelow, feet, heads};
 use kvs_lesson::scene::{Question, Scene};
 use kvs_sim::schedule::QuizAnswer;
 use yew::prelude::*;
@@ -11,7 +11,7 @@ use super::emphasis::with_people;
 use crate::ui::focus::focus_near;
 
 /// Renders the caption, and the question or the task.
-pub fn head(head: Head<'_>, clients: &[String]) -> Html {
+pub fn head(head: TextAbove<'_>, clients: &[String]) -> Html {
     let text = |text| with_people(text, clients);
     html! { <>
         if head.is_fixed {
@@ -25,7 +25,7 @@ pub fn head(head: Head<'_>, clients: &[String]) -> Html {
 
 /// Renders the green line or why the task isn't done, the answers or their reasons, and the conclusion. Without
 /// `on_answer`, it only reserves their room.
-pub fn foot(foot: Foot<'_>, clients: &[String], on_answer: Option<&Callback<usize>>) -> Html {
+pub fn foot(foot: TextBelow<'_>, clients: &[String], on_answer: Option<&Callback<usize>>) -> Html {
     let testid = |name: &'static str| on_answer.map(|_| name);
     html! { <>
         if let Some((by, text)) = foot.done {

@@ -2,15 +2,15 @@ use std::cell::RefCell;
 
 use gloo_timers::callback::Timeout;
 use kvs_draw::command::Command;
-use kvs_lesson::reading::Sheet;
+use kvs_lesson::playthrough::RunDiagram;
 use kvs_lesson::share;
 use kvs_lesson::words::sentence;
-use kvs_lesson::work::{FoundRun, Report, Search};
+use kvs_lesson::work::{FoundRun, JobReport, SearchJob};
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
-use kvs_sim::explore::Hunt;
-use kvs_sim::schedule::Front;
+use kvs_sim::explore::RandomRuns;
+use kvs_sim::schedule::SceneHeader;
 use yew::prelude::*;
 
 use super::{open_list, puzzle, value_of};
@@ -18,7 +18,7 @@ use crate::model::guide::GuideStep;
 use crate::model::zoo::guarantees::given;
 use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
-use crate::ui::worker::Team;
+use crate::ui::worker::WorkerPool;
 
 #[derive(Properties, PartialEq)]
 pub struct SearchProps {
@@ -35,7 +35,7 @@ const SECONDS_MAX: u32 = 40;
 #[derive(Clone, PartialEq)]
 enum SearchStage {
     Idle,
-    Running(Report),
+    Running(JobReport),
     Found(FoundRun),
     /// No violation was found. Says what the search has looked for.
     Nothing(String),
@@ -47,7 +47,7 @@ enum SearchStage {
 pub fn SearchPanel(props: &SearchProps) -> Html {
     let stage = use_state(|| SearchStage::Idle);
     // The workers, and the store that they search.
-    let team = use_mut_ref(|| None::<(ClusterConfig, Team)>);
+    let team = use_mut_ref(|| None::<(ClusterConfig, WorkerPool)>);
     // The store and the checks of the last search, with its first seed.
     let last = use_mut_ref(|| None);
     let inside = use_state(|| true);
@@ -74,7 +74,7 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
             let earlier = last.take().filter(|(asked, _)| *asked == question);
             let seed = earlier.map_or(1, |(_, seed): (_, u32)| seed.wrapping_add(RUNS_MAX));
             last.replace(Some((question, seed)));
-            let order = Search {
+            let order = SearchJob {
                 run,
                 seed,
                 runs: RUNS_MAX,
@@ -89,17 +89,17 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
                 let stage = stage.clone();
                 move |report| {
                     stage.set(match report {
-                        Report::Found(found) => SearchStage::Found(found),
-                        Report::Nothing(_, tested) => SearchStage::Nothing(tested),
-                        Report::Refused(why) => SearchStage::Failed(why),
+                        JobReport::Found(found) => SearchStage::Found(found),
+                        JobReport::Nothing(_, tested) => SearchStage::Nothing(tested),
+                        JobReport::Refused(why) => SearchStage::Failed(why),
                         running => SearchStage::Running(running),
                     });
                 }
             };
-            match Team::search(&order, on_report) {
+            match WorkerPool::search(&order, on_report) {
                 Ok(started) => {
                     *team.borrow_mut() = Some((config.clone(), started));
-                    stage.set(SearchStage::Running(Report::Searching(0)));
+                    stage.set(SearchStage::Running(JobReport::Searching(0)));
                 }
                 Err(why) => stage.set(SearchStage::Failed(why)),
             }
@@ -119,7 +119,7 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
     let cancel = {
         let stage = stage.clone();
         Callback::from(move |_: MouseEvent| match *stage {
-            SearchStage::Running(Report::Shrinking { .. }) => {
+            SearchStage::Running(JobReport::Shrinking { .. }) => {
                 stage.set(SearchStage::Failed("a run failed, but you canceled before it could be shown".into()));
             }
             _ => stop(),
@@ -188,7 +188,7 @@ fn use_goal(config: &ClusterConfig) -> (Option<Guarantee>, Html) {
         <label class="search-goal">{ "Guarantee to break" }
             <select data-testid="search-goal" onkeydown={open_list} {onchange}>
                 <option value="" selected={goal.is_none()}>{ "Any that this store gives" }</option>
-                { for Hunt::goals(config).map(|guarantee| html! {
+                { for RandomRuns::goals(config).map(|guarantee| html! {
                     <option value={guarantee.name()} selected={goal == Some(guarantee)}>{ guarantee.title() }</option>
                 }) }
             </select>
@@ -197,18 +197,18 @@ fn use_goal(config: &ClusterConfig) -> (Option<Guarantee>, Html) {
     (goal, list)
 }
 
-fn running(report: &Report, since_ms: Option<f64>, cancel: Callback<MouseEvent>) -> Html {
+fn running(report: &JobReport, since_ms: Option<f64>, cancel: Callback<MouseEvent>) -> Html {
     let seconds = since_ms.map_or(0.0, |since_ms| (crate::ui::frame::elapsed_ms() - since_ms) / 1_000.0);
     let said = match report {
-        Report::Searching(0) => "Starting…".into(),
-        Report::Searching(runs) => format!("{runs} runs, {:.0} per second", f64::from(*runs) / seconds.max(0.1)),
-        Report::Shrinking { tried, inputs } => {
+        JobReport::Searching(0) => "Starting…".into(),
+        JobReport::Searching(runs) => format!("{runs} runs, {:.0} per second", f64::from(*runs) / seconds.max(0.1)),
+        JobReport::Shrinking { tried, inputs } => {
             format!("Found one. Shrinking it: {inputs} steps left, {tried} attempts")
         }
         _ => String::new(),
     };
     let share = match report {
-        Report::Searching(runs) => {
+        JobReport::Searching(runs) => {
             let by_time = seconds / f64::from(SECONDS_MAX);
             Some(format!("{:.3}", by_time.max(f64::from(*runs) / f64::from(RUNS_MAX))))
         }
@@ -216,8 +216,8 @@ fn running(report: &Report, since_ms: Option<f64>, cancel: Callback<MouseEvent>)
     };
     // Screen readers announce only every ten thousandth run.
     let announced = match report {
-        Report::Searching(runs) if *runs >= 10_000 => format!("{} runs", runs / 10_000 * 10_000),
-        Report::Shrinking { .. } => "Found one. Shrinking it.".into(),
+        JobReport::Searching(runs) if *runs >= 10_000 => format!("{} runs", runs / 10_000 * 10_000),
+        JobReport::Shrinking { .. } => "Found one. Shrinking it.".into(),
         _ => String::new(),
     };
     html! {
@@ -269,7 +269,7 @@ struct FailureProps {
 #[component]
 fn Failure(FailureProps { found }: &FailureProps) -> Html {
     let sheet = use_memo(found.clone(), |found| {
-        Sheet::of_failure(found, &Front::default(), library().catalog()).map(RefCell::new)
+        RunDiagram::of_failure(found, &SceneHeader::default(), library().catalog()).map(RefCell::new)
     });
     let (changed, render) = (sheet.clone(), use_force_update());
     let on_turn = Callback::from(move |turn| {

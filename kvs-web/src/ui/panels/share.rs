@@ -1,7 +1,7 @@
 use std::borrow::Cow;
 
 use kvs_draw::player::Player;
-use kvs_lesson::scene::{Picture, Still};
+use kvs_lesson::scene::{Still, StillKind};
 use kvs_lesson::share;
 use kvs_sim::{History, Runner, export};
 use yew::prelude::*;
@@ -41,8 +41,8 @@ pub fn SharePanel(props: &SharePanelProps) -> Html {
     };
     let store = props.store.clone();
     let draw = Callback::from(move |()| {
-        let pictures = [has_stage.then_some(Picture::Stage), figure.map(Picture::Figure)];
-        let pictures: Vec<Picture> = pictures.into_iter().flatten().collect();
+        let pictures = [has_stage.then_some(StillKind::Stage), figure.map(StillKind::Figure)];
+        let pictures: Vec<StillKind> = pictures.into_iter().flatten().collect();
         store.guided(|run| Still::new(&pictures).of_player(&run.player, &run.direction()))
     });
     let store = props.store.clone();

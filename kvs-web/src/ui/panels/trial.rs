@@ -3,22 +3,22 @@
 use std::cmp::Ordering;
 use std::rc::Rc;
 
-use kvs_lesson::reading::{Outcome, Trial, TrialStep};
+use kvs_lesson::playthrough::{ExperimentStep, RuleExperiment, SearchState};
 use kvs_lesson::words::sentence;
-use kvs_lesson::work::{RUNS, Report, Search};
+use kvs_lesson::work::{JobReport, RUNS, SearchJob};
 use yew::prelude::*;
 
 use super::emphasis::with_people;
 use super::puzzle;
-use crate::ui::worker::Team;
+use crate::ui::worker::WorkerPool;
 
 /// Renders the button that begins a search, and what that has found.
-pub fn trial(trial: &Trial, clients: &[String], on_step: &Callback<TrialStep>) -> Html {
-    let on_turn = on_step.reform(TrialStep::Turn);
+pub fn trial(trial: &RuleExperiment, clients: &[String], on_step: &Callback<ExperimentStep>) -> Html {
+    let on_turn = on_step.reform(ExperimentStep::Turn);
     html! { <>
         <div class="scene-result">
             <button class="primary" data-testid="scene-search" disabled={trial.job().is_some()}
-                onclick={on_step.reform(|_: MouseEvent| TrialStep::Search)}>{ "Search for a failure" }</button>
+                onclick={on_step.reform(|_: MouseEvent| ExperimentStep::Search)}>{ "Search for a failure" }</button>
             <div>
                 <div role="status" data-testid="trial">{ words(trial) }</div>
                 { trial.outcome().map(grid_of_runs) }
@@ -33,20 +33,20 @@ pub fn trial(trial: &Trial, clients: &[String], on_step: &Callback<TrialStep>) -
     </> }
 }
 
-fn words(trial: &Trial) -> Html {
+fn words(trial: &RuleExperiment) -> Html {
     let result = match trial.outcome() {
         None if trial.failure().is_some() => "The search found this failure before your last change.".into(),
         None => "The search tries this code in random runs, with crashes and lost messages.".into(),
-        Some(Outcome::Searching(runs)) => {
+        Some(SearchState::Searching(runs)) => {
             html! { <>{ "Searching…" }<span aria-hidden="true">{ format!(" {runs} runs") }</span></> }
         }
-        Some(Outcome::Shrinking(_)) => "A run fails. Making it smaller…".into(),
-        Some(Outcome::Found(run)) => html! { <b class="trouble">{ format!("Run {run} fails.") }</b> },
-        Some(Outcome::Nothing(runs, tested)) => html! { <>
+        Some(SearchState::Shrinking(_)) => "A run fails. Making it smaller…".into(),
+        Some(SearchState::Found(run)) => html! { <b class="trouble">{ format!("Run {run} fails.") }</b> },
+        Some(SearchState::Nothing(runs, tested)) => html! { <>
             <b class="fine" data-testid="passed">{ format!("✓ No failure in {runs} random runs. ") }</b>
             <small>{ format!("Tested: {tested} That is not a proof.") }</small>
         </> },
-        Some(Outcome::Refused(why)) => html! { <span class="trouble">{ sentence(why) }</span> },
+        Some(SearchState::Refused(why)) => html! { <span class="trouble">{ sentence(why) }</span> },
     };
     html! { <p>{ result }</p> }
 }
@@ -63,12 +63,12 @@ fn verdict(what: &str, clients: &[String]) -> Html {
 }
 
 /// Renders the runs of a search as cells, which fill as they pass.
-fn grid_of_runs(outcome: &Outcome) -> Html {
+fn grid_of_runs(outcome: &SearchState) -> Html {
     const RUNS_IN_CELL: u32 = 5;
     let (passed, has_failed) = match outcome {
-        Outcome::Searching(runs) | Outcome::Nothing(runs, _) => (*runs, false),
-        Outcome::Shrinking(run) | Outcome::Found(run) => (run - 1, true),
-        Outcome::Refused(_) => return Html::default(),
+        SearchState::Searching(runs) | SearchState::Nothing(runs, _) => (*runs, false),
+        SearchState::Shrinking(run) | SearchState::Found(run) => (run - 1, true),
+        SearchState::Refused(_) => return Html::default(),
     };
     let cell = |index: u32| match index.cmp(&(passed / RUNS_IN_CELL)) {
         Ordering::Less => html! { <i class="passed" /> },
@@ -81,8 +81,8 @@ fn grid_of_runs(outcome: &Outcome) -> Html {
 #[derive(Properties)]
 pub struct SearcherProps {
     /// The search that should run now.
-    pub job: Rc<Search>,
-    pub on_report: Callback<Report>,
+    pub job: Rc<SearchJob>,
+    pub on_report: Callback<JobReport>,
 }
 
 impl PartialEq for SearcherProps {
@@ -98,8 +98,8 @@ pub fn Searcher(props: &SearcherProps) -> Html {
     let (job, on_report) = (props.job.clone(), props.on_report.clone());
     use_effect(move || {
         let report = on_report.clone();
-        let team =
-            Team::search(&job, move |said| report.emit(said)).map_err(|why| on_report.emit(Report::Refused(why)));
+        let team = WorkerPool::search(&job, move |said| report.emit(said))
+            .map_err(|why| on_report.emit(JobReport::Refused(why)));
         move || drop(team)
     });
     Html::default()

@@ -3,7 +3,7 @@ use std::rc::Rc;
 
 use gloo_events::EventListener;
 use js_sys::Array;
-use kvs_lesson::work::{Job, Report};
+use kvs_lesson::work::{Job, JobReport};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, BlobPropertyBag, ErrorEvent, Event, MessageEvent, Url, WorkerOptions, WorkerType};
 
@@ -71,10 +71,10 @@ impl Worker {
     }
 
     /// Like [`start`](Self::start), for a job of a lesson.
-    pub fn start_lesson(job: Job, report: impl Fn(Report) + 'static) -> Result<Self, String> {
+    pub fn start_lesson(job: Job, report: impl Fn(JobReport) + 'static) -> Result<Self, String> {
         Self::start(WorkerJob::Lesson(job), move |said| match said {
             WorkerReport::Lesson(said) => report(said),
-            WorkerReport::Refused(why) => report(Report::Refused(why)),
+            WorkerReport::Refused(why) => report(JobReport::Refused(why)),
             other => debug_assert!(false, "{other:?} is no report of a lesson"),
         })
     }

@@ -11,7 +11,7 @@ use js_sys::Uint8Array;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 pub use serve::serve;
-pub use team::Team;
+pub use team::WorkerPool;
 use wasm_bindgen::JsValue;
 
 /// Encodes a message between the page and the worker.

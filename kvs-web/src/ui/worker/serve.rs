@@ -1,7 +1,7 @@
 //! The worker's main loop: executes jobs from the page and reports progress. To cancel a job, the page terminates the
 //! worker.
 
-use kvs_lesson::work::Report;
+use kvs_lesson::work::JobReport;
 use wasm_bindgen::prelude::*;
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
 
@@ -32,7 +32,8 @@ fn execute(scope: &DedicatedWorkerGlobalScope, event: &MessageEvent, checker: &m
     let mut told_ms = elapsed_ms();
     let mut report = |report: WorkerReport| {
         let now_ms = elapsed_ms();
-        let is_on_the_way = matches!(report, WorkerReport::Lesson(Report::Searching(_) | Report::Shrinking { .. }));
+        let is_on_the_way =
+            matches!(report, WorkerReport::Lesson(JobReport::Searching(_) | JobReport::Shrinking { .. }));
         if !is_on_the_way || now_ms - told_ms >= REPORT_EVERY_MS {
             told_ms = now_ms;
             send_report(scope, &report);

@@ -1,7 +1,7 @@
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use kvs_lesson::work::{Dispatcher, Report, Search};
+use kvs_lesson::work::{Dispatcher, JobReport, SearchJob};
 use yew::Callback;
 
 use super::Worker;
@@ -14,21 +14,21 @@ use crate::ui::library;
 const WORKERS_MAX: f64 = 8.0;
 
 /// Workers that share a search. They are terminated when this is dropped.
-pub struct Team {
+pub struct WorkerPool {
     _workers: Rc<RefCell<Vec<Worker>>>,
     dispatcher: Rc<RefCell<Dispatcher>>,
     since_ms: f64,
 }
 
-impl Team {
+impl WorkerPool {
     /// Starts a worker for each processor core but one, which the page needs, and at least two. Passes their
     /// joint progress to `report`.
-    pub fn search(order: &Search, report: impl Fn(Report) + 'static) -> Result<Self, String> {
+    pub fn search(order: &SearchJob, report: impl Fn(JobReport) + 'static) -> Result<Self, String> {
         Self::start(Dispatcher::new(order.clone(), library().catalog())?, report.into())
     }
 
     /// Does the same for a search that has begun.
-    pub fn start(dispatcher: Dispatcher, report: Callback<Report>) -> Result<Self, String> {
+    pub fn start(dispatcher: Dispatcher, report: Callback<JobReport>) -> Result<Self, String> {
         let cores = web_sys::window().map_or(1.0, |window| window.navigator().hardware_concurrency());
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is between 2 and 8")]
         let count = (cores - 1.0).clamp(2.0, WORKERS_MAX) as usize;
@@ -40,18 +40,18 @@ impl Team {
             let (dispatcher, team) = (dispatcher.clone(), Rc::downgrade(&workers));
             let (report, told_ms) = (report.clone(), told_ms.clone());
             let worker = Worker::start_lesson(first, move |said| {
-                let Report::Simulated(results) = said else { return report(said) };
+                let JobReport::Simulated(results) = said else { return report(said) };
                 let next = dispatcher.borrow_mut().next_job(results);
                 if next
                     .zip(team.upgrade())
                     .is_some_and(|(job, team)| !team.borrow()[number].send(&WorkerJob::Lesson(job)))
                 {
-                    return report(Report::Refused("the background worker doesn't accept the task".into()));
+                    return report(JobReport::Refused("the background worker doesn't accept the task".into()));
                 }
                 let passed = dispatcher.borrow().passed();
                 if let Some(passed) = passed.filter(|_| elapsed_ms() - told_ms.get() >= REPORT_EVERY_MS) {
                     told_ms.set(elapsed_ms());
-                    report(Report::Searching(passed));
+                    report(JobReport::Searching(passed));
                 }
             })?;
             workers.borrow_mut().push(worker);

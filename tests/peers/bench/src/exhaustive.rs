@@ -3,7 +3,7 @@
 //! The model follows the specification `TwoPhase` of Gray and Lamport, "Consensus on Transaction Commit" (2006),
 //! appendix A.2.
 
-use kvs_sim::explore::exhaustive::{SearchLimits, Space, fingerprint_of, search};
+use kvs_sim::explore::exhaustive::{SearchLimits, StateSpace, fingerprint_of, search};
 use serde::Serialize;
 use stateright::{Checker, Model, Property};
 
@@ -107,7 +107,7 @@ impl Transaction {
     }
 }
 
-impl Space for Transaction {
+impl StateSpace for Transaction {
     type Choice = Action;
 
     fn fingerprint(&self) -> u128 {

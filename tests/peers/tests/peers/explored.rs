@@ -4,11 +4,11 @@ use kvs_core::catalog;
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
-use kvs_sim::explore::exhaustive::{Bounds, State, explore, standing_still};
+use kvs_sim::explore::exhaustive::{Bounds, ClusterState, explore, standing_still};
 
 use crate::models::{Core, Verdict, theirs};
 
-impl Core for State {
+impl Core for ClusterState {
     /// Never reports a violation, so that all states are visited.
     fn broken(&self) -> Option<&'static str> {
         None
@@ -26,7 +26,7 @@ fn stateright_counts_the_same_states() {
         let ours = explore(&local, &calls, bounds, &mut |_| true);
         // A crash without a journal loses data, but the store guarantees nothing else.
         assert!(ours.is_complete && ours.found.is_none());
-        let first = State::new(&standing_still(&local), &calls, bounds);
+        let first = ClusterState::new(&standing_still(&local), &calls, bounds);
         assert_eq!(theirs(&first), Verdict::Holds { states: ours.states });
     }
 }

@@ -4,7 +4,7 @@ use alloc::collections::VecDeque;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::client::{Client, ClientLibrary, ClientTimer, Connection};
+use kvs_process::client::{ClientLibrary, ClientNode, ClientTimer, Connection};
 use kvs_process::message;
 use kvs_process::message::{Notice, Noticed, Watch};
 use kvs_process::model::{ChangePosition, Key, Queued};
@@ -31,7 +31,7 @@ impl ClientLibrary for Subscriber {
         from: NodeId,
         message: &message::Message,
         connection: &mut Connection,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) {
         if let message::Message::Watch(watch) = message {
             self.on_watch(watch, connection.options().retry_after, cx);
@@ -42,7 +42,7 @@ impl ClientLibrary for Subscriber {
 
     /// Repeats all subscriptions, with the last notice received: a message may have been lost, or a replica may have
     /// lost them in a crash.
-    fn on_timer(&mut self, _name: &str, connection: &mut Connection, cx: &mut Context<'_, Client>) {
+    fn on_timer(&mut self, _name: &str, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
         if !self.subscriptions.is_empty() {
             cx.set_timer(RENEW_TIMER, connection.options().retry_after);
         }
@@ -102,7 +102,7 @@ impl Subscriber {
         &self.subscriptions
     }
 
-    fn on_watch(&mut self, watch: &Watch, renew_after: Span, cx: &mut Context<'_, Client>) {
+    fn on_watch(&mut self, watch: &Watch, renew_after: Span, cx: &mut Context<'_, ClientNode>) {
         let is_watched = |one: &Subscription| one.server == watch.server && one.prefix == watch.prefix;
         let known = self.subscriptions.iter().any(is_watched);
         if watch.is_on && !known {
@@ -122,7 +122,7 @@ impl Subscriber {
         }
     }
 
-    fn on_notify(&mut self, from: NodeId, message: &Message, cx: &mut Context<'_, Client>) {
+    fn on_notify(&mut self, from: NodeId, message: &Message, cx: &mut Context<'_, ClientNode>) {
         let Message::Notify { id, number, notice } = message else { return };
         let Some(one) = self.subscriptions.iter_mut().find(|one| one.id == *id && one.server == from) else {
             cx.send(from, Message::Unsubscribe { id: *id }.into());

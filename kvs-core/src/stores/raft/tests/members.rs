@@ -3,7 +3,7 @@
 use kvs_process::disk::{Disk, Honesty};
 use kvs_process::process::Event;
 use kvs_process::replication::LogCommand;
-use kvs_process::routing::view::{Shard, ShardName, View};
+use kvs_process::routing::view::{Shard, ShardName, ShardView};
 
 use super::super::*;
 use super::{Bench, at, entries};
@@ -12,7 +12,7 @@ use crate::consensus::test_host::{ME, THIRD, YOU, put};
 impl Bench {
     fn announce(&mut self, epoch: u32, nodes: &[NodeId]) -> Vec<(NodeId, Message)> {
         let all = Shard { name: ShardName::whole(), nodes: nodes.into() };
-        let view = View { epoch, shards: [all].into() };
+        let view = ShardView { epoch, shards: [all].into() };
         self.with(|raft, cx| raft.ask_for(&view, cx))
     }
 

@@ -11,7 +11,7 @@ use kvs_process::time::Span;
 use super::values;
 use crate::check::explain::contradiction::{earlier_read, found, knew, shows, write_of};
 use crate::check::explain::{Contradiction, Explanation, KnownBy};
-use crate::check::{AnomalyKind, Mistake, MistakeKind, answered};
+use crate::check::{AnomalyKind, WrongRead, WrongReadKind, answered};
 use crate::words::{span, time};
 
 /// The most operations that a sentence lists.
@@ -213,16 +213,18 @@ impl Explanation {
     }
 
     /// Tells a wrong read of a set or a counter.
-    fn wrong_read(&self, Mistake { read, kind, .. }: &Mistake) -> String {
+    fn wrong_read(&self, WrongRead { read, kind, .. }: &WrongRead) -> String {
         let (client, at) = (self.client(*read), self.server(" at", *read, None));
         match kind {
-            MistakeKind::Invented(value) => format!("{client} read {value}{at}, which no client had sent"),
-            MistakeKind::Repeated(value) => format!("{client} read {value} twice in one reply{at}"),
-            MistakeKind::Lacking(write, value) => {
+            WrongReadKind::Invented(value) => format!("{client} read {value}{at}, which no client had sent"),
+            WrongReadKind::Repeated(value) => format!("{client} read {value} twice in one reply{at}"),
+            WrongReadKind::Lacking(write, value) => {
                 let told = format!("{}'s write of it was confirmed {}", self.client(*write), self.before(*write));
                 format!("{client}'s read{at} is missing {value}, although {told}")
             }
-            MistakeKind::WrongSum(sum) => format!("{client} read {}{at}, although the sum is {sum}", self.reply(*read)),
+            WrongReadKind::WrongSum(sum) => {
+                format!("{client} read {}{at}, although the sum is {sum}", self.reply(*read))
+            }
         }
     }
 }

@@ -4,18 +4,18 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use kvs_process::model::{KVSOperation, Outcome};
-use kvs_process::options::{Kind, OptionSpec, OptionValue};
+use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
 
 use super::{conditions, term, values};
 use crate::check::explain::contradiction::write_of;
-use crate::check::explain::{Change, Contradiction, Ending, Experiment, Explanation, Remedy};
+use crate::check::explain::{Contradiction, Experiment, ExperimentResult, Explanation, Fix, FixKind};
 
-impl Remedy {
+impl Fix {
     /// Returns the name of its replay: `With “Journal” on`.
     pub fn title(&self) -> String {
         match &self.change {
-            Change::Option(option, value) => format!("With “{}” {}", option.label, label(option, *value)),
-            Change::Store { store, .. } => store.title.into(),
+            FixKind::Option(option, value) => format!("With “{}” {}", option.label, label(option, *value)),
+            FixKind::Store { store, .. } => store.title.into(),
         }
     }
 }
@@ -23,16 +23,16 @@ impl Remedy {
 impl Explanation {
     /// Says what to change, if a remedy was found.
     pub fn advice(&self) -> Option<String> {
-        let Remedy { change, claim, .. } = self.remedy.as_ref()?;
+        let Fix { change, claim, .. } = self.remedy.as_ref()?;
         let mut text = match change {
-            Change::Option(option, value) => {
+            FixKind::Option(option, value) => {
                 let change = match option.kind {
-                    Kind::Switch => format!("turn “{}” {value}", option.label),
+                    OptionKind::Switch => format!("turn “{}” {value}", option.label),
                     _ => format!("set “{}” to {}", option.label, label(option, *value)),
                 };
                 format!("To prevent the anomaly, {change} ({}={value}).", option.name)
             }
-            Change::Store { store, .. } => format!("{} prevents the anomaly.", store.title),
+            FixKind::Store { store, .. } => format!("{} prevents the anomaly.", store.title),
         };
         let guarantee = term(self.anomaly.guarantee);
         match claim {
@@ -47,11 +47,11 @@ impl Explanation {
 
     /// Says how the replay of the remedy ends.
     pub fn result(&self) -> Option<String> {
-        let Remedy { change, experiment, .. } = self.remedy.as_ref()?;
+        let Fix { change, experiment, .. } = self.remedy.as_ref()?;
         // Random traffic makes other requests in a changed store.
         let requests = if self.is_small { "requests" } else { "traffic" };
         let except = match change {
-            Change::Store { left_out: left_out @ 1.., .. } => {
+            FixKind::Store { left_out: left_out @ 1.., .. } => {
                 let steps = if *left_out == 1 { "step" } else { "steps" };
                 format!(", except for {left_out} {steps} involving this store's own messages, timers, files or members")
             }
@@ -60,8 +60,8 @@ impl Explanation {
         let guarantee = term(self.anomaly.guarantee);
         let note = match &experiment.ending {
             ending if ending.is_silent() => " A missing answer is not a wrong one.".into(),
-            Ending::Replies(replies) if replies.len() > 1 => format!(" These replies satisfy {guarantee}."),
-            Ending::Replies(replies) if replies.iter().any(|reply| self.still_lacks_write(reply)) => {
+            ExperimentResult::Replies(replies) if replies.len() > 1 => format!(" These replies satisfy {guarantee}."),
+            ExperimentResult::Replies(replies) if replies.iter().any(|reply| self.still_lacks_write(reply)) => {
                 format!(" That reply satisfies {guarantee}.")
             }
             _ => String::new(),
@@ -77,25 +77,25 @@ impl Explanation {
     fn ending(&self, experiment: &Experiment) -> String {
         let guarantee = term(self.anomaly.guarantee);
         match &experiment.ending {
-            Ending::Recurs => "the anomaly still happens".into(),
-            Ending::Replies(replies) => {
+            ExperimentResult::Recurs => "the anomaly still happens".into(),
+            ExperimentResult::Replies(replies) => {
                 let replies: Vec<String> = replies.iter().map(|(index, it)| self.gets(*index, it.as_ref())).collect();
                 match &*replies {
                     [one, other] if one == other => format!("{one} both times"),
                     _ => replies.join(", and "),
                 }
             }
-            Ending::Allowed if self.config().has_transactions() => {
+            ExperimentResult::Allowed if self.config().has_transactions() => {
                 format!("the clients get the same values, but from versions that {guarantee} allows")
             }
-            Ending::Allowed => format!("the replies are the same, but in an order that {guarantee} allows"),
-            Ending::Unsent(index) => {
+            ExperimentResult::Allowed => format!("the replies are the same, but in an order that {guarantee} allows"),
+            ExperimentResult::Unsent(index) => {
                 let (client, op) = (self.client(*index), self.operations[*index].op());
                 format!("{client} is still waiting for an earlier reply, and has not sent this “{op}”")
             }
-            Ending::Gone => "this anomaly is gone".into(),
-            Ending::Kept => format!("{} is not lost", self.written(self.anomaly.subject)),
-            Ending::Converged => "the replicas converge".into(),
+            ExperimentResult::Gone => "this anomaly is gone".into(),
+            ExperimentResult::Kept => format!("{} is not lost", self.written(self.anomaly.subject)),
+            ExperimentResult::Converged => "the replicas converge".into(),
         }
     }
 
@@ -142,7 +142,7 @@ impl Explanation {
 /// Returns the value of an option as the page shows it: `off`, `“Local”`.
 fn label(option: &OptionSpec, value: OptionValue) -> String {
     match (option.kind, value) {
-        (Kind::Choice(names), OptionValue::Choice(chosen)) => {
+        (OptionKind::Choice(names), OptionValue::Choice(chosen)) => {
             format!("“{}”", names.iter().find(|(name, _)| *name == chosen).map_or(chosen, |(_, label)| label))
         }
         _ => value.to_string(),

@@ -13,7 +13,7 @@ mod shape;
 
 use alloc::vec::Vec;
 
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::message::Call;
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
@@ -23,7 +23,7 @@ use self::archive::{Archive, Cost};
 use self::network::{Delays, HeldMessages};
 use self::shape::Outline;
 use super::last_step::LastStep;
-use super::{Counterexample, Hunt, Leader, Random, RandomRun, RequestMix, RunCheck, Style};
+use super::{Counterexample, Leader, Random, RandomRun, RandomRuns, RequestMix, RunCheck, Style};
 use crate::check::Violation;
 use crate::{Fate, Input, Links, Recording, Runner};
 
@@ -61,7 +61,7 @@ impl Size {
     const WITHOUT_LOGS: Self = Self { legs: 100, requests: 7, changes_per_server: 13 };
 }
 
-impl Hunt {
+impl RandomRuns {
     /// Simulates the tiny runs of a seed, and returns the first one that fails. Most seeds have none, and neither has a
     /// search that has a fixed [style](Self::style) or may not delay messages.
     pub fn tiny_runs(&self, seed: u64) -> Option<Counterexample> {
@@ -328,7 +328,7 @@ impl<'a> Batch<'a> {
             return run.draw_transaction(writes);
         }
         let mut idle = run.clients.clone();
-        idle.retain(|client| run.runner.world().node(*client).as_client().is_some_and(Client::is_idle));
+        idle.retain(|client| run.runner.world().node(*client).as_client().is_some_and(ClientNode::is_idle));
         let client = *run.random.choose(&idle)?;
         let leaders = run.leaders();
         let to = match self.run.random.choose(&leaders) {
@@ -348,7 +348,7 @@ impl<'a> Batch<'a> {
         }
         let mut free = run.servers.clone();
         for client in &run.clients {
-            if let Some((_, asked)) = run.runner.world().node(*client).as_client().and_then(Client::pending) {
+            if let Some((_, asked)) = run.runner.world().node(*client).as_client().and_then(ClientNode::pending) {
                 free.retain(|server| *server != asked);
             }
         }

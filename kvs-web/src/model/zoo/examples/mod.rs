@@ -5,7 +5,7 @@
 
 use kvs_draw::player::Player;
 use kvs_lesson::library::Library;
-use kvs_lesson::scene::{Scene, Text};
+use kvs_lesson::scene::{PassageText, Scene};
 use kvs_lesson::share;
 use kvs_lesson::work::{FoundRun, FoundStep};
 use kvs_process::model::{Key, Outcome, Value};
@@ -61,7 +61,7 @@ fn retell_example(text: &str, guarantee: Guarantee, config: &ClusterConfig, libr
 
     let mut steps = Vec::new();
     for passage in &scene.parts[0].passages {
-        if let Text::Say(text) = &passage.text {
+        if let PassageText::Say(text) = &passage.text {
             steps.push(FoundStep { text: text.clone(), at: passage.to, rule: None });
         }
     }

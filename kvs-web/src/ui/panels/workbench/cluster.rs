@@ -7,9 +7,9 @@ use gloo_events::EventListener;
 use kvs_draw::colors::hue;
 use kvs_interpreter::LineValues;
 use kvs_lesson::words::sentence;
-use kvs_lesson::work::Report;
-use kvs_lesson::workbench::live::{Click, Frame, Mode, Order, Status};
-use kvs_lesson::workbench::{Reply, Submission, Task, Verdict};
+use kvs_lesson::work::JobReport;
+use kvs_lesson::workbench::live::{Click, FrameRequest, LiveFrame, LiveMode, LiveStatus};
+use kvs_lesson::workbench::{Submission, TaskReply, TestVerdict, WorkerTask};
 use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
 
@@ -26,7 +26,7 @@ use crate::ui::panels::emphasis::with_people;
 pub struct ClusterProps {
     pub code: Submission,
     /// None while it is hidden.
-    pub mode: Option<Mode>,
+    pub mode: Option<LiveMode>,
     /// Whether the code is that in the editor.
     pub is_current: bool,
     pub people: Vec<String>,
@@ -34,10 +34,10 @@ pub struct ClusterProps {
 }
 
 pub enum News {
-    /// See [`Status::values`].
+    /// See [`LiveStatus::values`].
     Values(Option<(String, Vec<LineValues>)>),
     /// The reader wants to step through a failure.
-    Explained(Verdict),
+    Explained(TestVerdict),
 }
 
 pub enum Msg {
@@ -49,7 +49,7 @@ pub enum Msg {
     Resized,
     /// The browser is ready for a picture, at this time in milliseconds.
     Frame(f64),
-    Report(Report),
+    Report(JobReport),
 }
 
 pub struct Cluster {
@@ -59,10 +59,10 @@ pub struct Cluster {
     frames: FrameLoop,
     clicks: Vec<Click>,
     /// The last request, without its clicks and its time.
-    asked: Option<Order>,
+    asked: Option<FrameRequest>,
     is_waiting: bool,
     needs_focus: bool,
-    status: Status,
+    status: LiveStatus,
     /// Why the worker has ended. A click or a new text starts another.
     trouble: Option<String>,
     _on_resize: Option<EventListener>,
@@ -83,7 +83,7 @@ impl Component for Cluster {
             asked: None,
             is_waiting: false,
             needs_focus: false,
-            status: Status::default(),
+            status: LiveStatus::default(),
             trouble: None,
             _on_resize: web_sys::window()
                 .map(|it| EventListener::new(&it, "resize", move |_| link.send_message(Msg::Resized))),
@@ -118,8 +118,8 @@ impl Component for Cluster {
                 self.ask(ctx.props(), now_ms);
                 return false;
             }
-            Msg::Report(Report::Workbench(Reply::Played(frame))) => return self.show(ctx, *frame),
-            Msg::Report(Report::Refused(why)) => {
+            Msg::Report(JobReport::Workbench(TaskReply::Played(frame))) => return self.show(ctx, *frame),
+            Msg::Report(JobReport::Refused(why)) => {
                 self.worker.stop();
                 (self.is_waiting, self.trouble) = (false, Some(sentence(&why)));
             }
@@ -131,12 +131,12 @@ impl Component for Cluster {
     fn view(&self, ctx: &Context<Self>) -> Html {
         let ClusterProps { mode: Some(mode), is_current, people, .. } = ctx.props() else { return Html::default() };
         let (picture, controls, first) = match mode {
-            Mode::Running => {
+            LiveMode::Running => {
                 let label = if self.status.is_playing { "Pause" } else { "Play" };
                 let onclick = self.status.failure.is_none().then(|| on(ctx, Click::TogglePlay));
                 (self.stage(ctx), self.statements(ctx), button(label, "toggle-play", onclick))
             }
-            Mode::Network => {
+            LiveMode::Network => {
                 (self.board(ctx), self.people(ctx), button("Undo", "scene-undo", Some(on(ctx, Click::Undo))))
             }
         };
@@ -168,18 +168,18 @@ impl Cluster {
         let elapsed_ms = self.frames.arrived(now_ms).round() as u32;
         let (Some(mode), Some(room)) = (props.mode, self.canvas.node.cast::<Element>()) else { return };
         let size = (room.client_width().unsigned_abs(), room.client_height().unsigned_abs());
-        let order = Order { code: props.code.clone(), mode, clicks: Vec::new(), elapsed_ms: None, size };
+        let order = FrameRequest { code: props.code.clone(), mode, clicks: Vec::new(), elapsed_ms: None, size };
         let is_due = self.status.is_moving || !self.clicks.is_empty() || self.asked.as_ref() != Some(&order);
         if !is_due || self.is_waiting || self.trouble.is_some() || size.0 == 0 {
             return self.frames.rest();
         }
         (self.asked, self.is_waiting) = (Some(order.clone()), true);
         let elapsed_ms = (!prefers_reduced_motion()).then_some(elapsed_ms);
-        self.worker.ask(Task::Play(Order { clicks: mem::take(&mut self.clicks), elapsed_ms, ..order }));
+        self.worker.ask(WorkerTask::Play(FrameRequest { clicks: mem::take(&mut self.clicks), elapsed_ms, ..order }));
     }
 
     /// Paints a picture. Returns whether the parts around it have changed.
-    fn show(&mut self, ctx: &Context<Self>, Frame { picture, status, verdict }: Frame) -> bool {
+    fn show(&mut self, ctx: &Context<Self>, LiveFrame { picture, status, verdict }: LiveFrame) -> bool {
         self.worker.next();
         self.is_waiting = false;
         self.frames.request(ctx.link().callback(Msg::Frame));
@@ -192,7 +192,7 @@ impl Cluster {
         if self.clicks.is_empty() && mem::take(&mut self.needs_focus) {
             keep_focus(&self.canvas);
         }
-        if ctx.props().mode == Some(Mode::Network) {
+        if ctx.props().mode == Some(LiveMode::Network) {
             ctx.props().on_news.emit(News::Values(status.values.clone()));
         }
         if let Some(verdict) = verdict {
@@ -201,13 +201,13 @@ impl Cluster {
         mem::replace(&mut self.status, status) != self.status
     }
 
-    fn head(&self, mode: Mode, props: &ClusterProps) -> Head {
+    fn head(&self, mode: LiveMode, props: &ClusterProps) -> Head {
         let is_current = props.is_current;
         let (task, hint) = match mode {
-            Mode::Running => {
+            LiveMode::Running => {
                 ("**The servers run your code.** Can you break it?", "Click a link to cut it, or a server to crash it.")
             }
-            Mode::Network => (
+            LiveMode::Network => (
                 "**You are the network.** Send a request, and deliver messages in any order.",
                 match props.code.scene {
                     Some(_) => "You can also fire timers, and reboot servers.",
@@ -290,7 +290,7 @@ impl Cluster {
     }
 
     fn people(&self, ctx: &Context<Self>) -> Html {
-        let Status { people, outcomes, .. } = &self.status;
+        let LiveStatus { people, outcomes, .. } = &self.status;
         let people = (0..).zip(people).zip(outcomes).map(|((index, (name, offers)), outcome)| {
             let buttons = offers
                 .iter()

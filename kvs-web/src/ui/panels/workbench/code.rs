@@ -1,6 +1,6 @@
-//! The side with the code: the instruction, the editor, the ideas, and the ways to take the code along.
+//! The side with the code: the instruction, the editor, the suggestions, and the ways to take the code along.
 
-use kvs_lesson::workbench::{Answer, Origin};
+use kvs_lesson::workbench::{Answer, TextOrigin};
 use yew::prelude::*;
 
 use super::editor::EditorState;
@@ -50,14 +50,14 @@ impl Frame {
         html! { <>
             { if self.is_ending() { self.rule_list() } else { Html::default() } }
             <p class="bench-prompt">{ with_terms(prompt) }<small>{ whose }</small></p>
-            { if self.bench.origin() == Origin::Skipped { self.skipped_rule() } else { self.tools.editor(state) } }
+            { if self.bench.origin() == TextOrigin::Skipped { self.skipped_rule() } else { self.tools.editor(state) } }
             // A missing sibling would make Yew create the editor anew.
             { self.origin().unwrap_or_default() }
             { self.demands().unwrap_or_default() }
             <footer {onkeydown}>
                 { self.tools.test_button() }
-                { toggle(Drawer::Ideas, "ideas", "Show suggestions") }
-                if self.drawer == Some(Drawer::Ideas) { { self.ideas() } }
+                { toggle(Drawer::Suggestions, "suggestions", "Show suggestions") }
+                if self.drawer == Some(Drawer::Suggestions) { { self.suggestions() } }
                 { toggle(Drawer::More, "more", "More") }
                 if self.drawer == Some(Drawer::More) { { self.more() } }
             </footer>
@@ -68,11 +68,11 @@ impl Frame {
     fn origin(&self) -> Option<Html> {
         let own = self.versions.latest_first().first().copied().cloned();
         let words = match self.bench.origin() {
-            Origin::Reader | Origin::Skipped => return None,
-            Origin::Start => own.as_ref().map(|_| "The scene begins with this code.".into())?,
-            Origin::Book => "This is the book's answer.".into(),
-            Origin::Link => "This code came from a link.".into(),
-            Origin::Idea(_) => format!("Suggestion: {}.", self.bench.idea()?.answer.text),
+            TextOrigin::Reader | TextOrigin::Skipped => return None,
+            TextOrigin::Start => own.as_ref().map(|_| "The scene begins with this code.".into())?,
+            TextOrigin::Book => "This is the book's answer.".into(),
+            TextOrigin::Link => "This code came from a link.".into(),
+            TextOrigin::Suggestion(_) => format!("Suggestion: {}.", self.bench.suggestion()?.answer.text),
         };
         Some(html! {
             <p class="bench-origin">
@@ -91,16 +91,16 @@ impl Frame {
         })
     }
 
-    fn ideas(&self) -> Html {
-        let ideas = &self.bench.exercise().hole.ideas;
+    fn suggestions(&self) -> Html {
+        let suggestions = &self.bench.exercise().hole.suggestions;
         html! {
             <div class="bench-drawer">
-                // A single idea is the answer.
-                if ideas.len() > 1 {
+                // A single suggestion is the answer.
+                if suggestions.len() > 1 {
                     <p>{ "Not all of these work. Your own code is kept." }</p>
-                    for (index, idea) in ideas.iter().enumerate() {
-                        <button data-testid="idea" onclick={self.on(move || Msg::TryIdea(index))}>
-                            { &idea.answer.text }
+                    for (index, suggestion) in suggestions.iter().enumerate() {
+                        <button data-testid="suggestion" onclick={self.on(move || Msg::TrySuggestion(index))}>
+                            { &suggestion.answer.text }
                         </button>
                     }
                 }

@@ -1,9 +1,9 @@
 //! The frame that ends a chapter: the reader's program against all attacks, and on the stage.
 
 use kvs_lesson::work::RUNS;
-use kvs_lesson::workbench::Stage;
-use kvs_lesson::workbench::live::Mode;
-use kvs_sim::schedule::Carry;
+use kvs_lesson::workbench::TestPhase;
+use kvs_lesson::workbench::live::LiveMode;
+use kvs_sim::schedule::ChapterRole;
 use yew::prelude::*;
 
 use super::cluster::{Cluster, News};
@@ -13,7 +13,7 @@ use super::{Activity, Frame, Msg, Tab};
 
 impl Frame {
     pub(super) fn is_ending(&self) -> bool {
-        self.scene.front.carry == Some(Carry::All)
+        self.scene.header.carry == Some(ChapterRole::All)
     }
 
     pub(super) fn ending_tabs(&self) -> [Html; 3] {
@@ -22,8 +22,8 @@ impl Frame {
         };
         [
             self.tab_button(Tab::Run, !matches!(self.tab, Tab::Cluster(_)), "", "to-verdict", "Attacks"),
-            cluster(Mode::Running, "to-cluster", "Cluster"),
-            cluster(Mode::Network, "to-network", "Be the network"),
+            cluster(LiveMode::Running, "to-cluster", "Cluster"),
+            cluster(LiveMode::Network, "to-network", "Be the network"),
         ]
     }
 
@@ -53,7 +53,7 @@ impl Frame {
         }
     }
 
-    pub(super) fn cluster(&self, mode: Mode, people: &[String]) -> Html {
+    pub(super) fn cluster(&self, mode: LiveMode, people: &[String]) -> Html {
         let on_news = self.link.batch_callback(|news| match news {
             News::Explained(verdict) => Some(Msg::Explained(verdict)),
             News::Values(_) => None,
@@ -64,7 +64,8 @@ impl Frame {
     /// Renders the attacks and the search, as long as none of them has broken the program.
     pub(super) fn report(&self) -> Html {
         let is_current = !self.bench.is_stale();
-        let has_survived = is_current && self.bench.test().is_some_and(|test| test.runs_of(Stage::Scenes).is_some());
+        let has_survived =
+            is_current && self.bench.test().is_some_and(|test| test.runs_of(TestPhase::Scenes).is_some());
         let (attacks, authors) = (self.attacks.len(), self.authors());
         let head = match &self.activity {
             Activity::Searched(runs, tested) if is_current => Head::new(

@@ -2,8 +2,8 @@
 
 use kvs_draw::colors::hue;
 use kvs_lesson::workbench::Bench;
-use kvs_lesson::workbench::lattice::{Help, Judgment, Move, ReplicaView, Session};
-use kvs_sim::schedule::{Check, LatticeScene};
+use kvs_lesson::workbench::lattice::{Help, LatticeMove, LatticeSession, LatticeVerdict, ReplicaView};
+use kvs_sim::schedule::{LatticeCheck, LatticeScene};
 use yew::prelude::*;
 
 use super::tools::{Action, Head, Tools, button};
@@ -13,10 +13,10 @@ use crate::ui::panels::emphasis::with_people;
 impl Frame {
     /// Whether the figure shows the goal of its puzzle.
     pub(super) fn is_lattice_broken(&self) -> bool {
-        self.bench.session().and_then(Session::view).is_some_and(|view| view.is_won)
+        self.bench.session().and_then(LatticeSession::view).is_some_and(|view| view.is_won)
     }
 
-    pub(super) fn lattice(&self, scene: &LatticeScene, session: &Session, clients: &[String]) -> Html {
+    pub(super) fn lattice(&self, scene: &LatticeScene, session: &LatticeSession, clients: &[String]) -> Html {
         let head = if self.tab == Tab::Scene { self.lattice_task(scene, session) } else { self.lattice_verdict(scene) };
         let mut help = Vec::new();
         if self.tab == Tab::Scene && scene.goal.is_some() {
@@ -27,7 +27,7 @@ impl Frame {
         self.tools.lattice(&head, session, &scene.checks, clients, help)
     }
 
-    fn lattice_task(&self, scene: &LatticeScene, session: &Session) -> Head {
+    fn lattice_task(&self, scene: &LatticeScene, session: &LatticeSession) -> Head {
         let is_original = *self.bench.draft() == self.bench.exercise().start;
         let changed = if is_original { "" } else { "The replicas run your version of the code." };
         let remark = self.tools.notice.clone().unwrap_or_else(|| changed.into());
@@ -42,14 +42,14 @@ impl Frame {
 
     fn lattice_verdict(&self, scene: &LatticeScene) -> Head {
         let head = verdict(&self.bench, self.is_busy(), scene.searched);
-        match (self.bench.idea(), judgment(&self.bench)) {
-            (Some(idea), Some(_)) => Head { remark: idea.answer.why.clone(), ..head },
+        match (self.bench.suggestion(), judgment(&self.bench)) {
+            (Some(suggestion), Some(_)) => Head { remark: suggestion.answer.why.clone(), ..head },
             _ => head,
         }
     }
 
     pub(super) fn demands(&self) -> Option<Html> {
-        let scene = self.scene.front.lattice.as_ref()?;
+        let scene = self.scene.header.lattice.as_ref()?;
         (self.tab != Tab::Scene).then(|| demands(&scene.checks, &self.bench))
     }
 }
@@ -59,8 +59,8 @@ impl Tools {
     pub fn lattice(
         &self,
         head: &Head,
-        session: &Session,
-        checks: &[Check],
+        session: &LatticeSession,
+        checks: &[LatticeCheck],
         clients: &[String],
         more: Vec<Html>,
     ) -> Html {
@@ -68,7 +68,7 @@ impl Tools {
         let violation = view.and_then(|view| view.violation.as_deref()).filter(|words| *words != head.headline);
         let caption = view.map(|view| [&view.caption, " ", violation.unwrap_or_default()].concat()).unwrap_or_default();
         let replicas = view.iter().flat_map(|view| &view.replicas);
-        let legend = match (session.is_full(), checks.contains(&Check::Monotonic)) {
+        let legend = match (session.is_full(), checks.contains(&LatticeCheck::Monotonic)) {
             (true, _) => "This run has reached its maximum length.",
             (false, true) => "Green: a replica makes a promise.",
             (false, false) => "Each dot marks an update that has arrived.",
@@ -98,7 +98,7 @@ impl Tools {
     fn replica(
         &self,
         ReplicaView { name, heard, buttons }: &ReplicaView,
-        session: &Session,
+        session: &LatticeSession,
         people: &[String],
     ) -> Html {
         let dots =
@@ -107,9 +107,9 @@ impl Tools {
                 let dots = if *count > 3 { format!("{count}×●") } else { "●".repeat(*count as usize) };
                 html! { <i class={format!("f-{}", hue(client))} role="img" aria-label={words}>{ dots }</i> }
             });
-        let button = |(label, words, next): &(String, String, Option<Move>)| {
+        let button = |(label, words, next): &(String, String, Option<LatticeMove>)| {
             let class = match next {
-                Some(Move::Update { replica, .. }) => Some(format!("f-{}", hue(*replica as u64))),
+                Some(LatticeMove::Update { replica, .. }) => Some(format!("f-{}", hue(*replica as u64))),
                 _ => None,
             };
             let onclick = next.map(|next| self.on(move || Action::Make(next)));
@@ -127,7 +127,7 @@ impl Tools {
     }
 }
 
-fn judgment(bench: &Bench) -> Option<&Judgment> {
+fn judgment(bench: &Bench) -> Option<&LatticeVerdict> {
     bench.test()?.judgment.as_ref().filter(|_| !bench.is_stale())
 }
 
@@ -159,10 +159,10 @@ fn verdict(bench: &Bench, is_busy: bool, searched: u8) -> Head {
 }
 
 /// Renders checks, each with its result.
-fn demands(checks: &[Check], bench: &Bench) -> Html {
+fn demands(checks: &[LatticeCheck], bench: &Bench) -> Html {
     let judgment = judgment(bench);
     let has_panicked = bench.error().is_some();
-    let item = |(index, check): (usize, &Check)| {
+    let item = |(index, check): (usize, &LatticeCheck)| {
         let class = match judgment {
             Some(judgment) if !has_panicked && index < judgment.passed => "done",
             Some(judgment) if !has_panicked && index == judgment.passed => "failed",

@@ -17,18 +17,19 @@ use std::rc::Rc;
 
 use gloo_events::EventListener;
 use gloo_timers::callback::Timeout;
-use kvs_lesson::reading::Success;
+use kvs_lesson::playthrough::Success;
 use kvs_lesson::scene::Scene;
 use kvs_lesson::words::sentence;
-use kvs_lesson::work::{Job, Report, Search};
+use kvs_lesson::work::{Job, JobReport, SearchJob};
 use kvs_lesson::workbench::lattice::Help;
-use kvs_lesson::workbench::live::Mode;
+use kvs_lesson::workbench::live::LiveMode;
 use kvs_lesson::workbench::{
-    Answer, Chapter, Draft, Origin, Reply, Shared, Task, Verdict, Workbench, name_of, schedules_of,
+    Answer, AnswerLink, Chapter, Draft, TaskReply, TestVerdict, TextOrigin, Workbench, WorkerTask, name_of,
+    schedules_of,
 };
-use kvs_lesson::workshop::File;
+use kvs_lesson::workshop::WorkshopFile;
 use kvs_sim::moves::Move;
-use kvs_sim::schedule::Carry;
+use kvs_sim::schedule::ChapterRole;
 use web_sys::{Element, ScrollLogicalPosition};
 use yew::prelude::*;
 
@@ -38,7 +39,7 @@ use self::rules::{RULE_EVENT, Replaced, with_kept_rules};
 use self::tools::{Action, Tools, download_crate};
 use self::versions::Versions;
 use super::problem_report;
-use crate::ui::worker::{Team, Worker};
+use crate::ui::worker::{Worker, WorkerPool};
 use crate::ui::{fetch, focus, library};
 
 /// A verdict that may still change is held back until the test is this old, so that the picture seldom jumps.
@@ -72,7 +73,7 @@ pub enum Msg {
     Open(Tab),
     Toggle(Drawer),
     ToggleWholeFile,
-    TryIdea(usize),
+    TrySuggestion(usize),
     ShowSolution,
     /// The chapter's rule with this index comes into the editor.
     OpenRule(usize),
@@ -81,7 +82,7 @@ pub enum Msg {
     /// The book's scenes have been fetched, with the other holes of the chapter.
     Loaded(Rc<[String]>),
     /// The reader has broken her program by hand, and wants to see why.
-    Explained(Verdict),
+    Explained(TestVerdict),
     /// The reader wants to keep code that differs from the book's, although it is unproven.
     Accept,
     Download,
@@ -98,7 +99,7 @@ pub enum Msg {
     Silence,
     /// The book's scenes have been fetched for the test with this number.
     Fetched(u32, Rc<[String]>),
-    Tested(Report),
+    Tested(JobReport),
 }
 
 /// The part of the frame that is in front. A wide frame shows the code and the run together.
@@ -107,13 +108,13 @@ pub enum Tab {
     Scene,
     Code,
     Run,
-    Cluster(Mode),
+    Cluster(LiveMode),
 }
 
 /// A part that opens below the code.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Drawer {
-    Ideas,
+    Suggestions,
     More,
 }
 
@@ -124,7 +125,7 @@ enum Activity {
     Testing(Worker),
     /// `shrinker` is the worker of the test, while it makes the run of a difference smaller.
     Searching {
-        _team: Team,
+        _team: WorkerPool,
         passed: u32,
         shrinker: Option<Worker>,
     },
@@ -175,10 +176,10 @@ impl Component for WorkbenchView {
 
     fn create(ctx: &Context<Self>) -> Self {
         let scene = &ctx.props().scene;
-        if scene.front.carry.is_some() {
+        if scene.header.carry.is_some() {
             ctx.link().send_future(async { Msg::Loaded(fetch::attacks().await) });
         }
-        let has_hole = scene.front.carry != Some(Carry::All);
+        let has_hole = scene.header.carry != Some(ChapterRole::All);
         Self(has_hole.then(|| Workbench::new(scene).map(|bench| Frame::new(bench, ctx))))
     }
 
@@ -195,7 +196,7 @@ impl Component for WorkbenchView {
             && !attack.is_empty()
         {
             frame.versions.save_attack(attack);
-            if frame.bench.origin() != Origin::Link {
+            if frame.bench.origin() != TextOrigin::Link {
                 frame.attack.clone_from(attack);
             }
         }
@@ -252,7 +253,7 @@ impl Frame {
         let chapter = Chapter::of(scene, scenes).ok_or("the rules of this chapter can't be loaded")?;
         let versions = Versions::new(scene.config().name(), &chapter.rules[chapter.open].name);
         let attacks = schedules_of(scene.config().name(), scenes, library().catalog())
-            .filter_map(|scene| scene.front.title)
+            .filter_map(|scene| scene.header.title)
             .collect();
         let bench = Workbench::in_chapter(scene, with_kept_rules(chapter, scene))?;
         Ok(Self { versions, attacks, is_loading: false, tab: Tab::Run, ..Self::new(bench, ctx) })
@@ -264,7 +265,7 @@ impl Frame {
         let versions = Versions::new(library().written_name(scene.config()), &name_of(&scene));
         let latest = versions.latest_first().first().map(|answer| bench.exercise().with_answer(answer));
         if let Some(draft) = latest.filter(|draft| *draft != bench.exercise().start) {
-            bench.replace(draft, Origin::Reader);
+            bench.replace(draft, TextOrigin::Reader);
         }
         if let Some(moves) = versions.attack() {
             ctx.props().on_restore.emit(moves);
@@ -280,8 +281,8 @@ impl Frame {
                 listen("storage", || Msg::RulesChanged),
                 listen(RULE_EVENT, || Msg::RulesChanged),
             ],
-            is_loading: scene.front.carry.is_some(),
-            tab: if bench.origin() == Origin::Start { Tab::Scene } else { Tab::Code },
+            is_loading: scene.header.carry.is_some(),
+            tab: if bench.origin() == TextOrigin::Start { Tab::Scene } else { Tab::Code },
             tools: Tools::new((!bench.is_lattice()).then(|| scene.config().name().into()), link.callback(Msg::Tool)),
             attack: ctx.props().attack.clone(),
             link,
@@ -328,12 +329,15 @@ impl Frame {
             Msg::ToggleWholeFile => {
                 (self.is_whole_file, self.drawer, self.tab) = (!self.is_whole_file, None, Tab::Code);
             }
-            Msg::TryIdea(index) => {
-                self.replace(exercise.with_idea(&exercise.hole.ideas[index]), Origin::Idea(index));
+            Msg::TrySuggestion(index) => {
+                self.replace(
+                    exercise.with_suggestion(&exercise.hole.suggestions[index]),
+                    TextOrigin::Suggestion(index),
+                );
                 self.test_and_show();
             }
             Msg::ShowSolution => {
-                self.replace(exercise.with_solution(), Origin::Book);
+                self.replace(exercise.with_solution(), TextOrigin::Book);
                 self.test_and_show();
             }
             Msg::OpenRule(index) => self.open_rule(index),
@@ -347,18 +351,18 @@ impl Frame {
             }
             Msg::Explained(verdict) => {
                 self.bench.begin_test();
-                self.take_from_test(Report::Workbench(Reply::Tested(verdict)));
+                self.take_from_test(JobReport::Workbench(TaskReply::Tested(verdict)));
                 self.tab = Tab::Run;
             }
             Msg::Accept => {
                 self.is_accepted = true;
                 self.follow_verdict();
             }
-            Msg::Download => download_crate(&File::of_bench(&self.bench)),
+            Msg::Download => download_crate(&WorkshopFile::of_bench(&self.bench)),
             Msg::ToWorkshop => self.open_workshop(),
             Msg::ReportProblem(on_report) => on_report.emit(self.link_to_answer()),
             Msg::Restore(answer) => {
-                self.replace(exercise.with_answer(&answer), Origin::Reader);
+                self.replace(exercise.with_answer(&answer), TextOrigin::Reader);
                 self.save();
             }
             Msg::Reset => self.start_over(),
@@ -405,8 +409,8 @@ impl Frame {
         self.tools.notice = (!is_saved).then(|| "This browser can't save your code. To keep it, copy a link.".into());
     }
 
-    fn replace(&mut self, draft: Draft, origin: Origin) {
-        if self.bench.origin() == Origin::Link {
+    fn replace(&mut self, draft: Draft, origin: TextOrigin) {
+        if self.bench.origin() == TextOrigin::Link {
             self.attack = self.versions.attack().unwrap_or_default();
         }
         self.bench.replace(draft, origin);
@@ -420,20 +424,20 @@ impl Frame {
         if self.bench.chapter().open_rule().is_some_and(|rule| rule.answer.is_some()) {
             self.keep(None);
         }
-        self.replace(self.bench.exercise().start.clone(), Origin::Start);
+        self.replace(self.bench.exercise().start.clone(), TextOrigin::Start);
         self.save();
         self.versions.close();
     }
 
     fn link_to_answer(&self) -> String {
-        let shared = Shared { answer: self.bench.answer(), attack: self.attack.clone() };
+        let shared = AnswerLink { answer: self.bench.answer(), attack: self.attack.clone() };
         shared.link(&address(), &self.scene)
     }
 
     fn follow_link(&mut self) {
-        match Shared::from_link(&address(), &self.scene) {
-            Some(Ok(Shared { answer, attack })) => {
-                self.replace(self.bench.exercise().with_answer(&answer), Origin::Link);
+        match AnswerLink::from_link(&address(), &self.scene) {
+            Some(Ok(AnswerLink { answer, attack })) => {
+                self.replace(self.bench.exercise().with_answer(&answer), TextOrigin::Link);
                 self.attack = attack;
                 self.test();
             }
@@ -444,12 +448,12 @@ impl Frame {
 
     /// Whether the starting code is neither changed nor tested.
     fn is_untouched(&self) -> bool {
-        self.tests == 0 && self.bench.origin() == Origin::Start
+        self.tests == 0 && self.bench.origin() == TextOrigin::Start
     }
 
     /// Whether a test of the starting code would give away the solution of the first tab.
     fn has_open_puzzle(&self, props: &WorkbenchProps) -> bool {
-        match &self.scene.front.lattice {
+        match &self.scene.header.lattice {
             Some(lattice) => lattice.goal.is_some() && !self.is_lattice_broken(),
             None => {
                 (self.scene.puzzle.is_some() || self.scene.has_task()) && !props.is_finished && props.attack.is_empty()
@@ -477,9 +481,9 @@ impl Frame {
     fn turn_to_failure(&mut self) {
         let has_failed = match self.verdict() {
             None => return,
-            Some(Verdict::Fails(_)) => true,
-            Some(Verdict::Judged(judgment)) => judgment.counterexample.is_some(),
-            Some(Verdict::Error(_) | Verdict::Differs(_) | Verdict::ActsAlike(_)) => false,
+            Some(TestVerdict::Fails(_)) => true,
+            Some(TestVerdict::Judged(judgment)) => judgment.counterexample.is_some(),
+            Some(TestVerdict::Error(_) | TestVerdict::Differs(_) | TestVerdict::ActsAlike(_)) => false,
         };
         let is_watching = mem::take(&mut self.awaits_verdict) && self.tab == Tab::Code && self.drawer.is_none();
         if is_watching && has_failed && self.bench.error().is_none() {
@@ -510,9 +514,9 @@ impl Frame {
         let (Some(test), link) = (self.bench.test(), self.link.clone()) else { return };
         let code = test.code.clone();
         let task = if self.bench.is_lattice() {
-            Task::Judge(code)
+            WorkerTask::Judge(code)
         } else {
-            Task::Test { code, attack: self.attack.clone(), scenes }
+            WorkerTask::Test { code, attack: self.attack.clone(), scenes }
         };
         match Worker::start_lesson(Job::Workbench(task), move |report| link.send_message(Msg::Tested(report))) {
             Ok(worker) => self.activity = Activity::Testing(worker),
@@ -522,20 +526,20 @@ impl Frame {
 
     fn search(&mut self) {
         let (Some(test), link) = (self.bench.test(), self.link.clone()) else { return };
-        let search = Search::of_scene(&self.scene, &self.bench.exercise().config, Some(test.code.clone()));
+        let search = SearchJob::of_scene(&self.scene, &self.bench.exercise().config, Some(test.code.clone()));
         let shrinker = if let Activity::Testing(worker) = mem::replace(&mut self.activity, Activity::None) {
             Some(worker)
         } else {
             None
         };
-        match Team::search(&search, move |report| link.send_message(Msg::Tested(report))) {
+        match WorkerPool::search(&search, move |report| link.send_message(Msg::Tested(report))) {
             Ok(team) => self.activity = Activity::Searching { _team: team, passed: 0, shrinker },
             Err(why) => self.give_up(&why),
         }
     }
 
     fn open_workshop(&mut self) {
-        let address = format!("{}#workshop/{}", self.page, File::of_bench(&self.bench).address());
+        let address = format!("{}#workshop/{}", self.page, WorkshopFile::of_bench(&self.bench).address());
         if web_sys::window().and_then(|window| window.open_with_url(&address).ok()?).is_none() {
             self.tools.notice =
                 Some("This browser blocked the Workshop from opening. Allow pop-ups, and try again.".into());
@@ -546,27 +550,30 @@ impl Frame {
         (self.activity, self.tools.notice) = (Activity::None, Some(sentence(why)));
     }
 
-    fn take_from_test(&mut self, report: Report) {
+    fn take_from_test(&mut self, report: JobReport) {
         let is_ending = self.is_ending();
         match (report, &mut self.activity) {
-            (Report::Workbench(reply), activity) => {
+            (JobReport::Workbench(reply), activity) => {
                 match (&reply, activity) {
-                    (Reply::Passed(..) | Reply::Judged(_), _) => return self.bench.receive(reply),
-                    (Reply::Preview(Verdict::Differs(_)), _) => self.search(),
-                    (Reply::Preview(_) | Reply::Tested(Verdict::Differs(_)), Activity::Searching { shrinker, .. }) => {
+                    (TaskReply::Passed(..) | TaskReply::Judged(_), _) => return self.bench.receive(reply),
+                    (TaskReply::Preview(TestVerdict::Differs(_)), _) => self.search(),
+                    (
+                        TaskReply::Preview(_) | TaskReply::Tested(TestVerdict::Differs(_)),
+                        Activity::Searching { shrinker, .. },
+                    ) => {
                         *shrinker = None;
                     }
-                    (Reply::Preview(_), _) => {}
-                    (Reply::Tested(Verdict::ActsAlike(_)), _) if is_ending => self.search(),
+                    (TaskReply::Preview(_), _) => {}
+                    (TaskReply::Tested(TestVerdict::ActsAlike(_)), _) if is_ending => self.search(),
                     _ => (self.activity, self.suspense) = (Activity::None, None),
                 }
                 self.tools.clear_picture();
                 self.bench.receive(reply);
                 self.follow_verdict();
             }
-            (Report::Searching(runs), Activity::Searching { passed, .. }) => *passed = runs,
-            (Report::Nothing(runs, tested), _) => self.activity = Activity::Searched(runs, tested),
-            (Report::Refused(why), _) => self.give_up(&why),
+            (JobReport::Searching(runs), Activity::Searching { passed, .. }) => *passed = runs,
+            (JobReport::Nothing(runs, tested), _) => self.activity = Activity::Searched(runs, tested),
+            (JobReport::Refused(why), _) => self.give_up(&why),
             _ => {}
         }
     }
@@ -593,7 +600,7 @@ impl Frame {
     }
 
     fn view(&self, props: &WorkbenchProps) -> Html {
-        let lattice = self.scene.front.lattice.as_ref().zip(self.bench.session());
+        let lattice = self.scene.header.lattice.as_ref().zip(self.bench.session());
         let tab = match self.tab {
             Tab::Scene if lattice.is_some() => "run",
             Tab::Scene => "scene",
@@ -601,7 +608,7 @@ impl Frame {
             Tab::Run | Tab::Cluster(_) => "run",
         };
         let is_fixing = self.tab != Tab::Scene;
-        let (first, second) = match &self.scene.front.lattice {
+        let (first, second) = match &self.scene.header.lattice {
             Some(scene) if scene.goal.is_none() => ("Play it", "Change it"),
             None if self.scene.puzzle.is_none() => ("Watch it", "Fix it"),
             _ => ("Break it", "Fix it"),
@@ -622,7 +629,7 @@ impl Frame {
         html! {
             <div {class} ref={self.root.clone()} data-tab={tab} data-testid="workbench">
                 <header>
-                    <b>{ self.scene.front.title.clone() }</b>
+                    <b>{ self.scene.header.title.clone() }</b>
                     if self.is_ending() {
                         { for self.ending_tabs() }
                     } else if let Some(way_back) = self.way_back() {

@@ -3,7 +3,7 @@
 use std::mem;
 
 use kvs_lesson::scene::Scene;
-use kvs_lesson::workbench::{Answer, Chapter, Origin, Rule, Verdict, Workbench};
+use kvs_lesson::workbench::{Answer, Chapter, Rule, TestVerdict, TextOrigin, Workbench};
 use yew::prelude::*;
 
 use super::tools::button;
@@ -29,19 +29,19 @@ impl Frame {
             return;
         }
         let Some(old) = self.exchange(chapter) else { return };
-        // An idea that has passed was chosen after the versions that an earlier visit has left.
-        let is_outdated = old.chapter().rules.is_empty() && matches!(self.bench.origin(), Origin::Idea(_));
+        // A suggestion that has passed was chosen after the versions that an earlier visit has left.
+        let is_outdated = old.chapter().rules.is_empty() && matches!(self.bench.origin(), TextOrigin::Suggestion(_));
         let stays = match old.origin() {
-            Origin::Link => true,
+            TextOrigin::Link => true,
             _ if old.chapter().is_revisiting() => false,
-            Origin::Reader => !is_outdated,
-            Origin::Idea(_) | Origin::Book => old.test().is_some(),
-            Origin::Start | Origin::Skipped => false,
+            TextOrigin::Reader => !is_outdated,
+            TextOrigin::Suggestion(_) | TextOrigin::Book => old.test().is_some(),
+            TextOrigin::Start | TextOrigin::Skipped => false,
         };
         if stays {
             self.bench.replace(self.bench.exercise().with_answer(&old.answer()), old.origin());
         }
-        if self.tab == Tab::Scene && self.bench.origin() != Origin::Start {
+        if self.tab == Tab::Scene && self.bench.origin() != TextOrigin::Start {
             self.tab = Tab::Code;
         }
         if old.culprit().is_some() || old.test().is_some_and(|test| test.verdict.is_none()) {
@@ -81,8 +81,8 @@ impl Frame {
     /// Keeps the tested code as the reader's rule, or takes that back when the long search refutes it.
     pub(super) fn follow_verdict(&mut self) {
         let verdict = self.bench.test().and_then(|test| test.verdict.as_ref());
-        let has_passed = matches!(verdict, Some(Verdict::ActsAlike(_) | Verdict::Differs(_)));
-        let is_wrong = self.bench.idea().is_some_and(|idea| !idea.answer.is_right);
+        let has_passed = matches!(verdict, Some(TestVerdict::ActsAlike(_) | TestVerdict::Differs(_)));
+        let is_wrong = self.bench.suggestion().is_some_and(|suggestion| !suggestion.answer.is_right);
         let is_chosen = !is_wrong && !self.is_unproven();
         if has_passed && is_chosen && self.replaced.is_none() && self.bench.chapter().open_rule().is_some() {
             self.replaced = Some(self.keep(self.bench.answer_to_keep()));
@@ -109,7 +109,7 @@ impl Frame {
     pub(super) fn is_unproven(&self) -> bool {
         let verdict = self.bench.test().and_then(|test| test.verdict.as_ref());
         let is_chosen = self.is_accepted || self.bench.is_kept();
-        matches!(verdict, Some(Verdict::Differs(_))) && self.bench.origin() == Origin::Reader && !is_chosen
+        matches!(verdict, Some(TestVerdict::Differs(_))) && self.bench.origin() == TextOrigin::Reader && !is_chosen
     }
 
     /// Lets the reader keep code that differs from the book's, but hasn't failed.
@@ -134,7 +134,7 @@ impl Frame {
         let words = match (self.bench.culprit(), &rule.answer) {
             (Some(index), _) => format!("The mistake is in {}.", chapter.label(index)),
             _ if self.bench.is_stale() => return None,
-            _ if matches!(verdict, Verdict::Fails(_) | Verdict::Error(_)) => {
+            _ if matches!(verdict, TestVerdict::Fails(_) | TestVerdict::Error(_)) => {
                 let is_readers = chapter.is_revisiting() && !self.bench.origin().is_books_answer();
                 is_readers.then(|| format!("The mistake is in rule {number}: {}.", rule.topic))?
             }

@@ -1,7 +1,7 @@
 //! The side with the run: the verdict, the picture, and the buttons that step through it.
 
 use kvs_lesson::work::RUNS;
-use kvs_lesson::workbench::{Replay, Stage, Step, Test, Verdict};
+use kvs_lesson::workbench::{TestPhase, TestState, TestVerdict, TracedRun, TracedStep};
 use yew::prelude::*;
 
 use super::editor::EditorEvent;
@@ -10,12 +10,12 @@ use super::{Activity, Frame, Msg, Tab, WorkbenchProps};
 use crate::ui::panels::emphasis::{with_people, with_terms};
 
 impl Frame {
-    pub(super) fn verdict(&self) -> Option<&Verdict> {
+    pub(super) fn verdict(&self) -> Option<&TestVerdict> {
         if self.suspense.is_some() { None } else { self.bench.test()?.verdict.as_ref() }
     }
 
     /// Returns the run that is shown, and the index of its step.
-    pub(super) fn shown(&self) -> Option<(&Replay, usize)> {
+    pub(super) fn shown(&self) -> Option<(&TracedRun, usize)> {
         let test = self.bench.test()?;
         let is_of_interest = !self.is_ending() || test.replay()?.run.has_failed;
         (is_of_interest && matches!(self.tab, Tab::Code | Tab::Run) && self.suspense.is_none())
@@ -23,7 +23,7 @@ impl Frame {
     }
 
     pub(super) fn run(&self, clients: &[String]) -> Html {
-        if self.is_ending() && !matches!(self.verdict(), Some(Verdict::Fails(_) | Verdict::Error(_))) {
+        if self.is_ending() && !matches!(self.verdict(), Some(TestVerdict::Fails(_) | TestVerdict::Error(_))) {
             return self.report();
         }
         let has_tried = self.bench.test().is_some_and(|test| test.code.draft != self.bench.exercise().start);
@@ -33,24 +33,26 @@ impl Frame {
             None if self.bench.is_kept() => {
                 ("none", "Your program has this rule. You can change it, and test it again.".into())
             }
-            None | Some(Verdict::Judged(_)) => {
+            None | Some(TestVerdict::Judged(_)) => {
                 ("none", "Write your rule, and test it. If a run fails, you will see it here, step by step.".into())
             }
-            Some(Verdict::Error(_)) if self.bench.culprit().is_some() => ("error", "The code has an error.".into()),
-            Some(Verdict::Error(_)) => ("error", "The code has an error on the marked line.".into()),
-            Some(Verdict::Fails(replay)) => ("fails", replay.headline.clone()),
-            Some(Verdict::Differs(replay)) => ("differs", self.despite_difference(replay, has_tried)),
-            Some(Verdict::ActsAlike(steps)) => {
+            Some(TestVerdict::Error(_)) if self.bench.culprit().is_some() => ("error", "The code has an error.".into()),
+            Some(TestVerdict::Error(_)) => ("error", "The code has an error on the marked line.".into()),
+            Some(TestVerdict::Fails(replay)) => ("fails", replay.headline.clone()),
+            Some(TestVerdict::Differs(replay)) => ("differs", self.despite_difference(replay, has_tried)),
+            Some(TestVerdict::ActsAlike(steps)) => {
                 ("alike", format!("**Your code acts like the book's rule** in all {steps} steps that were compared."))
             }
         };
         let mistake = self.shown().and_then(|(replay, _)| difference(&replay.steps[replay.run.mistake?], has_tried));
-        let remark = match (self.bench.idea(), self.verdict()) {
+        let remark = match (self.bench.suggestion(), self.verdict()) {
             _ if self.bench.is_stale() && self.verdict().is_some() => "This result is from before your last change.",
-            (_, Some(Verdict::Fails(_))) if self.is_busy() => "Looking for a smaller run…",
+            (_, Some(TestVerdict::Fails(_))) if self.is_busy() => "Looking for a smaller run…",
             _ if self.bench.culprit().is_some() => "",
-            (Some(idea), Some(verdict)) if idea.answer.is_right != matches!(verdict, Verdict::Fails(_)) => {
-                &idea.answer.why
+            (Some(suggestion), Some(verdict))
+                if suggestion.answer.is_right != matches!(verdict, TestVerdict::Fails(_)) =>
+            {
+                &suggestion.answer.why
             }
             _ => "",
         };
@@ -85,7 +87,7 @@ impl Frame {
         })
     }
 
-    fn despite_difference(&self, replay: &Replay, has_tried: bool) -> String {
+    fn despite_difference(&self, replay: &TracedRun, has_tried: bool) -> String {
         let search = match self.activity {
             Activity::Searched(runs, _) => {
                 format!("**No failure found** in {runs} random runs, though that is not a proof.")
@@ -99,7 +101,7 @@ impl Frame {
     }
 
     /// Renders the stages of a test.
-    fn checklist(&self, test: &Test) -> Html {
+    fn checklist(&self, test: &TestState) -> Html {
         let item = |runs: Option<u32>, words: &str| match runs {
             Some(runs) => {
                 let words = if runs == 1 { &words.replacen("runs", "run", 1) } else { words };
@@ -109,13 +111,13 @@ impl Frame {
         };
         let (runs, tested) = match &self.activity {
             Activity::Searched(runs, tested) => (Some(*runs), format!("Tested: {tested} That is not a proof.")),
-            _ => (test.runs_of(Stage::Search), "That is not a proof: other steps may differ.".into()),
+            _ => (test.runs_of(TestPhase::Search), "That is not a proof: other steps may differ.".into()),
         };
         html! {
             <div class="bench-checks" data-testid="checks">
                 <ul>
-                    if test.runs_of(Stage::Attack).is_some() { <li class="done">{ "Your own attack" }</li> }
-                    { item(test.runs_of(Stage::Scenes), "runs from the book's scenes") }
+                    if test.runs_of(TestPhase::Attack).is_some() { <li class="done">{ "Your own attack" }</li> }
+                    { item(test.runs_of(TestPhase::Scenes), "runs from the book's scenes") }
                     { item(runs, "random runs with faults") }
                 </ul>
                 if self.verdict().is_some() { <small>{ tested }</small> }
@@ -137,7 +139,7 @@ impl Frame {
 
 /// Says how the reader's code and the book's differ in a step. The book's part is a hint, so it waits until the
 /// reader has tried something.
-fn difference(step: &Step, has_tried: bool) -> Option<String> {
+fn difference(step: &TracedStep, has_tried: bool) -> Option<String> {
     let (server, (own, book)) = (step.server.as_ref()?, step.difference.as_ref()?);
     let hint = if has_tried {
         format!("With the book's rule, it {book}.")

@@ -1,7 +1,7 @@
 //! Decides whether a hole is solved.
 
-use kvs_lesson::reading::Success;
-use kvs_lesson::workbench::{Origin, Verdict};
+use kvs_lesson::playthrough::Success;
+use kvs_lesson::workbench::{TestVerdict, TextOrigin};
 
 use super::{Activity, Frame};
 
@@ -9,13 +9,13 @@ use super::{Activity, Frame};
 const ENOUGH_RUNS: u32 = 50;
 
 impl Frame {
-    /// Returns who has solved the hole with the code in the editor. An idea that the reader has picked is hers.
+    /// Returns who has solved the hole with the code in the editor. A suggestion that the reader has picked is hers.
     pub(super) fn solved_by(&self) -> Option<Success> {
         match self.bench.origin() {
             _ if self.is_ending() => self.has_searched_enough().then_some(Success::Reader),
             _ if self.bench.chapter().is_revisiting() => None,
-            Origin::Book => Some(Success::Author),
-            Origin::Idea(_) | Origin::Reader if self.has_passed() => Some(Success::Reader),
+            TextOrigin::Book => Some(Success::Author),
+            TextOrigin::Suggestion(_) | TextOrigin::Reader if self.has_passed() => Some(Success::Reader),
             _ => None,
         }
     }
@@ -27,16 +27,16 @@ impl Frame {
     pub(super) fn has_passed(&self) -> bool {
         match self.bench.test().and_then(|test| test.verdict.as_ref()) {
             _ if self.bench.is_stale() || self.suspense.is_some() => false,
-            Some(Verdict::ActsAlike(_)) => true,
-            Some(Verdict::Judged(judgment)) => judgment.counterexample.is_none(),
+            Some(TestVerdict::ActsAlike(_)) => true,
+            Some(TestVerdict::Judged(judgment)) => judgment.counterexample.is_none(),
             // Wrong code also gets this verdict, until the search refutes it.
-            Some(Verdict::Differs(_)) => match self.bench.idea() {
-                Some(idea) => idea.answer.is_right,
+            Some(TestVerdict::Differs(_)) => match self.bench.suggestion() {
+                Some(suggestion) => suggestion.answer.is_right,
                 None => !self.is_unproven(),
             },
             // It has passed on an earlier visit.
             None => self.bench.test().is_none() && self.bench.is_kept(),
-            Some(Verdict::Fails(_) | Verdict::Error(_)) => false,
+            Some(TestVerdict::Fails(_) | TestVerdict::Error(_)) => false,
         }
     }
 }

@@ -6,10 +6,10 @@ use base64ct::{Base64, Encoding};
 use gloo_timers::callback::Timeout;
 use kvs_interpreter::{Completion, Error, LineValues};
 use kvs_lesson::words::sentence;
-use kvs_lesson::work::Report;
-use kvs_lesson::workbench::lattice::Move;
-use kvs_lesson::workbench::{Bench, Picture, Replay, Reply, Task};
-use kvs_lesson::workshop::File;
+use kvs_lesson::work::JobReport;
+use kvs_lesson::workbench::lattice::LatticeMove;
+use kvs_lesson::workbench::{Bench, Picture, TaskReply, TracedRun, WorkerTask};
+use kvs_lesson::workshop::WorkshopFile;
 use web_sys::Element;
 use yew::prelude::*;
 
@@ -28,12 +28,12 @@ const NAMES_HEIGHT: i32 = 20;
 pub enum Action {
     Editor(EditorEvent),
     Show(usize),
-    Make(Move),
+    Make(LatticeMove),
     /// The replicas go back to the bottom of their lattice.
     Clear,
     /// The reader has stopped typing.
     Paused,
-    Assisted(Report),
+    Assisted(JobReport),
 }
 
 pub struct Tools {
@@ -52,7 +52,7 @@ pub struct Tools {
     picture: Option<Picture>,
     is_picture_new: bool,
     /// The task of the last picture that was asked for.
-    drawn: Option<Task>,
+    drawn: Option<WorkerTask>,
     pause: Option<Timeout>,
 }
 
@@ -79,7 +79,7 @@ impl Tools {
         match action {
             Action::Editor(EditorEvent::Edit(_) | EditorEvent::Test) => {}
             Action::Editor(EditorEvent::Complete(before, after)) => {
-                self.assistant.ask(Task::Complete { store: self.store.clone(), before, after });
+                self.assistant.ask(WorkerTask::Complete { store: self.store.clone(), before, after });
             }
             Action::Editor(EditorEvent::TooLong) => self.notice = Some("That text is too long for this editor.".into()),
             Action::Show(step) => bench.show(step),
@@ -103,7 +103,7 @@ impl Tools {
             self.drawn = None;
         }
         if !bench.is_lattice() || bench.is_whole_file() {
-            self.assistant.ask(Task::Check { store: self.store.clone(), text: bench.draft().text() });
+            self.assistant.ask(WorkerTask::Check { store: self.store.clone(), text: bench.draft().text() });
         }
     }
 
@@ -116,15 +116,17 @@ impl Tools {
         (self.picture, self.drawn) = (None, None);
     }
 
-    fn take_from_assistant(&mut self, report: Report, bench: &mut Bench) {
+    fn take_from_assistant(&mut self, report: JobReport, bench: &mut Bench) {
         match report {
-            Report::Workbench(Reply::Completed(before, words)) => self.completions = (before, words),
-            Report::Workbench(Reply::Drawn(picture)) => (self.picture, self.is_picture_new) = (Some(picture), true),
-            Report::Workbench(Reply::Solved(None)) => {
+            JobReport::Workbench(TaskReply::Completed(before, words)) => self.completions = (before, words),
+            JobReport::Workbench(TaskReply::Drawn(picture)) => {
+                (self.picture, self.is_picture_new) = (Some(picture), true)
+            }
+            JobReport::Workbench(TaskReply::Solved(None)) => {
                 self.notice = Some("The search finds no such run with this code.".into());
             }
-            Report::Workbench(reply) => bench.receive(reply),
-            Report::Refused(why) => {
+            JobReport::Workbench(reply) => bench.receive(reply),
+            JobReport::Refused(why) => {
                 self.assistant.stop();
                 self.notice = Some(sentence(&why));
             }
@@ -214,7 +216,7 @@ impl Tools {
     }
 
     /// Renders a run at one of its steps. `more` ends its footer.
-    pub fn debugger(&self, replay: &Replay, index: usize, clients: &[String], more: Option<Html>) -> Html {
+    pub fn debugger(&self, replay: &TracedRun, index: usize, clients: &[String], more: Option<Html>) -> Html {
         let (step, last) = (&replay.steps[index], replay.steps.len() - 1);
         let onkeydown = self.on_some(move |event: KeyboardEvent| {
             let step = match event.key().as_str() {
@@ -309,7 +311,7 @@ pub fn button(label: &str, testid: &'static str, onclick: Option<Callback<MouseE
     html! { <button data-testid={testid} disabled={onclick.is_none()} {onclick}>{ label }</button> }
 }
 
-pub fn download_crate(file: &File) {
+pub fn download_crate(file: &WorkshopFile) {
     let (name, archive) = file.to_crate();
     let address = format!("data:application/x-tar;base64,{}", Base64::encode_string(&archive));
     warn_unless_saved(download_from(&name, &address));

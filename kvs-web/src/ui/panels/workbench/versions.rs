@@ -1,7 +1,7 @@
 //! A reader's saved work on one hole.
 //!
 //! Each version has its own key in the browser's storage, and only the tab that has begun it ever writes to it. So no
-//! other tab, link or idea can replace it.
+//! other tab, link or suggestion can replace it.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;

@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 
 use js_sys::{Date, Object};
-use kvs_lesson::workshop::{File, Open, Origin, Saved, Shelf, Storage, templates};
+use kvs_lesson::workshop::{BrowserStorage, FileOrigin, OpenFile, SavedFile, SavedFiles, WorkshopFile, templates};
 use wasm_bindgen::JsValue;
 use yew::prelude::*;
 
@@ -22,16 +22,16 @@ const BYTES_MAX: f64 = 1e6;
 
 thread_local! {
     /// It outlasts the component, because it has the files that the storage has refused.
-    static SHELF: RefCell<Shelf> = RefCell::new(Shelf::new(Box::new(LocalStorage), library()));
+    static SHELF: RefCell<SavedFiles> = RefCell::new(SavedFiles::new(Box::new(LocalStorage), library()));
 }
 
-pub(super) fn with_shelf<T>(work: impl FnOnce(&mut Shelf) -> T) -> T {
+pub(super) fn with_shelf<T>(work: impl FnOnce(&mut SavedFiles) -> T) -> T {
     SHELF.with_borrow_mut(work)
 }
 
 struct LocalStorage;
 
-impl Storage for LocalStorage {
+impl BrowserStorage for LocalStorage {
     fn keys(&self) -> Vec<String> {
         memory()
             .map(|memory| Object::keys(&memory).iter().filter_map(|key| key.as_string()).collect())
@@ -59,7 +59,7 @@ pub enum Change {
     Download,
     DownloadCrate,
     /// A file of the reader's disk has been read.
-    Import(Result<File, &'static str>),
+    Import(Result<WorkshopFile, &'static str>),
 }
 
 impl Workshop {
@@ -89,17 +89,17 @@ impl Workshop {
         }
     }
 
-    fn add(&mut self, file: File) {
-        self.show(Open { file: file.clone(), origin: Origin::Outside });
+    fn add(&mut self, file: WorkshopFile) {
+        self.show(OpenFile { file: file.clone(), origin: FileOrigin::Outside });
         self.save(file);
     }
 
     /// Saves a change, and lets the address name the file, so that a reload comes back to it.
-    pub(super) fn save(&mut self, file: File) {
+    pub(super) fn save(&mut self, file: WorkshopFile) {
         #[expect(clippy::cast_possible_truncation, reason = "a date has whole milliseconds")]
         let (before, now_ms) = (self.open.origin, Date::now() as u64);
         self.tools.notice = with_shelf(|shelf| shelf.save(&mut self.open, file, now_ms)).map(String::from);
-        if let Origin::Shelf(id) = self.open.origin
+        if let FileOrigin::Shelf(id) = self.open.origin
             && self.open.origin != before
             && let Some(history) = web_sys::window().and_then(|window| window.history().ok())
         {
@@ -115,19 +115,19 @@ impl Workshop {
     /// Says where the file comes from, and offers the way back to the reader's own.
     pub(super) fn origin(&self) -> Html {
         let words = match self.open.origin {
-            Origin::Shelf(_) => return "Your file. Ctrl+Space shows completions.".into(),
-            Origin::Deleted => {
+            FileOrigin::Shelf(_) => return "Your file. Ctrl+Space shows completions.".into(),
+            FileOrigin::Deleted => {
                 let undo = self.file_button("Undo", "restore-file", Change::Restore);
                 return html! { <>{ "This file was deleted. " }{ undo }</> };
             }
-            Origin::Template => "Change anything, and this becomes a file of your own. ",
-            Origin::Outside => "The Workshop saves this file once you change it. ",
+            FileOrigin::Template => "Change anything, and this becomes a file of your own. ",
+            FileOrigin::Outside => "The Workshop saves this file once you change it. ",
         };
-        let is_related = |Saved { file, .. }: &Saved| {
+        let is_related = |SavedFile { file, .. }: &SavedFile| {
             file.name() == self.open.file.name() || (file.lab.is_some() && file.lab == self.open.file.lab)
         };
         let own = with_shelf(|shelf| shelf.files()).into_iter().find(is_related);
-        let back = own.map(|Saved { id, file, .. }| {
+        let back = own.map(|SavedFile { id, file, .. }| {
             html! { <a href={address_of(id)} data-testid="own-file">{ format!("Back to my {}", file.name()) }</a> }
         });
         html! { <>{ words }{ back }</> }
@@ -135,13 +135,13 @@ impl Workshop {
 
     pub(super) fn file_menu(&self) -> Html {
         let (mut items, mut last_group) = (Vec::new(), "");
-        let mut add = |group: &'static str, href: String, file: &File, words: &str| {
+        let mut add = |group: &'static str, href: String, file: &WorkshopFile, words: &str| {
             if std::mem::replace(&mut last_group, group) != group {
                 items.push(html! { <p>{ group }</p> });
             }
             items.push(html! { <a class="button" {href}><code>{ file.name() }</code><small>{ words }</small></a> });
         };
-        for Saved { id, edited_ms, file } in with_shelf(|shelf| shelf.files()) {
+        for SavedFile { id, edited_ms, file } in with_shelf(|shelf| shelf.files()) {
             let date = Date::new(&(edited_ms as f64).into()).to_locale_string("default", &JsValue::UNDEFINED);
             add("Your files", address_of(id), &file, &String::from(date));
         }
@@ -165,7 +165,7 @@ impl Workshop {
             self.file_button("Download as a crate", "download-crate", Change::DownloadCrate),
             self.file_button("Duplicate", "duplicate-file", Change::Duplicate),
         ];
-        if matches!(self.open.origin, Origin::Shelf(_)) {
+        if matches!(self.open.origin, FileOrigin::Shelf(_)) {
             buttons.push(self.file_button("Delete", "delete-file", Change::Delete));
         }
         html! {
@@ -195,6 +195,8 @@ fn import(chosen: &web_sys::File, on_change: Callback<Change>) {
     }
     let name = chosen.name();
     read_text(chosen, move |text| {
-        on_change.emit(Change::Import(text.ok_or("That file can't be read.").and_then(|text| File::new(&name, &text))));
+        on_change.emit(Change::Import(
+            text.ok_or("That file can't be read.").and_then(|text| WorkshopFile::new(&name, &text)),
+        ));
     });
 }

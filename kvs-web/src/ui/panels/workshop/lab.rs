@@ -1,6 +1,6 @@
 //! The parts of a lab, with their tests.
 
-use kvs_lesson::lab::{Lab, Part, Test};
+use kvs_lesson::lab::{Lab, LabPart, Test};
 use yew::prelude::*;
 
 use super::{Msg, Workshop};
@@ -19,7 +19,7 @@ impl Workshop {
         </> }
     }
 
-    fn part(&self, lab: &Lab, number: usize, part: &Part) -> Html {
+    fn part(&self, lab: &Lab, number: usize, part: &LabPart) -> Html {
         let first = lab.tests().take_while(|(other, _)| *other < number).count();
         let all = part.tests.len();
         let tests = (first..).zip(part.tests);

@@ -5,10 +5,10 @@ mod lab;
 mod verdict;
 
 use kvs_interpreter::LineValues;
-use kvs_lesson::work::Report;
-use kvs_lesson::workbench::live::Mode;
-use kvs_lesson::workbench::{Bench, Draft, Reply, Submission, cast};
-use kvs_lesson::workshop::{Exam, Open};
+use kvs_lesson::work::JobReport;
+use kvs_lesson::workbench::live::LiveMode;
+use kvs_lesson::workbench::{Bench, Draft, Submission, TaskReply, cast};
+use kvs_lesson::workshop::{LabProgress, OpenFile};
 use kvs_process::store::Names;
 use yew::prelude::*;
 
@@ -38,14 +38,14 @@ pub enum Msg {
     /// The tests of a lab begin at the part with this number.
     TestPart(usize),
     /// The tests with this number have news.
-    Tested(u32, Report),
+    Tested(u32, JobReport),
     Stop,
 }
 
 /// The part that stands beside the code.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Side {
-    Cluster(Mode),
+    Cluster(LiveMode),
     /// The figure of a value that merges.
     Lattice,
     /// The list of a lab's tests.
@@ -55,7 +55,7 @@ pub enum Side {
 
 pub struct Workshop {
     link: html::Scope<Self>,
-    open: Open,
+    open: OpenFile,
     bench: Bench,
     tools: Tools,
     tests: Tests,
@@ -101,10 +101,10 @@ impl Component for Workshop {
         match msg {
             Msg::Tool(Action::Editor(EditorEvent::Edit(draft))) => self.edit(draft.text()),
             Msg::Tool(Action::Editor(EditorEvent::Test)) => {
-                self.test(self.open.file.lab().map(|lab| Exam::resumed(lab, self.tests.part().unwrap_or(1))));
+                self.test(self.open.file.lab().map(|lab| LabProgress::resumed(lab, self.tests.part().unwrap_or(1))));
             }
             Msg::Tool(action) => {
-                if let Action::Assisted(Report::Workbench(Reply::Checked(text, None))) = &action
+                if let Action::Assisted(JobReport::Workbench(TaskReply::Checked(text, None))) = &action
                     && *text == self.bench.draft().text()
                 {
                     self.valid = Some(self.bench.submission());
@@ -117,7 +117,7 @@ impl Component for Workshop {
             Msg::File(change) => self.change(change),
             Msg::Cluster(News::Values(values)) => self.moved = values,
             Msg::Cluster(News::Explained(verdict)) => self.show_own_run(verdict),
-            Msg::TestPart(part) => self.test(self.open.file.lab().map(|lab| Exam::new(lab, part))),
+            Msg::TestPart(part) => self.test(self.open.file.lab().map(|lab| LabProgress::new(lab, part))),
             Msg::Tested(number, report) => self.take_from_test(number, report),
             Msg::Stop => self.tests.stop(),
         }
@@ -159,7 +159,7 @@ impl Workshop {
         self.tools.notice = notice;
     }
 
-    fn show(&mut self, open: Open) {
+    fn show(&mut self, open: OpenFile) {
         (self.bench, self.open) = (Bench::of_file(&open.file.text), open);
         (self.valid, self.moved, self.shows_more, self.tools.notice) = (None, None, false, None);
         self.side = self.first_side();
@@ -173,7 +173,7 @@ impl Workshop {
         match self.open.file.lab() {
             Some(_) => Side::Parts,
             None if self.bench.is_lattice() => Side::Lattice,
-            None => Side::Cluster(Mode::Running),
+            None => Side::Cluster(LiveMode::Running),
         }
     }
 
@@ -211,8 +211,8 @@ impl Workshop {
     fn sides(&self) -> Vec<Html> {
         let tab = |side, testid, label| self.tab(self.side == side, testid, label, move || Msg::Open(side));
         let mut tabs = vec![
-            tab(Side::Cluster(Mode::Running), "to-cluster", "Cluster"),
-            tab(Side::Cluster(Mode::Network), "to-network", "Be the network"),
+            tab(Side::Cluster(LiveMode::Running), "to-cluster", "Cluster"),
+            tab(Side::Cluster(LiveMode::Network), "to-network", "Be the network"),
         ];
         if self.bench.is_lattice() {
             tabs.insert(0, tab(Side::Lattice, "to-lattice", "Lattice"));
@@ -227,7 +227,7 @@ impl Workshop {
     fn code(&self) -> Html {
         let (whose, values) = match (self.side, &self.moved) {
             (Side::Verdict | Side::Lattice, _) => (whose_values(&self.bench), self.bench.values()),
-            (Side::Cluster(Mode::Network), Some((server, values))) if self.is_cluster_current() => {
+            (Side::Cluster(LiveMode::Network), Some((server, values))) if self.is_cluster_current() => {
                 (Some(format!("Showing the values from {server}'s last step.")), values.clone())
             }
             _ => (None, Vec::new()),

@@ -2,16 +2,16 @@
 
 use gloo_timers::callback::Timeout;
 use kvs_lesson::words::sentence;
-use kvs_lesson::work::{Dispatcher, Report};
-use kvs_lesson::workbench::{LabTest, Replay, Reply, Stage, Task, Verdict};
-use kvs_lesson::workshop::Exam;
+use kvs_lesson::work::{Dispatcher, JobReport};
+use kvs_lesson::workbench::{LabTest, TaskReply, TestPhase, TestVerdict, TracedRun, WorkerTask};
+use kvs_lesson::workshop::LabProgress;
 use kvs_sim::search::Driver;
 use yew::prelude::*;
 
 use super::{Msg, Side, Workshop};
 use crate::ui::panels::workbench::assistant::{Assistant, SILENCE_MS, TOO_SLOW};
 use crate::ui::panels::workbench::tools::{Head, button, progress};
-use crate::ui::worker::Team;
+use crate::ui::worker::WorkerPool;
 
 /// The last tests of the file.
 #[derive(Default)]
@@ -21,13 +21,13 @@ pub(super) struct Tests {
     /// It plays scripts, and begins searches. None once the tests have ended.
     worker: Option<Assistant>,
     search: Option<Searching>,
-    pub(super) exam: Option<Exam>,
+    pub(super) exam: Option<LabProgress>,
     /// If no run has failed: the runs of the search in words, or why there is no verdict.
     result: Option<Result<String, String>>,
 }
 
 struct Searching {
-    _team: Team,
+    _team: WorkerPool,
     deadline: Timeout,
     passed: u32,
     runs: u32,
@@ -67,7 +67,7 @@ impl Tests {
 
 impl Workshop {
     /// Begins the tests of a lab, or else the search.
-    pub(super) fn test(&mut self, exam: Option<Exam>) {
+    pub(super) fn test(&mut self, exam: Option<LabProgress>) {
         self.tests.clear();
         self.bench.begin_test();
         self.tests.worker = Some(Assistant::new(self.on_report()));
@@ -78,19 +78,19 @@ impl Workshop {
         self.begin_next();
     }
 
-    fn on_report(&self) -> Callback<Report> {
+    fn on_report(&self) -> Callback<JobReport> {
         let number = self.tests.number;
         self.link.callback(move |report| Msg::Tested(number, report))
     }
 
     fn begin_next(&mut self) {
-        let task = Task::Begin(self.bench.submission(), self.tests.present());
+        let task = WorkerTask::Begin(self.bench.submission(), self.tests.present());
         if let Some(worker) = &mut self.tests.worker {
             worker.ask(task);
         }
     }
 
-    pub(super) fn take_from_test(&mut self, number: u32, report: Report) {
+    pub(super) fn take_from_test(&mut self, number: u32, report: JobReport) {
         if number != self.tests.number {
             return;
         }
@@ -101,12 +101,12 @@ impl Workshop {
             worker.next();
         }
         match report {
-            Report::Workbench(Reply::Begun(driver, runs)) => self.search(*driver, runs),
-            Report::Workbench(Reply::Passed(Stage::Scenes, _)) => self.pass(String::new()),
-            Report::Workbench(reply) => self.receive(reply),
-            Report::Searching(runs) if let Some(search) = &mut self.tests.search => search.passed = runs,
-            Report::Nothing(_, tested) => self.pass(tested),
-            Report::Refused(why) => self.tests.end(Err(why)),
+            JobReport::Workbench(TaskReply::Begun(driver, runs)) => self.search(*driver, runs),
+            JobReport::Workbench(TaskReply::Passed(TestPhase::Scenes, _)) => self.pass(String::new()),
+            JobReport::Workbench(reply) => self.receive(reply),
+            JobReport::Searching(runs) if let Some(search) = &mut self.tests.search => search.passed = runs,
+            JobReport::Nothing(_, tested) => self.pass(tested),
+            JobReport::Refused(why) => self.tests.end(Err(why)),
             _ => {}
         }
     }
@@ -114,13 +114,13 @@ impl Workshop {
     fn deadline(&self) -> Timeout {
         let on_report = self.on_report();
         // A worker reports nothing while it shrinks a failure.
-        Timeout::new(3 * SILENCE_MS, move || on_report.emit(Report::Refused(TOO_SLOW.into())))
+        Timeout::new(3 * SILENCE_MS, move || on_report.emit(JobReport::Refused(TOO_SLOW.into())))
     }
 
     fn search(&mut self, driver: Driver, runs: u32) {
         let (dispatcher, on_report) =
             (Dispatcher::of_file(self.bench.submission(), self.tests.present(), driver), self.on_report());
-        match Team::start(dispatcher, on_report) {
+        match WorkerPool::start(dispatcher, on_report) {
             Ok(team) => self.tests.search = Some(Searching { _team: team, deadline: self.deadline(), passed: 0, runs }),
             Err(why) => self.tests.end(Err(why)),
         }
@@ -136,8 +136,8 @@ impl Workshop {
         }
     }
 
-    fn receive(&mut self, reply: Reply) {
-        if matches!(reply, Reply::Tested(_)) {
+    fn receive(&mut self, reply: TaskReply) {
+        if matches!(reply, TaskReply::Tested(_)) {
             self.tests.stop();
         }
         self.bench.receive(reply);
@@ -148,17 +148,17 @@ impl Workshop {
     }
 
     /// Shows the steps of a failure that the reader has caused in the cluster.
-    pub(super) fn show_own_run(&mut self, verdict: Verdict) {
+    pub(super) fn show_own_run(&mut self, verdict: TestVerdict) {
         if self.is_cluster_current() {
             self.tests.clear();
             self.bench.begin_test();
-            self.receive(Reply::Tested(verdict));
+            self.receive(TaskReply::Tested(verdict));
             self.side = Side::Verdict;
         }
     }
 
     /// Returns the run that has failed, and the index of its step.
-    pub(super) fn failure(&self) -> Option<(&Replay, usize)> {
+    pub(super) fn failure(&self) -> Option<(&TracedRun, usize)> {
         let test = self.bench.test()?;
         Some((test.replay()?, test.step))
     }
@@ -166,8 +166,8 @@ impl Workshop {
     pub(super) fn head(&self) -> Html {
         let is_lab = self.open.file.lab().is_some();
         let mut head = match (self.bench.test().and_then(|test| test.verdict.as_ref()), &self.tests.result) {
-            (Some(Verdict::Fails(replay)), _) => Head::new("fails", &replay.headline, &self.about(replay)),
-            (Some(Verdict::Error(error)), _) => {
+            (Some(TestVerdict::Fails(replay)), _) => Head::new("fails", &replay.headline, &self.about(replay)),
+            (Some(TestVerdict::Error(error)), _) => {
                 Head::new("error", &format!("The code has an error on line {}.", error.line), "")
             }
             _ if let Some(refusal) = self.tests.refusal() => refusal,
@@ -187,11 +187,11 @@ impl Workshop {
     }
 
     /// Says where a failure comes from, and what its circle means.
-    fn about(&self, replay: &Replay) -> String {
+    fn about(&self, replay: &TracedRun) -> String {
         if self.tests.is_busy() {
             return "Looking for a smaller run…".into();
         }
-        let passed = self.bench.test().and_then(|test| test.runs_of(Stage::Search));
+        let passed = self.bench.test().and_then(|test| test.runs_of(TestPhase::Search));
         let found = passed.map(|passed| format!("Random run {}. ", passed + 1)).unwrap_or_default();
         if self.side == Side::Verdict && replay.run.mistake.is_some() && replay.panic.is_none() {
             found + "The check fails after the circled step. The mistake may be earlier."

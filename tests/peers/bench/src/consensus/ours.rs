@@ -7,7 +7,7 @@ use kvs_core::catalog;
 use kvs_process::disk::{Disk, Honesty};
 use kvs_process::message::{Message, Timer};
 use kvs_process::model::{Request, Response};
-use kvs_process::process::{Clocks, Effect, Event, Host, NodeId};
+use kvs_process::process::{ClockReadings, Effect, Event, Host, NodeId};
 use kvs_process::random::{Purpose, Stream};
 use kvs_process::store::Node;
 
@@ -59,7 +59,7 @@ impl Cluster {
     fn step(&mut self, me: NodeId, event: Event) {
         let Self { members, envelopes, effects, choices } = self;
         let Member { node, disk, last_timer } = &mut members[me.index()];
-        node.step(event, Host { me, incarnation: 0, clocks: Clocks::default(), effects, disk, choices });
+        node.step(event, Host { me, incarnation: 0, clocks: ClockReadings::default(), effects, disk, choices });
         // Writes are durable at once.
         let last = disk.last_write();
         if disk.durable() != last {

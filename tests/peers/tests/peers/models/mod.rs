@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
-use kvs_sim::explore::exhaustive::{SearchLimits, Space, search};
+use kvs_sim::explore::exhaustive::{SearchLimits, StateSpace, search};
 use stateright::{Checker, Model, Property};
 
 pub(crate) mod paxos;
@@ -13,7 +13,7 @@ pub(crate) mod rabia;
 
 /// A state of a model, with a safety check.
 pub(crate) trait Core:
-    Space<Choice: Clone + fmt::Debug + PartialEq + Send + Sync + 'static> + Clone + Send + Sync + 'static
+    StateSpace<Choice: Clone + fmt::Debug + PartialEq + Send + Sync + 'static> + Clone + Send + Sync + 'static
 {
     fn broken(&self) -> Option<&'static str>;
 }
@@ -58,7 +58,7 @@ struct Way<C> {
     steps: usize,
 }
 
-impl<C: Core> Space for Way<C> {
+impl<C: Core> StateSpace for Way<C> {
     type Choice = C::Choice;
 
     fn fingerprint(&self) -> u128 {
@@ -93,19 +93,19 @@ struct Checked<C>(C);
 #[derive(Clone)]
 struct Here<C>(C);
 
-impl<C: Space> fmt::Debug for Here<C> {
+impl<C: StateSpace> fmt::Debug for Here<C> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:032x}", self.0.fingerprint())
     }
 }
 
-impl<C: Space> Hash for Here<C> {
+impl<C: StateSpace> Hash for Here<C> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.0.fingerprint().hash(hasher);
     }
 }
 
-impl<C: Space> PartialEq for Here<C> {
+impl<C: StateSpace> PartialEq for Here<C> {
     fn eq(&self, other: &Self) -> bool {
         self.0.fingerprint() == other.0.fingerprint()
     }

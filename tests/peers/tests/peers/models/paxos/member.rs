@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, RwLock};
 
-use kvs_core::stores::paxos::{Acceptor, Cluster, Message, P2a, PaxosConfig, Proposer, Timer};
+use kvs_core::stores::paxos::{Acceptor, PaxosNodes, Message, P2a, PaxosConfig, Proposer, Timer};
 use kvs_process::disk::{CrashFate, Disk, Honesty};
 use kvs_process::message;
 use kvs_process::message::PeerMessage;
-use kvs_process::process::{Clocks, Effect, Event, Host, NodeId, Process, Server};
+use kvs_process::process::{ClockReadings, Effect, Event, Host, NodeId, Process, Server};
 use kvs_process::random::Choose;
 use kvs_process::status::Ballot;
 use kvs_process::store::{ClusterConfig, Node};
@@ -114,7 +114,7 @@ pub(super) struct Step {
 /// A cache of all steps. The same node in the same state always reacts in the same way, so each step is computed only
 /// once.
 pub(super) struct Steps {
-    pub(super) cluster: Arc<Cluster>,
+    pub(super) cluster: Arc<PaxosNodes>,
     /// All servers before their boot.
     fresh: Vec<Server>,
     /// The steps by node, fingerprint of its state, and event.
@@ -124,7 +124,7 @@ pub(super) struct Steps {
 impl Steps {
     pub(super) fn new(config: PaxosConfig) -> Self {
         let nodes: Vec<NodeId> = (0..config.nodes()).map(NodeId).collect();
-        let cluster = Arc::new(Cluster::new(&config, &nodes));
+        let cluster = Arc::new(PaxosNodes::new(&config, &nodes));
         let store = ClusterConfig { servers: config.nodes(), ..ClusterConfig::new(config) };
         let fresh = store
             .build()
@@ -179,7 +179,7 @@ impl Steps {
 
     fn take(&self, node: NodeId, mut part: Server, mut disk: Arc<Disk>, incarnation: u32, event: Event) -> Step {
         let mut effects = Vec::new();
-        let clocks = Clocks::default();
+        let clocks = ClockReadings::default();
         part.step(
             event,
             Host { me: node, incarnation, clocks, effects: &mut effects, disk: &mut disk, choices: &mut First },

@@ -15,7 +15,7 @@ use std::sync::Arc;
 use kvs_core::stores::paxos::{Adopts, Message, PaxosConfig};
 use kvs_process::process::NodeId;
 use kvs_process::replication::LogCommand;
-use kvs_sim::explore::exhaustive::{Space, fingerprint_of};
+use kvs_sim::explore::exhaustive::{StateSpace, fingerprint_of};
 use member::{Envelope, Kind, Member, Step, StepEvent, Steps};
 use names::Mentions;
 use seen::Seen;
@@ -239,7 +239,7 @@ fn of_all(fingerprints: impl IntoIterator<Item = u128>) -> u128 {
     })
 }
 
-impl Space for Agreeing {
+impl StateSpace for Agreeing {
     type Choice = Choice;
 
     fn fingerprint(&self) -> u128 {

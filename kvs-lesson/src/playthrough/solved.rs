@@ -1,11 +1,11 @@
 //! Decides whether a scene as a whole is solved, so that a book can remember that.
 
-use kvs_draw::order::Outcome;
+use kvs_draw::order::OrderStatus;
 
-use super::{Reading, Success};
-use crate::scene::{Question, Text};
+use super::{Playthrough, Success};
+use crate::scene::{PassageText, Question};
 
-impl Reading {
+impl Playthrough {
     /// Returns who has solved the scene's last game of orders, or else its task or puzzle, or else its last question.
     /// None whenever that solution isn't shown.
     pub fn solved_by(&self) -> Option<Success> {
@@ -23,8 +23,8 @@ impl Reading {
     fn last_game_solved_by(&self) -> Option<Success> {
         let (game, is_last) = self.game()?;
         match game.outcome() {
-            Outcome::Solved if is_last => Some(Success::Reader),
-            Outcome::Shown if is_last => Some(Success::Author),
+            OrderStatus::Solved if is_last => Some(Success::Reader),
+            OrderStatus::Shown if is_last => Some(Success::Author),
             _ => None,
         }
     }
@@ -42,7 +42,7 @@ impl Reading {
     fn last_question(&self) -> Option<&Question> {
         let passages = self.scene.parts.iter().flat_map(|part| &part.passages);
         passages.rev().find_map(|passage| match &passage.text {
-            Text::Ask(question) => Some(question),
+            PassageText::Ask(question) => Some(question),
             _ => None,
         })
     }

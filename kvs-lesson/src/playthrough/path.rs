@@ -5,9 +5,9 @@
 
 use kvs_draw::player::Player;
 
-use super::Reading;
+use super::Playthrough;
 
-impl Reading {
+impl Playthrough {
     /// Follows the author's latest request, unless it was sent before the current passage.
     pub(super) fn follow_author(&self, player: &mut Player) {
         let path = player.follow_last_call(player.now());

@@ -3,8 +3,8 @@
 use kvs_draw::board::Board;
 use kvs_process::store::{Catalog, Figure, Names};
 use kvs_sim::Recording;
-use kvs_sim::schedule::Front;
-use kvs_sim::story::{Culprit, Step};
+use kvs_sim::schedule::SceneHeader;
+use kvs_sim::story::{Culprit, StoryStep};
 use kvs_sim::words::list;
 
 use crate::puzzle::{Attempt, Hint, Turn};
@@ -17,7 +17,7 @@ const INSTRUCTION_ON_DISK: &str = "Time stands still. Tap a button below the dis
 
 /// A run as a space-time diagram, with the step that the reader looks at.
 #[derive(Clone)]
-pub enum Sheet {
+pub enum RunDiagram {
     /// A run that is made of moves, to which the reader can add more.
     Moves(Box<Attempt>),
     /// A failure in which durations matter.
@@ -31,9 +31,9 @@ pub enum Sheet {
     },
 }
 
-impl Sheet {
+impl RunDiagram {
     /// Returns a failure at its end. `front` says how it is shown.
-    pub fn of_failure(found: &FoundRun, front: &Front, catalog: &Catalog) -> Result<Self, ShareError> {
+    pub fn of_failure(found: &FoundRun, front: &SceneHeader, catalog: &Catalog) -> Result<Self, ShareError> {
         let (recording, _) = share::decode(&found.run, catalog)?;
         Ok(match &found.attack {
             Some(attack) => Self::Moves(Attempt::solved(attack.puzzle(&recording, front).into()).into()),
@@ -74,7 +74,7 @@ impl Sheet {
     /// Returns the caption of each step, and how many of them are the set-up.
     pub fn captions(&self) -> (Vec<&str>, usize) {
         match self {
-            Self::Moves(attempt) => (attempt.story().steps.iter().map(Step::event).collect(), attempt.set_up()),
+            Self::Moves(attempt) => (attempt.story().steps.iter().map(StoryStep::event).collect(), attempt.set_up()),
             Self::Steps { found, .. } => (found.steps.iter().map(|step| step.text.as_str()).collect(), 0),
         }
     }
@@ -132,7 +132,7 @@ impl Sheet {
         match culprit {
             None => format!("**In {place}:** {}", captions[step]),
             Some(_) if attempt.is_some_and(Attempt::is_repelled) => format!("**Now, in {place}:** {}", captions[step]),
-            Some(Culprit { node, deed: Some(deed), .. }) => {
+            Some(Culprit { node, action: Some(deed), .. }) => {
                 let steps = attempt.iter().flat_map(|attempt| &attempt.story().steps).enumerate();
                 let later = steps.skip(set_up.max(step + 1)).filter(|(_, later)| later.rule.is_some());
                 let repeats: Vec<String> = later.map(|(step, _)| name(step)).collect();

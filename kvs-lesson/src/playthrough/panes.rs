@@ -3,7 +3,7 @@
 use kvs_process::store::Figure;
 use kvs_sim::schedule::Statement;
 
-use super::{Phase, Reading};
+use super::{PassageState, Playthrough};
 
 /// A part of a frame that has a tab.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,12 +18,12 @@ pub enum Pane {
     Failure,
 }
 
-impl Reading {
+impl Playthrough {
     /// Returns the panes of the frame, in the order of their tabs.
     pub fn panes(&self, figure: Option<Figure>, shows_code: bool) -> Vec<Pane> {
         let panes = match self.trial() {
             Some(trial) => [Some(Pane::Code), Some(Pane::Stage), trial.failure().map(|_| Pane::Failure)],
-            None if self.scene.front.listing.is_some() || self.sheet().is_some() || self.game.is_some() => [None; 3],
+            None if self.scene.header.listing.is_some() || self.sheet().is_some() || self.game.is_some() => [None; 3],
             None => [Some(Pane::Stage), figure.map(Pane::Figure), shows_code.then_some(Pane::Code)],
         };
         panes.into_iter().flatten().collect()
@@ -43,15 +43,15 @@ impl Reading {
     /// Whether a figure matters more than the stage at present.
     fn is_told_by(&self, figure: Figure) -> bool {
         let has_buttons =
-            self.scene.front.buttons.iter().any(|button| matches!(button.statements[..], [Statement::Call { .. }]));
+            self.scene.header.buttons.iter().any(|button| matches!(button.statements[..], [Statement::Call { .. }]));
         match figure {
             // The controls below the picture drive these, unless people have buttons on the stage.
             Figure::Lanes | Figure::Load | Figure::Ring if !has_buttons => true,
-            _ if self.has_task() => self.success.is_some() && self.phase != Phase::Playing,
+            _ if self.has_task() => self.success.is_some() && self.phase != PassageState::Playing,
             // A scene with a single caption and buttons is for free play.
             _ if has_buttons && self.current_part().passages.len() <= 2 && self.head().question.is_none() => false,
             // It sums up the messages that have crossed the stage.
-            Figure::Time => self.phase == Phase::End,
+            Figure::Time => self.phase == PassageState::End,
             _ => true,
         }
     }

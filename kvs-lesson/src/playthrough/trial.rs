@@ -6,14 +6,14 @@ use std::rc::Rc;
 use kvs_process::options::{OptionSpec, OptionValue};
 use kvs_process::store::{ClusterConfig, OptionError};
 
-use super::Sheet;
+use super::RunDiagram;
 use crate::puzzle::Turn;
 use crate::scene::Scene;
-use crate::work::{FoundRun, Report, Search};
+use crate::work::{FoundRun, JobReport, SearchJob};
 
 /// An action at a listing.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum TrialStep {
+pub enum ExperimentStep {
     /// Switches a rule on or off.
     Switch(&'static str, bool),
     /// Searches the store as it is.
@@ -24,7 +24,7 @@ pub enum TrialStep {
 
 /// The state of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Outcome {
+pub enum SearchState {
     /// It has tried this many runs so far.
     Searching(u32),
     /// The run with this number has failed, and is being shrunk.
@@ -38,20 +38,20 @@ pub enum Outcome {
 }
 
 /// The reader's work on a listing.
-pub struct Trial {
+pub struct RuleExperiment {
     scene: Rc<Scene>,
     /// The store with the reader's switches.
     config: ClusterConfig,
-    job: Option<Rc<Search>>,
+    job: Option<Rc<SearchJob>>,
     /// The state of the search; None before it has begun, and after a change.
-    outcome: Option<Outcome>,
-    failure: Option<(FoundRun, Sheet)>,
+    outcome: Option<SearchState>,
+    failure: Option<(FoundRun, RunDiagram)>,
 }
 
-impl Trial {
+impl RuleExperiment {
     /// Returns None if the scene has no listing, or one with a hole.
     pub(super) fn new(scene: &Rc<Scene>) -> Option<Self> {
-        scene.front.listing.as_ref()?.hole.is_none().then(|| Self {
+        scene.header.listing.as_ref()?.hole.is_none().then(|| Self {
             config: scene.config().clone(),
             scene: scene.clone(),
             job: None,
@@ -79,29 +79,29 @@ impl Trial {
     }
 
     /// The state of the search; None before it has begun, and after a change.
-    pub fn outcome(&self) -> Option<&Outcome> {
+    pub fn outcome(&self) -> Option<&SearchState> {
         self.outcome.as_ref()
     }
 
     /// The job for a worker, while the search runs.
-    pub fn job(&self) -> Option<&Rc<Search>> {
+    pub fn job(&self) -> Option<&Rc<SearchJob>> {
         self.job.as_ref()
     }
 
     /// The failure of the last search, and its picture.
-    pub fn failure(&self) -> Option<&(FoundRun, Sheet)> {
+    pub fn failure(&self) -> Option<&(FoundRun, RunDiagram)> {
         self.failure.as_ref()
     }
 
     /// Carries out an action. If it changes the [store](Self::store), the scene has to repeat its own run.
-    pub(super) fn step(&mut self, step: TrialStep) -> Result<(), OptionError> {
+    pub(super) fn step(&mut self, step: ExperimentStep) -> Result<(), OptionError> {
         match step {
-            TrialStep::Switch(rule, is_on) => self.switch(rule, is_on)?,
-            TrialStep::Search => {
-                self.job = Some(Search::of_scene(&self.scene, &self.config, None).into());
-                (self.outcome, self.failure) = (Some(Outcome::Searching(0)), None);
+            ExperimentStep::Switch(rule, is_on) => self.switch(rule, is_on)?,
+            ExperimentStep::Search => {
+                self.job = Some(SearchJob::of_scene(&self.scene, &self.config, None).into());
+                (self.outcome, self.failure) = (Some(SearchState::Searching(0)), None);
             }
-            TrialStep::Turn(turn) => {
+            ExperimentStep::Turn(turn) => {
                 if let Some((_, sheet)) = &mut self.failure {
                     sheet.take(turn);
                 }
@@ -115,7 +115,7 @@ impl Trial {
         self.config = switched(&self.config, rule, is_on)?;
         (self.job, self.outcome) = (None, None);
         match &mut self.failure {
-            Some((_, Sheet::Moves(attempt))) => {
+            Some((_, RunDiagram::Moves(attempt))) => {
                 attempt.switch(&switched(attempt.play().runner().config(), rule, is_on)?);
             }
             _ => self.failure = None,
@@ -124,24 +124,26 @@ impl Trial {
     }
 
     /// Takes a report of the worker.
-    pub(super) fn report(&mut self, report: Report) {
+    pub(super) fn report(&mut self, report: JobReport) {
         if self.job.is_none() {
             return;
         }
         let outcome = match report {
-            Report::Searching(runs) => Outcome::Searching(runs),
-            Report::Shrinking { .. } if let Some(Outcome::Searching(runs)) = self.outcome => {
-                Outcome::Shrinking(runs + 1)
+            JobReport::Searching(runs) => SearchState::Searching(runs),
+            JobReport::Shrinking { .. } if let Some(SearchState::Searching(runs)) = self.outcome => {
+                SearchState::Shrinking(runs + 1)
             }
-            Report::Nothing(runs, tested) => Outcome::Nothing(runs, tested),
-            Report::Found(found) => match Sheet::of_failure(&found, &self.scene.front, self.scene.library.catalog()) {
-                Ok(sheet) => Outcome::Found(self.failure.insert((found, sheet)).0.runs),
-                Err(error) => Outcome::Refused(error.to_string()),
-            },
-            Report::Refused(why) => Outcome::Refused(why),
+            JobReport::Nothing(runs, tested) => SearchState::Nothing(runs, tested),
+            JobReport::Found(found) => {
+                match RunDiagram::of_failure(&found, &self.scene.header, self.scene.library.catalog()) {
+                    Ok(sheet) => SearchState::Found(self.failure.insert((found, sheet)).0.runs),
+                    Err(error) => SearchState::Refused(error.to_string()),
+                }
+            }
+            JobReport::Refused(why) => SearchState::Refused(why),
             _ => return,
         };
-        if !matches!(outcome, Outcome::Searching(_) | Outcome::Shrinking(_)) {
+        if !matches!(outcome, SearchState::Searching(_) | SearchState::Shrinking(_)) {
             self.job = None;
         }
         self.outcome = Some(outcome);

@@ -1,33 +1,33 @@
-//! Tries the starting code and the ideas of a hole, with the tasks that the page gives its workers.
+//! Tries the starting code and the suggestions of a hole, with the tasks that the page gives its workers.
 
 use std::iter::zip;
 
 use kvs_interpreter::{Lattice, Program};
 use kvs_process::store::ClusterConfig;
-use kvs_sim::explore::{Hunt, RandomRun};
+use kvs_sim::explore::{RandomRun, RandomRuns};
 use kvs_sim::{Recording, Runner};
 
 use super::listing::mistake_in_draft;
 use super::{Mistake, Review, line_of, lines_of};
-use crate::work::{Report, Search};
-use crate::workbench::lattice::{Help, View};
-use crate::workbench::{Draft, Exercise, Source, SourceKind, Task, Verdict, Workbench, name_of};
+use crate::work::{JobReport, SearchJob};
+use crate::workbench::lattice::{Help, LatticeView};
+use crate::workbench::{Draft, Exercise, Source, SourceKind, TestVerdict, Workbench, WorkerTask, name_of};
 
 /// The random runs in which the starting code is compared with the scene's store.
 const COMPARED_RUNS: u64 = 2;
 
-/// The means with which ideas are refuted.
+/// The means with which suggestions are refuted.
 #[derive(Clone, Copy)]
-pub struct Effort<'a> {
-    /// The random runs that a right idea must pass. A wrong one gets as many as on the page.
+pub struct SearchEffort<'a> {
+    /// The random runs that a right suggestion must pass. A wrong one gets as many as on the page.
     pub runs: u32,
     /// The texts of the book's scenes, which attack the holes of the book's stores.
     pub scenes: &'a [String],
 }
 
 impl Review {
-    /// Checks that each right idea passes, and that each wrong one fails, as the starting code of a store must.
-    pub fn try_ideas(&self, effort: Effort<'_>) -> Vec<Mistake> {
+    /// Checks that each right suggestion passes, and that each wrong one fails, as the starting code of a store must.
+    pub fn try_suggestions(&self, effort: SearchEffort<'_>) -> Vec<Mistake> {
         let Ok(mut bench) = Workbench::new(&self.scene) else { return Vec::new() };
         let mut mistakes = Vec::from_iter(self.compare_start(bench.exercise()).err());
         for (line, draft, is_right) in self.drafts(bench.exercise()) {
@@ -54,11 +54,11 @@ impl Review {
         mistakes
     }
 
-    /// Returns the starting code and each idea, with its line, and for an idea whether it is right.
+    /// Returns the starting code and each suggestion, with its line, and for a suggestion whether it is right.
     fn drafts(&self, exercise: &Exercise) -> Vec<(u32, Draft, Option<bool>)> {
         let mut drafts = vec![(line_of("hole", &self.text), exercise.start.clone(), None)];
-        for ((line, _), idea) in zip(lines_of("idea", &self.text), &exercise.hole.ideas) {
-            drafts.push((line, exercise.with_idea(idea), Some(idea.answer.is_right)));
+        for ((line, _), suggestion) in zip(lines_of("suggestion", &self.text), &exercise.hole.suggestions) {
+            drafts.push((line, exercise.with_suggestion(suggestion), Some(suggestion.answer.is_right)));
         }
         drafts
     }
@@ -84,7 +84,7 @@ impl Review {
         for (line, draft, _) in self.drafts(bench.exercise()) {
             check(&draft.text()).map_err(|error| mistake_in_draft(&error, &draft, line, &self.text))?;
         }
-        let Some(lattice) = &self.scene.front.lattice else { return Ok(()) };
+        let Some(lattice) = &self.scene.header.lattice else { return Ok(()) };
         view(&mut bench).map_err(|why| self.mistake_at("lattice", why))?;
         if lattice.goal.is_some() {
             win_by_hints(&mut bench).map_err(|why| self.mistake_at("break", why))?;
@@ -93,7 +93,7 @@ impl Review {
     }
 
     fn compare_start(&self, exercise: &Exercise) -> Result<(), Mistake> {
-        if self.scene.front.lattice.is_some() {
+        if self.scene.header.lattice.is_some() {
             return Ok(());
         }
         let why = match first_different_run(self.scene.config(), exercise, &exercise.start, COMPARED_RUNS) {
@@ -105,24 +105,31 @@ impl Review {
     }
 
     /// Tests the code in the editor. Returns its failure, if it has one.
-    fn failure(&self, bench: &mut Workbench, is_right: bool, effort: Effort<'_>) -> Result<Option<String>, String> {
+    fn failure(
+        &self,
+        bench: &mut Workbench,
+        is_right: bool,
+        effort: SearchEffort<'_>,
+    ) -> Result<Option<String>, String> {
         let code = bench.begin_test();
         if bench.is_lattice() {
-            execute(Task::Judge(code), bench)?;
+            execute(WorkerTask::Judge(code), bench)?;
             return failure_of(bench);
         }
         let is_authors = self.scene.library.file(self.scene.config().name()).is_some();
         let scenes = if is_authors { Vec::new() } else { effort.scenes.into() };
-        execute(Task::Test { code: code.clone(), attack: Vec::new(), scenes }, bench)?;
+        execute(WorkerTask::Test { code: code.clone(), attack: Vec::new(), scenes }, bench)?;
         // Code that acts like the answer is only as good as that. The stores of the book have tests of their own.
-        if matches!(verdict(bench)?, Verdict::Differs(_)) || (is_right && is_authors && failure_of(bench)?.is_none()) {
-            let search = Search::of_scene(&self.scene, &bench.exercise().config, Some(code));
+        if matches!(verdict(bench)?, TestVerdict::Differs(_))
+            || (is_right && is_authors && failure_of(bench)?.is_none())
+        {
+            let search = SearchJob::of_scene(&self.scene, &bench.exercise().config, Some(code));
             let mut result = Ok(());
-            Search { runs: if is_right { effort.runs } else { search.runs }, ..search }.execute(
+            SearchJob { runs: if is_right { effort.runs } else { search.runs }, ..search }.execute(
                 &self.scene.library,
                 &mut |report| match report {
-                    Report::Workbench(reply) => bench.receive(reply),
-                    Report::Refused(why) => result = Err(why),
+                    JobReport::Workbench(reply) => bench.receive(reply),
+                    JobReport::Refused(why) => result = Err(why),
                     _ => {}
                 },
             );
@@ -132,20 +139,20 @@ impl Review {
     }
 }
 
-fn execute(task: Task, bench: &mut Workbench) -> Result<(), String> {
+fn execute(task: WorkerTask, bench: &mut Workbench) -> Result<(), String> {
     task.execute(&bench.library().clone(), &mut |reply| bench.receive(reply))
 }
 
-fn verdict(bench: &Workbench) -> Result<&Verdict, String> {
+fn verdict(bench: &Workbench) -> Result<&TestVerdict, String> {
     bench.test().and_then(|test| test.verdict.as_ref()).ok_or_else(|| "its test ends without a verdict".into())
 }
 
 fn failure_of(bench: &Workbench) -> Result<Option<String>, String> {
     match verdict(bench)? {
-        Verdict::Error(error) => Err(format!("this code can't run: {}", error.message)),
-        Verdict::ActsAlike(0) => Err("no run reaches the hole".into()),
-        Verdict::Fails(replay) => Ok(Some(replay.headline.clone())),
-        Verdict::Judged(judgment) => match &judgment.counterexample {
+        TestVerdict::Error(error) => Err(format!("this code can't run: {}", error.message)),
+        TestVerdict::ActsAlike(0) => Err("no run reaches the hole".into()),
+        TestVerdict::Fails(replay) => Ok(Some(replay.headline.clone())),
+        TestVerdict::Judged(judgment) => match &judgment.counterexample {
             None if !judgment.is_exhaustive => Err("there are too many runs: lower the number after `search`".into()),
             found => Ok(found.as_ref().map(|found| found.headline.clone())),
         },
@@ -154,7 +161,7 @@ fn failure_of(bench: &Workbench) -> Result<Option<String>, String> {
 }
 
 /// Draws the replicas of a lattice.
-fn view(bench: &mut Workbench) -> Result<&View, String> {
+fn view(bench: &mut Workbench) -> Result<&LatticeView, String> {
     bench.draw((640, 380)).into_iter().try_for_each(|task| execute(task, bench))?;
     match bench.error() {
         Some(error) => Err(error.message),
@@ -184,7 +191,7 @@ pub fn first_different_run(
 ) -> Result<Option<u64>, String> {
     let listing = kvs_interpreter::listing(config).ok_or("this store can't be edited")?;
     let program = Program::new(listing, &draft.text(), &[]).map_err(|error| error.message)?;
-    let hunt = Hunt::new(config.clone());
+    let hunt = RandomRuns::new(config.clone());
     Ok((1..=runs).find(|&seed| {
         let mut observer = ();
         let mut run = RandomRun::new(&hunt, seed, &mut observer);

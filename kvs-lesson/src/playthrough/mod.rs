@@ -1,6 +1,6 @@
 //! Scenes: a schedule that a reader watches, answers and acts in. The language is in [`kvs_sim::schedule`].
 //!
-//! A [`Scene`] has the author's runs. A [`Reading`] is the reader's place in it, and moves the player.
+//! A [`Scene`] has the author's runs. A [`Playthrough`] is the reader's place in it, and moves the player.
 
 mod goals;
 mod miss;
@@ -13,25 +13,25 @@ mod trial;
 
 use std::rc::Rc;
 
-pub use goals::Referee;
+pub use goals::GoalChecker;
 use kvs_draw::command::{Command, Speed};
-use kvs_draw::order::{Game, Move};
-use kvs_draw::player::statements::{Lit, command};
+use kvs_draw::order::{OrderGame, OrderMove};
+use kvs_draw::player::statements::{Highlight, command};
 use kvs_draw::player::{Changes, CommandError, Player};
-use kvs_draw::stage::Direction;
+use kvs_draw::stage::StageOptions;
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
-use kvs_sim::schedule::{Control, Dial, Statement};
+use kvs_sim::schedule::{Control, Slider, Statement};
 use kvs_sim::{Input, Links, Recording, moves};
 pub use panes::Pane;
-pub use sheet::Sheet;
-pub use texts::{Foot, Head, feet, heads};
-pub use trial::{Outcome, Trial, TrialStep};
+pub use sheet::RunDiagram;
+pub use texts::{TextAbove, TextBelow, feet, heads};
+pub use trial::{ExperimentStep, RuleExperiment, SearchState};
 
 use crate::puzzle::{Attempt, Turn};
-use crate::scene::{Cue, Effect, Part, Passage, Scene, Text};
-use crate::work::Report;
+use crate::scene::{Cue, CueEffect, Passage, PassageText, Scene, ScenePart};
+use crate::work::JobReport;
 
 /// With reduced motion, a jump waits this long for something to happen.
 const JUMP_WAIT: Span = Span::from_secs(1);
@@ -40,7 +40,7 @@ const JUMP_INSTANTS_MAX: u32 = 2_000;
 
 /// The state of a scene's current passage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Phase {
+pub enum PassageState {
     /// The author's statements play: those of a caption, the outcome of a question, or the solution of a task.
     Playing,
     /// A question waits for its answer.
@@ -78,11 +78,11 @@ pub enum SceneStep {
     /// Presses a button, by its index among those of the header.
     Press(usize),
     /// Acts at the listing.
-    Trial(TrialStep),
+    Trial(ExperimentStep),
     /// Acts in the puzzle.
     Turn(Turn),
     /// Acts in the game of orders.
-    Order(Move),
+    Order(OrderMove),
     /// Leaves the stage for the first game.
     Games,
     /// Moves a setting or a dial.
@@ -95,11 +95,11 @@ pub enum SceneStep {
 }
 
 /// A reader's place in a scene.
-pub struct Reading {
+pub struct Playthrough {
     scene: Rc<Scene>,
     part: usize,
     passage: usize,
-    phase: Phase,
+    phase: PassageState,
     has_begun: bool,
     /// The reader's answer to the question of this passage.
     chosen: Option<usize>,
@@ -112,38 +112,38 @@ pub struct Reading {
     has_acted: bool,
     /// The positions to which the reader has turned dials, by control.
     dials: Vec<Option<usize>>,
-    referee: Referee,
+    referee: GoalChecker,
     /// Whether the goals have to be judged anew, because a setting has repeated the run.
     is_repeated: bool,
     /// The switches and the search, if the scene has a listing without a hole.
-    trial: Option<Trial>,
+    trial: Option<RuleExperiment>,
     /// The moves with which the reader has last won the puzzle.
     attack: Vec<moves::Move>,
     /// The game that is shown in place of the stage, with its index.
-    game: Option<(usize, Game)>,
+    game: Option<(usize, OrderGame)>,
     /// The puzzle that is shown in place of the stage. The player then stays at the end of the author's run.
-    puzzle: Option<Sheet>,
+    puzzle: Option<RunDiagram>,
 }
 
-impl Reading {
+impl Playthrough {
     /// Returns a scene that has not begun. It stands at the end of [`Scene::first_run`], as on paper.
     pub fn new(scene: Rc<Scene>) -> Self {
         let has_task = scene.parts[0].task().is_some();
-        let puzzle = scene.puzzle.clone().map(|puzzle| Sheet::Moves(Attempt::new(puzzle).into()));
+        let puzzle = scene.puzzle.clone().map(|puzzle| RunDiagram::Moves(Attempt::new(puzzle).into()));
         Self {
             part: 0,
             passage: scene.parts[0].passages.len() - 1,
-            phase: if has_task { Phase::Turn } else { Phase::End },
+            phase: if has_task { PassageState::Turn } else { PassageState::End },
             has_begun: false,
             chosen: None,
             success: (has_task && puzzle.is_none()).then_some(Success::Author),
             miss: None,
             was_won: false,
             has_acted: false,
-            dials: vec![None; scene.front.controls.len()],
-            referee: Referee::default(),
+            dials: vec![None; scene.header.controls.len()],
+            referee: GoalChecker::default(),
             is_repeated: false,
-            trial: Trial::new(&scene),
+            trial: RuleExperiment::new(&scene),
             attack: Vec::new(),
             puzzle,
             game: scene.games.first().cloned().map(|game| (0, game)),
@@ -159,9 +159,9 @@ impl Reading {
     }
 
     /// The state of the current passage.
-    pub fn phase(&self) -> Phase {
-        let reads_set_up = self.puzzle.as_ref().and_then(Sheet::attempt).is_some_and(|it| it.caption().is_some());
-        if reads_set_up { Phase::Waiting } else { self.phase }
+    pub fn phase(&self) -> PassageState {
+        let reads_set_up = self.puzzle.as_ref().and_then(RunDiagram::attempt).is_some_and(|it| it.caption().is_some());
+        if reads_set_up { PassageState::Waiting } else { self.phase }
     }
 
     /// Who has done the task; None until it is done.
@@ -171,11 +171,11 @@ impl Reading {
 
     /// Whether the run is the author's, so that the stage and the controls take no actions.
     pub fn is_locked(&self) -> bool {
-        !matches!(self.phase, Phase::Turn | Phase::End) || self.sheet().is_some()
+        !matches!(self.phase, PassageState::Turn | PassageState::End) || self.sheet().is_some()
     }
 
     /// The switches and the search, if the scene has a listing without a hole.
-    pub fn trial(&self) -> Option<&Trial> {
+    pub fn trial(&self) -> Option<&RuleExperiment> {
         self.trial.as_ref()
     }
 
@@ -185,12 +185,12 @@ impl Reading {
     }
 
     /// Returns the game that is shown in place of the stage, and whether it is the last one.
-    pub fn game(&self) -> Option<(&Game, bool)> {
+    pub fn game(&self) -> Option<(&OrderGame, bool)> {
         self.game.as_ref().map(|(index, game)| (game, index + 1 == self.scene.games.len()))
     }
 
     /// Returns the puzzle, which is shown in place of the stage.
-    pub fn sheet(&self) -> Option<&Sheet> {
+    pub fn sheet(&self) -> Option<&RunDiagram> {
         self.puzzle.as_ref()
     }
 
@@ -202,26 +202,26 @@ impl Reading {
     /// Whether [`SceneStep::Next`] leads anywhere.
     pub fn has_next(&self) -> bool {
         match self.phase {
-            Phase::Playing | Phase::Waiting => true,
-            Phase::Asking => false,
-            Phase::Turn | Phase::End => self.part + 1 < self.scene.parts.len(),
+            PassageState::Playing | PassageState::Waiting => true,
+            PassageState::Asking => false,
+            PassageState::Turn | PassageState::End => self.part + 1 < self.scene.parts.len(),
         }
     }
 
     /// Whether the reader has come to the very end.
     pub fn is_finished(&self) -> bool {
-        !self.has_next() && (self.phase == Phase::End || self.success.is_some())
+        !self.has_next() && (self.phase == PassageState::End || self.success.is_some())
     }
 
     /// Whether the clock waits for the reader's first action in a task.
     pub fn waits_for_action(&self, player: &Player) -> bool {
         let is_at_start = !self.has_acted && self.success.is_none() && player.now() == self.current().from;
-        self.phase == Phase::Turn && is_at_start && !player.is_playing()
+        self.phase == PassageState::Turn && is_at_start && !player.is_playing()
     }
 
     /// Whether a task is untouched, and its solution doesn't begin with a wait.
     pub fn needs_action_first(&self, player: &Player) -> bool {
-        if self.phase != Phase::Turn || self.has_acted || self.success.is_some() {
+        if self.phase != PassageState::Turn || self.has_acted || self.success.is_some() {
             return false;
         }
         let first_move = self.current().recording.inputs().get(player.inputs_done());
@@ -232,15 +232,15 @@ impl Reading {
     pub fn asks_later(&self) -> bool {
         let part = self.current_part();
         let first = self.passage + usize::from(self.chosen.is_some());
-        let asks = |passage: &Passage| matches!(passage.text, Text::Ask(_));
-        let is_last_answered = self.chosen.is_some() && matches!(self.current().text, Text::Task(_));
+        let asks = |passage: &Passage| matches!(passage.text, PassageText::Ask(_));
+        let is_last_answered = self.chosen.is_some() && matches!(self.current().text, PassageText::Task(_));
         part.passages[first..].iter().any(asks) || (part.last_question.is_some() && !is_last_answered)
     }
 
     /// Whether the chapter's caption can be shown. It tells how the author's first run ends, so it would give away a
     /// task or a question, and could contradict any other run.
     pub fn fits_caption(&self) -> bool {
-        let is_of_author = match self.sheet().and_then(Sheet::attempt) {
+        let is_of_author = match self.sheet().and_then(RunDiagram::attempt) {
             Some(attempt) => attempt.is_won(),
             None => self.part == 0 && !self.has_acted,
         };
@@ -250,7 +250,7 @@ impl Reading {
 
     /// Whether the reader has yet to draw a partition: the solution of the task has one, and no link is cut.
     pub fn awaits_stroke(&self, player: &Player) -> bool {
-        if self.phase != Phase::Turn || self.success.is_some() || player.world().cuts().next().is_some() {
+        if self.phase != PassageState::Turn || self.success.is_some() || player.world().cuts().next().is_some() {
             return false;
         }
         let Passage { recording, from, .. } = self.current();
@@ -262,9 +262,9 @@ impl Reading {
 
     /// Returns the index of the value that a control shows. None if a setting doesn't offer the store's value.
     pub fn position(&self, index: usize, player: &Player) -> Option<usize> {
-        let dial = match self.scene.front.controls.get(index)? {
+        let dial = match self.scene.header.controls.get(index)? {
             Control::Setting(setting) => {
-                let attempt = self.sheet().and_then(Sheet::attempt);
+                let attempt = self.sheet().and_then(RunDiagram::attempt);
                 let store = attempt.map_or(player.config(), |attempt| attempt.play().runner().config());
                 let value = store.option(setting.option)?.to_string();
                 return setting.values.iter().position(|each| *each == value);
@@ -278,7 +278,7 @@ impl Reading {
         let earlier = self.current_part().passages[..self.passage].iter().flat_map(|passage| &passage.cues);
         let mut shown = dial.start;
         for cue in earlier.chain(self.past_cues(player.now())) {
-            if let Effect::Dial { control, position } = cue.effect
+            if let CueEffect::Dial { control, position } = cue.effect
                 && control == index
             {
                 shown = position;
@@ -288,16 +288,16 @@ impl Reading {
     }
 
     /// Returns the direction of the stage. It has the buttons that send one request.
-    pub fn direction(&self, player: &Player) -> Direction {
+    pub fn direction(&self, player: &Player) -> StageOptions {
         let mut cues = self.past_cues(player.now()).filter(|_| !self.has_acted);
-        Direction { is_locked: self.is_locked(), ..self.scene.direction(player, &mut cues) }
+        StageOptions { is_locked: self.is_locked(), ..self.scene.direction(player, &mut cues) }
     }
 
     /// Returns the part of the picture that the author highlights.
-    pub fn highlight(&self, now: Time) -> Option<&Lit> {
+    pub fn highlight(&self, now: Time) -> Option<&Highlight> {
         let mut last = None;
         for cue in self.past_cues(now).filter(|_| !self.has_acted) {
-            if let Effect::Highlight(lit) = &cue.effect {
+            if let CueEffect::Highlight(lit) = &cue.effect {
                 last = Some(lit);
             }
         }
@@ -307,14 +307,14 @@ impl Reading {
     /// Returns the cues of this passage that have come true in the run that is shown.
     fn past_cues(&self, now: Time) -> impl Iterator<Item = &Cue> {
         let is_of_author = match self.phase {
-            Phase::Asking => false,
-            Phase::Turn => self.success == Some(Success::Author),
-            Phase::Playing | Phase::Waiting | Phase::End => true,
+            PassageState::Asking => false,
+            PassageState::Turn => self.success == Some(Success::Author),
+            PassageState::Playing | PassageState::Waiting | PassageState::End => true,
         };
         self.current().cues.iter().filter(move |cue| cue.is_opening || (is_of_author && cue.at <= now))
     }
 
-    fn current_part(&self) -> &Part {
+    fn current_part(&self) -> &ScenePart {
         &self.scene.parts[self.part]
     }
 
@@ -329,7 +329,7 @@ impl Reading {
         if std::mem::replace(&mut self.has_begun, true) {
             return Ok(Changes::default());
         }
-        player.set_follows(self.scene.front.shows_path);
+        player.set_follows(self.scene.header.shows_path);
         let (recording, end) = self.scene.first_run();
         if self.puzzle.is_some() { show(recording, end, player) } else { self.restart(0, 1, player) }
     }
@@ -349,8 +349,8 @@ impl Reading {
                 }
                 Ok(Changes::default())
             }
-            SceneStep::Next if self.phase == Phase::Playing => self.end_passage(player),
-            SceneStep::Next if self.phase == Phase::Waiting => self.enter(self.passage + 1, player),
+            SceneStep::Next if self.phase == PassageState::Playing => self.end_passage(player),
+            SceneStep::Next if self.phase == PassageState::Waiting => self.enter(self.passage + 1, player),
             SceneStep::Next if self.has_next() => self.restart(self.part + 1, 1, player),
             SceneStep::Back => self.restart(0, 1, player),
             SceneStep::Again
@@ -363,7 +363,7 @@ impl Reading {
             }
             SceneStep::Again => {
                 let chosen = player.config().clone();
-                if self.phase != Phase::Turn || chosen == scene.parts[self.part].passages[0].recording.config {
+                if self.phase != PassageState::Turn || chosen == scene.parts[self.part].passages[0].recording.config {
                     return self.restart(self.part, 1, player);
                 }
                 // The captions before the task are about the author's options.
@@ -377,7 +377,7 @@ impl Reading {
                 Ok(changes.and(self.play(player)?))
             }
             SceneStep::Answer(choice) => self.answer(choice, player),
-            SceneStep::Press(index) if !self.is_locked() => match scene.front.buttons.get(index) {
+            SceneStep::Press(index) if !self.is_locked() => match scene.header.buttons.get(index) {
                 Some(button) => self.execute(&button.statements, player),
                 None => Ok(Changes::default()),
             },
@@ -393,7 +393,7 @@ impl Reading {
         let scene = self.scene.clone();
         let success = self.success;
         match (step, &mut self.puzzle) {
-            (SceneStep::Turn(turn), Some(Sheet::Moves(attempt))) => {
+            (SceneStep::Turn(turn), Some(RunDiagram::Moves(attempt))) => {
                 let by = match turn {
                     Turn::ShowMe => Some(Success::Author),
                     Turn::Move(_) | Turn::Exchange(_) | Turn::Restore(_) => Some(Success::Reader),
@@ -407,8 +407,8 @@ impl Reading {
                     }
                 }
             }
-            (SceneStep::Move { control, position }, Some(Sheet::Moves(attempt)))
-                if let Some(Control::Setting(setting)) = scene.front.controls.get(control)
+            (SceneStep::Move { control, position }, Some(RunDiagram::Moves(attempt)))
+                if let Some(Control::Setting(setting)) = scene.header.controls.get(control)
                     && let Some(value) = setting.values.get(position) =>
             {
                 let mut config = attempt.play().runner().config().clone();
@@ -417,7 +417,7 @@ impl Reading {
                 attempt.switch(&config);
                 // The listing has a switch for the same rule.
                 if matches!(value.as_str(), "on" | "off") {
-                    return self.try_out(TrialStep::Switch(setting.option, value == "on"), player);
+                    return self.try_out(ExperimentStep::Switch(setting.option, value == "on"), player);
                 }
             }
             _ => return Ok(Changes::default()),
@@ -432,7 +432,7 @@ impl Reading {
     }
 
     /// Carries out an action at the listing.
-    fn try_out(&mut self, step: TrialStep, player: &mut Player) -> Result<Changes, CommandError> {
+    fn try_out(&mut self, step: ExperimentStep, player: &mut Player) -> Result<Changes, CommandError> {
         let Some(trial) = &mut self.trial else { return Ok(Changes::PLAYBACK) };
         let before = trial.config().clone();
         trial.step(step)?;
@@ -442,7 +442,7 @@ impl Reading {
 
     /// Plays the reader's moves of the puzzle with another store, or else the author's run up to its end.
     fn repeat_with(&mut self, config: ClusterConfig, player: &mut Player) -> Result<Changes, CommandError> {
-        if let Some(Sheet::Moves(attempt)) = &mut self.puzzle {
+        if let Some(RunDiagram::Moves(attempt)) = &mut self.puzzle {
             attempt.switch(&config);
             return Ok(Changes::PLAYBACK);
         }
@@ -455,7 +455,7 @@ impl Reading {
     }
 
     /// Takes a report of the worker that searches for the listing.
-    pub fn report(&mut self, report: Report) {
+    pub fn report(&mut self, report: JobReport) {
         if let Some(trial) = &mut self.trial {
             trial.report(report);
         }
@@ -465,7 +465,7 @@ impl Reading {
     pub fn apply(&mut self, command: Command, player: &mut Player) -> Result<Changes, CommandError> {
         let is_playback = matches!(command, Command::Play | Command::Pause | Command::TogglePlay);
         let is_action = matches!(command, Command::Input(_) | Command::Continue(..) | Command::SetOption { .. });
-        if is_playback && !matches!(self.phase, Phase::Asking | Phase::Waiting) {
+        if is_playback && !matches!(self.phase, PassageState::Asking | PassageState::Waiting) {
             return player.apply(command);
         }
         if matches!(command, Command::ShowStep(_)) && !self.is_locked() {
@@ -500,7 +500,11 @@ impl Reading {
             return;
         }
         if self.is_locked() {
-            self.phase = if matches!(self.current().text, Text::Task(_)) { Phase::Turn } else { Phase::End };
+            self.phase = if matches!(self.current().text, PassageText::Task(_)) {
+                PassageState::Turn
+            } else {
+                PassageState::End
+            };
         }
         self.note_action(changes);
     }
@@ -508,7 +512,7 @@ impl Reading {
     fn note_action(&mut self, changes: Changes) {
         (self.has_begun, self.has_acted) = (true, true);
         if changes.run {
-            (self.referee, self.is_repeated) = (Referee::default(), true);
+            (self.referee, self.is_repeated) = (GoalChecker::default(), true);
         }
     }
 
@@ -518,11 +522,11 @@ impl Reading {
             return Ok(Changes::default());
         }
         self.chosen = Some(choice);
-        if self.phase == Phase::Asking { self.play(player) } else { Ok(Changes::PLAYBACK) }
+        if self.phase == PassageState::Asking { self.play(player) } else { Ok(Changes::PLAYBACK) }
     }
 
     fn move_control(&mut self, control: usize, position: usize, player: &mut Player) -> Result<Changes, CommandError> {
-        match self.scene.clone().front.controls.get(control) {
+        match self.scene.clone().header.controls.get(control) {
             Some(Control::Setting(setting)) if let Some(value) = setting.values.get(position) => {
                 self.apply(Command::SetOption { name: setting.option, value: value.clone() }, player)
             }
@@ -573,17 +577,17 @@ impl Reading {
     fn enter(&mut self, index: usize, player: &mut Player) -> Result<Changes, CommandError> {
         (self.passage, self.chosen, self.success) = (index, None, None);
         self.phase = match self.current().text {
-            Text::None | Text::Say(_) => return self.play(player),
-            Text::Ask(_) => Phase::Asking,
-            Text::Task(_) => Phase::Turn,
+            PassageText::None | PassageText::Say(_) => return self.play(player),
+            PassageText::Ask(_) => PassageState::Asking,
+            PassageText::Task(_) => PassageState::Turn,
         };
         let changes = show(&self.current_part().passages[index - 1].recording, self.current().from, player)?;
-        if self.phase == Phase::Turn { Ok(changes.and(start_if_quiet(player)?)) } else { Ok(changes) }
+        if self.phase == PassageState::Turn { Ok(changes.and(start_if_quiet(player)?)) } else { Ok(changes) }
     }
 
     /// Starts the author's statements of the current passage.
     fn play(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
-        self.phase = Phase::Playing;
+        self.phase = PassageState::Playing;
         let Passage { recording, plays_from, to, .. } = self.current();
         if plays_from >= to {
             return self.end_passage(player);
@@ -598,9 +602,9 @@ impl Reading {
         self.follow_author(player);
         if self.passage + 1 == self.current_part().passages.len() {
             self.success = self.has_task().then_some(Success::Author);
-            self.phase = if self.has_task() { Phase::Turn } else { Phase::End };
+            self.phase = if self.has_task() { PassageState::Turn } else { PassageState::End };
         } else if self.current_part().waits_after(self.passage) {
-            self.phase = Phase::Waiting;
+            self.phase = PassageState::Waiting;
         } else {
             return Ok(changes.and(self.enter(self.passage + 1, player)?));
         }
@@ -624,16 +628,18 @@ impl Reading {
         let step_before = path::position(player);
         let changes = match self.phase {
             _ if player.is_seeking() || !player.is_playing() => player.pass_while(Span::ZERO, has_time),
-            Phase::Asking | Phase::Waiting => player.apply(Command::Pause)?,
-            Phase::Playing => {
+            PassageState::Asking | PassageState::Waiting => player.apply(Command::Pause)?,
+            PassageState::Playing => {
                 let changes = self.play_frame(elapsed_ms, player, has_time);
                 let is_over = is_still || player.now() >= self.current().to;
                 if is_over { changes.and(self.end_passage(player)?) } else { changes }
             }
-            Phase::Turn | Phase::End if is_still && path::is_on_step(player) => player.apply(Command::Skip)?,
-            Phase::Turn | Phase::End if is_still => self.jump(player)?,
-            Phase::Turn | Phase::End => {
-                let fixed = Speed::all().find(|speed| speed.label().strip_suffix('×') == self.scene.front.speed);
+            PassageState::Turn | PassageState::End if is_still && path::is_on_step(player) => {
+                player.apply(Command::Skip)?
+            }
+            PassageState::Turn | PassageState::End if is_still => self.jump(player)?,
+            PassageState::Turn | PassageState::End => {
+                let fixed = Speed::all().find(|speed| speed.label().strip_suffix('×') == self.scene.header.speed);
                 let span = fixed.map_or_else(|| player.passes(elapsed_ms), |speed| speed.passes(elapsed_ms));
                 player.pass_while(span, has_time)
             }
@@ -679,21 +685,21 @@ impl Reading {
 
     /// Judges the goals if the task is open. A success stays until a setting repeats the run.
     fn judge(&mut self, player: &Player) -> Changes {
-        if self.phase != Phase::Turn || player.is_seeking() || (self.success.is_some() && !self.is_repeated) {
+        if self.phase != PassageState::Turn || player.is_seeking() || (self.success.is_some() && !self.is_repeated) {
             return Changes::default();
         }
         // The text of a success would give away the steps of a request that are still to come.
         if path::is_on_step(player) {
             return Changes::default();
         }
-        let Text::Task(task) = &self.scene.parts[self.part].passages[self.passage].text else {
+        let PassageText::Task(task) = &self.scene.parts[self.part].passages[self.passage].text else {
             return Changes::default();
         };
         let before = self.success;
         self.was_won |= before.is_some();
         let missed = self.referee.missed(&task.goals, player);
         // Following a request is no challenge, so the reader can't fail at it.
-        let explains_misses = self.has_acted && !self.scene.front.shows_path;
+        let explains_misses = self.has_acted && !self.scene.header.shows_path;
         let miss = match missed {
             Some(goal) if explains_misses && !self.referee.is_undecided(goal, player) => {
                 miss::why(goal, self.current().from, self.was_won, player)
@@ -712,7 +718,7 @@ impl Reading {
 
 /// Returns the offset of the clock that a dial sets, in the dial's unit. The reader can also turn that clock on the
 /// stage, to any offset. None for other dials.
-pub fn clock_reading(dial: &Dial, player: &Player) -> Option<f64> {
+pub fn clock_reading(dial: &Slider, player: &Player) -> Option<f64> {
     let (number, statement) = dial.positions.iter().find(|(number, _)| *number != 0)?;
     let Statement::Act(Input::Clock { node, offset_us }) = statement else { return None };
     let tenths = player.world().clock_offset_us(*node).checked_mul(i64::from(*number) * 10)?.checked_div(*offset_us)?;

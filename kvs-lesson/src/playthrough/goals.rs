@@ -5,14 +5,14 @@ use kvs_draw::player::Player;
 use kvs_process::store::Guarantee;
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::Judge;
-use kvs_sim::schedule::{Observations, Present, Statement};
+use kvs_sim::schedule::{Observations, RunState, Statement};
 
 /// A verdict counts for this long while no request begins or ends. A write can get lost without either.
 const VERDICT_LASTS: Span = Span::from_ms(100);
 
 /// The judge of one run. A run that is replaced or rewound needs a new one.
 #[derive(Default)]
-pub struct Referee {
+pub struct GoalChecker {
     observed: Observations,
     /// The number of trace entries that are observed.
     entries: usize,
@@ -23,7 +23,7 @@ pub struct Referee {
     judged: (Time, usize),
 }
 
-impl Referee {
+impl GoalChecker {
     /// Returns a goal that doesn't hold now, or None if all do. Verdicts take longest, so they come last.
     pub fn missed<'a>(&mut self, goals: &'a [Statement], player: &Player) -> Option<&'a Statement> {
         if player.entries() < self.entries {
@@ -33,7 +33,7 @@ impl Referee {
             self.observed.add(entry);
         }
         self.entries = player.entries();
-        let present = Present {
+        let present = RunState {
             config: player.config(),
             names: player.names(),
             world: player.world(),
