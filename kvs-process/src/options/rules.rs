@@ -1,6 +1,6 @@
 //! Safety rules that can be switched off, to see what breaks without them.
 //!
-//! [`rules!`](crate::options!) declares them, a [`RuleSet`] makes them options of a store, and the protocol applies
+//! [`rules!`](crate::rules!) declares them, a [`RuleSet`] makes them options of a store, and the protocol applies
 //! them with [`Context::rule`](crate::process::Context::rule).
 
 use alloc::vec::Vec;
@@ -15,10 +15,10 @@ use crate::options::{OptionSpec, OptionValue, Options, SAFETY};
 ///
 /// The doc comment of a rule is the help that users see. Its three texts are:
 ///
-/// 1. the name of its switch in links, schedules and `KVSServer::option`;
-/// 2. the label of the switch on the page;
-/// 3. its mark: what a node has done where the rule would have acted, in the past tense. Event logs and explanations
-///    put it after the node's name.
+/// 1. the name of its switch in URLs, schedules and `KVSServer::option`;
+/// 2. the label of the switch in the playground;
+/// 3. its mark: what a node did because the rule was off, in the past tense. Event logs and explanations put this text
+///    after the node's name.
 ///
 /// [`.saying(…)`](OptionSpec::saying) and [`.only_with(…)`](OptionSpec::only_with) may follow them. A [`RuleSet`] of
 /// the enum must be among the store's options.
@@ -97,42 +97,50 @@ pub const fn switch(name: &'static str, label: &'static str, mark: &'static str,
     SAFETY.named(name, label).marked(Mark(mark)).of_field::<bool>(help)
 }
 
-/// An enum of [`rules!`](crate::options!).
+/// An enum of safety rules, declared with [`rules!`](crate::rules!).
 pub trait SafetyRule: Copy + 'static {
-    /// The switch of each rule.
+    /// The on/off option of each rule, in the order of the variants.
     const OPTIONS: &'static [OptionSpec];
 
     /// Returns the position of this rule in [`OPTIONS`](Self::OPTIONS).
     fn index(self) -> usize;
 }
 
-/// The switches of the [`rules!`](crate::options!) `R`, of which there may be 64. By default, all are on.
+/// Stores which rules of the enum `R` are on. By default, all are on. `R` can have at most 64 rules.
 ///
-/// It is either the options of a [`Process`](crate::process::Process), or a field in
+/// Use it directly as the options of a [`Process`](crate::process::Process), or as a field in
 /// [`options!`](crate::options!): `#[options(RuleSet<Rule>)] pub rules: RuleSet<Rule> = RuleSet::default(),`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent, bound = "")]
 pub struct RuleSet<R> {
-    /// One bit for each rule.
+    /// Bit `i` is set if the rule with index `i` is off.
     off: u64,
     rules: PhantomData<R>,
 }
 
 impl<R: SafetyRule> RuleSet<R> {
-    /// Whether a rule is on. This leaves no mark: where the rule decides, a step asks
-    /// [its context](crate::process::Context::rule).
+    /// Whether a rule is on.
+    ///
+    /// To apply a rule in a step, prefer [`Context::rule`](crate::process::Context::rule), which also records a mark if
+    /// the rule is skipped.
     pub fn is_on(self, rule: R) -> bool {
-        self.off & (1 << rule.index()) == 0
+        self.is_index_on(rule.index())
     }
 
-    /// Returns these switches with a rule on or off.
+    /// Returns a copy with `rule` switched on or off.
     #[must_use]
     pub fn with(self, rule: R, is_on: bool) -> Self {
         self.with_index(rule.index(), is_on)
     }
 
+    fn is_index_on(self, index: usize) -> bool {
+        self.off & (1 << index) == 0
+    }
+
     fn with_index(self, index: usize, is_on: bool) -> Self {
-        Self { off: if is_on { self.off & !(1 << index) } else { self.off | (1 << index) }, ..self }
+        let bit = 1 << index;
+        let off = if is_on { self.off & !bit } else { self.off | bit };
+        Self { off, ..self }
     }
 
     fn index_of(option: &str) -> Option<usize> {
@@ -153,11 +161,14 @@ impl<R: SafetyRule> Options for RuleSet<R> {
     }
 
     fn get(&self, option: &str) -> Option<OptionValue> {
-        Some(OptionValue::Switch(self.off & (1 << Self::index_of(option)?) == 0))
+        let index = Self::index_of(option)?;
+        Some(OptionValue::Switch(self.is_index_on(index)))
     }
 
     fn set(&mut self, option: &str, value: OptionValue) {
-        if let (Some(index), OptionValue::Switch(is_on)) = (Self::index_of(option), value) {
+        if let Some(index) = Self::index_of(option)
+            && let OptionValue::Switch(is_on) = value
+        {
             *self = self.with_index(index, is_on);
         }
     }
@@ -190,7 +201,7 @@ mod tests {
         }
     }
 
-    /// Keeps the results of its calls.
+    /// A process that calls `cx.rule` four times when it boots, and keeps the results.
     #[derive(Clone, Debug)]
     struct Asker([bool; 4]);
 
@@ -200,8 +211,12 @@ mod tests {
         type Options = RuleSet<Rule>;
 
         fn boot(cx: &mut Context<'_, Self>) -> Self {
-            let calls = [(Rule::First, true), (Rule::First, false), (Rule::Second, true), (Rule::First, true)];
-            Self(calls.map(|(rule, applies)| cx.rule(rule, applies)))
+            Self([
+                cx.rule(Rule::First, true),
+                cx.rule(Rule::First, false),
+                cx.rule(Rule::Second, true),
+                cx.rule(Rule::First, true),
+            ])
         }
 
         fn on_request(&mut self, _: Request, _: &mut Context<'_, Self>) {}
@@ -209,28 +224,44 @@ mod tests {
         fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
     }
 
-    /// Returns the results of the calls, and the rules that the marks name.
+    /// Boots a server. Returns the results of its `cx.rule` calls, and the names of the rules that it marked as
+    /// skipped.
     fn boot(config: &ClusterConfig) -> ([bool; 4], Vec<&'static str>) {
-        let (mut node, mut effects) = (config.build().remove(0), Vec::new());
-        let (disk, choices) = (&mut Arc::new(Disk::new(Honesty::Honest)), &mut Stream::new(1, Purpose::Workload));
-        let clocks = ClockReadings::default();
-        node.step(Event::Boot, Host { me: NodeId(0), incarnation: 0, clocks, effects: &mut effects, disk, choices });
-        effects.retain(|effect| !matches!(effect, Effect::RuleApplied(_)));
-        let rule = |effect: &Effect| match effect {
-            Effect::Mark { mark, .. } => config.rule_of(*mark).unwrap().name,
-            _ => panic!("{effect:?} is no mark"),
+        let mut node = config.build().remove(0);
+        let mut effects = Vec::new();
+        let host = Host {
+            me: NodeId(0),
+            incarnation: 0,
+            clocks: ClockReadings::default(),
+            effects: &mut effects,
+            disk: &mut Arc::new(Disk::new(Honesty::Honest)),
+            choices: &mut Stream::new(1, Purpose::Workload),
         };
-        (node.get::<Asker>().unwrap().0, effects.iter().map(rule).collect())
+        node.step(Event::Boot, host);
+
+        let mut skipped_rules = Vec::new();
+        for effect in &effects {
+            match effect {
+                Effect::RuleApplied(_) => {}
+                Effect::Mark { mark, .. } => skipped_rules.push(config.rule_of(*mark).unwrap().name),
+                _ => panic!("{effect:?} is not a mark"),
+            }
+        }
+        (node.get::<Asker>().unwrap().0, skipped_rules)
     }
 
     #[test]
     fn a_rule_that_is_off_is_false_and_leaves_one_mark() {
         let mut store = ClusterConfig::without_retries(AnyProtocol::new(ProcessProtocol::<Asker>::default()));
         let (first, value) = store.options().find(|(option, _)| option.name == "first").unwrap();
-        assert_eq!((first.group, first.help, value), ("Safety", "The first rule.", OptionValue::Switch(true)));
+        assert_eq!(first.group, "Safety");
+        assert_eq!(first.help, "The first rule.");
+        assert_eq!(value, OptionValue::Switch(true));
         assert_eq!(boot(&store), ([true, false, true, true], vec![]));
+
         store.set("first", "off").unwrap();
         assert_eq!(boot(&store), ([false, false, true, false], vec!["first"]));
+
         store.set("first", "on").unwrap();
         store.set("second", "off").unwrap();
         assert_eq!(boot(&store), ([true, false, false, true], vec!["second"]));

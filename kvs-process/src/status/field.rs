@@ -1,4 +1,5 @@
-//! The parts of a server's state that a store offers for its card in a picture.
+//! Protocol-specific parts of a server's state. Figures show them on the server's card, a box that summarizes its
+//! state.
 
 use alloc::string::{String, ToString};
 use core::fmt::Display;
@@ -9,28 +10,30 @@ use crate::node_id::NodeId;
 /// A named part of a server's state, such as its vote or its clock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Field {
-    /// One or two words in lower case. A schedule's `card` line joins them with a hyphen.
+    /// One or two lowercase words, such as `voted for`. Schedules write this with a hyphen: `voted-for`.
     pub name: &'static str,
-    /// None if the server has no such thing yet.
+    /// The current value, or `None` if it is unset, like the vote of a server that hasn't voted yet.
     pub value: Option<FieldValue>,
 }
 
-/// The value of a [`Field`]. Its kind decides about its words and its color.
+/// The value of a [`Field`]. The variant determines how figures format and color it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FieldValue {
     /// A number or a few words.
     Text(String),
-    /// A server, which pictures call by its name.
+    /// A server, which is shown by name.
     Server(NodeId),
     /// A term, a view or a ballot.
     Term(Term),
-    /// A client's request, with the term in which the server has taken it.
+    /// A client's request, with the term in which the server accepted it.
     Entry(LogEntry),
 }
 
 impl Field {
-    /// Creates a field with a number or a few words. A word such as `n2` is how a [`NodeId`] is displayed, and becomes
-    /// that node's name unless it stands between double quotes.
+    /// Creates a field with a number or a few words.
+    ///
+    /// A word that looks like a printed [`NodeId`], such as `n2`, is shown as that node's name, unless it is between
+    /// double quotes.
     pub fn text(name: &'static str, value: Option<impl Display>) -> Self {
         Self { name, value: value.map(|value| FieldValue::Text(value.to_string())) }
     }

@@ -1,11 +1,14 @@
 //! The contents of a server's memory and files, for the figure [`Disk`](crate::store::Figure::Disk).
+//!
+//! The figure doesn't know any store's data structures or file formats. So a store translates both into [`Record`]s:
+//! its memory by providing a [`Memory`], and its files by providing a [`DecodeFile`] function.
 
 use alloc::string::String;
 use alloc::vec::Vec;
 
 use crate::model::{KVSOperation, Key, RequestId, Value};
 
-/// Decodes the file with this name and these bytes, which may end anywhere.
+/// Decodes a file, given its name and its contents. The contents may be cut off in the middle of a record.
 pub type DecodeFile = fn(&str, &[u8]) -> Vec<Record>;
 
 /// One item of a file, or of a table in memory.
@@ -13,7 +16,7 @@ pub type DecodeFile = fn(&str, &[u8]) -> Vec<Record>;
 pub enum Record {
     /// A key with its value.
     Value(Key, Value),
-    /// The note that a key is deleted.
+    /// A marker that a key was deleted.
     Tombstone(Key),
     /// A client's request.
     Request(RequestId, KVSOperation),
@@ -28,25 +31,25 @@ pub enum Record {
 /// The contents of a running server's memory.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Memory {
-    /// Its tables, each with a name of a word or two.
+    /// The in-memory tables, each with a name of a word or two.
     pub tables: Vec<(&'static str, Vec<Record>)>,
-    /// The files that its reads and its recovery use. None if they use all.
+    /// The names of the files that reads and recovery still use, or `None` if all files are in use.
     pub files_in_use: Option<Vec<String>>,
-    /// The files that have a Bloom filter, each with its bits.
+    /// The Bloom filters, as pairs of a file name and the bits of that file's filter.
     pub filters: Vec<(String, Vec<bool>)>,
-    /// The last read, unless something has changed since.
+    /// The most recent read, unless the server's data has changed since.
     pub lookup: Option<Lookup>,
 }
 
 /// The places in which a read has looked for its key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lookup {
-    /// The key.
+    /// The key that was read.
     pub key: Key,
-    /// The bits that the key has in a Bloom filter.
+    /// The bits of a Bloom filter that the key hashes to.
     pub bits: Vec<bool>,
     /// The names of the tables in memory and of the files that the read has searched.
     pub searched: Vec<String>,
-    /// The files that a filter has ruled out.
+    /// The files that the read skipped, because their Bloom filters ruled out the key.
     pub skipped: Vec<String>,
 }

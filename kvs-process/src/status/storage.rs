@@ -12,7 +12,7 @@ use crate::model::{
     AnyMachine, KVSOperation, KVSResponse, Key, KeyEntry, StateMachine, Stored, VectorClock, Versioned,
 };
 
-/// The values of a replica that merges them with those of others.
+/// The storage of a replica whose values are CRDTs.
 pub trait MergedValues: Any + Debug {
     /// Returns the state of a key.
     fn get(&self, key: &Key) -> Option<&Stored>;
@@ -25,14 +25,14 @@ pub trait MergedValues: Any + Debug {
     fn visible(&self) -> Box<dyn Iterator<Item = (&Key, &Stored)> + '_>;
 }
 
-/// What a server stores, for reading.
+/// A read-only reference to a server's storage, with the same queries for each kind of storage.
 #[derive(Clone, Copy, Debug)]
 pub enum StorageRef<'a> {
     /// A state machine, such as [`KeyValue`](crate::model::KeyValue).
     Machine(&'a dyn AnyMachine),
     /// Values that replicas merge.
     Lattice(&'a dyn MergedValues),
-    /// Versioned values, kept by an engine.
+    /// Values with version numbers, kept by a storage engine.
     Versioned(&'a SortedMap<Key, Versioned>),
 }
 
@@ -58,14 +58,14 @@ impl<'a> StorageRef<'a> {
 
     /// Reads a key.
     pub fn read(self, key: &Key) -> KVSResponse {
-        if let Self::Versioned(store) = self {
-            return store.get(key).cloned().map_or_else(KVSResponse::nothing, KVSResponse::GetAt);
+        match self {
+            Self::Machine(_) => {
+                let KeyEntry { values, context, .. } = self.kept(key);
+                KVSResponse::GetResult { values, context }
+            }
+            Self::Lattice(store) => store.get(key).map_or_else(KVSResponse::nothing, Stored::read),
+            Self::Versioned(store) => store.get(key).cloned().map_or_else(KVSResponse::nothing, KVSResponse::GetAt),
         }
-        if let Self::Lattice(store) = self {
-            return store.get(key).map_or_else(KVSResponse::nothing, Stored::read);
-        }
-        let KeyEntry { values, context, .. } = self.kept(key);
-        KVSResponse::GetResult { values, context }
     }
 
     /// Reads several keys.
@@ -75,25 +75,30 @@ impl<'a> StorageRef<'a> {
 
     /// Returns the entries of all keys that have a value.
     pub fn all(self) -> Arc<[KeyEntry]> {
-        let keys = self.keys();
-        keys.iter().map(|key| self.kept(key)).filter(|kept| !kept.values.is_empty()).collect()
+        self.keys().iter().map(|key| self.kept(key)).filter(|entry| !entry.values.is_empty()).collect()
     }
 
-    /// Returns the values of a key as a reader gets them.
+    /// Returns the entry that a read of `key` gets. If the key is absent, the entry has no values.
     pub fn kept(self, key: &Key) -> KeyEntry {
-        let (values, context, version) = match self {
-            Self::Machine(machine) => (machine.value(key).into_iter().collect(), VectorClock::default(), None),
-            Self::Versioned(store) => {
-                let value = store.get(key).map(|versioned| versioned.value.clone());
-                (value.into_iter().collect(), VectorClock::default(), None)
-            }
+        let value = match self {
+            Self::Machine(machine) => machine.value(key),
+            Self::Versioned(store) => store.get(key).map(|versioned| versioned.value.clone()),
             Self::Lattice(store) => {
                 let stored = store.get(key);
-                let (values, context) = stored.map(|stored| (stored.values(), stored.context())).unwrap_or_default();
-                (values, context, stored.and_then(Stored::version))
+                return KeyEntry {
+                    key: key.clone(),
+                    values: stored.map(Stored::values).unwrap_or_default(),
+                    context: stored.map(Stored::context).unwrap_or_default(),
+                    version: stored.and_then(Stored::version),
+                };
             }
         };
-        KeyEntry { key: key.clone(), values, context, version }
+        KeyEntry {
+            key: key.clone(),
+            values: value.into_iter().collect(),
+            context: VectorClock::default(),
+            version: None,
+        }
     }
 
     /// Returns the keys that have a value, as text: `x = 1`, or `x = {1, 2}`.
@@ -101,15 +106,16 @@ impl<'a> StorageRef<'a> {
         match self {
             Self::Machine(machine) => machine.keys().iter().filter_map(|key| machine.line(key)).collect(),
             Self::Versioned(store) => store.iter().map(|(key, versioned)| format!("{key} = {versioned}")).collect(),
-            Self::Lattice(store) => {
-                let read = store.iter().map(|(key, stored)| (key, stored.read()));
-                let present = read.filter(|(_, read)| read.values() != Some(&[]));
-                present.map(|(key, read)| format!("{key} = {read}")).collect()
-            }
+            Self::Lattice(store) => store
+                .iter()
+                .map(|(key, stored)| (key, stored.read()))
+                .filter(|(_, response)| response.values() != Some(&[]))
+                .map(|(key, response)| format!("{key} = {response}"))
+                .collect(),
         }
     }
 
-    /// Whether the key is stored. In a lattice store, also if only its tombstone is.
+    /// Whether the key is stored. In a lattice store, this includes deleted keys that still have a tombstone.
     pub fn holds(self, key: &Key) -> bool {
         match self {
             Self::Machine(machine) => machine.value(key).is_some(),

@@ -1,4 +1,4 @@
-//! The list of stores that links, schedules, the page and `kvs` can name.
+//! The list of stores that URLs, schedules, the playground and the `kvs` command can refer to by name.
 
 use alloc::string::ToString;
 use alloc::sync::Arc;
@@ -7,17 +7,21 @@ use alloc::vec::Vec;
 use super::{ClusterConfig, Store};
 use crate::options::{OptionKind, OptionSpec};
 
-/// A list of stores with different names. Whatever finds a store by its name gets one as an argument.
+/// A list of stores with unique names.
 ///
-/// Copies are cheap, and share the stores that are [added](Self::add) later.
+/// There is no global registry: code that looks up a store by name, such as the parser of schedules, takes a catalog as
+/// an argument. Clones are cheap, and share the stores that are [added](Self::add) later.
 #[derive(Clone, Debug)]
 pub struct Catalog {
+    /// The stores that the catalog was created with. Never empty.
     listed: Arc<[Store]>,
+    /// The stores that were added later, oldest first. A `boxcar::Vec` can grow through a shared reference.
     unlisted: Arc<boxcar::Vec<Store>>,
+    /// The listed stores that have [`is_recommended`](super::StoreInfo::is_recommended) set.
     recommended: Arc<[Store]>,
 }
 
-/// Why a list of stores is no catalog.
+/// Why a [`Catalog`] can't be created from a list of stores.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CatalogError {
     /// The list has no store.
@@ -46,6 +50,7 @@ impl Catalog {
                 }
             }
         }
+
         let recommended: Arc<[Store]> = stores.iter().filter(|store| store.is_recommended).cloned().collect();
         for store in &mut stores {
             store.recommended = recommended.clone();
@@ -63,8 +68,8 @@ impl Catalog {
         Ok(Self { unlisted: Arc::new(self.unlisted().cloned().collect()), ..extended })
     }
 
-    /// Returns the catalog as the page has it: nodes are Alice and Berlin, and not `C1` and `S1`. Both kinds of name
-    /// are understood everywhere.
+    /// Returns a copy whose stores show nodes as Alice and Berlin instead of `C1` and `S1`, as the playground does.
+    /// Either kind of name is still accepted as input.
     #[must_use]
     pub fn with_plain_names(&self) -> Self {
         Self {
@@ -74,8 +79,10 @@ impl Catalog {
         }
     }
 
-    /// Adds a store that isn't listed, such as that of a file. [`find`](Self::find) knows it from now on, also in
-    /// copies of the catalog. It hides an earlier added store with its name.
+    /// Adds a store without listing it, such as a store loaded from a file.
+    ///
+    /// From now on, [`find`](Self::find) finds the store in this catalog and in all its clones. It shadows any store
+    /// that was added earlier under the same name.
     pub fn add(&self, mut store: Store) -> Store {
         store.recommended = self.recommended.clone();
         self.unlisted.push(store.clone());
@@ -92,19 +99,22 @@ impl Catalog {
         self.unlisted.iter().map(|(_, store)| store)
     }
 
-    /// Returns the store of schedules and elements that name none: the [default](super::StoreInfo::is_default), or else
-    /// the first one.
+    /// Returns the store to use when none is specified: the store marked as the
+    /// [default](super::StoreInfo::is_default), or else the first in the list.
     pub fn default_store(&self) -> Store {
         self.listed.iter().find(|store| store.is_default).unwrap_or(&self.listed[0]).clone()
     }
 
-    /// Returns the store with this name or other name, in upper or lower case.
+    /// Looks up a store by any of its names, ignoring case. Listed stores take precedence over added stores.
     pub fn find(&self, name: &str) -> Option<Store> {
-        let added = || self.unlisted().filter(|store| store.is_named(name)).last();
-        self.listed.iter().find(|store| store.is_named(name)).or_else(added).cloned()
+        self.listed
+            .iter()
+            .find(|store| store.is_named(name))
+            .or_else(|| self.unlisted().filter(|store| store.is_named(name)).last())
+            .cloned()
     }
 
-    /// Returns the store with this name, for names that stand in the source code.
+    /// Looks up a store by a hard-coded name. For user input, use [`find`](Self::find).
     ///
     /// # Panics
     ///
@@ -115,22 +125,27 @@ impl Catalog {
         self.find(name).unwrap_or_else(|| panic!("the catalog has no store `{name}`"))
     }
 
-    /// Returns a configuration as a variant of the listed store from which the fewest options lead to it, so that a
-    /// link or a schedule can name it. None if no store leads to it.
+    /// Expresses `config` as a listed store plus changed options, so that a URL or a schedule can refer to it.
+    ///
+    /// Picks the store that needs the fewest changes. Returns `None` if no listed store can be turned into `config`.
     pub fn identify(&self, config: &ClusterConfig) -> Option<ClusterConfig> {
-        let variants = self.listed.iter().map(|store| nearest_variant(store, config));
-        variants
+        self.listed
+            .iter()
+            .map(|store| nearest_variant(store, config))
             .filter(|variant| *variant == ClusterConfig { store: variant.store.clone(), ..config.clone() })
             .min_by_key(|variant| variant.changes().count())
     }
 
-    /// Returns the options of all stores, also those that only a choice of another option brings. Different components
-    /// can have options with the same name.
+    /// Returns the options of all listed stores, including options that exist only for certain values of another
+    /// option.
+    ///
+    /// A name can occur more than once, because different components may use the same name.
     pub fn options(&self) -> Vec<&'static OptionSpec> {
         let mut all_options: Vec<&'static OptionSpec> = Vec::new();
         for config in self.listed.iter().flat_map(Store::variants) {
             for option in config.declared_options() {
-                if !all_options.iter().any(|known| (known.name, known.help) == (option.name, option.help)) {
+                let is_known = all_options.iter().any(|known| known.name == option.name && known.help == option.help);
+                if !is_known {
                     all_options.push(option);
                 }
             }
@@ -139,14 +154,14 @@ impl Catalog {
     }
 }
 
-/// Returns a store with as many of the options of a configuration as it takes. The caller checks whether that is
-/// enough.
+/// Applies the options of `config` to `store`, skipping any that the store rejects. The result may therefore still
+/// differ from `config`.
 fn nearest_variant(store: &Store, config: &ClusterConfig) -> ClusterConfig {
     let mut variant = store.config();
     if let Some(choice) = store.protocols {
         let _is_offered = variant.set(choice.option.name, config.protocol.part().name);
     }
-    // Twice, because an option can bring others, or reset them.
+    // Make two passes, because setting an option can make other options available, or reset them.
     for (option, value) in config.options().chain(config.options()) {
         let _is_known = variant.set(option.name, &value.to_string());
     }
@@ -154,7 +169,7 @@ fn nearest_variant(store: &Store, config: &ClusterConfig) -> ClusterConfig {
 }
 
 impl Store {
-    /// Returns the store with its defaults, and with each value of each option that has a few.
+    /// Returns the default configuration, followed by one configuration for each value of each multiple-choice option.
     pub fn variants(&self) -> Vec<ClusterConfig> {
         let mut variants = vec![self.config()];
         for (option, _) in self.config().options() {

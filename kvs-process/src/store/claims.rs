@@ -1,14 +1,16 @@
-//! The guarantees of a configuration, and the faults that end them.
+//! What a store promises its clients.
+//!
+//! A [`Guarantee`] is a property such as linearizability. A store makes a [`Claim`] that a guarantee holds unless
+//! certain faults occur, and the simulator checks each run against these claims.
 
 use alloc::string::String;
 use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use super::{ClusterConfig, Names};
+use super::{ClusterConfig, Fault, Names};
 use crate::data::SortedSet;
 use crate::replication::ReadMode;
-use crate::store::Fault;
 
 /// A consistency or durability guarantee of a store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -70,7 +72,7 @@ impl Guarantee {
         Self::Replies,
     ];
 
-    /// The title on the page.
+    /// Returns the title that users see.
     pub fn title(self) -> &'static str {
         match self {
             Self::Linearizability => "Linearizable",
@@ -105,19 +107,24 @@ impl Guarantee {
         Self::ALL.into_iter().find(|guarantee| guarantee.name() == name)
     }
 
-    /// Whether the guarantee means something for a store.
+    /// Whether it makes sense to check this guarantee for `config`, regardless of whether the store claims it.
     pub fn applies_to(self, config: &ClusterConfig) -> bool {
-        let has_keys = config.workload().has_keys();
-        let has_transactions = config.has_transactions();
+        let workload = config.workload();
+        if self == Self::Replies {
+            return workload.model().is_some();
+        }
+        if !workload.has_keys() {
+            // If an object has no model to check its replies against, we can only check that its replicas converge.
+            return self == Self::Convergence && workload.model().is_none();
+        }
+        if config.has_transactions() {
+            // Guarantees about single operations don't apply inside a transaction, where a read may come from an old
+            // snapshot and a write may never take effect.
+            return matches!(self, Self::StrictSerializability | Self::SnapshotIsolation | Self::ReadCommitted);
+        }
+
         match self {
-            Self::Replies => config.workload().model().is_some(),
-            // Without a model, that is all that can be said about an object.
-            Self::Convergence if !has_keys => config.workload().model().is_none(),
-            _ if !has_keys => false,
-            // An operation of a transaction isn't judged alone: it may read an old snapshot, and its write may never
-            // take effect.
-            Self::StrictSerializability | Self::SnapshotIsolation | Self::ReadCommitted => has_transactions,
-            _ if has_transactions => false,
+            Self::StrictSerializability | Self::SnapshotIsolation | Self::ReadCommitted => false,
             Self::Convergence => {
                 config.has_comparable_replicas() || config.stated_claims().iter().any(|claim| claim.guarantee == self)
             }
@@ -165,7 +172,7 @@ impl Guarantee {
         }
     }
 
-    /// The guarantees that follow from this one.
+    /// Returns the weaker guarantees that this guarantee implies.
     pub fn implied(self) -> &'static [Self] {
         /// The guarantees below linearizability, strongest first.
         const WEAKER: [Guarantee; 8] = [
@@ -181,7 +188,7 @@ impl Guarantee {
         match self {
             Self::Linearizability => &WEAKER,
             Self::SequentialConsistency => &WEAKER[1..],
-            // Neither follows from the other.
+            // Neither of these two implies the other, so both skip ahead to causal consistency.
             Self::CausalConvergence | Self::CausalMemory => &WEAKER[3..],
             Self::CausalConsistency => &WEAKER[4..],
             Self::StrictSerializability => &[Self::SnapshotIsolation, Self::ReadCommitted],
@@ -191,12 +198,12 @@ impl Guarantee {
     }
 }
 
-/// A guarantee of a configuration.
+/// A store's promise that a guarantee holds as long as certain faults don't occur.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Claim {
-    /// The guarantee.
+    /// What the store promises.
     pub guarantee: Guarantee,
-    /// The faults that end it. It must hold under all others.
+    /// The faults that void the promise. The guarantee must hold under all other faults.
     pub ended_by: SortedSet<Fault>,
 }
 
@@ -206,20 +213,21 @@ impl Claim {
         Self { guarantee, ended_by: ended_by.iter().copied().collect() }
     }
 
-    /// Returns the guarantee's title. "Durable" alone would say that a write survives a crash.
+    /// Returns the guarantee's title. Durability that doesn't survive a crash is qualified, because a plain "Durable"
+    /// would be misleading.
     pub fn title(&self) -> String {
         let is_limited = self.guarantee == Guarantee::Durability && self.ended_by.contains(&Fault::Crash);
         if is_limited { "Durable until a crash".into() } else { self.guarantee.title().into() }
     }
 
-    /// Returns the guarantees of a replicated log on disks that answers reads in this way.
+    /// Returns the claims of a store that keeps a replicated log on disk, and uses the given read mode.
     pub fn of_log(reads: ReadMode) -> Vec<Self> {
         let durability = Self::new(Guarantee::Durability, &[Fault::Wipe]);
         match reads {
             ReadMode::Log | ReadMode::ReadIndex => {
                 vec![Self::new(Guarantee::Linearizability, &[Fault::Wipe]), durability]
             }
-            // A lease ends by the clocks of the nodes that granted it.
+            // Each node measures a lease with its own clock, so leases are only safe if clocks run at similar speeds.
             ReadMode::Lease => vec![Self::new(Guarantee::Linearizability, &[Fault::Wipe, Fault::Drift]), durability],
             // A local read may be stale, and older than an earlier read from another server.
             ReadMode::Local => vec![durability],
@@ -227,8 +235,17 @@ impl Claim {
     }
 }
 
+/// The texts that present a store to a newcomer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Introduction {
+    /// What the store is, in a few sentences.
+    pub summary: String,
+    /// A first experiment to try.
+    pub experiment: Option<String>,
+}
+
 impl ClusterConfig {
-    /// Returns the guarantees of the store, including those that follow from others.
+    /// Returns all claims of the store, including the weaker guarantees that its stated claims imply.
     ///
     /// Switching off a safety option does not remove a guarantee, so that a run can show how it breaks.
     pub fn claims(&self) -> Vec<Claim> {
@@ -239,63 +256,91 @@ impl ClusterConfig {
         claims
     }
 
-    /// Returns the guarantees without those that follow from them.
+    /// Returns the claims of the store that no other of its claims implies.
+    pub fn own_claims(&self) -> Vec<Claim> {
+        let claims = self.claims();
+        let implied: SortedSet<Guarantee> =
+            claims.iter().flat_map(|claim| claim.guarantee.implied()).copied().collect();
+        claims.into_iter().filter(|claim| !implied.contains(&claim.guarantee)).collect()
+    }
+
+    /// Returns the claims exactly as the protocol and the value type state them.
     pub(super) fn stated_claims(&self) -> Vec<Claim> {
         self.values.claims(self.protocol.claims(self))
     }
 
-    /// Says what the store guarantees: the catalog's text, or if options have changed the guarantees, a list of them
-    /// with their conditions.
+    /// Describes what the store guarantees.
+    ///
+    /// Uses the store's handwritten text if that still applies with the current options, and otherwise generates a
+    /// list.
     pub fn promise(&self) -> String {
-        let store = self.info();
+        let info = self.info();
         let claims = self.own_claims();
-        if claims == self.with_defaults().own_claims() && self.has_usual_ordering() && !store.promise.is_empty() {
-            return store.promise.into();
+        let has_default_claims = claims == self.with_defaults().own_claims();
+        if has_default_claims && self.has_default_protocol() && !info.promise.is_empty() {
+            return info.promise.into();
         }
-        let mut by_faults: Vec<(SortedSet<Fault>, Vec<&str>)> = Vec::new();
-        for Claim { guarantee, ended_by } in claims {
-            match by_faults.iter_mut().find(|(faults, _)| *faults == ended_by) {
-                Some((_, titles)) => titles.push(guarantee.title()),
-                None => by_faults.push((ended_by, [guarantee.title()].into())),
-            }
-        }
-        let sentences = by_faults.iter().map(|(faults, titles)| {
-            let conditions: Vec<_> = faults.iter().map(|fault| fault.condition()).collect();
-            let until = if conditions.is_empty() { "" } else { ", as long as " };
-            format!(" {}{until}{}.", titles.join(", "), conditions.join(" and "))
-        });
-        let sentences: String = sentences.collect();
-        if sentences.is_empty() {
-            return "With these options, the store guarantees nothing.".into();
-        }
-        format!("With these options:{sentences}")
+        describe_claims(claims)
     }
 
-    /// Says what the store is, and suggests a first experiment. With another protocol in its shards, the experiment
-    /// could end differently.
-    pub fn introduction(&self) -> (String, Option<String>) {
-        let store = self.info();
-        if self.has_usual_ordering() {
-            let experiment = Names::new(self).replace_standard(store.try_this);
-            return (store.summary.into(), Some(experiment).filter(|text| !text.is_empty()));
+    /// Returns a summary of the store, and a first experiment if it has one.
+    pub fn introduction(&self) -> Introduction {
+        let info = self.info();
+        if self.has_default_protocol() {
+            let experiment = Names::new(self).replace_standard(info.try_this);
+            return Introduction {
+                summary: info.summary.into(),
+                experiment: (!experiment.is_empty()).then_some(experiment),
+            };
         }
-        let (own, usual) = (self.protocol.part().label, self.with_defaults().protocol.part().label);
-        (format!("{} Here, the shards use “{own}” instead of {usual}.", store.summary), None)
+
+        let current = self.protocol.part().label;
+        let default = self.with_defaults().protocol.part().label;
+        Introduction {
+            summary: format!("{} Here, the shards use “{current}” instead of {default}.", info.summary),
+            // The experiment was written for the default protocol, and could end differently with this protocol.
+            experiment: None,
+        }
     }
 
-    /// Whether servers order requests as the catalog's texts assume.
-    fn has_usual_ordering(&self) -> bool {
+    /// Whether the servers run the store's default protocol, which its handwritten texts assume.
+    fn has_default_protocol(&self) -> bool {
         self.info().protocols.is_none() || self.protocol.part() == self.with_defaults().protocol.part()
     }
 }
 
-/// Adds the guarantees that follow from the given ones.
+/// Appends a claim for each guarantee that `claims` imply. An implied claim is ended by the same faults as its source.
 fn with_implied(mut claims: Vec<Claim>) -> Vec<Claim> {
-    let of_one = |claim: &Claim| {
-        let of = |guarantee: &Guarantee| Claim { guarantee: *guarantee, ended_by: claim.ended_by.clone() };
-        claim.guarantee.implied().iter().map(of).collect::<Vec<_>>()
-    };
-    let implied: Vec<Claim> = claims.iter().flat_map(of_one).collect();
+    let mut implied = Vec::new();
+    for claim in &claims {
+        for &guarantee in claim.guarantee.implied() {
+            implied.push(Claim { guarantee, ended_by: claim.ended_by.clone() });
+        }
+    }
     claims.extend(implied);
     claims
+}
+
+/// Lists claims in prose. Claims that are ended by the same faults share a sentence, as in "Linearizable, Durable, as
+/// long as no disk is lost."
+fn describe_claims(claims: Vec<Claim>) -> String {
+    if claims.is_empty() {
+        return "With these options, the store guarantees nothing.".into();
+    }
+
+    let mut by_faults: Vec<(SortedSet<Fault>, Vec<&str>)> = Vec::new();
+    for Claim { guarantee, ended_by } in claims {
+        match by_faults.iter_mut().find(|(faults, _)| *faults == ended_by) {
+            Some((_, titles)) => titles.push(guarantee.title()),
+            None => by_faults.push((ended_by, [guarantee.title()].into())),
+        }
+    }
+
+    let mut text = String::from("With these options:");
+    for (faults, titles) in &by_faults {
+        let conditions: Vec<_> = faults.iter().map(|fault| fault.condition()).collect();
+        let conjunction = if conditions.is_empty() { "" } else { ", as long as " };
+        text += &format!(" {}{conjunction}{}.", titles.join(", "), conditions.join(" and "));
+    }
+    text
 }

@@ -1,11 +1,10 @@
-//! Compares the guarantees of two configurations.
+//! Compares the guarantees of two configurations, to show what a change of options gains or loses.
 
 use alloc::vec::Vec;
 use core::fmt;
 
-use super::{Claim, ClusterConfig, Guarantee};
+use super::{Claim, ClusterConfig, Fault, Guarantee};
 use crate::data::SortedSet;
-use crate::store::Fault;
 
 /// A difference between the guarantees of two configurations.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,48 +38,47 @@ impl fmt::Display for ClaimChange {
 }
 
 impl ClusterConfig {
-    /// Returns the guarantees that the configuration makes, without those that follow from another one.
-    pub fn own_claims(&self) -> Vec<Claim> {
-        let claims = self.claims();
-        let implied: SortedSet<Guarantee> =
-            claims.iter().flat_map(|claim| claim.guarantee.implied()).copied().collect();
-        claims.into_iter().filter(|claim| !implied.contains(&claim.guarantee)).collect()
-    }
+    /// Returns how the guarantees change if this configuration is replaced by `other`. Omits guarantees that a stronger
+    /// guarantee implies.
+    pub fn changes_of_claims(&self, other: &Self) -> Vec<ClaimChange> {
+        let old_claims = self.claims();
+        let new_claims = other.claims();
+        let guarantees: SortedSet<Guarantee> =
+            self.own_claims().into_iter().chain(other.own_claims()).map(|claim| claim.guarantee).collect();
 
-    /// Returns how the guarantees change with the configuration `instead`. Leaves out guarantees that follow from
-    /// another one.
-    pub fn changes_of_claims(&self, instead: &Self) -> Vec<ClaimChange> {
-        let (before, after) = (self.claims(), instead.claims());
-        let of = |claims: &[Claim], guarantee| claims.iter().find(|claim| claim.guarantee == guarantee).cloned();
-        let own = |config: &Self| config.own_claims().into_iter().map(|claim| claim.guarantee);
-        let named: SortedSet<Guarantee> = own(self).chain(own(instead)).collect();
         let mut changes = Vec::new();
-        for guarantee in named {
-            match (of(&before, guarantee), of(&after, guarantee)) {
-                (None, Some(_)) => changes.push(ClaimChange::Gained(guarantee)),
+        let mut implied_by_gains = Vec::new();
+        for guarantee in guarantees {
+            match (find_claim(&old_claims, guarantee), find_claim(&new_claims, guarantee)) {
+                (None, Some(_)) => {
+                    changes.push(ClaimChange::Gained(guarantee));
+                    implied_by_gains.extend_from_slice(guarantee.implied());
+                }
                 (Some(_), None) => changes.push(ClaimChange::Lost(guarantee)),
-                (Some(before), Some(after)) => {
-                    let new = after.ended_by.difference(&before.ended_by);
-                    let old = before.ended_by.difference(&after.ended_by);
-                    changes.extend(new.map(|fault| ClaimChange::Endangered(guarantee, *fault)));
-                    changes.extend(old.map(|fault| ClaimChange::Secured(guarantee, *fault)));
+                (Some(old), Some(new)) => {
+                    for &fault in new.ended_by.difference(&old.ended_by) {
+                        changes.push(ClaimChange::Endangered(guarantee, fault));
+                    }
+                    for &fault in old.ended_by.difference(&new.ended_by) {
+                        changes.push(ClaimChange::Secured(guarantee, fault));
+                    }
                 }
                 (None, None) => {}
             }
         }
-        // Leave out what follows from a new guarantee.
-        let new: SortedSet<Guarantee> = changes
-            .iter()
-            .filter_map(
-                |change| if let ClaimChange::Gained(guarantee) = change { Some(guarantee.implied()) } else { None },
-            )
-            .flatten()
-            .copied()
-            .collect();
+
+        // If the store gains a strong guarantee, improvements to the weaker guarantees that it implies go without
+        // saying.
         changes.retain(|change| match change {
-            ClaimChange::Gained(guarantee) | ClaimChange::Secured(guarantee, _) => !new.contains(guarantee),
+            ClaimChange::Gained(guarantee) | ClaimChange::Secured(guarantee, _) => {
+                !implied_by_gains.contains(guarantee)
+            }
             ClaimChange::Lost(_) | ClaimChange::Endangered(..) => true,
         });
         changes
     }
+}
+
+fn find_claim(claims: &[Claim], guarantee: Guarantee) -> Option<&Claim> {
+    claims.iter().find(|claim| claim.guarantee == guarantee)
 }

@@ -1,4 +1,7 @@
-//! A configuration as plain data, for another process or a web worker.
+//! A serializable form of a configuration, for sending it to another process or a web worker.
+//!
+//! A protocol and a value type are code, which can't be serialized. The encoded form has only their options and the
+//! names of the store and the protocol. The receiver takes the code from its own [`Catalog`].
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -11,13 +14,15 @@ use crate::client::ClientOptions;
 use crate::options::Options;
 use crate::routing::RoutingOptions;
 
-/// A [`ClusterConfig`] in which names stand for the parts that are code. [`Catalog::decode`] restores it.
+/// A [`ClusterConfig`] without its code. [`Catalog::decode`] restores the full configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EncodedConfig {
     /// The name of the store, if it has one.
     pub store: Option<String>,
     protocol: String,
+    /// The protocol's options, as `(name, value)` pairs.
     protocol_options: Vec<(String, String)>,
+    /// The value type's options, as `(name, value)` pairs.
     value_options: Vec<(String, String)>,
     servers: u32,
     clients: u32,
@@ -37,8 +42,8 @@ impl From<&ClusterConfig> for EncodedConfig {
         Self {
             store: config.store.as_ref().map(|store| store.name.into()),
             protocol: config.protocol.part().name.into(),
-            protocol_options: as_text(&*config.protocol),
-            value_options: as_text(&*config.values),
+            protocol_options: encode_options(&*config.protocol),
+            value_options: encode_options(&*config.values),
             servers: config.servers,
             clients: config.clients,
             routing: config.routing,
@@ -55,16 +60,17 @@ impl From<&ClusterConfig> for EncodedConfig {
 }
 
 impl EncodedConfig {
-    /// Returns the configuration with the code of this store. None if that has another protocol or other values.
+    /// Restores the configuration using the code of `store`. Returns `None` if that store's protocol or value type
+    /// doesn't match.
     pub fn decode_as(&self, store: &Store) -> Option<ClusterConfig> {
-        let ClusterConfig { store: own, mut protocol, mut values, custom, .. } = store.config();
+        let ClusterConfig { mut protocol, mut values, custom, .. } = store.config();
         if let Some(choice) = store.protocols {
             protocol = (choice.protocol)(&self.protocol)?;
         }
         set_all(&mut *protocol, &self.protocol_options)?;
         set_all(&mut *values, &self.value_options)?;
         let config = ClusterConfig {
-            store: own.filter(|_| self.store.is_some()),
+            store: self.store.is_some().then(|| store.clone()),
             protocol,
             values,
             custom,
@@ -80,13 +86,16 @@ impl EncodedConfig {
             disks: self.disks,
             load: self.load,
         };
+
+        // If `store` was the wrong store, encoding the result doesn't reproduce the original.
         (Self::from(&config) == *self).then_some(config)
     }
 }
 
 impl Catalog {
-    /// Restores a configuration. For one without a name, any store with the same protocol and values serves. None if
-    /// the catalog has no such store.
+    /// Restores a configuration, or returns `None` if the catalog has no matching store.
+    ///
+    /// An unnamed configuration takes its code from the first store with a matching protocol and value type.
     pub fn decode(&self, encoded: &EncodedConfig) -> Option<ClusterConfig> {
         match &encoded.store {
             Some(name) => encoded.decode_as(&self.find(name)?),
@@ -95,14 +104,21 @@ impl Catalog {
     }
 }
 
-fn as_text(options: &dyn Options) -> Vec<(String, String)> {
-    let specs = options.specs().into_iter();
-    specs.filter_map(|spec| Some((spec.name.into(), options.get(spec.name)?.to_string()))).collect()
+fn encode_options(options: &dyn Options) -> Vec<(String, String)> {
+    options
+        .specs()
+        .into_iter()
+        .filter_map(|spec| {
+            let value = options.get(spec.name)?;
+            Some((spec.name.into(), value.to_string()))
+        })
+        .collect()
 }
 
-/// Sets options in their order, because one can bring the next. None if one is unknown or invalid.
+/// Sets options from `(name, value)` pairs. Returns `None` if a name is unknown or a value is invalid.
 fn set_all(options: &mut dyn Options, texts: &[(String, String)]) -> Option<()> {
     for (name, text) in texts {
+        // Fetch the specs again each time, because setting an option can make further options available.
         let spec = options.specs().into_iter().find(|spec| spec.name == name)?;
         options.set(name, spec.kind.parse(text)?);
     }

@@ -7,7 +7,8 @@ use crate::options::{Condition, DISKS, LINKS, LOAD, OptionSpec, Options, SAFETY,
 use crate::random::Probability;
 use crate::time::Span;
 
-/// A view service keeps its view on disk, and each shard with an ordering has a log or a view service.
+/// The disk options only have an effect if something writes to disk: a journal, a storage engine, a view service, or
+/// the protocol that orders a shard's requests (which has either a log or a view service).
 const DISK_IN_USE: &[Condition] = &[Condition::Any(&[
     Condition::Is("journal", "on"),
     Condition::IsNot("engine", "memory"),
@@ -16,7 +17,7 @@ const DISK_IN_USE: &[Condition] = &[Condition::Any(&[
 ])];
 
 options! {
-    /// The options of a link.
+    /// The options of a network link between two nodes.
     #[derive(Copy)]
     pub struct LinkOptions {
         /// The shortest time that a message takes to arrive.
@@ -32,15 +33,16 @@ options! {
         #[option(LINKS.named("duplication", "Duplication"))]
         pub duplication: Probability = Probability::NEVER,
         /// On: each link delivers messages in the order in which they were sent.
-        // If not, a fast message can overtake a slow one. A message that waits for the disk is sent when it leaves.
+        // A message that waits for a disk sync counts as sent only when it actually leaves the node.
         #[option(LINKS.named("fifo", "Keep message order"))]
         pub fifo: bool = false,
     }
 }
 
 impl LinkOptions {
-    /// Whether all values are in the ranges of their options, and the minimum latency is not above the maximum. Options
-    /// in a link to the page can have any values.
+    /// Whether all values are within their ranges, and the minimum latency is not above the maximum.
+    ///
+    /// Options that were decoded from a shared URL need this check, because a URL can contain any values.
     pub fn is_valid(&self) -> bool {
         let is_in_range = |spec: &OptionSpec| {
             self.get(spec.name).is_some_and(|value| spec.kind.parse(&value.to_string()) == Some(value))
@@ -60,7 +62,6 @@ options! {
         /// What a crash does to unsynced writes. Dropped: all are lost. Kept: all survive. Torn: they survive up to a
         /// point, and the last one is incomplete. Reordered: any of them can survive.
         #[option(DISKS.named("crash-fate", "Unsynced writes after a crash")
-
             .only_with(DISK_IN_USE)
             .varied(&["torn", "reordered"]))]
         pub crash_fate: CrashFate = CrashFate::Dropped,
@@ -71,7 +72,6 @@ options! {
         /// the next round.
         #[option(DISKS.named("write-back", "Write-back delay")
             .between(1, 60_000)
-
             .only_with(DISK_IN_USE))]
         pub write_back: Span = Span::from_secs(2),
         /// On: a server notices damaged records. Off: it treats the first damaged record as the end of its data, and
@@ -106,7 +106,7 @@ options! {
 }
 
 impl LoadOptions {
-    /// Whether another request is dropped, if this number of events waits.
+    /// Whether a server with `waiting` events in its queue drops the next request.
     pub fn is_full(&self, waiting: usize) -> bool {
         self.queue_limit > 0 && waiting >= self.queue_limit as usize
     }

@@ -1,4 +1,7 @@
+//! The errors of setting and validating options. Their messages are shown to users.
+
 use alloc::string::String;
+use alloc::vec::Vec;
 
 /// Why an option was refused.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -10,6 +13,14 @@ pub enum OptionError {
         name: String,
         /// The store.
         store: &'static str,
+    },
+    /// Like [`Unknown`](Self::Unknown), but the message lists the available options instead of naming the store.
+    #[error("this store has no option `{name}`; it has {}", available.join(", "))]
+    UnknownAmong {
+        /// The given name.
+        name: String,
+        /// The names of all options that the store has.
+        available: Vec<&'static str>,
     },
     /// The option would change nothing, because of the value of another one.
     #[error("`{name}` has no effect without {needs}: set that too, or leave `{name}` out")]
@@ -54,7 +65,7 @@ pub enum OptionError {
     Contradiction(String),
 }
 
-/// Returns an error with this sentence unless the condition holds.
-pub fn check(holds: bool, otherwise: impl FnOnce() -> String) -> Result<(), OptionError> {
-    if holds { Ok(()) } else { Err(OptionError::Contradiction(otherwise())) }
+/// Returns an [`OptionError::Contradiction`] with the given message unless `holds` is true.
+pub fn check(holds: bool, message: impl FnOnce() -> String) -> Result<(), OptionError> {
+    if holds { Ok(()) } else { Err(OptionError::Contradiction(message())) }
 }

@@ -1,5 +1,7 @@
-//! The kinds of fault. Guarantees name those that end them, a search chooses among them, and the inputs of a run are
-//! classified by them.
+//! The kinds of fault that can occur in a simulated run.
+//!
+//! A [`Claim`](super::Claim) lists the faults that void a guarantee, and a search for bugs has a set of [`Faults`] that
+//! it may inject. The simulator also classifies the inputs of a run by these kinds.
 
 use core::fmt;
 
@@ -7,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 /// A kind of fault.
 ///
-/// A search can inject those in [`Faults::INJECTABLE`]. Most of the others follow from these.
+/// A search can inject the kinds in [`Faults::INJECTABLE`]. Most other kinds are consequences of injected faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Fault {
     /// A server crashes, and restarts with the data on its disk. Any number of servers can be down at once.
@@ -16,11 +18,11 @@ pub enum Fault {
     Wipe,
     /// The wall clock of a node is wrong.
     Skew,
-    /// A write follows another one of its key so fast that the clocks may not have advanced.
+    /// Two writes to the same key happen so close together that they may get the same timestamp.
     Tie,
-    /// Clocks run at different speeds. Leases tolerate a difference of a tenth, and a search stays within that.
+    /// Clocks run at different speeds. Leases tolerate a difference of 10%, and a search stays within that bound.
     Drift,
-    /// A client switches servers. In a search, half of all requests go to a random server, past the router.
+    /// A client switches servers. In a search, half of all requests bypass the router and go to a random server.
     Roaming,
     /// Servers join or leave, and keys move to other servers.
     Resharding,
@@ -28,7 +30,7 @@ pub enum Fault {
     LostMemory,
     /// A [flipped bit](Self::FlippedBit) or a [damaged file](Self::DamagedFile) may keep a server from starting.
     DamagedDisk,
-    /// A bit flips on a disk. In a search, that is the disk of only one server.
+    /// A bit flips on a disk. In a search, only one server is hit.
     FlippedBit,
     /// A server crashes, and one of its files is zeroed, cut short or removed. In a search, only one server is hit.
     DamagedFile,
@@ -45,14 +47,15 @@ pub enum Fault {
     Loss,
     /// A message arrives twice.
     Duplicate,
-    /// Messages are held. A search holds all of one kind on one link, so that they arrive several terms or views late.
+    /// Messages are held back. A search delays all messages of one kind on one link, so that they arrive several terms
+    /// or views late.
     Delay,
     /// Links become slower. With [`Loss`](Self::Loss) or [`Duplicate`](Self::Duplicate), they also lose or duplicate a
     /// share of all messages.
     BadLinks,
     /// A server stops for a while, as in a long garbage collection.
     Pause,
-    /// A server becomes slow. If the store takes concurrent requests, clients also send them at a fixed rate.
+    /// A server becomes slow. If the store supports concurrent requests, clients also send requests at a fixed rate.
     Overload,
     /// A timer fires early, so that an election or a resend races with messages.
     EarlyTimer,
@@ -87,17 +90,16 @@ impl Fault {
 
     /// Returns the name on the command line and in the summary of a search, such as `cut-link`.
     pub fn name(self) -> &'static str {
-        self.texts().0
+        self.texts().name
     }
 
     /// Returns the condition that this fault violates, as a clause: `no server crashes`.
     pub fn condition(self) -> &'static str {
-        self.texts().2
+        self.texts().condition
     }
 
-    /// Returns the name, the noun phrase and the condition.
-    fn texts(self) -> (&'static str, &'static str, &'static str) {
-        match self {
+    fn texts(self) -> FaultTexts {
+        let (name, noun_phrase, condition) = match self {
             Self::Crash => ("crash", "a crash", "no server crashes"),
             Self::Wipe => ("wipe", "a lost disk", "no disk is lost"),
             Self::Skew => ("skew", "clock skew", "all clocks are accurate"),
@@ -120,18 +122,26 @@ impl Fault {
             Self::Pause => ("pause", "a pause", "no server pauses"),
             Self::Overload => ("overload", "a slow server", "no server is overloaded"),
             Self::EarlyTimer => ("early-timer", "an early timer", "no timer fires early"),
-        }
+        };
+        FaultTexts { name, noun_phrase, condition }
     }
+}
+
+/// The three ways to refer to a fault in text.
+struct FaultTexts {
+    name: &'static str,
+    noun_phrase: &'static str,
+    condition: &'static str,
 }
 
 /// Prints a noun phrase: `a lost disk`.
 impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.texts().1)
+        f.write_str(self.texts().noun_phrase)
     }
 }
 
-/// A set of kinds of fault.
+/// A set of [`Fault`]s, stored as one bit for each kind.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Faults(u32);
 
@@ -145,6 +155,7 @@ impl Faults {
     /// Returns the set of these kinds.
     pub const fn of(mut faults: &[Fault]) -> Self {
         let mut bits = 0;
+        // A `const fn` can't use a `for` loop.
         while let [fault, rest @ ..] = faults {
             bits |= 1 << *fault as u32;
             faults = rest;
@@ -164,7 +175,7 @@ impl Faults {
         Self(self.0 & !Self::of(faults).0)
     }
 
-    /// Returns the kinds that another set doesn't have.
+    /// Returns the kinds that are in this set, but not in `other`.
     #[must_use]
     pub const fn difference(self, other: Self) -> Self {
         Self(self.0 & !other.0)

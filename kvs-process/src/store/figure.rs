@@ -25,7 +25,7 @@ pub enum Figure {
     Lanes,
     /// Requests, retries, replies and queues over time.
     Load,
-    /// A server's memory and files, and what a crash has taken.
+    /// A server's memory and files, and the data that it lost in a crash.
     Disk,
 }
 
@@ -43,7 +43,7 @@ impl Figure {
         Self::Disk,
     ];
 
-    /// Returns its name in schedules and attributes.
+    /// Returns the name that selects this figure in schedules and HTML attributes.
     pub fn name(self) -> &'static str {
         self.into()
     }
@@ -53,7 +53,7 @@ impl Figure {
         Self::ALL.into_iter().find(|figure| figure.name() == name)
     }
 
-    /// Returns its heading.
+    /// Returns the figure's heading.
     pub fn title(self) -> &'static str {
         match self {
             Self::Time => "Space and time",
@@ -68,10 +68,12 @@ impl Figure {
         }
     }
 
-    /// Returns the figure that shows the idea of a store.
+    /// Returns the figure that best illustrates how the given store works.
     pub fn of(config: &ClusterConfig) -> Self {
+        if config.has_transactions() {
+            return Self::Lanes;
+        }
         match config.info().figure {
-            _ if config.has_transactions() => Self::Lanes,
             Some(figure) => figure,
             None if config.sharding.is_some() => Self::Ring,
             None => config.protocol.vocabulary().figure,

@@ -1,24 +1,32 @@
-//! A store as a value: a [`Store`] has a name, and a [`ClusterConfig`] has its protocol, components and options.
+//! The description of a store: everything that the simulator needs to build a cluster, and to check its behavior.
+//!
+//! - A [`ClusterConfig`] is the central type. It holds the size and the options of a cluster, and two parts that are
+//!   code: a [`StoreProtocol`], which builds the servers, and a [`ValueType`], which defines what they store.
+//! - A [`Store`] is a default configuration with a name, and a [`Catalog`] looks up stores by name.
+//! - A configuration states what to check: its [`Claim`]s to clients, how many failed servers it [`Survives`], and
+//!   each [`invariant`] of the servers' internal state.
+//! - [`ClusterConfig::build`] creates the [`Node`]s of a cluster, and [`Names`] gives them names for display.
 
+mod build;
 mod catalog;
 mod claims;
 pub mod component;
+mod conditions;
 mod config;
 mod custom;
 mod difference;
-mod effects;
 mod encoded;
 mod environment;
 mod error;
 mod fault;
 mod figure;
+mod given_names;
 #[cfg(feature = "std")]
 pub mod guard;
 pub mod invariant;
 mod named;
 mod names;
 mod node;
-mod nodes;
 mod options;
 mod part;
 mod process;
@@ -28,21 +36,23 @@ mod role;
 mod shards;
 mod sites;
 mod survives;
+mod topology;
 mod validate;
 mod values;
 
 pub use catalog::{Catalog, CatalogError};
-pub use claims::{Claim, Guarantee};
+pub use claims::{Claim, Guarantee, Introduction};
 pub use config::ClusterConfig;
-pub use custom::{CustomParts, DrawRequest, FileNotes, Guard, Specification};
+pub use custom::{CaughtPanic, CustomParts, DrawRequest, FileNotes, Guard, SkippedTest, Specification};
 pub use difference::ClaimChange;
 pub use encoded::EncodedConfig;
 pub use environment::{DiskOptions, LinkOptions, LoadOptions};
 pub use error::{OptionError, check};
 pub use fault::{Fault, Faults};
 pub use figure::Figure;
+pub use given_names::GivenNames;
 pub use named::{Store, StoreInfo};
-pub use names::{GivenNames, Names, outside_of_quotes};
+pub use names::{Names, outside_of_quotes};
 pub use node::{Node, Work};
 pub use options::DistinctOptions;
 pub use part::{MenuEntry, PartNames};

@@ -1,54 +1,65 @@
-//! A store as a value: its texts, and its components with their default options.
+//! Named stores.
+//!
+//! A [`Store`] combines a default [`ClusterConfig`] with a [`StoreInfo`], which holds its names and descriptions. A
+//! configuration remembers which store it came from, so it can be written as that store's name plus the changed
+//! options.
 
-use alloc::string::{String, ToString};
+use alloc::string::String;
 use alloc::sync::Arc;
-use alloc::vec::Vec;
 use core::fmt;
 use core::ops::Deref;
 
 use super::{ClusterConfig, DistinctOptions, Figure, OptionError, ProtocolChoice};
 use crate::status::DecodeFile;
 
-/// A store that has a name, so that links, schedules, the page and `kvs` can refer to it. Stores with equal names are
-/// equal, and copies are cheap.
+/// A default configuration with a name, by which URLs, schedules and the `kvs` command refer to it.
+///
+/// Stores are compared by name only, and are cheap to clone.
 #[derive(Clone)]
 pub struct Store {
-    definition: Arc<(StoreInfo, ClusterConfig)>,
-    /// The [recommended](StoreInfo::is_recommended) stores of its catalog.
+    definition: Arc<StoreDefinition>,
+    /// The [recommended](StoreInfo::is_recommended) stores of the catalog that this store belongs to.
     pub(super) recommended: Arc<[Self]>,
 }
 
-/// The names and texts of a store.
+struct StoreDefinition {
+    info: StoreInfo,
+    defaults: ClusterConfig,
+}
+
+/// The names and descriptions of a store, and how to present it.
 #[derive(Clone, Copy, Debug)]
 pub struct StoreInfo {
-    /// The name in links, schedules and examples.
+    /// The name in URLs, schedules and examples.
     pub name: &'static str,
-    /// More names for the store, the best known first.
+    /// Aliases of the store, the best known first.
     pub other_names: &'static [&'static str],
-    /// The title on the page.
+    /// The title in the playground.
     pub title: &'static str,
     /// A description of the store, in a sentence or two.
     pub summary: &'static str,
-    /// The store's guarantees, in a few sentences. If it is empty, they are listed by name.
+    /// The store's guarantees, in a few sentences. If this is empty, a list is generated from the store's claims.
     pub promise: &'static str,
     /// A first experiment for newcomers, in a few sentences.
     pub try_this: &'static str,
-    /// The schedule of its first run, which the page opens with and `kvs run` plays. Empty if it has none.
+    /// The schedule of an introductory run, which the playground opens with and `kvs run` plays. May be empty.
     ///
-    /// Its first `say` tells what has happened. The page opens there, and only the page shows a second one, which can
-    /// ask the reader to click. The lines after them check what they say.
+    /// The schedule's first `say` statement describes what has happened, and the playground opens at that point. A
+    /// second `say` appears only in the playground, so it can ask the reader to click. The statements after a `say`
+    /// check that its text is true.
     pub opening: &'static str,
-    /// Whether schedules and elements that name no store get this one.
+    /// Whether this store is used when a schedule or a `<kvs-zoo>` element doesn't specify a store.
     pub is_default: bool,
-    /// Whether the explanation of an anomaly in another store tries the same run in this one, and recommends it.
+    /// Whether to suggest this store as a fix. When another store shows an anomaly, the same run is tried on this
+    /// store, to see if it avoids the anomaly.
     pub is_recommended: bool,
-    /// The options with which the page opens the store, where they differ from its defaults.
+    /// The `(name, value)` pairs of the options that the playground overrides when it opens the store.
     pub page_options: &'static [(&'static str, &'static str)],
     /// The letter in the names of servers, such as `S1`.
     pub letter: char,
     /// Whether nodes are shown with [plain names](super::Names), such as Alice and Berlin.
     pub has_plain_names: bool,
-    /// The figure that shows its idea, if that is not the [usual one](Figure::of) for its components.
+    /// The figure that best illustrates the store. If `None`, a figure is chosen based on the store's components.
     pub figure: Option<Figure>,
     /// Lets the figure [`Disk`](Figure::Disk) show the records in each file, and not just its size.
     pub decode_file: Option<DecodeFile>,
@@ -57,7 +68,7 @@ pub struct StoreInfo {
 }
 
 impl StoreInfo {
-    /// Creates the texts of a store that has only a name.
+    /// Creates an info with the given name, no descriptions, and default settings.
     pub const fn named(name: &'static str) -> Self {
         Self {
             name,
@@ -78,7 +89,7 @@ impl StoreInfo {
         }
     }
 
-    /// Whether this is one of the store's names, in upper or lower case.
+    /// Whether this is one of the store's names, ignoring case.
     pub fn is_named(&self, name: &str) -> bool {
         self.other_names.iter().chain([&self.name]).any(|known| known.eq_ignore_ascii_case(name))
     }
@@ -92,15 +103,16 @@ impl StoreInfo {
 impl Store {
     /// Creates a store whose default options are those of this configuration.
     pub fn new(info: StoreInfo, defaults: ClusterConfig) -> Self {
-        Self { definition: Arc::new((info, ClusterConfig { store: None, ..defaults })), recommended: Arc::default() }
+        let defaults = ClusterConfig { store: None, ..defaults };
+        Self { definition: Arc::new(StoreDefinition { info, defaults }), recommended: Arc::default() }
     }
 
-    /// Returns the store's components with the default options.
+    /// Returns the store's default configuration.
     pub fn config(&self) -> ClusterConfig {
-        ClusterConfig { store: Some(self.clone()), ..self.definition.1.clone() }
+        ClusterConfig { store: Some(self.clone()), ..self.definition.defaults.clone() }
     }
 
-    /// Returns the store's components with the [options](StoreInfo::page_options) with which the page opens it.
+    /// Returns the default configuration with the playground's [overrides](StoreInfo::page_options) applied.
     pub fn page_config(&self) -> ClusterConfig {
         let mut config = self.config();
         for (option, value) in self.page_options {
@@ -110,35 +122,40 @@ impl Store {
         config
     }
 
-    /// Returns the store's components with the options that its author has set, as names and values.
+    /// Returns the default configuration with the given `(name, value)` pairs applied in order.
     ///
     /// # Errors
     ///
-    /// Returns a sentence if an option is unknown, or if they don't fit together.
-    pub fn with_options(&self, options: &[(String, String)]) -> Result<ClusterConfig, String> {
-        let (mut store, mut given) = (self.config(), DistinctOptions::default());
+    /// Fails if an option is unknown, invalid or repeated, or if the options contradict each other.
+    pub fn with_options(&self, options: &[(String, String)]) -> Result<ClusterConfig, OptionError> {
+        let mut config = self.config();
+        let mut given = DistinctOptions::default();
         for (name, value) in options {
-            match given.take(name, value).and_then(|()| store.set(name, value)) {
-                Err(OptionError::Unknown { .. }) => {
-                    let known: Vec<_> = store.options().map(|(option, _)| option.name).collect();
-                    return Err(format!("this store has no option `{name}`; it has {}", known.join(", ")));
+            given.take(name, value)?;
+            match config.set(name, value) {
+                Err(OptionError::Unknown { name, .. }) => {
+                    let available = config.options().map(|(option, _)| option.name).collect();
+                    return Err(OptionError::UnknownAmong { name, available });
                 }
-                result => result.map_err(|error| error.to_string())?,
+                result => result?,
             }
         }
-        given.check_effects(&store).and_then(|()| store.validate()).map_err(|error| error.to_string())?;
-        Ok(store)
+
+        given.check_effects(&config)?;
+        config.validate()?;
+        Ok(config)
     }
 
-    /// Returns the store as the page lists it: with Alice and Berlin in place of `C1` and `S1`.
+    /// Returns a copy that shows nodes as Alice and Berlin instead of `C1` and `S1`, as the playground does.
     #[must_use]
     pub fn with_plain_names(&self) -> Self {
-        let plain = Self::new(StoreInfo { has_plain_names: true, ..self.definition.0 }, self.definition.1.clone());
+        let info = StoreInfo { has_plain_names: true, ..self.definition.info };
+        let plain = Self::new(info, self.definition.defaults.clone());
         Self { recommended: self.recommended.iter().map(Self::with_plain_names).collect(), ..plain }
     }
 
-    /// Returns the stores that an explanation may recommend in place of this one. A [`Catalog`](super::Catalog) has to
-    /// know both.
+    /// Returns the stores that may be suggested instead of this store. Empty unless this store came from a
+    /// [`Catalog`](super::Catalog).
     pub fn recommended(&self) -> &[Self] {
         &self.recommended
     }
@@ -148,7 +165,7 @@ impl Deref for Store {
     type Target = StoreInfo;
 
     fn deref(&self) -> &StoreInfo {
-        &self.definition.0
+        &self.definition.info
     }
 }
 
@@ -167,7 +184,7 @@ impl fmt::Debug for Store {
 }
 
 impl ClusterConfig {
-    /// Returns the names and texts of the store that this configuration is a variant of.
+    /// Returns the info of the store that this configuration came from, or a placeholder if it is unnamed.
     pub fn info(&self) -> &StoreInfo {
         const UNNAMED: StoreInfo = StoreInfo::named("unnamed");
         self.store.as_deref().unwrap_or(&UNNAMED)
@@ -178,13 +195,14 @@ impl ClusterConfig {
         self.info().name
     }
 
-    /// Returns the store with its default options. Those of a store without a name are its present ones.
+    /// Returns the store's default configuration. An unnamed configuration has no defaults, and is returned unchanged.
     #[must_use]
     pub fn with_defaults(&self) -> Self {
         self.store.as_ref().map_or_else(|| self.clone(), Store::config)
     }
 
-    /// Returns the store with the options with which the page opens it.
+    /// Like [`with_defaults`](Self::with_defaults), but with the playground's [overrides](StoreInfo::page_options)
+    /// applied.
     #[must_use]
     pub fn with_page_options(&self) -> Self {
         self.store.as_ref().map_or_else(|| self.clone(), Store::page_config)

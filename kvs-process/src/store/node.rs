@@ -19,11 +19,11 @@ pub enum Node {
     Client(ClientNode),
 }
 
-/// The kind of work that a message makes for its receiver. [`LoadOptions`](crate::store::LoadOptions) say how
-/// long it takes.
+/// The kind of work that a message causes for its receiver. [`LoadOptions`](crate::store::LoadOptions) sets how long
+/// each kind takes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Work {
-    /// None: the node handles the message at once.
+    /// Handling the message takes no time.
     None,
     /// A client's request.
     Request,
@@ -40,7 +40,7 @@ impl Node {
         }
     }
 
-    /// Returns the kind of work that a message makes for the node.
+    /// Returns the kind of work that a message causes for this node.
     pub fn work(&self, message: &Message) -> Work {
         match self {
             Self::Client(_) => Work::None,

@@ -1,27 +1,34 @@
-//! The options of all stores. The page's form, share links, schedules and examples use them by name.
+//! Gets and sets the options of a configuration by name, for the playground's form, URLs and schedules.
 //!
-//! Each component declares its own ([`options!`](crate::options)). [`COMPONENTS`] says where a configuration keeps
-//! them.
+//! A configuration consists of components, such as its protocol, its links and its disks. Each component declares its
+//! own options with [`options!`](crate::options!). This module joins them into one flat list, using the table
+//! [`COMPONENTS`], and hides the options that don't apply to the store.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use super::{ClusterConfig, OptionError, Shards};
+use super::component::sharding::ShardingOptions;
+use super::{CausalityTracking, ClusterConfig, ConflictResolution, GivenNames, OptionError, Replication, Shards};
 use crate::data::SortedMap;
 use crate::options::{CLUSTER, Needs, OptionSpec, OptionValue, Options, Setting, switched_off};
 use crate::process::Mark;
 use crate::routing::RoutingOptions;
 use crate::routing::map::Placement;
-use crate::store::component::sharding::ShardingOptions;
-use crate::store::{CausalityTracking, ConflictResolution, Replication};
 
-/// The place of a component's options in a configuration. None: the store does not have the component.
+/// Accessors for one component of a configuration. They return `None` if the store doesn't have the component.
 pub(super) struct Component {
     pub(super) get: fn(&ClusterConfig) -> Option<&dyn Options>,
     pub(super) get_mut: fn(&mut ClusterConfig) -> Option<&mut dyn Options>,
 }
 
-/// Makes a [`Component`] from the field and the pattern that find its options.
+/// An option with its current value, and the component that it belongs to.
+pub(super) struct OptionEntry {
+    pub(super) component: &'static Component,
+    pub(super) option: &'static OptionSpec,
+    pub(super) value: OptionValue,
+}
+
+/// Creates a [`Component`] whose accessors match a field of [`ClusterConfig`] against a pattern.
 macro_rules! component {
     ($field:ident: $pattern:pat => $found:expr) => {
         Component {
@@ -37,7 +44,7 @@ macro_rules! component {
     };
 }
 
-/// All components, in the order of the form.
+/// All components, in the order in which their options are listed.
 #[expect(unreachable_patterns, reason = "each store has servers, clients, links, disks and processors")]
 const COMPONENTS: &[Component] = &[
     Component { get: |config| Some(config), get_mut: |config| Some(config) },
@@ -70,31 +77,41 @@ impl ClusterConfig {
 
     /// Returns the options that the store has, with their values.
     pub fn options(&self) -> impl Iterator<Item = (&'static OptionSpec, OptionValue)> {
-        self.settings().map(|(_, option, value)| (option, value))
+        self.option_entries().map(|entry| (entry.option, entry.value))
     }
 
-    pub(super) fn settings(&self) -> impl Iterator<Item = (&'static Component, &'static OptionSpec, OptionValue)> {
+    /// Like [`options`](Self::options), but also returns the component of each option.
+    pub(super) fn option_entries(&self) -> impl Iterator<Item = OptionEntry> {
         COMPONENTS.iter().flat_map(move |component| {
-            let values = (component.get)(self);
-            let options = values.into_iter().flat_map(Options::specs).filter(move |option| self.has(option.needs));
-            options.filter_map(move |option| Some((component, option, values?.get(option.name)?)))
+            let options = (component.get)(self);
+            let specs = options.map(Options::specs).unwrap_or_default();
+            specs.into_iter().filter(move |option| self.has(option.needs)).filter_map(move |option| {
+                let value = options?.get(option.name)?;
+                Some(OptionEntry { component, option, value })
+            })
         })
     }
 
-    /// Returns the options of all its components, also those that don't apply to this store.
+    /// Returns every option that the store's components declare, even if it doesn't apply to this store.
     pub(crate) fn declared_options(&self) -> impl Iterator<Item = &'static OptionSpec> {
-        COMPONENTS.iter().filter_map(|component| (component.get)(self)).flat_map(Options::specs)
+        self.components().flat_map(Options::specs)
     }
 
-    /// Returns the value of an option; None if the store does not have it.
+    fn components(&self) -> impl Iterator<Item = &dyn Options> {
+        COMPONENTS.iter().filter_map(|component| (component.get)(self))
+    }
+
+    /// Returns the value of an option, or `None` if the store does not have it.
     pub fn option(&self, name: &str) -> Option<OptionValue> {
-        COMPONENTS.iter().filter_map(|component| (component.get)(self)).find_map(|options| {
+        self.components().find_map(|options| {
             let value = options.get(name)?;
-            options.specs().iter().any(|option| option.name == name && self.has(option.needs)).then_some(value)
+            let applies = options.specs().iter().any(|option| option.name == name && self.has(option.needs));
+            applies.then_some(value)
         })
     }
 
-    /// Returns the option whose safety rule is switched off where a node leaves this mark. None for other marks.
+    /// Returns the safety option that `mark` belongs to, if any. A node records such a mark when it skips a rule that
+    /// is switched off.
     pub fn rule_of(&self, mark: Mark) -> Option<&'static OptionSpec> {
         self.options().map(|(option, _)| option).find(|option| option.mark == Some(mark))
     }
@@ -102,66 +119,89 @@ impl ClusterConfig {
     /// Returns the safety rules that are switched off.
     pub fn rules_off(&self) -> Vec<&'static OptionSpec> {
         let mut rules = Vec::new();
-        for options in COMPONENTS.iter().filter_map(|component| (component.get)(self)) {
+        for options in self.components() {
             rules.extend(switched_off(options));
         }
         rules
     }
 
-    /// Sets an option by name, from text. Options that lose their effect by this return to their defaults. On an error,
-    /// the configuration is unchanged.
+    /// Parses `text`, and sets the option `name` to that value. Any option that loses its effect as a result is reset
+    /// to its default.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the option is unknown or the value is invalid. The configuration is then unchanged.
     pub fn set(&mut self, name: &str, text: &str) -> Result<(), OptionError> {
-        if name == super::GivenNames::OPTION {
+        if name == GivenNames::OPTION {
             self.names = text.parse()?;
             return Ok(());
         }
-        let own = self.settings().find(|(_, option, _)| option.name.eq_ignore_ascii_case(name));
-        let Some((component, option, before)) = own else { return Err(self.missing_option(name)) };
+
+        let OptionEntry { component, option, value: old_value } = self
+            .option_entries()
+            .find(|entry| entry.option.name.eq_ignore_ascii_case(name))
+            .ok_or_else(|| self.missing_option(name))?;
         let value = option.kind.parse(text).ok_or_else(|| OptionError::BadValue {
             name: option.name,
             expected: option.kind.to_string(),
             got: text.to_string(),
         })?;
-        // Setting an engine again would reset its options.
-        if value != before {
-            let others = self.servers_without_copies();
-            let shown: Vec<_> = self.settings().map(|(component, option, _)| (component, option)).collect();
-            let defaults = self.defaults();
-            let effective: Vec<_> =
-                self.conditional_changes(&defaults).filter(|change| self.unmet(change.option).is_none()).collect();
-            if let Some(options) = (component.get_mut)(self) {
-                options.set(option.name, value);
-            }
-            if let Some(shards) = &self.sharding {
-                self.protocol.set_replicas(shards.replicas);
-            }
-            let replicas_and_others = (self.servers + self.servers_without_copies()).saturating_sub(others);
-            self.servers = self.servers_of_shards().or(self.membership().nodes).unwrap_or(replicas_and_others);
-            self.reset_hidden_options(&shown);
-            self.reset_without_effect(&effective);
+
+        // Setting the same value again isn't harmless: choosing a storage engine resets that engine's own options.
+        if value != old_value {
+            self.change_option(component, option, value);
         }
         Ok(())
     }
 
-    /// Resets those of the options shown before that no longer apply, because the page would not show their values and
-    /// no link would keep them.
-    fn reset_hidden_options(&mut self, shown: &[(&Component, &OptionSpec)]) {
+    /// Stores a new value, and updates the number of servers and the other options to match.
+    fn change_option(&mut self, component: &Component, option: &OptionSpec, value: OptionValue) {
+        let old_without_copies = self.servers_without_copies();
+        let old_entries: Vec<_> = self.option_entries().collect();
+        let defaults = self.defaults();
+        let effective_changes: Vec<_> =
+            self.conditional_changes(&defaults).filter(|change| self.has_effect(change.option)).collect();
+
+        if let Some(options) = (component.get_mut)(self) {
+            options.set(option.name, value);
+        }
+        if let Some(shards) = &self.sharding {
+            self.protocol.set_replicas(shards.replicas);
+        }
+
+        // Unless the shards or the protocol dictate the number of servers, keep the number of replicas when a view
+        // service or a spare is added or removed.
+        let adjusted_servers = (self.servers + self.servers_without_copies()).saturating_sub(old_without_copies);
+        self.servers = self.sharded_server_count().or(self.membership().nodes).unwrap_or(adjusted_servers);
+
+        self.reset_hidden_options(&old_entries);
+        self.reset_without_effect(&effective_changes);
+    }
+
+    /// Resets the options in `old_entries` that no longer apply. Otherwise they would keep values that are invisible in
+    /// the playground, and missing from a shared URL.
+    fn reset_hidden_options(&mut self, old_entries: &[OptionEntry]) {
         let defaults = self.with_defaults();
-        for (component, option) in shown {
+        for OptionEntry { component, option, .. } in old_entries {
             if self.has(option.needs) {
                 continue;
             }
             let default = (component.get)(&defaults).and_then(|options| options.get(option.name));
-            if let (Some(options), Some(default)) = ((component.get_mut)(self), default) {
+            if let Some(options) = (component.get_mut)(self)
+                && let Some(default) = default
+            {
                 options.set(option.name, default);
             }
         }
     }
 
-    /// Returns the store of the catalog, with the protocol that the shards of this one use.
+    /// Returns the store's default configuration. If the store offers several protocols, uses the defaults of the
+    /// currently selected protocol.
     pub(super) fn defaults(&self) -> Self {
         let mut defaults = self.with_defaults();
-        if let Some(protocol) = self.info().protocols.and_then(|choice| (choice.protocol)(self.protocol.part().name)) {
+        if let Some(choice) = self.info().protocols
+            && let Some(protocol) = (choice.protocol)(self.protocol.part().name)
+        {
             defaults.protocol = protocol;
         }
         defaults
@@ -173,16 +213,16 @@ impl ClusterConfig {
 
     /// Whether the store has what an option needs.
     fn has(&self, needs: Needs) -> bool {
-        let is_shared = self.protocol.has_server_options();
+        let has_shared_server = self.protocol.has_server_options();
         match needs {
             Needs::Component => true,
             Needs::Groups => self.has_groups(),
             Needs::NoGroups => !self.has_groups() && !self.has_fixed_shards(),
             Needs::MovingKeys => !self.has_fixed_shards(),
-            Needs::SingleCopy => is_shared && self.replication() == Replication::None,
+            Needs::SingleCopy => has_shared_server && self.replication() == Replication::None,
             Needs::SeveralCopies => self.replication() != Replication::None,
-            Needs::Journal => is_shared && !self.is_one_copy(),
-            Needs::SharedServer => is_shared,
+            Needs::Journal => has_shared_server && !self.is_one_copy(),
+            Needs::SharedServer => has_shared_server,
             Needs::MergedValues => self.values.merging().is_some(),
             Needs::Timestamps => self.conflict_resolution() == Some(ConflictResolution::Timestamp),
             Needs::Dots => self.causality_tracking() == Some(CausalityTracking::Dots),
@@ -192,7 +232,9 @@ impl ClusterConfig {
 
     /// Returns how many servers store no copy at first: the view service, the timestamp server and the spares.
     fn servers_without_copies(&self) -> u32 {
-        u32::from(self.has_view_service() || self.timestamp_server().is_some()) + self.membership().spares.unwrap_or(0)
+        let spares = self.membership().spares.unwrap_or(0);
+        let has_service = self.has_view_service() || self.timestamp_server().is_some();
+        if has_service { spares + 1 } else { spares }
     }
 
     /// Returns the options that differ from the store's defaults, with their values.
@@ -200,7 +242,7 @@ impl ClusterConfig {
         self.changes_since(&self.with_defaults())
     }
 
-    /// Returns the options that have other values than in another configuration.
+    /// Returns the options whose values differ from `other`, with their values in this configuration.
     pub fn changes_since<'a>(
         &'a self,
         other: &Self,
@@ -210,6 +252,7 @@ impl ClusterConfig {
     }
 }
 
+/// The top-level options, which form the first entry of `COMPONENTS`.
 impl Options for ClusterConfig {
     fn specs(&self) -> Vec<&'static OptionSpec> {
         Self::OPTIONS.iter().chain(self.info().protocols.map(|choice| &choice.option)).collect()
@@ -223,8 +266,8 @@ impl Options for ClusterConfig {
             "clients" => Some(self.clients.to_value()),
             "routing" if self.has(Needs::SeveralCopies) || self.has_views() => Some(self.routing.to_value()),
             _ => {
-                let choice = self.info().protocols.filter(|choice| choice.option.name == option);
-                choice.map(|_| OptionValue::Choice(self.protocol.part().name))
+                let choice = self.info().protocols?;
+                (choice.option.name == option).then(|| OptionValue::Choice(self.protocol.part().name))
             }
         }
     }
@@ -235,8 +278,10 @@ impl Options for ClusterConfig {
             ("clients", OptionValue::Count(clients)) => self.clients = clients,
             ("routing", value) => self.routing = RoutingOptions::from_value(value).unwrap_or(self.routing),
             (_, OptionValue::Choice(name)) => {
-                let choice = self.info().protocols.filter(|choice| choice.option.name == option);
-                if let Some(protocol) = choice.and_then(|choice| (choice.protocol)(name)) {
+                if let Some(choice) = self.info().protocols
+                    && choice.option.name == option
+                    && let Some(protocol) = (choice.protocol)(name)
+                {
                     self.protocol = protocol;
                 }
             }
@@ -245,14 +290,16 @@ impl Options for ClusterConfig {
     }
 }
 
-/// Names with their values, as parsed from a text. Each name may occur only once.
+/// Tracks the options that a user has given, to detect options that are repeated or that override each other.
 #[derive(Clone, Debug, Default)]
 pub struct DistinctOptions(SortedMap<String, String>);
 
 impl DistinctOptions {
-    /// Adds the next name. Returns an error if the name occurred before, in upper or lower case.
+    /// Records an option. Fails if the same name was recorded before, ignoring case.
     pub fn take(&mut self, name: &str, value: &str) -> Result<(), OptionError> {
+        /// Names and values are truncated to this length, because error messages quote them.
         const CHARS_MAX: usize = 40;
+
         let second: String = value.chars().take(CHARS_MAX).collect();
         match self.0.insert(name.to_ascii_lowercase(), second.clone()) {
             None => Ok(()),
@@ -260,17 +307,24 @@ impl DistinctOptions {
         }
     }
 
-    /// Checks a store in which all these options were set: a later one may not have removed or changed an earlier one.
-    /// So the order of the options can decide whether they are refused, but never which store they give.
+    /// Checks that each recorded option still has its given value, after all of them were applied to `config`.
+    ///
+    /// A later option may have reset an earlier option. Rejecting that ensures that the same options never produce
+    /// different stores, depending on their order.
     pub fn check_effects(&self, config: &ClusterConfig) -> Result<(), OptionError> {
-        let mut options = self.0.iter().filter(|(name, _)| *name != super::GivenNames::OPTION);
-        options.try_for_each(|(name, text)| match config.options().find(|(option, _)| option.name == *name) {
-            None => Err(config.missing_option(name)),
-            Some((option, value)) if option.kind.parse(text) != Some(value) => {
-                config.check_effect(option)?;
-                Err(OptionError::Replaced { name: option.name, given: text.clone(), now: value.to_string() })
+        for (name, text) in self.0.iter() {
+            if name == GivenNames::OPTION {
+                continue;
             }
-            Some(_) => Ok(()),
-        })
+            let Some((option, value)) = config.options().find(|(option, _)| option.name == *name) else {
+                return Err(config.missing_option(name));
+            };
+            if option.kind.parse(text) != Some(value) {
+                // If the option was reset because it has no effect, report that as the more specific error.
+                config.check_effect(option)?;
+                return Err(OptionError::Replaced { name: option.name, given: text.clone(), now: value.to_string() });
+            }
+        }
+        Ok(())
     }
 }

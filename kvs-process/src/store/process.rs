@@ -1,4 +1,8 @@
 //! Turns a [`Process`] into the protocol of a store.
+//!
+//! A `Process` only defines how one server reacts to events. [`ProcessProtocol`] adds what the simulator needs to test
+//! a cluster of such servers, such as their claims and invariants. Users therefore don't have to implement
+//! [`StoreProtocol`] themselves.
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -19,31 +23,34 @@ use crate::store::invariant::{Checked, ClusterView, ConsensusInvariants, Facts, 
 use crate::store::{AnyProtocol, Testability};
 use crate::time::Span;
 
-/// The options that a [`Process`] needs to be a store by itself: `()`, or a struct of [`options!`](crate::options!).
+/// The bounds on the options of a [`Process`] in a [`ProcessProtocol`]. `()` and any struct declared with
+/// [`options!`](crate::options!) satisfy them.
 pub trait ProcessOptions: Options + Clone + Debug + Default + PartialEq + Send + Sync + 'static {}
 
 impl<T: Options + Clone + Debug + Default + PartialEq + Send + Sync + 'static> ProcessOptions for T {}
 
-/// A check of the states of some servers. Its error says what doesn't hold.
+/// A user's check of the states of several servers. On failure, it returns an explanation for the report.
 pub type StateCheck<P> = Arc<dyn Fn(&[&P]) -> Result<(), String> + Send + Sync>;
 
+/// Computes a protocol's fault tolerance from its options.
 type SurvivesWith<O> = Arc<dyn Fn(&O) -> Option<Survives> + Send + Sync>;
 
 /// A condition that must hold after each step.
 pub struct NamedInvariant<P> {
-    /// The name by which reports and schedules call it.
+    /// The invariant's name in reports and schedules.
     pub name: &'static str,
-    /// The check. It gets the servers of one shard that are up.
+    /// The check, which is called with the running servers of one shard.
     pub condition: StateCheck<P>,
 }
 
 impl<P> NamedInvariant<P> {
-    /// Checks it on these servers.
+    /// Checks the invariant on the given servers.
     pub fn check(&self, servers: &[&P]) -> Checked {
         (self.condition)(servers).or_else(|why| broken_invariant(self.name, &why))
     }
 }
 
+// Deriving `Clone` would require `P: Clone`.
 impl<P> Clone for NamedInvariant<P> {
     fn clone(&self) -> Self {
         Self { name: self.name, condition: self.condition.clone() }
@@ -62,20 +69,21 @@ pub fn broken_invariant(name: &'static str, why: &str) -> Checked {
 
 /// The protocol whose servers all run the [`Process`] `P`. Users build it with `kvs_zoo::Servers`.
 pub struct ProcessProtocol<P: Process<M>, M: StateMachine = KeyValue> {
-    /// The guarantees that it states.
+    /// The guarantees that the protocol claims.
     pub claims: Vec<Claim>,
-    /// How many servers it can lose, given its options. None promises no progress.
+    /// Computes how many servers the store can lose and still make progress. Returns `None` if progress isn't promised.
     pub survives: SurvivesWith<P::Options>,
     /// The invariants that are checked after each step, besides the [standard ones](ConsensusInvariants).
     pub invariants: Vec<NamedInvariant<P>>,
     /// The liveness conditions, which must become true once the faults of a run have ended.
     pub eventually: Vec<StateCheck<P>>,
-    /// The requests that it takes.
+    /// The kinds of operation that the servers support.
     pub operations: OperationKinds,
-    /// The limits for searches. `can_clone`, `can_encode` and `has_invariants` are derived from the other fields.
+    /// What a search may do with the servers. The flags `can_clone`, `can_encode` and `has_invariants` are ignored
+    /// here, and derived from the other fields.
     pub testability: Testability,
     options: P::Options,
-    can: Capabilities<P>,
+    capabilities: Capabilities<P>,
     machine: PhantomData<fn() -> M>,
 }
 
@@ -85,7 +93,7 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> ProcessProtocol<P,
     where
         P: Clone,
     {
-        self.can.clone = Some(P::clone);
+        self.capabilities.clone = Some(P::clone);
     }
 
     /// Lets messages be encoded.
@@ -93,7 +101,7 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> ProcessProtocol<P,
     where
         P::Message: Data,
     {
-        self.can.codec = Some(Codec::of::<P::Message>());
+        self.capabilities.codec = Some(Codec::of::<P::Message>());
     }
 }
 
@@ -103,10 +111,9 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> StoreProtocol for 
     }
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
-        config.copies_of(
-            Server::with_capabilities::<P, M>(Arc::new(self.options.clone()), servers.clone(), self.can),
-            servers,
-        )
+        let options = Arc::new(self.options.clone());
+        let server = Server::with_capabilities::<P, M>(options, servers.clone(), self.capabilities);
+        config.copies_of(server, servers)
     }
 
     fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
@@ -114,7 +121,12 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> StoreProtocol for 
     }
 
     fn survives(&self, _config: &ClusterConfig) -> Option<Survives> {
-        (self.survives)(&self.options).or((!self.eventually.is_empty()).then_some(Survives::TransientFaults))
+        let stated = (self.survives)(&self.options);
+        if stated.is_none() && !self.eventually.is_empty() {
+            // A liveness condition implies that the store at least recovers once all faults have ended.
+            return Some(Survives::TransientFaults);
+        }
+        stated
     }
 
     fn eventually(&self, servers: &[NodeId], cluster: &dyn ClusterView) -> Option<Result<(), String>> {
@@ -137,8 +149,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> StoreProtocol for 
 
     fn testability(&self) -> Testability {
         Testability {
-            can_clone: self.can.clone.is_some(),
-            can_encode: self.can.codec.is_some(),
+            can_clone: self.capabilities.clone.is_some(),
+            can_encode: self.capabilities.codec.is_some(),
             has_invariants: !self.invariants.is_empty() || !self.eventually.is_empty(),
             ..self.testability
         }
@@ -163,7 +175,7 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Options for Proces
     }
 }
 
-/// A protocol that takes puts and gets, and states nothing.
+/// By default, a protocol supports puts and gets, and has no claims or invariants of its own.
 impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Default for ProcessProtocol<P, M> {
     fn default() -> Self {
         Self {
@@ -174,7 +186,7 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Default for Proces
             operations: OperationKinds::PUT_AND_GET,
             testability: Testability::UNSTATED,
             options: P::Options::default(),
-            can: Capabilities { clone: None, codec: None },
+            capabilities: Capabilities { clone: None, codec: None },
             machine: PhantomData,
         }
     }
@@ -193,6 +205,7 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Clone for ProcessP
     }
 }
 
+/// Ignores invariants and liveness conditions, because closures can't be compared.
 impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> PartialEq for ProcessProtocol<P, M> {
     fn eq(&self, other: &Self) -> bool {
         let survives_same = (self.survives)(&self.options) == (other.survives)(&other.options);
@@ -230,14 +243,14 @@ impl<P: 'static> Invariant for ProcessInvariants<P> {
 }
 
 impl ClusterConfig {
-    /// Creates a store of three servers, whose clients wait for a second and don't retry. Its protocol then needs no
-    /// client table.
+    /// Creates a store of three servers, whose clients time out after a second and never retry. The protocol then
+    /// doesn't have to deduplicate requests.
     pub fn without_retries(protocol: AnyProtocol) -> Self {
         let client = ClientOptions { retries: 0, retry_after: Span::from_secs(1), ..ClientOptions::default() };
         Self { servers: 3, client, ..Self::with_protocol(protocol) }
     }
 
-    /// Puts the number of servers in front of the options of a [`Process`], unless they name one.
+    /// Prepends the option `replicas` to a list of `(name, value)` pairs, unless the list already has it.
     pub fn add_replicas_option(options: &mut Vec<(String, String)>, replicas: u32) {
         if options.iter().all(|(name, _)| name != "replicas") {
             options.insert(0, ("replicas".into(), format!("{replicas}")));
@@ -253,7 +266,7 @@ impl ClusterConfig {
         })
     }
 
-    /// Creates servers that all run `P`. If clients don't retry, each gets a request at most once.
+    /// Creates servers that all run `P`. If clients don't retry, the servers drop duplicates of a request.
     pub fn servers_running<P: Process<M, Message: Data> + Clone, M: StateMachine>(
         &self,
         options: P::Options,
@@ -262,7 +275,11 @@ impl ClusterConfig {
         self.copies_of(Server::new::<P, M>(Arc::new(options), servers.clone()), servers)
     }
 
-    fn copies_of(&self, server: Server, servers: &[NodeId]) -> Vec<Server> {
-        vec![if self.client.retries == 0 { server.dropping_duplicates() } else { server }; servers.len()]
+    fn copies_of(&self, mut server: Server, ids: &[NodeId]) -> Vec<Server> {
+        if self.client.retries == 0 {
+            // Even without retries, the network can deliver a request twice.
+            server = server.dropping_duplicates();
+        }
+        vec![server; ids.len()]
     }
 }

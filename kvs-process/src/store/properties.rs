@@ -1,4 +1,7 @@
-//! The properties of a protocol, grouped by who reads it.
+//! The types with which a [`StoreProtocol`](super::StoreProtocol) describes itself.
+//!
+//! The simulator and the figures don't know any concrete protocol. They use these properties to decide which checks
+//! apply, which faults to inject, and what to draw.
 
 use super::Figure;
 use crate::message::MessageKind;
@@ -6,30 +9,32 @@ use crate::process::Mark;
 use crate::replication::ReadMode;
 use crate::time::Span;
 
-/// How servers keep copies. The checks and the search read this.
+/// How a protocol replicates data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Replication {
-    /// The protocol doesn't say, as a user's [`Process`](crate::process::Process). Nothing is assumed about it.
+    /// Not specified, so the simulator assumes nothing. This is the case for a user's
+    /// [`Process`](crate::process::Process).
     Unknown,
     /// There is one copy of each key.
     None,
-    /// Each replica replies at once, and they exchange their values later.
+    /// A replica replies immediately, and exchanges values with the other replicas later.
     Gossip {
-        /// The time between two rounds of the slowest kind of gossip; zero if it has no rounds.
+        /// The interval between gossip rounds, or zero if there are no rounds. If several kinds of gossip are combined,
+        /// this is the longest interval.
         round: Span,
-        /// Whether a replica applies an update only after those that it depends on.
+        /// Whether a replica applies an update only after the updates that it depends on.
         delivers_causally: bool,
         /// How long replicas keep tombstones, if not forever.
         tombstone_lifetime: Option<Span>,
     },
     /// A quorum confirms each request, but requests have no common order.
     Quorums {
-        /// The longest time until servers react to the failure of one of them.
+        /// The longest time that servers take to react to a failed server.
         reacts_within: Span,
     },
     /// Servers agree on an order of requests before they execute them.
     Log {
-        /// The longest time until servers react to the failure of one of them.
+        /// The longest time that servers take to react to a failed server.
         reacts_within: Span,
         /// The servers that must have a write before it is confirmed.
         commit: Commit,
@@ -53,7 +58,7 @@ impl Replication {
         matches!(self, Self::Gossip { .. })
     }
 
-    /// Whether a replica applies an update only after those that it depends on.
+    /// Whether a replica applies an update only after the updates that it depends on.
     pub fn delivers_causally(self) -> bool {
         matches!(self, Self::Gossip { delivers_causally: true, .. })
     }
@@ -80,11 +85,11 @@ impl Replication {
 /// Which nodes run a protocol, and how that can change. The default is a fixed set of replicas.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Membership {
-    /// The number of nodes of an instance, if it follows from the protocol's own options.
+    /// The number of nodes in one instance of the protocol, if the protocol's own options determine it.
     pub nodes: Option<u32>,
-    /// How many nodes an instance needs besides the replicas.
+    /// How many nodes one instance of the protocol needs besides its replicas, such as a view service.
     pub nodes_without_copies: u32,
-    /// How many servers are no members at first. None if the members never change.
+    /// How many servers start outside the cluster, and can join later. `None` if the members never change.
     pub spares: Option<u32>,
     /// Whether an administrator announces the members or their roles.
     pub takes_views: bool,
@@ -95,50 +100,52 @@ pub struct Membership {
 /// Whether keys can move between the shards of a store.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Resharding {
-    /// The protocol knows no shards. Each shard is an instance of it, whose keys are fixed.
+    /// The protocol is unaware of shards. Each shard runs a separate instance of it, with a fixed set of keys.
     #[default]
     Unsupported,
     /// Servers hand keys over when the shard map changes.
     Handoff,
-    /// Servers know the shard map, but their options rule out that it changes.
+    /// Servers know the shard map, but their current options don't allow the map to change.
     Forbidden,
 }
 
-/// The names of a store's messages, timers and marks. Schedules and pictures read this.
+/// The messages, timers and marks that a protocol or a value type uses, for parsing schedules and drawing figures.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Vocabulary {
-    /// The kinds of its messages.
+    /// The kinds of message that nodes send.
     pub messages: &'static [MessageKind],
-    /// The names of its timers.
+    /// The names of the timers that nodes set.
     pub timers: &'static [&'static str],
-    /// The marks of a server that starts with a damaged disk, and needs the others to recover.
+    /// The marks that a server records when it starts with a damaged disk, and needs other servers to recover.
     pub damage_marks: &'static [Mark],
-    /// The marks that say no more than its messages show. Figures leave them out.
+    /// The marks that figures omit, because the messages already show the same information.
     pub plain_marks: &'static [Mark],
-    /// The figure that shows its idea.
+    /// The figure that best illustrates the protocol.
     pub figure: Figure,
 }
 
 /// Says which techniques a search can use on the servers of a protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Testability {
-    /// Whether a server can be cloned, as the exhaustive search must.
+    /// Whether a server can be cloned, which the exhaustive search requires.
     pub can_clone: bool,
-    /// Whether its messages can be encoded, as real processes must.
+    /// Whether messages can be serialized, which is required to run the servers as real processes.
     pub can_encode: bool,
-    /// Whether it has invariants or conditions of liveness besides the standard ones.
+    /// Whether the protocol has its own invariants or liveness conditions, besides the standard invariants.
     pub has_invariants: bool,
-    /// Whether its guarantees hold if a timer fires before it is due. A lease that a timer ends rules that out.
+    /// Whether the guarantees hold even if a timer fires early. They don't if, for example, a timer ends a lease.
     pub tolerates_early_timers: bool,
     /// Whether a client may have several open requests, each in a session of its own.
     pub takes_concurrent_requests: bool,
-    /// How many of a budget's steps one step uses up; at least 1. Budgets count steps, so that results are the same on
-    /// each machine, but they stand for time.
+    /// How much one step counts against a search's budget; at least 1.
+    ///
+    /// Budgets count steps instead of time, so that results are the same on every machine. Slow code, such as
+    /// interpreted code, has a higher cost to make up for that.
     pub step_cost: u64,
 }
 
 impl Testability {
-    /// A protocol with which a search can do everything.
+    /// Allows every technique.
     pub const FULL: Self = Self {
         can_clone: true,
         can_encode: true,
@@ -148,7 +155,7 @@ impl Testability {
         step_cost: 1,
     };
 
-    /// A [`Process`](crate::process::Process) whose author has said nothing about it.
+    /// The cautious default for a user's [`Process`](crate::process::Process).
     pub const UNSTATED: Self =
         Self { has_invariants: false, tolerates_early_timers: false, takes_concurrent_requests: false, ..Self::FULL };
 }

@@ -1,4 +1,7 @@
-//! The protocol of a store: its options, its servers, and what follows from them.
+//! The interface between a replication protocol and the rest of the project.
+//!
+//! An *instance* of a protocol is a set of servers that run it together, such as one Raft cluster. A sharded store may
+//! have one instance for each shard.
 
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -18,7 +21,9 @@ use crate::routing::Retries;
 use crate::store::invariant::{ClusterView, InvariantList};
 use crate::store::{Membership, Replication, Testability, Vocabulary};
 
-/// All that the simulator, the page and `kvs` know about a protocol. Its options implement this trait.
+/// A protocol as the simulator sees it: how to build its servers, and what to expect of them.
+///
+/// This trait is implemented by the struct that holds the protocol's options, so every answer can depend on them.
 pub trait StoreProtocol: Options + Boxable {
     /// Returns the name and the label of the protocol.
     fn part(&self) -> PartNames;
@@ -26,10 +31,11 @@ pub trait StoreProtocol: Options + Boxable {
     /// Creates the servers of one instance of the protocol: all servers, or those of one shard.
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server>;
 
-    /// Returns the guarantees with these options, without those that follow from them.
+    /// Returns what the protocol guarantees. Weaker guarantees that these claims imply are added automatically.
     fn claims(&self, config: &ClusterConfig) -> Vec<Claim>;
 
-    /// Returns how many servers it can lose for good with these options. None if it promises nothing.
+    /// Returns how many servers the store can lose permanently and still make progress, or `None` if progress isn't
+    /// promised.
     fn survives(&self, config: &ClusterConfig) -> Option<Survives> {
         let _ = config;
         None
@@ -40,52 +46,55 @@ pub trait StoreProtocol: Options + Boxable {
         let _ = (config, list);
     }
 
-    /// Checks the protocol's own conditions of liveness on those servers of an instance that are up and connected.
-    /// The error says what doesn't hold yet. None if it has no such condition.
+    /// Checks the protocol's own liveness conditions. `servers` are the servers of one instance that are up and
+    /// connected.
+    ///
+    /// Returns `None` if the protocol has no such conditions. An error explains what doesn't hold yet.
     fn eventually(&self, servers: &[NodeId], cluster: &dyn ClusterView) -> Option<Result<(), String>> {
         let _ = (servers, cluster);
         None
     }
 
-    /// Whether the instance with these servers has stopped by design, because crashes have erased the state on all
-    /// servers that may lead. It then need not reply.
+    /// Whether the instance with these servers has stopped by design, because crashes have erased the state of every
+    /// server that could lead. A stuck instance is not expected to reply.
     fn is_stuck(&self, config: &ClusterConfig, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
         let _ = (config, servers, cluster);
         false
     }
 
-    /// Returns how its servers keep copies.
+    /// Returns how the protocol replicates data.
     fn replication(&self) -> Replication {
         Replication::Unknown
     }
 
-    /// Returns which nodes run it, and how that can change.
+    /// Returns which nodes run the protocol, and how that can change.
     fn membership(&self) -> Membership {
         Membership::default()
     }
 
-    /// Returns the kinds of operation that its servers take.
+    /// Returns the kinds of operation that the servers support.
     fn operations(&self) -> OperationKinds {
         OperationKinds::PUT_AND_GET.with(OperationKind::Delete)
     }
 
-    /// Returns the names of its messages, timers and marks. If it lists no messages and says nothing about its
-    /// [replication](Self::replication), schedules may name any.
+    /// Returns the names of the protocol's messages, timers and marks.
+    ///
+    /// If no messages are listed and the [replication](Self::replication) is unknown, schedules may use any name.
     fn vocabulary(&self) -> Vocabulary {
         Vocabulary::default()
     }
 
-    /// Returns what a search can do with its servers.
+    /// Returns which techniques a search can use on the servers.
     fn testability(&self) -> Testability {
         Testability::FULL
     }
 
-    /// Whether its servers follow the [`ServerOptions`](super::component::server::ServerOptions), such as `dedupe`.
+    /// Whether the servers honor the [`ServerOptions`](super::component::server::ServerOptions), such as `dedupe`.
     fn has_server_options(&self) -> bool {
         false
     }
 
-    /// Whether a server that restarts by itself finds its values on its disk.
+    /// Whether a restarted server recovers its values from its own disk, without help from other servers.
     fn recovers_values(&self, config: &ClusterConfig) -> bool {
         !config.is_one_copy() && (config.server.journal || !self.has_server_options())
     }
@@ -98,14 +107,14 @@ pub trait StoreProtocol: Options + Boxable {
         }
     }
 
-    /// Turns the plain client with this index into one of this protocol, such as one with a
-    /// [library](Client::with_library) of its own.
+    /// Adapts a newly created client to this protocol, for example by installing a [library](ClientNode::with_library).
+    /// `index` is its position among the clients.
     fn client(&self, config: &ClusterConfig, index: u32, plain: ClientNode) -> ClientNode {
         let _ = (config, index);
         plain
     }
 
-    /// Returns the rates at which its clients and servers drop messages on purpose, if they can.
+    /// Returns the rates at which clients and servers drop messages on purpose, if the protocol has that feature.
     fn packet_loss(&self) -> Option<PacketLoss> {
         None
     }
@@ -116,12 +125,12 @@ pub trait StoreProtocol: Options + Boxable {
         Role::Server
     }
 
-    /// Returns how many of so many voters must agree in a round that reads, and in one that writes.
+    /// Returns the sizes of a read quorum and of a write quorum, for the given number of voters.
     fn quorums(&self, voters: u32) -> (u32, u32) {
         (majority(voters), majority(voters))
     }
 
-    /// Takes the number of replicas that each shard has, if the protocol has an option for that, too.
+    /// Informs the protocol of the number of replicas in each shard, in case it keeps that number in its own options.
     fn set_replicas(&mut self, replicas: u32) {
         let _ = replicas;
     }

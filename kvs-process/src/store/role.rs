@@ -1,4 +1,8 @@
-/// The role of a node.
+//! The roles that a configuration assigns to its nodes.
+
+/// The role of a node, which is fixed for a whole run.
+///
+/// For roles that change during a run, such as leader and follower, see [`ServerRole`](crate::status::ServerRole).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Role {
     /// Serves client requests and stores values.
@@ -20,7 +24,7 @@ pub enum Role {
 }
 
 impl Role {
-    /// The title on the page.
+    /// Returns the name that users see.
     pub fn title(self) -> &'static str {
         match self {
             Self::Server => "server",

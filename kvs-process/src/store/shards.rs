@@ -1,3 +1,5 @@
+//! The number, size and names of a store's shards.
+
 use alloc::string::String;
 
 use crate::options::{CLUSTER, Needs, SAFETY, options};
@@ -5,17 +7,20 @@ use crate::routing::hash::HashOf;
 use crate::store::component::group::MoveRules;
 use crate::store::component::sharding::ShardingOptions;
 
+/// The maximum number of shards, not counting spares.
+pub(super) const SHARDS_MAX: u32 = 12;
+
 options! {
     /// The initial division of keys among servers.
     pub struct Shards {
         /// How many groups the keys are divided into.
-        #[option(CLUSTER.named("shards", "Shards").between(1, 12))]
+        #[option(CLUSTER.named("shards", "Shards").between(1, SHARDS_MAX))]
         pub shards: u32 = 3,
         /// How many servers store a copy of each key.
         #[option(CLUSTER.named("replicas", "Replicas").between(1, 1_000).needs(Needs::SeveralCopies))]
         pub replicas: u32 = 1,
         /// How many extra servers there are. They can join later.
-        // They form shards of their own, which are not in the first view.
+        // Each spare is a whole shard, which is not in the initial shard map.
         #[option(CLUSTER.named("spares", "Spares").between(0, 4).needs(Needs::MovingKeys))]
         pub spares: u32 = 1,
         /// How clients hash a key. Bytes: they hash only the key's bytes, as the servers do. Text: they add an end
@@ -30,12 +35,12 @@ options! {
 }
 
 impl Shards {
-    /// The number of replicas, including those of spare shards.
+    /// Returns the total number of replicas in all shards, including spare shards.
     pub(super) fn servers(&self) -> u32 {
         self.shards.saturating_add(self.spares).saturating_mul(self.replicas)
     }
 
-    /// Returns the name of a shard, or the name that a spare shard gets when it joins.
+    /// Returns the name of the shard with this index: `S1`, `S2`, … if shards have a single replica, or else a letter.
     pub(super) fn name(&self, shard: u32) -> String {
         if self.replicas == 1 { format!("S{}", shard + 1) } else { shard_letter(shard).into() }
     }

@@ -2,28 +2,28 @@
 
 use serde::Deserialize;
 
-/// How many servers a store can lose for good, and still serve its clients.
+/// How many servers a store can lose permanently, and still serve its clients.
 ///
 /// With shards, this holds for each shard. If servers have different roles, it holds for each role. A store need not
 /// survive a disk that is lost or damaged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub enum Survives {
-    /// None, but the store serves its clients again once all faults have ended.
+    /// The store may need all its servers, but it serves clients again once all faults have ended.
     TransientFaults,
-    /// Fewer than half of them, as Raft and Paxos do.
+    /// The store can lose fewer than half of its servers, like Raft and Paxos.
     AnyMinority,
-    /// All but this many, such as the larger of a read quorum and a write quorum.
+    /// The store needs only this many servers, for example the larger of a read quorum and a write quorum.
     AllBut(u32),
-    /// All but those of one [site](super::Sites), which has one replica of each shard. A client that has never left its
-    /// site is served there, while the site is cut off from all others.
+    /// The store needs only the client's own [site](super::Sites), which has one replica of each shard. A client that
+    /// has never left its site is served there, even while the site is cut off from all others.
     ///
-    /// This is demanded until a server of that site crashes, or the shard map changes. From then on, and for other
-    /// clients, it means [`TransientFaults`](Self::TransientFaults).
+    /// This is required only until a server of that site crashes, or the shard map changes. From then on, and for other
+    /// clients, it means the same as [`TransientFaults`](Self::TransientFaults).
     AllButOwnSite,
 }
 
 impl Survives {
-    /// Returns how many of so many servers may be down or cut off, whichever they are.
+    /// Returns how many arbitrary servers may be down or cut off, out of a total of `servers`.
     pub fn losses(self, servers: usize) -> usize {
         match self {
             Self::TransientFaults | Self::AllButOwnSite => 0,

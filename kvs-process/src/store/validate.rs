@@ -1,15 +1,29 @@
+//! Checks the constraints that involve several options.
+//!
+//! [`ClusterConfig::set`] only checks that a single value is in range, so a configuration can be inconsistent while its
+//! options are set one by one. It is validated once all of them are set.
+
 use super::error::check;
+use super::shards::SHARDS_MAX;
 use super::{ClusterConfig, OptionError};
 use crate::routing::RoutingOptions;
 
+/// The maximum number of servers in a sharded store.
+const SERVERS_MAX: u32 = 48;
+
+/// The number of shards from `A` to `O`. The first server of a shard `P` would be named `P1`, like the proxy.
+const SHARDS_WITH_PROXY_MAX: u32 = 15;
+
 impl ClusterConfig {
-    /// Checks that the options fit together.
+    /// Checks that the options fit together, and returns the first problem if they don't.
     pub fn validate(&self) -> Result<(), OptionError> {
-        let (min, max) = (self.links.latency_min, self.links.latency_max);
+        let min = self.links.latency_min;
+        let max = self.links.latency_max;
         check(min <= max, || format!("latency-min ({min}) must not be longer than latency-max ({max})"))?;
-        check(self.routing != RoutingOptions::Leader || self.replication().may_have_leader(), || {
-            "routing=leader needs a store with a leader".into()
-        })?;
+
+        if self.routing == RoutingOptions::Leader {
+            check(self.replication().may_have_leader(), || "routing=leader needs a store with a leader".into())?;
+        }
         self.validate_proxy()?;
         self.values.validate(self)?;
         self.validate_shards()?;
@@ -29,13 +43,23 @@ impl ClusterConfig {
     }
 
     fn validate_shards(&self) -> Result<(), OptionError> {
-        const SERVERS_MAX: u32 = 48;
-        let (Some(shards), Some(servers)) = (&self.sharding, self.servers_of_shards()) else { return Ok(()) };
-        check((1..=12).contains(&shards.shards), || format!("a store has 1 to 12 shards, not {}", shards.shards))?;
-        check(self.proxy().is_none() || shards.replicas == 1 || shards.shards + shards.spares < 16, || {
-            "routing=proxy allows 15 shards, spares included: the servers of shard P would clash with the proxy's name"
-                .into()
+        let Some(shards) = &self.sharding else { return Ok(()) };
+        let Some(servers) = self.sharded_server_count() else { return Ok(()) };
+
+        check((1..=SHARDS_MAX).contains(&shards.shards), || {
+            format!("a store has 1 to {SHARDS_MAX} shards, not {}", shards.shards)
         })?;
+
+        let uses_shard_letters = shards.replicas != 1;
+        if self.proxy().is_some() && uses_shard_letters {
+            check(shards.shards + shards.spares <= SHARDS_WITH_PROXY_MAX, || {
+                format!(
+                    "routing=proxy allows {SHARDS_WITH_PROXY_MAX} shards, spares included: the servers of shard P \
+                     would clash with the proxy's name"
+                )
+            })?;
+        }
+
         check(servers <= SERVERS_MAX, || {
             format!(
                 "this needs {servers} servers, and the maximum is {SERVERS_MAX}: use fewer shards, spares or replicas"

@@ -1,4 +1,7 @@
-//! The values of a store: the `V` of its type.
+//! What the servers of a store hold, independently of the protocol that replicates it.
+//!
+//! A [`ValueType`] is either a state machine, which executes requests in one order, or a CRDT, whose replicas accept
+//! writes independently and merge them later.
 
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -10,29 +13,29 @@ use crate::model::{KeyValue, MachineState, OperationKinds, Stored, Workload};
 use crate::options::Options;
 use crate::process::{NodeId, Server};
 
-/// A type of values with its options. It states what servers start with, and what clients and checks must know.
+/// The type of a store's values. It defines the servers' initial state, and what clients and checks can assume.
 pub trait ValueType: Options + Boxable {
     /// Returns what a server stores before the first write.
     fn initial_state(&self) -> InitialState;
 
-    /// Returns how replicas merge two values. None if servers execute requests in one order.
+    /// Returns how replicas merge two values. `None` if servers execute requests in one order.
     fn merging(&self) -> Option<Merging> {
         None
     }
 
-    /// Returns the kind of data that requests are about.
+    /// Returns the kind of data that requests operate on, such as a map or a counter.
     fn workload(&self) -> Workload {
         Workload::Map
     }
 
-    /// Returns the kinds of operation that the store takes, given those that its protocol takes by itself.
-    fn operations(&self, of_protocol: OperationKinds) -> OperationKinds {
-        of_protocol
+    /// Returns the kinds of operation that the store supports, given the kinds that its protocol supports.
+    fn operations(&self, protocol_operations: OperationKinds) -> OperationKinds {
+        protocol_operations
     }
 
-    /// Returns the guarantees of the store, given those of its protocol.
-    fn claims(&self, of_protocol: Vec<Claim>) -> Vec<Claim> {
-        of_protocol
+    /// Returns the claims of the store, given the claims of its protocol.
+    fn claims(&self, protocol_claims: Vec<Claim>) -> Vec<Claim> {
+        protocol_claims
     }
 
     /// Whether a value can vanish to make room for others.
@@ -40,7 +43,8 @@ pub trait ValueType: Options + Boxable {
         false
     }
 
-    /// Turns a plain client into one of this store.
+    /// Adapts a newly created client to this value type, for example by installing a
+    /// [library](ClientNode::with_library).
     fn client(&self, config: &ClusterConfig, plain: ClientNode) -> ClientNode {
         let _ = config;
         plain
@@ -51,12 +55,12 @@ pub trait ValueType: Options + Boxable {
         None
     }
 
-    /// Returns the messages and timers that its clients add to those of the protocol.
+    /// Returns the messages and timers that this value type uses in addition to the protocol's.
     fn vocabulary(&self) -> Vocabulary {
         Vocabulary::default()
     }
 
-    /// Checks that it fits the other parts of the store.
+    /// Checks that this value type is compatible with the rest of the configuration.
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
         let _ = config;
         Ok(())
@@ -67,7 +71,7 @@ pub trait ValueType: Options + Boxable {
 pub type AnyValueType = Boxed<dyn ValueType>;
 
 impl AnyValueType {
-    /// Erases a type of values.
+    /// Boxes a value type as a trait object.
     pub fn new(values: impl ValueType) -> Self {
         Self(Box::new(values))
     }
@@ -78,7 +82,7 @@ impl AnyValueType {
 pub enum InitialState {
     /// The state of the machine that executes all requests.
     Machine(MachineState),
-    /// The value of each key, which replicas merge.
+    /// The CRDT value that each key starts with.
     Crdt(Stored),
 }
 
@@ -99,20 +103,21 @@ impl Merging {
 /// Which of two concurrent writes survives a merge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConflictResolution {
-    /// Both, as siblings, until a client that has read them writes.
+    /// Both writes survive as siblings, until a client that has read them overwrites them.
     Siblings,
-    /// The one with the later timestamp.
+    /// The write with the later timestamp wins.
     Timestamp,
-    /// The one that comes later in an order that extends causality. It may be the one that was written first.
+    /// The later write in a logical order wins. That order respects causality, but not necessarily real time.
     LogicalOrder,
 }
 
 /// How a value records which writes it has seen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CausalityTracking {
-    /// Each write has a dot, so a write or a delete replaces exactly those that its client knew.
+    /// Each write has a unique ID, called a dot. A write or a delete replaces exactly the writes that its client has
+    /// seen.
     Dots,
-    /// Each write names the versions, of all keys, that it depends on.
+    /// Each write lists the versions that it depends on, including versions of other keys.
     Dependencies,
 }
 
@@ -124,9 +129,9 @@ impl ValueType for KeyValue {
     }
 }
 
-/// A user's state machine or CRDT.
 impl Options for InitialState {}
 
+/// A user's state machine or CRDT has no options, so its initial state serves as its value type.
 impl ValueType for InitialState {
     fn initial_state(&self) -> InitialState {
         self.clone()

@@ -1,4 +1,6 @@
-//! The options of shards whose servers agree on an order.
+//! The options for moving keys between replica groups: shards whose servers agree on an order of requests.
+//!
+//! Each option can be switched off to show what breaks without it. Its doc comment is the help text that users see.
 
 use crate::options::{Needs, RuleSet, SAFETY, options, rules};
 

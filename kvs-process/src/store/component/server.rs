@@ -1,15 +1,19 @@
-//! The options of the built-in servers.
+//! The options of the server implementations that the built-in stores share.
+//!
+//! Most options have a deliberately unsafe value, to show what breaks. When such a value changes what a server does,
+//! the server can record a [`Mark`], so that a report can point to that step. The doc comment of each option is the
+//! help text that users see.
 
 use crate::mark::Mark;
 use crate::options::{CLUSTER, Condition, LIMITS, Limits, Needs, RuleSet, SAFETY, choices, options, rules};
 
 const JOURNAL: &[Condition] = &[Condition::Is("journal", "on")];
 
-/// The mark of a reply with `sync-before-reply=off`.
+/// Recorded when a server replies too early because of `sync-before-reply=off`.
 pub const CONFIRMED_EARLY: Mark = Mark("confirmed a write before its disk had it");
-/// The mark of a merge with `replicated-into=second-store`.
+/// Recorded when a replica hides an update from reads because of `replicated-into=second-store`.
 pub const KEPT_APART: Mark = Mark("put what another replica sent into a second store, which reads never use");
-/// The mark of a stale read with `pipeline=split`.
+/// Recorded when a read is stale because of `pipeline=split`.
 pub const READ_SNAPSHOT: Mark = Mark("answered a read from an outdated snapshot");
 
 options! {
@@ -105,7 +109,7 @@ choices! {
 }
 
 choices! {
-    /// The source of the timestamps of values of which the last write wins.
+    /// The clock that timestamps writes to last-writer-wins values.
     pub enum Timestamps {
         /// A hybrid logical clock: a write gets a later timestamp than all that its client or its replica has seen.
         Hybrid = ("hybrid", "Hybrid logical clock"),

@@ -1,11 +1,13 @@
 //! The options of stores that divide their keys among shards.
+//!
+//! The doc comment of each option is the help text that users see.
 
 use crate::mark::Mark;
 use crate::options::{CLUSTER, Needs, SAFETY, choices, options};
 use crate::routing::map::Placement;
 use crate::routing::ring::RingOptions;
 
-/// The mark of a request that is served only because of `fencing=off`.
+/// Recorded when a server serves a request that it would have refused with `fencing=on`.
 pub const UNFENCED: Mark = Mark("served a key that it did not own");
 
 options! {

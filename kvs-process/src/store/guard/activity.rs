@@ -1,4 +1,7 @@
-//! Records the current call of each thread, for the watchdog.
+//! Records what each thread is doing, so that the watchdog can detect a hang and report where it is.
+//!
+//! A thread increments a counter whenever it enters or leaves a user's code. If the counter stops changing during a
+//! call, the thread is stuck, and its [`ThreadLocation`] identifies the test, the run and the step.
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -9,14 +12,13 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use strum::FromRepr;
 
-use super::in_run;
 use crate::process::{Event, NodeId};
 use crate::store::Names;
 
 /// The kind of the innermost call that a thread is in.
 #[derive(Clone, Copy, PartialEq, Eq, FromRepr)]
 #[repr(u8)]
-pub(super) enum Call {
+pub(super) enum CallKind {
     /// A step of a node.
     Step = 1,
     /// A check of the invariants.
@@ -27,19 +29,22 @@ pub(super) enum Call {
     Watched,
 }
 
-/// The activity of one thread. Only that thread writes it, at every step, so it has cache lines of its own.
+/// What one thread is doing. Written by that thread, and read by the watchdog.
+///
+/// It is written at every step, so it is aligned to avoid false sharing with other threads.
 #[derive(Default)]
 #[repr(align(128))]
-pub(super) struct Activity {
-    /// A [`Call`], or 0 outside of all calls.
+pub(super) struct ThreadActivity {
+    /// A [`CallKind`], or 0 outside of all calls.
     call: AtomicU8,
     progress: AtomicUsize,
-    place: Mutex<Place>,
+    location: Mutex<ThreadLocation>,
 }
 
-impl Activity {
-    /// Runs code as a call of this kind. The code must not unwind.
-    pub(super) fn during<T>(&self, call: Call, code: impl FnOnce() -> T) -> T {
+impl ThreadActivity {
+    /// Runs `code`, and records meanwhile that the thread is in this kind of call. `code` must not unwind, or the outer
+    /// call would not be restored.
+    pub(super) fn during<T>(&self, call: CallKind, code: impl FnOnce() -> T) -> T {
         let outer = self.call.load(Relaxed);
         self.switch_to(call as u8);
         let result = code();
@@ -49,12 +54,12 @@ impl Activity {
 
     fn switch_to(&self, call: u8) {
         self.call.store(call, Relaxed);
-        // With one writer, this needs no `fetch_add`, which is much slower.
+        // Only one thread writes the counter, so a load and a store can replace the much slower `fetch_add`.
         self.progress.store(self.progress().wrapping_add(1), Relaxed);
     }
 
-    pub(super) fn call(&self) -> Option<Call> {
-        Call::from_repr(self.call.load(Relaxed))
+    pub(super) fn call(&self) -> Option<CallKind> {
+        CallKind::from_repr(self.call.load(Relaxed))
     }
 
     /// Returns a number that changes whenever a call begins or ends.
@@ -62,48 +67,53 @@ impl Activity {
         self.progress.load(Relaxed)
     }
 
-    pub(super) fn place(&self) -> MutexGuard<'_, Place> {
-        self.place.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(super) fn location(&self) -> MutexGuard<'_, ThreadLocation> {
+        self.location.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// How far a thread has come.
+/// Where a thread is in its work: in which test, run and step.
 #[derive(Clone, Default)]
-pub(super) struct Place {
+pub(super) struct ThreadLocation {
     /// The name of the thread, and the tasks that [`watch`](super::watch) was given, outermost first.
     pub(super) tasks: Vec<String>,
+    /// The seed of the current run, if a search generated it.
     pub(super) seed: Option<u64>,
-    /// The latest step, which may have ended.
+    /// The node and the event of the most recent step, which may already have ended.
     pub(super) step: Option<(NodeId, Event)>,
-    /// The names of the nodes in the store of that step.
+    /// The node names of the cluster in which that step ran.
     pub(super) names: Option<Arc<Names>>,
 }
 
-impl Place {
-    /// Says where a problem has occurred, without calling a user's code.
-    pub(super) fn describe(&self, call: Call, problem: &str) -> String {
-        let step = self.step.as_ref().zip(self.names.as_ref()).map(|((node, event), names)| {
-            let action = match event {
-                Event::Boot => "boots".into(),
-                Event::Timer(_) => "handles a timer".into(),
-                Event::Receive { message, .. } if message.as_request().is_some() => "handles a request".into(),
-                Event::Receive { from, .. } => format!("handles a message from {}", names.name(*from)),
-            };
-            format!("step in which {} {action}", names.name(*node))
-        });
-        let code = match (call, step) {
+impl ThreadLocation {
+    /// Describes a problem and where it occurred. This calls no user code, so it can't get stuck itself.
+    pub(super) fn describe(&self, call: CallKind, problem: &str) -> String {
+        let code = match (call, self.describe_step()) {
             (_, None) => "Your code".into(),
-            (Call::Step, Some(step)) => format!("The {step}"),
-            (Call::Check, Some(step)) => format!("After the {step}, an invariant or a `status`"),
-            (Call::Caught | Call::Watched, Some(step)) => format!("After the {step}, code outside of any step"),
+            (CallKind::Step, Some(step)) => format!("The {step}"),
+            (CallKind::Check, Some(step)) => format!("After the {step}, an invariant or a `status`"),
+            (CallKind::Caught | CallKind::Watched, Some(step)) => format!("After the {step}, code outside of any step"),
         };
         let tasks: String = self.tasks.iter().rev().map(|task| format!(", in {task}")).collect();
-        format!("{code} {problem}{}{tasks}.", in_run(self.seed))
+        format!("{code} {problem}{}{tasks}.", describe_seed(self.seed))
     }
 
-    /// Names the event of the latest step. This calls a user's `describe` or `Debug`.
+    fn describe_step(&self) -> Option<String> {
+        let (node, event) = self.step.as_ref()?;
+        let names = self.names.as_ref()?;
+        let action = match event {
+            Event::Boot => "boots".into(),
+            Event::Timer(_) => "handles a timer".into(),
+            Event::Receive { message, .. } if message.as_request().is_some() => "handles a request".into(),
+            Event::Receive { from, .. } => format!("handles a message from {}", names.name(*from)),
+        };
+        Some(format!("step in which {} {action}", names.name(*node)))
+    }
+
+    /// Describes the event of the most recent step. This calls a user's `describe` or `Debug`, so it may hang.
     pub(super) fn describe_event(&self) -> Option<String> {
-        match &self.step.as_ref()?.1 {
+        let (_, event) = self.step.as_ref()?;
+        match event {
             Event::Boot => None,
             Event::Timer(timer) => Some(format!("The timer is `{}`.", timer.name())),
             Event::Receive { message, .. } => Some(match message.as_request() {
@@ -112,4 +122,9 @@ impl Place {
             }),
         }
     }
+}
+
+/// Returns a phrase such as " in the run with seed 7", or an empty string if there is no seed.
+pub(super) fn describe_seed(seed: Option<u64>) -> String {
+    seed.map_or_else(String::new, |seed| format!(" in the run with seed {seed}"))
 }

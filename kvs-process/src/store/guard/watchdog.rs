@@ -1,4 +1,7 @@
-//! A thread that says where a user's code hangs, and ends the process: one thread alone can't be stopped from outside.
+//! A background thread that detects hangs in a user's code.
+//!
+//! The watchdog polls the [`ThreadActivity`] of each registered thread. If a thread stays in one call for too long, the
+//! watchdog reports where it is stuck. It then ends the whole process, because Rust can't kill a single thread.
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -9,7 +12,7 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::time::Instant;
 use std::{env, fs, process, thread};
 
-use super::activity::{Activity, Call};
+use super::activity::{CallKind, ThreadActivity};
 use super::warn;
 
 /// The environment variable with the number of seconds that a call may take. 0 lifts all limits.
@@ -17,51 +20,61 @@ const LIMIT_VARIABLE: &str = "KVS_HANG_SECONDS";
 /// Most calls take microseconds, so this is enough even on a very busy machine.
 const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
 
-/// A loop that allocates could fill the memory before its time is up. So a call also hangs if it takes [`SLOW`], and
-/// the process grows by this many bytes meanwhile.
-const GROWTH_MAX: u64 = 2 << 30;
-const SLOW: Duration = Duration::from_secs(1);
+const KIB: u64 = 1 << 10;
+const GIB: u64 = 1 << 30;
+
+/// A slow call counts as hanging once the process has grown by this many bytes. Otherwise, a loop that allocates could
+/// exhaust the memory before it reaches the time limit.
+const GROWTH_MAX: u64 = 2 * GIB;
+/// How long a call must have run before [`GROWTH_MAX`] applies.
+const SLOW_CALL: Duration = Duration::from_secs(1);
 
 /// How long the watchdog sleeps between two rounds.
 const INTERVAL: Duration = Duration::from_millis(100);
-/// If a sleep takes this long, the whole process has stood still: in a debugger, or on an overloaded machine.
+/// A sleep that takes this long doesn't count toward the time limit, because the whole process must have been
+/// suspended, by a debugger or an overloaded machine.
 const OVERSLEPT: Duration = Duration::from_millis(500);
 /// How long the watchdog waits for a report to be printed.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Has the calling thread watched until it drops the result.
-pub(super) fn register() -> Arc<Activity> {
-    static WATCHDOG: LazyLock<Sender<Arc<Activity>>> = LazyLock::new(|| {
+/// Registers the calling thread with the watchdog, which watches it until the returned value is dropped.
+pub(super) fn register() -> Arc<ThreadActivity> {
+    static WATCHDOG: LazyLock<Sender<Arc<ThreadActivity>>> = LazyLock::new(|| {
         let (sender, receiver) = mpsc::channel();
-        let _detached = thread::Builder::new().name("watchdog".into()).spawn(move || patrol(&receiver));
+        let _detached = thread::Builder::new().name("watchdog".into()).spawn(move || run_watchdog(&receiver));
         sender
     });
-    let activity = Arc::<Activity>::default();
-    // The thread of a test has that test's name, which the harness won't get to print.
+
+    let activity = Arc::<ThreadActivity>::default();
+    // A test's thread is named after the test. Report that name, because the test harness won't get to print it.
     if let Some(name) = thread::current().name().filter(|name| *name != "main") {
-        activity.place().tasks.push(format!("the thread `{name}`"));
+        activity.location().tasks.push(format!("the thread `{name}`"));
     }
-    // WebAssembly has no threads, and this keeps the watchdog's code out of the page.
+    // WebAssembly has no threads, and this keeps the watchdog's code out of the playground.
     if cfg!(not(target_family = "wasm")) {
-        // There is no watchdog if the user has lifted the limit, or if the system has refused its thread.
+        // Sending fails if no watchdog is running, because the user disabled the limit or the thread couldn't be
+        // spawned.
         let _unwatched = WATCHDOG.send(activity.clone());
     }
     activity
 }
 
-fn patrol(new_threads: &Receiver<Arc<Activity>>) {
+/// The main loop of the watchdog thread.
+fn run_watchdog(new_threads: &Receiver<Arc<ThreadActivity>>) {
     let Some(limit) = limit() else { return };
     let mut threads: Vec<WatchedThread> = Vec::new();
     loop {
         let start = Instant::now();
         thread::sleep(INTERVAL);
-        let passed = if start.elapsed() < OVERSLEPT { INTERVAL } else { Duration::ZERO };
+        let elapsed = if start.elapsed() < OVERSLEPT { INTERVAL } else { Duration::ZERO };
+
+        // If the watchdog holds the only reference to an activity, its thread has exited.
         threads.retain(|thread| Arc::strong_count(&thread.activity) > 1);
         threads.extend(new_threads.try_iter().map(WatchedThread::new));
 
         let is_any_working = threads.iter().any(WatchedThread::is_working);
         for thread in &mut threads {
-            if let Some(problem) = thread.inspect(passed, limit, is_any_working) {
+            if let Some(problem) = thread.inspect(elapsed, limit, is_any_working) {
                 report(&thread.activity, problem);
                 process::exit(1);
             }
@@ -69,6 +82,7 @@ fn patrol(new_threads: &Receiver<Arc<Activity>>) {
     }
 }
 
+/// Reads the time limit for one call from the environment. Returns `None` if the limit is disabled.
 fn limit() -> Option<Duration> {
     let Ok(text) = env::var(LIMIT_VARIABLE) else { return Some(DEFAULT_LIMIT) };
     let Some(limit) = text.parse().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()) else {
@@ -80,7 +94,7 @@ fn limit() -> Option<Duration> {
 
 /// A thread, as the watchdog last saw it.
 struct WatchedThread {
-    activity: Arc<Activity>,
+    activity: Arc<ThreadActivity>,
     progress: usize,
     stuck_for: Duration,
     /// The size of the process when the thread got stuck.
@@ -88,55 +102,75 @@ struct WatchedThread {
 }
 
 impl WatchedThread {
-    fn new(activity: Arc<Activity>) -> Self {
+    fn new(activity: Arc<ThreadActivity>) -> Self {
         Self { progress: activity.progress(), activity, stuck_for: Duration::ZERO, bytes_before: None }
     }
 
-    fn has_moved(&self) -> bool {
+    fn has_progressed(&self) -> bool {
         self.activity.progress() != self.progress
     }
 
-    /// Whether another thread may be waiting for this one.
+    /// Whether this thread is doing work that another thread may be waiting for.
     fn is_working(&self) -> bool {
-        self.has_moved() || self.activity.call().is_some_and(|call| call != Call::Watched)
+        self.has_progressed() || self.activity.call().is_some_and(|call| call != CallKind::Watched)
     }
 
-    /// Returns the problem if the thread hangs.
-    fn inspect(&mut self, passed: Duration, limit: Duration, is_any_working: bool) -> Option<String> {
-        if self.has_moved() || self.activity.call().is_none_or(|call| call == Call::Watched && is_any_working) {
+    /// Updates the time that the thread has been stuck for. If it now counts as hanging, returns a phrase that says
+    /// why.
+    fn inspect(&mut self, elapsed: Duration, limit: Duration, is_any_working: bool) -> Option<String> {
+        if self.has_progressed() || self.may_be_waiting(is_any_working) {
             *self = Self::new(self.activity.clone());
             return None;
         }
-        self.stuck_for += passed;
+
+        self.stuck_for += elapsed;
         if self.stuck_for >= limit {
             return Some(format!("has not returned for {limit:?}"));
         }
+
         let bytes = resident_bytes()?;
-        let growth = bytes.saturating_sub(*self.bytes_before.get_or_insert(bytes));
-        (self.stuck_for >= SLOW && growth >= GROWTH_MAX).then(|| format!("has allocated {} GiB", growth >> 30))
+        let bytes_before = *self.bytes_before.get_or_insert(bytes);
+        let growth = bytes.saturating_sub(bytes_before);
+        if self.stuck_for >= SLOW_CALL && growth >= GROWTH_MAX {
+            return Some(format!("has allocated {} GiB", growth / GIB));
+        }
+        None
+    }
+
+    /// Whether the thread has a legitimate reason to make no progress.
+    fn may_be_waiting(&self, is_any_working: bool) -> bool {
+        match self.activity.call() {
+            None => true,
+            Some(CallKind::Watched) => is_any_working,
+            Some(CallKind::Step | CallKind::Check | CallKind::Caught) => false,
+        }
     }
 }
 
-/// Returns the memory that the process uses. None on other systems than Linux.
+/// Returns the resident memory of the process, or `None` on systems other than Linux.
 fn resident_bytes() -> Option<u64> {
     let status = fs::read_to_string("/proc/self/status").ok()?;
     let kibibytes = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.strip_suffix("kB"))?;
-    Some(kibibytes.trim().parse::<u64>().ok()? << 10)
+    let kibibytes: u64 = kibibytes.trim().parse().ok()?;
+    Some(kibibytes * KIB)
 }
 
-/// Prints where a thread is, if it is in a call.
-fn report(activity: &Arc<Activity>, problem: String) {
+/// Prints where a thread is stuck, unless it has left the user's code in the meantime.
+fn report(activity: &Arc<ThreadActivity>, problem: String) {
     let Some(call) = activity.call() else { return };
-    let (activity, (printing, printed)) = (activity.clone(), mpsc::channel::<()>());
-    // The code that names the event may be the very code that hangs. So it gets a thread, and a later line.
+    let activity = activity.clone();
+    let (done_sender, done_receiver) = mpsc::channel::<()>();
+
+    // Describing the event calls a user's code, which may be the very code that hangs. So print the essentials first,
+    // and use a separate thread that we can give up on.
     let _detached = thread::Builder::new().spawn(move || {
-        let place = activity.place().clone();
-        warn(&place.describe(call, &problem));
-        if let Some(event) = place.describe_event() {
+        let location = activity.location().clone();
+        warn(&location.describe(call, &problem));
+        if let Some(event) = location.describe_event() {
             warn(&event);
         }
         warn(&format!("Look for an endless loop or a deadlock. {LIMIT_VARIABLE}=0 lifts the limit."));
-        drop(printing);
+        drop(done_sender);
     });
-    let _done_or_stuck = printed.recv_timeout(REPORT_TIMEOUT);
+    let _done_or_stuck = done_receiver.recv_timeout(REPORT_TIMEOUT);
 }

@@ -1,3 +1,8 @@
+//! The view that invariants have of a running cluster.
+//!
+//! Unlike a node, an invariant can see everything: the state, the disk and the clocks of all nodes. The simulator
+//! implements [`ClusterView`], so that stores can define invariants without depending on it.
+
 use crate::disk::Disk;
 use crate::process::{NodeId, Server};
 use crate::store::Node;
@@ -5,7 +10,7 @@ use crate::time::{Instant, Time, go_alike};
 
 /// A read-only view of all nodes of a simulation, between two steps.
 pub trait ClusterView: 'static {
-    /// Returns the true time.
+    /// Returns the true simulated time, which the clocks of nodes may deviate from.
     fn now(&self) -> Time;
 
     /// Returns the number of nodes: servers first, then clients.
@@ -14,7 +19,7 @@ pub trait ClusterView: 'static {
     /// Returns the state of a node. A server that is down has no process.
     fn node(&self, node: NodeId) -> &Node;
 
-    /// Returns the disk of a node, also while the node is down.
+    /// Returns the disk of a node, even if the node is down.
     fn disk(&self, node: NodeId) -> &Disk;
 
     /// Whether the node is running. A paused node is still up.

@@ -10,10 +10,12 @@ use crate::disk::WriteNumber;
 use crate::process::NodeId;
 use crate::status::{EntryState, LogEntry, ServerStatus, Term};
 
-/// The standard invariants of one group of servers. Each is checked as far as their statuses have its parts, and none
-/// for a server that [may diverge](ServerStatus::may_diverge).
+/// The standard consensus invariants for one group of servers.
 ///
-/// - **election safety**: a term has at most one leader. If yours may have several, show a [`Term::Ranked`].
+/// An invariant is checked only if the servers' statuses include the data that it needs. Servers that [may
+/// diverge](ServerStatus::may_diverge) are skipped.
+///
+/// - **election safety**: a term has at most one leader. A protocol that allows several must use [`Term::Ranked`].
 /// - **state machine safety**: no two servers commit different entries at one index.
 /// - **commits stay**: until it crashes, a server neither takes a commit back nor drops a committed entry from the end
 ///   of its log.
@@ -21,23 +23,25 @@ use crate::status::{EntryState, LogEntry, ServerStatus, Term};
 ///   [ballot](Term::Ballot) need not: it may learn them later.
 #[derive(Clone, Default)]
 pub struct ConsensusInvariants {
-    past: PreviousStates<Progress>,
+    progress: PreviousStates<ServerProgress>,
     /// The first leader of each term.
     leaders: SortedMap<Term, NodeId>,
-    /// By index.
-    committed: SortedMap<u64, Committed>,
-    unsynced: Vec<Unsynced>,
+    /// The entries that any server has committed, by log index.
+    committed: SortedMap<u64, CommittedEntry>,
+    /// The records in `leaders` and `committed` that a crash can still undo.
+    unsynced: Vec<UnsyncedDecision>,
     /// The entries that each server has accepted and not committed.
     uncommitted: PreviousStates<Vec<LogEntry>>,
     counts: ConsensusCounts,
 }
 
-/// How often the events have happened that put a consensus protocol to the test.
+/// Counts of the events that stress a consensus protocol. They indicate how thoroughly a search has tested it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct ConsensusCounts {
-    /// The number of terms that have got a leader. None if no server has led a term.
+    /// The number of terms in which a leader was elected. `None` if no server has led a term.
     pub elections: Option<u64>,
-    /// How often a running server has removed or replaced an uncommitted entry. None if no server has shown one.
+    /// How often a running server has removed or replaced an uncommitted entry. `None` if no server has reported any
+    /// uncommitted entries.
     pub dropped_entries: Option<u64>,
 }
 
@@ -45,7 +49,10 @@ impl Add for ConsensusCounts {
     type Output = Self;
 
     fn add(self, other: Self) -> Self {
-        let sum = |own: Option<u64>, theirs: Option<u64>| own.into_iter().chain(theirs).reduce(u64::add);
+        let sum = |left: Option<u64>, right: Option<u64>| match (left, right) {
+            (Some(left), Some(right)) => Some(left + right),
+            _ => left.or(right),
+        };
         Self {
             elections: sum(self.elections, other.elections),
             dropped_entries: sum(self.dropped_entries, other.dropped_entries),
@@ -53,34 +60,40 @@ impl Add for ConsensusCounts {
     }
 }
 
-/// A server after a step.
-#[derive(Clone, Copy)]
-struct Progress {
+/// The part of a server's status that is compared from one step to the next.
+#[derive(Clone, Copy, Default)]
+struct ServerProgress {
+    /// The server's term, if it is the leader.
     leads_in: Option<Term>,
     next_to_apply: u64,
 }
 
 #[derive(Clone)]
-struct Committed {
+struct CommittedEntry {
     entry: LogEntry,
-    /// The first server that has committed it.
+    /// The first server that committed the entry.
     by: NodeId,
-    /// The earliest term in which a server has committed it.
+    /// The earliest term in which any server committed the entry.
     since: Option<Term>,
 }
 
-/// A fact that only one server knows, and that its disk doesn't have yet. A crash may undo it: the only member of a
-/// cluster leads and commits at once, and only its replies wait for the disk.
+/// A decision that only one server knows about, and that is not on its disk yet.
+///
+/// A crash may legitimately undo such a decision. For example, the only member of a cluster becomes leader and commits
+/// immediately, and only its replies wait for the disk.
 #[derive(Clone)]
-struct Unsynced {
+struct UnsyncedDecision {
     node: NodeId,
-    needs: WriteNumber,
-    fact: Fact,
+    /// The decision is final once this write is durable.
+    write: WriteNumber,
+    decision: ServerDecision,
 }
 
 #[derive(Clone, Copy, PartialEq)]
-enum Fact {
+enum ServerDecision {
+    /// The server became the leader of this term.
     Leader(Term),
+    /// The server committed the entry at this index.
     Commit(u64),
 }
 
@@ -88,9 +101,13 @@ impl Invariant for ConsensusInvariants {
     fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
         let WorldEvent::Crashed { node } = *event else { return Ok(()) };
         for lost in self.unsynced.extract_if(.., |unsynced| unsynced.node == node) {
-            match lost.fact {
-                Fact::Leader(term) => drop(self.leaders.remove(&term)),
-                Fact::Commit(index) => drop(self.committed.remove(&index)),
+            match lost.decision {
+                ServerDecision::Leader(term) => {
+                    self.leaders.remove(&term);
+                }
+                ServerDecision::Commit(index) => {
+                    self.committed.remove(&index);
+                }
             }
         }
         Ok(())
@@ -101,25 +118,30 @@ impl Invariant for ConsensusInvariants {
         if status.may_diverge {
             return Ok(());
         }
-        let now = Progress { leads_in: status.term.filter(|_| status.leads), next_to_apply: status.next_to_apply };
-        let before = self.past.replace(step, now).unwrap_or(Progress { leads_in: None, next_to_apply: 0 });
+
+        let leads_in = if status.leads { status.term } else { None };
+        let now = ServerProgress { leads_in, next_to_apply: status.next_to_apply };
+        let before = self.progress.replace(step, now).unwrap_or_default();
         check(now.next_to_apply >= before.next_to_apply, "commits stay", || {
             format!("it takes back its commit of entry {}", before.next_to_apply - 1)
         })?;
-        let known = self.committed.len();
+
+        let committed_before = self.committed.len();
         self.check_commits(step, status, before.next_to_apply)?;
-        if let Some(term) = now.leads_in.filter(|_| now.leads_in != before.leads_in) {
+        if let Some(term) = now.leads_in
+            && now.leads_in != before.leads_in
+        {
             self.check_election(step, term)?;
             self.check_leader(step.node, step.cluster)?;
         }
-        if self.committed.len() > known {
+        if self.committed.len() > committed_before {
             self.check_later_leaders(step)?;
         }
         Ok(())
     }
 
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
-        self.unsynced.retain(|unsynced| !cluster.disk(unsynced.node).admits(unsynced.needs));
+        self.unsynced.retain(|unsynced| !cluster.disk(unsynced.node).admits(unsynced.write));
         Ok(())
     }
 
@@ -129,17 +151,18 @@ impl Invariant for ConsensusInvariants {
 }
 
 impl ConsensusInvariants {
+    /// Checks election safety for a server that has just become the leader of `term`.
     fn check_election(&mut self, step: &Step<'_>, term: Term) -> Checked {
         let Some(&first) = self.leaders.get(&term) else {
             self.leaders.insert(term, step.node);
             *self.counts.elections.get_or_insert(0) += 1;
-            self.note_unsynced(step, Fact::Leader(term));
+            self.note_unsynced(step, ServerDecision::Leader(term));
             return Ok(());
         };
         check(first == step.node, "election safety", || format!("it leads {term}, and so does {first}"))
     }
 
-    /// Checks the entries that a server has committed in this step, and the last one before them.
+    /// Checks the committed entries of a server from index `first_new` on, and the entry just before that index.
     fn check_commits(&mut self, step: &Step<'_>, status: ServerStatus<'_>, first_new: u64) -> Checked {
         let Some(log) = status.log else { return Ok(()) };
         let mut log = log.rev().peekable();
@@ -148,6 +171,8 @@ impl ConsensusInvariants {
                 format!("it has dropped entry {}, which it had committed", last.index + 1)
             })?;
         }
+
+        // Read the log backward, so that the cost of a step doesn't grow with the number of old entries.
         let mut tail = Vec::new();
         for entry in log {
             let is_old = entry.index < first_new;
@@ -158,14 +183,16 @@ impl ConsensusInvariants {
         }
         tail.reverse();
         self.count_dropped(step, &tail, status.next_to_apply);
-        // Of several wrong entries, the first one says the most.
-        let mut checked = Ok(());
-        for entry in tail.extract_if(.., |entry| entry.state >= EntryState::Chosen) {
-            checked = checked.and(self.check_commit(step, entry, status.term));
+
+        // Record every commit, but report only the first violation, which is the most informative.
+        let mut result = Ok(());
+        for entry in tail.extract_if(.., |entry| entry.is_committed()) {
+            result = result.and(self.check_commit(step, entry, status.term));
         }
+
         tail.retain(|entry| entry.state == EntryState::Accepted);
         self.uncommitted.replace(step, tail);
-        checked
+        result
     }
 
     /// Counts the uncommitted entries that a server had before this step, and that the end of its log now lacks.
@@ -176,32 +203,45 @@ impl ConsensusInvariants {
         for old in self.uncommitted.get(step.node).into_iter().flatten() {
             let is_dropped = match tail.binary_search_by_key(&old.index, |entry| entry.index) {
                 Ok(position) => !tail[position].is_copy_of(old),
-                // An earlier one may have gone into a snapshot.
+                // A missing entry below `next_to_apply` may just have been compacted into a snapshot.
                 Err(_) => old.index >= next_to_apply,
             };
-            *self.counts.dropped_entries.get_or_insert(0) += u64::from(is_dropped);
+            let dropped_entries = self.counts.dropped_entries.get_or_insert(0);
+            if is_dropped {
+                *dropped_entries += 1;
+            }
         }
     }
 
+    /// Checks state machine safety: `entry` must match the first entry that was committed at its index.
     fn check_commit(&mut self, step: &Step<'_>, entry: LogEntry, term: Option<Term>) -> Checked {
-        let fact = Fact::Commit(entry.index);
+        let decision = ServerDecision::Commit(entry.index);
         let Some(first) = self.committed.get_mut(&entry.index) else {
-            self.committed.insert(entry.index, Committed { entry, by: step.node, since: term });
-            self.note_unsynced(step, fact);
+            self.committed.insert(entry.index, CommittedEntry { entry, by: step.node, since: term });
+            self.note_unsynced(step, decision);
             return Ok(());
         };
+
         first.since = first.since.min(term);
-        self.unsynced.retain(|unsynced| unsynced.fact != fact || unsynced.node == step.node);
+        // Once a second server knows about the commit, a crash of the first server can no longer undo it.
+        self.unsynced.retain(|unsynced| unsynced.decision != decision || unsynced.node == step.node);
+
         check(entry.is_copy_of(&first.entry), "state machine safety", || {
-            let (index, own, by, theirs) = (entry.index, describe(&entry), first.by, describe(&first.entry));
-            format!("it commits entry {index} ({own}), but {by} has committed another one there ({theirs})")
+            format!(
+                "it commits entry {} ({}), but {} has committed another one there ({})",
+                entry.index,
+                describe(&entry),
+                first.by,
+                describe(&first.entry)
+            )
         })
     }
 
-    /// Checks the leaders of later terms than that of a server that has just committed. It may not have heard of them.
+    /// Checks leader completeness after a new commit. The committing server may be unaware that later terms already
+    /// have leaders, and those leaders must have the entry, too.
     fn check_later_leaders(&self, step: &Step<'_>) -> Checked {
         let term = step.state.status().term;
-        for (node, progress) in self.past.iter() {
+        for (node, progress) in self.progress.iter() {
             if progress.leads_in > term {
                 self.check_leader(*node, step.cluster)?;
             }
@@ -209,17 +249,17 @@ impl ConsensusInvariants {
         Ok(())
     }
 
-    /// Checks that a leader's log has the entries of earlier terms that are committed, and that it has not executed.
+    /// Checks that a leader's log has every entry that was committed in an earlier term. Skips the entries that the
+    /// leader has already applied.
     fn check_leader(&self, node: NodeId, cluster: &dyn ClusterView) -> Checked {
         let status = cluster.node(node).status();
-        let (Some(term @ (Term::Election(_) | Term::Ranked(..) | Term::View(_))), Some(log)) =
-            (status.term, status.log)
-        else {
-            return Ok(());
-        };
-        let open: Vec<LogEntry> = log.rev().take_while(|entry| entry.index >= status.next_to_apply).collect();
-        for (index, Committed { entry, by, since }) in self.committed.range(status.next_to_apply..) {
-            if since.is_some_and(|since| since < term) && !open.iter().any(|own| own.is_copy_of(entry)) {
+        let Some(term @ (Term::Election(_) | Term::Ranked(..) | Term::View(_))) = status.term else { return Ok(()) };
+        let Some(log) = status.log else { return Ok(()) };
+
+        let unapplied: Vec<LogEntry> = log.rev().take_while(|entry| entry.index >= status.next_to_apply).collect();
+        for (index, CommittedEntry { entry, by, since }) in self.committed.range(status.next_to_apply..) {
+            let is_from_earlier_term = since.is_some_and(|since| since < term);
+            if is_from_earlier_term && !unapplied.iter().any(|own| own.is_copy_of(entry)) {
                 let what =
                     format!("it leads {term} without entry {index} ({}), which {by} has committed", describe(entry));
                 return violated_at("leader completeness", node, what);
@@ -228,8 +268,9 @@ impl ConsensusInvariants {
         Ok(())
     }
 
-    fn note_unsynced(&mut self, step: &Step<'_>, fact: Fact) {
-        self.unsynced.push(Unsynced { node: step.node, needs: step.cluster.disk(step.node).last_write(), fact });
+    fn note_unsynced(&mut self, step: &Step<'_>, decision: ServerDecision) {
+        let write = step.cluster.disk(step.node).last_write();
+        self.unsynced.push(UnsyncedDecision { node: step.node, write, decision });
     }
 }
 

@@ -1,4 +1,6 @@
-//! The events of a simulated world.
+//! The events that the simulator reports to invariants and other observers of a run.
+//!
+//! An event that makes a node take a step, such as the delivery of a message, is reported before that step runs.
 
 use serde::{Deserialize, Serialize};
 
@@ -51,14 +53,14 @@ pub enum WorldEvent<'a> {
         /// The content.
         message: &'a Message,
     },
-    /// A node receives a message from outside the world. Its step follows.
+    /// A node receives a message from outside the simulation, such as a user's command. The node's step follows.
     Asked {
         /// The receiver.
         node: NodeId,
         /// The content.
         message: &'a Message,
     },
-    /// A node sends a message to the outside of the world.
+    /// A node sends a message out of the simulation, such as a client's result for its user.
     Told {
         /// The sender.
         node: NodeId,

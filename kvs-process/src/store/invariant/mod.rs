@@ -1,11 +1,11 @@
 //! Invariants: checks of the internal state and the messages of a store, which the simulator runs after every step.
 //!
-//! A protocol lists its [`Invariant`]s in [`StoreProtocol::invariants`](crate::store::StoreProtocol::invariants). Those
-//! of the built-in stores are in `stores/<store>/invariants.rs`. A store keeps them if its safety options are on.
-//! [`ConsensusInvariants`] fit any protocol that agrees on a log, and need only the status of its servers.
+//! A protocol lists its [`Invariant`]s in [`StoreProtocol::invariants`](crate::store::StoreProtocol::invariants). They
+//! must hold as long as all safety options are on. [`ConsensusInvariants`] work for any protocol that agrees on a log.
+//! The invariants of the built-in stores are in `kvs-core`, in `stores/<store>/invariants.rs`.
 //!
-//! In their descriptions, an "incarnation" of a server is the time between two of its crashes. "When quiet" means: no
-//! faults, all servers up, and enough time.
+//! Two terms recur in descriptions of invariants. An *incarnation* of a server lasts from one of its crashes to the
+//! next. A run is *quiet* once the faults have ended, all servers are up, and they have had time to catch up.
 
 mod cluster;
 mod consensus;
@@ -27,14 +27,14 @@ use crate::process::{NodeId, Server};
 use crate::store::Node;
 use crate::time::Span;
 
-/// One or more invariants, with what they must remember of a run.
+/// A checker for one or more invariants. It can keep state, to remember what has happened earlier in the run.
 pub trait Invariant: CloneInvariant + Send + Sync {
-    /// Checks an event, before the step that follows from it.
+    /// Checks an event, before any node handles it.
     fn on_event(&mut self, _event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
         Ok(())
     }
 
-    /// Checks a reply as it leaves a server. Copies that the network or the user makes of it don't count.
+    /// Checks a reply as it leaves a server. Not called again if the network or the user duplicates the reply.
     fn on_reply(&mut self, _server: NodeId, _request: &Request, _response: &Arc<Response>) -> Checked {
         Ok(())
     }
@@ -44,7 +44,7 @@ pub trait Invariant: CloneInvariant + Send + Sync {
         Ok(())
     }
 
-    /// Checks the cluster after each event and input, after all other methods.
+    /// Checks the whole cluster after each event or input. Called after the `on_*` methods.
     fn after_step(&mut self, _cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
         Ok(())
     }
@@ -59,13 +59,13 @@ pub trait Invariant: CloneInvariant + Send + Sync {
         self.when_quiet(cluster, facts).is_ok()
     }
 
-    /// Returns what has happened in the run so far, if this invariant follows leaders or logs.
+    /// Returns the numbers of elections and dropped log entries so far, if this invariant tracks them.
     fn counts(&self) -> ConsensusCounts {
         ConsensusCounts::default()
     }
 }
 
-/// Copies an invariant whose type is erased. A type has it after `#[derive(Clone)]`.
+/// Lets a `Box<dyn Invariant>` be cloned. Implemented automatically for every invariant that is `Clone`.
 pub trait CloneInvariant {
     #[doc(hidden)]
     fn clone_boxed(&self) -> Box<dyn Invariant>;
@@ -86,12 +86,12 @@ impl Clone for Box<dyn Invariant> {
 /// The result of checking invariants.
 pub type Checked = Result<(), Violated>;
 
-/// An invariant that doesn't hold.
+/// A violation of an invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violated {
-    /// The invariant's name, such as "election safety". Shrinking keeps it.
+    /// The invariant's name, such as "election safety". A shrunk run must violate an invariant with the same name.
     pub name: &'static str,
-    /// The node that violates it. None: the node of the event, reply or step, if there is one.
+    /// The node at fault. If `None`, the simulator blames the node whose event, reply or step was being checked.
     pub node: Option<NodeId>,
     /// A description, with the keys, values and requests involved.
     pub what: String,
@@ -117,9 +117,9 @@ pub fn violated_at(name: &'static str, node: NodeId, what: String) -> Checked {
     violated(name, what).map_err(|violated| violated.at(node))
 }
 
-/// Reports a violation unless the condition holds. Formats the description only then.
-pub fn check(holds: bool, name: &'static str, otherwise: impl FnOnce() -> String) -> Checked {
-    if holds { Ok(()) } else { violated(name, otherwise()) }
+/// Reports a violation unless `holds` is true. Calls `describe` only if there is a violation.
+pub fn check(holds: bool, name: &'static str, describe: impl FnOnce() -> String) -> Checked {
+    if holds { Ok(()) } else { violated(name, describe()) }
 }
 
 /// The data about a run that all invariants share.
@@ -129,11 +129,11 @@ pub struct Facts {
     pub requests: SortedMap<RequestId, Arc<Request>>,
     /// The writes that clients know to have succeeded.
     pub acknowledged: SortedSet<RequestId>,
-    /// How long it may take without faults until all servers have executed what one of them has.
+    /// The longest time that a lagging server may need to catch up with the others, if there are no faults.
     pub catching_up_time: Span,
 }
 
-/// A server after a step.
+/// A server that has just taken a step, as passed to [`Invariant::on_step`].
 pub struct Step<'a> {
     /// The server's ID.
     pub node: NodeId,
@@ -152,9 +152,9 @@ impl<'a> Step<'a> {
     }
 }
 
-/// The part of each node that an invariant compares with the next state.
+/// Remembers a part of each node's state, so that an invariant can compare it before and after a step.
 ///
-/// A copy of the whole node would be simpler, but then the simulator would have to copy the node for each step.
+/// Keeping the whole node would be simpler, but would force the simulator to clone the node at every step.
 #[derive(Clone)]
 pub struct PreviousStates<T>(SortedMap<NodeId, T>);
 
@@ -175,15 +175,24 @@ impl<T: Clone> PreviousStates<T> {
         self.0.iter()
     }
 
-    /// Remembers the present state. Returns the one after the node's previous step; None if it has just started.
-    pub fn replace(&mut self, step: &Step<'_>, now: T) -> Option<T> {
-        self.0.insert(step.node, now).filter(|_| !step.has_started)
+    /// Stores a node's current state, and returns its previous state. Returns `None` if the node has just started or
+    /// restarted.
+    pub fn replace(&mut self, step: &Step<'_>, current: T) -> Option<T> {
+        let previous = self.0.insert(step.node, current);
+        if step.has_started { None } else { previous }
     }
 }
 
-/// The invariants of a store, each with the servers that it is about. They are checked in the order of the list.
+/// The invariants of a store. They are checked in the order in which they were added.
 #[derive(Clone, Default)]
-pub struct InvariantList(Vec<(Range<u32>, Box<dyn Invariant>)>);
+pub struct InvariantList(Vec<ScopedInvariant>);
+
+/// An invariant, and the IDs of the servers that it applies to.
+#[derive(Clone)]
+struct ScopedInvariant {
+    servers: Range<u32>,
+    invariant: Box<dyn Invariant>,
+}
 
 impl InvariantList {
     /// Adds an invariant of the whole store.
@@ -191,19 +200,21 @@ impl InvariantList {
         self.add_for(0..u32::MAX, invariant);
     }
 
-    /// Adds an invariant that sees the events of the servers with these numbers, and of all clients.
+    /// Adds an invariant that only sees the events of the given servers and of all clients.
     pub fn add_for(&mut self, servers: Range<u32>, invariant: impl Invariant + 'static) {
-        self.0.push((servers, Box::new(invariant)));
+        self.0.push(ScopedInvariant { servers, invariant: Box::new(invariant) });
     }
 
     /// Returns all invariants.
     pub fn iter(&self) -> impl Iterator<Item = &dyn Invariant> {
-        self.0.iter().map(|(_, invariant)| &**invariant)
+        self.0.iter().map(|scoped| &*scoped.invariant)
     }
 
-    /// Returns the invariants that are about this server; all of them for None.
+    /// Returns the invariants that apply to `server`, or all invariants if `server` is `None`.
     pub fn about(&mut self, server: Option<NodeId>) -> impl Iterator<Item = &mut Box<dyn Invariant>> {
-        let about = self.0.iter_mut().filter(move |(servers, _)| server.is_none_or(|it| servers.contains(&it.0)));
-        about.map(|(_, invariant)| invariant)
+        self.0
+            .iter_mut()
+            .filter(move |scoped| server.is_none_or(|server| scoped.servers.contains(&server.0)))
+            .map(|scoped| &mut scoped.invariant)
     }
 }
