@@ -1,14 +1,14 @@
 //! The interface between a key-value store and the simulator.
 //!
 //! A server is a [`process::Process`]: its state, and a method for each kind of event. `kvs-core` has the built-in
-//! stores, and `kvs-sim` runs any store in a simulated world. Both depend on this crate, and neither on the other.
+//! stores, and `kvs-sim` runs any store in a simulated world. Both depend on this crate, but not on each other.
 //!
 //! This crate is `no_std`, and uses no sockets, threads, files or clocks: the caller supplies them. The exception
 //! is the module `guard` of the feature `std`, which catches the panics of a user's code and notices if it hangs.
 //!
 //! # Modules
 //!
-//! A module uses only those before it.
+//! Each module depends only on the modules listed before it.
 //!
 //! - The basics: [`data`] and its encoding, [`time`], [`random`] numbers, and how to declare [`options`](mod@options)
 //!   and safety rules.
@@ -18,7 +18,7 @@
 //! - [`store`]: a whole store as a value, with its options, guarantees and invariants.
 
 #![no_std]
-// `wasm-pack test` selects this crate, too, but its tests are native.
+// `wasm-pack test` also builds this crate's tests, which only run natively. Compile them to nothing for WebAssembly.
 #![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 
 #[macro_use]

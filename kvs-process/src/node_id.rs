@@ -1,15 +1,17 @@
+//! The addresses of servers and clients.
+
 use core::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// The number of a node in its world. Servers come first, then clients.
+/// Identifies a node of a cluster. Nodes are numbered from 0, servers before clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct NodeId(pub u32);
 
 impl NodeId {
-    /// The user or a test: a sender and receiver outside the simulated network. Messages from and to it arrive at once
-    /// and can't be lost.
+    /// The address of the user or test that drives the simulation. Its messages bypass the simulated network in both
+    /// directions, so they arrive immediately and are never lost.
     pub const OUTSIDE: Self = Self(u32::MAX);
 
     /// Returns the node's index in a list of all nodes.

@@ -1,6 +1,8 @@
-//! The only source of randomness: numbers below a bound, supplied by the caller of a step.
+//! Deterministic randomness.
 //!
-//! The simulator takes them from a seeded [`Stream`]. A test or an exhaustive search can supply its own.
+//! Nodes have no random number generator of their own. Every random decision goes through the [`Choose`] trait, so the
+//! code that runs a node controls the result. The simulator supplies a seeded [`Stream`], and a test can use an
+//! [`Odometer`] to try every possible sequence of choices.
 
 use alloc::vec::Vec;
 
@@ -10,6 +12,9 @@ use serde::{Deserialize, Deserializer, Serialize};
 use xxhash_rust::xxh64::xxh64;
 
 use crate::time::Span;
+
+/// The number of fractional bits in the fixed-point result of [`Stream::exponential`].
+const FRACTION_BITS: u32 = 32;
 
 /// A source of numbers for the random choices of a [`Context`](crate::process::Context).
 pub trait Choose {
@@ -29,12 +34,12 @@ pub enum Purpose {
     Node {
         /// The node's number.
         node: u32,
-        /// How often the node had crashed before.
+        /// How many times the node had crashed before.
         incarnation: u32,
     },
     /// The choices of a test or a workload generator.
     Workload,
-    /// Open traffic: when a client sends requests, and what for.
+    /// The timing and contents of a client's requests in [open traffic](crate::message::open_traffic).
     Requests {
         /// The client's number.
         client: u32,
@@ -46,8 +51,8 @@ pub enum Purpose {
 pub struct Stream(Xoshiro256PlusPlus);
 
 impl Stream {
-    /// In a world with this seed, all nodes draw the same numbers, also after a restart. That is possible, however
-    /// unlikely, so it refutes code whose safety relies on luck.
+    /// A special seed with which all nodes draw the same numbers, even after a restart. Real nodes could do that by
+    /// chance, so this seed exposes code that is safe only if random numbers never collide.
     pub const UNLUCKY_SEED: u64 = 0x0BAD_10CC_0BAD_10CC;
 
     /// Creates the stream for a purpose in a world with this seed.
@@ -60,6 +65,7 @@ impl Stream {
             Purpose::Workload => (4, 0, 0),
             Purpose::Requests { client } => (5, client, 0),
         };
+
         let mut bytes = [0; 12];
         bytes[..4].copy_from_slice(&u32::to_le_bytes(tag));
         bytes[4..8].copy_from_slice(&node.to_le_bytes());
@@ -69,19 +75,21 @@ impl Stream {
 
     /// Returns true with this probability.
     pub fn chance(&mut self, probability: Probability) -> bool {
-        // Certain outcomes draw no number, so that a perfect network does not change the stream.
+        // Don't draw a number if the outcome is certain, so that a fault that is switched off doesn't advance the
+        // stream.
         match probability.0 {
             0 => false,
-            Probability::WHOLE => true,
-            ppm => self.choose(Probability::WHOLE) < ppm,
+            Probability::PPM_MAX => true,
+            ppm => self.choose(Probability::PPM_MAX) < ppm,
         }
     }
 
     /// Returns the time until the next event, if on average `events` of them happen in this span, at random moments (a
     /// Poisson process).
     pub fn gap(&mut self, span: Span, events: u32) -> Span {
-        let gap = u128::from(self.exponential()) * u128::from(span.as_us()) / u128::from(events.max(1));
-        Span::from_us(u64::try_from(gap >> 32).unwrap_or(u64::MAX))
+        let scaled_gap = u128::from(self.exponential()) * u128::from(span.as_us()) / u128::from(events.max(1));
+        let gap_us = scaled_gap >> FRACTION_BITS;
+        Span::from_us(u64::try_from(gap_us).unwrap_or(u64::MAX))
     }
 
     /// Returns a number from the exponential distribution with mean 1, in units of 2⁻³².
@@ -91,18 +99,22 @@ impl Stream {
     fn exponential(&mut self) -> u64 {
         let mut whole = 0;
         loop {
-            // The length of a falling sequence of random numbers is odd with probability e⁻ˣ, where x is the first one.
+            // Draw numbers for as long as they decrease. If the first number is x, the length of this sequence is odd
+            // with probability e⁻ˣ. In that case, x becomes the fractional part of the result.
             let first = self.choose(u32::MAX);
-            let (mut last, mut is_odd) = (first, true);
+            let mut last = first;
+            let mut is_length_odd = true;
             loop {
                 let next = self.choose(u32::MAX);
                 if next >= last {
                     break;
                 }
-                (last, is_odd) = (next, !is_odd);
+                last = next;
+                is_length_odd = !is_length_odd;
             }
-            if is_odd {
-                return (whole << 32) + u64::from(first);
+
+            if is_length_odd {
+                return (whole << FRACTION_BITS) + u64::from(first);
             }
             whole += 1;
         }
@@ -111,21 +123,30 @@ impl Stream {
 
 impl Choose for Stream {
     fn choose(&mut self, bound: u32) -> u32 {
-        // Lemire's multiplication without the rejection step: a bias below bound / 2^32, and always one draw.
+        // This is Lemire's multiply-and-shift method. Leaving out its rejection step means that every choice takes
+        // exactly one draw, at the cost of a bias below bound / 2³².
         let draw = self.0.next_u64() >> 32;
         ((draw * u64::from(bound.max(1))) >> 32) as u32
     }
 }
 
-/// Supplies every possible sequence of choices, one sequence per run, so that the runs together are exhaustive.
+/// Enumerates all possible sequences of choices, one sequence per run. It counts like the odometer of a car, with a
+/// wheel for each choice: the last wheel turns fastest, and carries over to the wheel before it.
 ///
 /// Whether a run makes another choice, and the bound of that choice, may depend only on its earlier choices.
 #[derive(Clone, Debug, Default)]
 pub struct Odometer {
-    /// The choices of this run, each as the chosen number and its bound.
-    wheels: Vec<(u32, u32)>,
+    wheels: Vec<Wheel>,
+    /// The index of the wheel that supplies the next choice of the current run.
     index: usize,
     runs: u64,
+}
+
+/// One choice of an [`Odometer`]. Over successive runs, `value` goes through `0..bound`.
+#[derive(Clone, Copy, Debug)]
+struct Wheel {
+    value: u32,
+    bound: u32,
 }
 
 impl Odometer {
@@ -136,8 +157,16 @@ impl Odometer {
         if self.runs == 1 {
             return true;
         }
-        while self.wheels.pop_if(|(answer, bound)| *answer + 1 >= *bound).is_some() {}
-        self.wheels.last_mut().map(|(answer, _)| *answer += 1).is_some()
+
+        while let Some(wheel) = self.wheels.last_mut() {
+            if wheel.value + 1 < wheel.bound {
+                wheel.value += 1;
+                return true;
+            }
+            // Remove an exhausted wheel instead of resetting it, because the next run may choose with another bound.
+            self.wheels.pop();
+        }
+        false
     }
 
     /// Returns the number of this run, from 1.
@@ -149,36 +178,37 @@ impl Odometer {
 impl Choose for Odometer {
     fn choose(&mut self, bound: u32) -> u32 {
         if self.index == self.wheels.len() {
-            self.wheels.push((0, bound.max(1)));
+            self.wheels.push(Wheel { value: 0, bound: bound.max(1) });
         }
+        let value = self.wheels[self.index].value;
         self.index += 1;
-        self.wheels[self.index - 1].0
+        value
     }
 }
 
 /// A probability in parts per million. Integers keep decisions free of floating-point differences.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Probability(#[serde(deserialize_with = "at_most_whole")] u32);
+pub struct Probability(#[serde(deserialize_with = "deserialize_clamped")] u32);
 
-/// Reads a probability. A link can contain any number.
-fn at_most_whole<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Error> {
+/// Deserializes parts per million, and clamps them to 100%. The input may come from a URL, so it can be any number.
+fn deserialize_clamped<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Error> {
     u32::deserialize(deserializer).map(|ppm| Probability::from_ppm(ppm).0)
 }
 
 impl Probability {
     /// Probability 0.
     pub const NEVER: Self = Self(0);
-    const WHOLE: u32 = 1_000_000;
+    const PPM_MAX: u32 = 1_000_000;
 
     /// Creates a probability from parts per million. More than a million counts as always.
     pub const fn from_ppm(ppm: u32) -> Self {
-        Self(if ppm > Self::WHOLE { Self::WHOLE } else { ppm })
+        Self(if ppm > Self::PPM_MAX { Self::PPM_MAX } else { ppm })
     }
 
     /// Creates a probability from percent. More than a hundred counts as always.
     pub const fn from_percent(percent: u32) -> Self {
-        Self::from_ppm(percent.saturating_mul(10_000))
+        Self::from_ppm(percent.saturating_mul(Self::PPM_MAX / 100))
     }
 
     /// Returns the probability in parts per million.
@@ -187,9 +217,9 @@ impl Probability {
     }
 }
 
-/// Random choices for the requests of a `hunt`. They follow from the run's seed.
+/// The source of randomness for generating requests in a `hunt`. The run's seed determines all choices.
 ///
-/// Choose from few values, such as three accounts: bugs show when requests meet.
+/// Choose from a small set of values, such as three accounts, because most bugs need requests that touch the same data.
 pub struct Random<'a> {
     #[doc(hidden)]
     pub source: &'a mut dyn Choose,
@@ -207,9 +237,10 @@ impl Random<'_> {
     ///
     /// # Panics
     ///
-    /// Panics if there is none.
+    /// Panics if `items` is empty.
     pub fn pick<T: Clone>(&mut self, items: &[T]) -> T {
-        items[self.below(u32::try_from(items.len()).unwrap_or(u32::MAX)) as usize].clone()
+        let count = u32::try_from(items.len()).unwrap_or(u32::MAX);
+        items[self.below(count) as usize].clone()
     }
 
     /// Returns the number of the request that is being made. No other request of the run has it. The requests
@@ -237,7 +268,8 @@ mod tests {
 
     #[test]
     fn odometer_enumerates_every_combination_once() {
-        let (mut odometer, mut seen) = (Odometer::default(), Vec::new());
+        let mut odometer = Odometer::default();
+        let mut seen = Vec::new();
         while odometer.turn() {
             let first = odometer.choose(3);
             // The number of choices depends on the first one.
@@ -261,10 +293,12 @@ mod tests {
     #[test]
     fn gaps_are_exponential() {
         let mut stream = Stream::new(1, Purpose::Workload);
-        let (runs, mean) = (200_000_u64, 1_000_u64);
+        let runs = 200_000_u64;
+        let mean = 1_000_u64;
         let gaps: Vec<u64> = (0..runs).map(|_| stream.gap(Span::from_ms(50), 50).as_us()).collect();
         assert!((gaps.iter().sum::<u64>() / runs).abs_diff(mean) < 10);
-        // e⁻¹, e⁻² and e⁻³, in thousandths.
+
+        // The share of gaps that are at least n times the mean should be e⁻ⁿ, given here in thousandths.
         for (means, expected) in [(1, 368), (2, 135), (3, 50)] {
             let share = gaps.iter().filter(|gap| **gap >= means * mean).count() as u64 * 1_000 / runs;
             assert!(share.abs_diff(expected) <= 3, "{share} instead of {expected}");

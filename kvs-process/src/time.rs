@@ -4,13 +4,16 @@
 //! and can be set. An [`Instant`] is a reading of a node's monotonic clock. The types are separate so that **a timeout
 //! can't be measured with a clock that can be set**: leases and timeouts use instants.
 //!
-//! The operators are those of `std::time`, but a result that is out of range stops at the nearest limit.
+//! The arithmetic operators match those of `std::time`, except that they saturate instead of panicking on overflow.
 
 use core::fmt;
 use core::ops::{Add, AddAssign, Div, Mul, Sub, SubAssign};
 use core::time::Duration;
 
 use serde::{Deserialize, Serialize};
+
+const US_PER_MS: u64 = 1_000;
+const US_PER_SEC: u64 = 1_000_000;
 
 /// A point in time: microseconds since the start of the simulation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -78,12 +81,12 @@ impl Span {
 
     /// Creates a span of `ms` milliseconds.
     pub const fn from_ms(ms: u64) -> Self {
-        Self(ms.saturating_mul(1_000))
+        Self(ms.saturating_mul(US_PER_MS))
     }
 
     /// Creates a span of `secs` seconds.
     pub const fn from_secs(secs: u64) -> Self {
-        Self(secs.saturating_mul(1_000_000))
+        Self(secs.saturating_mul(US_PER_SEC))
     }
 
     /// Returns the span in microseconds.
@@ -178,9 +181,9 @@ impl fmt::Display for Span {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {
             0 => f.write_str("0s"),
-            us if us < 1_000 => write!(f, "{us}us"),
-            us if us < 1_000_000 => write_decimal(f, us, 1_000, "ms"),
-            us => write_decimal(f, us, 1_000_000, "s"),
+            us @ 1..US_PER_MS => write!(f, "{us}us"),
+            us @ US_PER_MS..US_PER_SEC => write_decimal(f, us, US_PER_MS, "ms"),
+            us => write_decimal(f, us, US_PER_SEC, "s"),
         }
     }
 }
@@ -194,14 +197,20 @@ impl fmt::Display for Time {
 /// Whether clocks with these speeds, in percent, differ by at most a tenth. Leases rely on this: a lease holder stops
 /// using its lease after nine tenths of the granted time.
 pub fn go_alike(speeds: impl Iterator<Item = u32>) -> bool {
-    let (slowest, fastest) = speeds.fold((u32::MAX, 0), |(least, most), speed| (least.min(speed), most.max(speed)));
+    let mut slowest = u32::MAX;
+    let mut fastest = 0;
+    for speed in speeds {
+        slowest = slowest.min(speed);
+        fastest = fastest.max(speed);
+    }
     u64::from(fastest) * 9 <= u64::from(slowest) * 10
 }
 
 /// Writes `us / unit_us` with as many decimals as needed, then the unit.
 fn write_decimal(f: &mut fmt::Formatter<'_>, us: u64, unit_us: u64, unit: &str) -> fmt::Result {
-    let (whole, mut rest) = (us / unit_us, us % unit_us);
-    write!(f, "{whole}")?;
+    write!(f, "{}", us / unit_us)?;
+
+    let mut rest = us % unit_us;
     if rest > 0 {
         f.write_str(".")?;
         let mut place_value = unit_us / 10;

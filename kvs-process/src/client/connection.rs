@@ -157,7 +157,7 @@ impl Connection {
     pub fn call(&self) -> Option<Call> {
         let pending = self.pending.as_ref()?;
         let kept = match &*pending.asked {
-            [asked] if self.router.keeps_to_servers() => Some(asked.began_at),
+            [asked] if self.router.has_fixed_targets() => Some(asked.began_at),
             _ => None,
         };
         Some(Call { op: pending.call.op.clone(), to: pending.call.to.or(kept) })
@@ -204,7 +204,7 @@ impl Connection {
         for SentRequest { server, request, .. } in &asked {
             library.transmit(*server, request, cx);
         }
-        self.router.turn();
+        self.router.rotate();
         cx.set_timer(ClientTimer::Retry, self.options.retry_after);
         self.pending = Some(PendingOperation {
             request,
@@ -248,8 +248,8 @@ impl Connection {
         let request = pending.request.clone();
         if !pending.is_named() {
             match response.result {
-                KVSResponse::Refused(KVStoreError::Declined) => self.router.declined(from),
-                _ => self.router.answered(from),
+                KVSResponse::Refused(KVStoreError::Declined) => self.router.on_declined(from),
+                _ => self.router.on_response(from),
             }
         }
         self.record_seen(&request.op, response);
@@ -419,7 +419,7 @@ impl Connection {
         if pending.retries >= self.options.retries {
             cx.mark(GAVE_UP, sequence);
             if !is_named && let Some(asked) = pending.asked.first() {
-                self.router.timed_out(asked.server);
+                self.router.on_give_up(asked.server);
             }
             return self.pending.take();
         }
@@ -431,10 +431,10 @@ impl Connection {
             let next = match &asked.request.op {
                 // There is only one timestamp server.
                 KVSOperation::Transaction(TransactionOp::Timestamp) => asked.began_at,
-                op => self.router.after(asked.began_at, is_named, op.is_write()),
+                op => self.router.retry_target(asked.began_at, is_named, op.is_write()),
             };
             if next != asked.began_at && !is_named {
-                self.router.keep_to(next);
+                self.router.prefer(next);
             }
             asked.began_at = next;
             asked.server = next;

@@ -104,7 +104,7 @@ impl ClientNode {
     /// Tells the client that a reply can come from another server than the one that took the request.
     #[must_use]
     pub fn answered_by_others(mut self) -> Self {
-        self.connection.router = self.connection.router.answered_by_others();
+        self.connection.router = self.connection.router.ignoring_responder();
         self
     }
 
@@ -119,7 +119,7 @@ impl ClientNode {
     /// Makes the client ask only these servers, unless a shard has none of them. It asks `first` before the others.
     #[must_use]
     pub fn asking(mut self, first: NodeId, is_up: impl Fn(NodeId) -> bool) -> Self {
-        self.connection.router = self.connection.router.among(first, is_up);
+        self.connection.router = self.connection.router.restricted_to(first, is_up);
         self
     }
 

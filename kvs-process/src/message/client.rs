@@ -1,4 +1,7 @@
-//! The messages between a user and clients.
+//! The messages between clients and the user, which is the person or test that drives the simulation.
+//!
+//! The user starts a single operation with a [`Call`], and learns its outcome from a [`Return`]. [`Traffic`] and
+//! [`Fill`] make a client generate requests by itself.
 
 use core::fmt;
 
@@ -10,7 +13,7 @@ use crate::options::OptionValue;
 use crate::random::Probability;
 use crate::time::Span;
 
-/// A user's order to a client: run an operation.
+/// Tells a client to run an operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Call {
     /// The operation.
@@ -42,22 +45,23 @@ pub struct Traffic {
 impl Traffic {
     /// The maximum of [`Self::keys`].
     pub const KEYS_MAX: u32 = 1_000;
-    /// In stores with transactions, each key is an account. This is the balance of one that has no value.
+    /// The balance of an account that has never been written. In stores with transactions, random traffic treats each
+    /// key as a bank account.
     pub const FIRST_BALANCE: u32 = 100;
 }
 
-/// An order to store a value under each of the keys `k1`, `k2` and so on. Several clients can share the work.
+/// Tells a client to store a value under each of the keys `k1`, `k2` and so on. Clients can share the work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Fill {
     /// The number of keys.
     pub keys: u32,
     /// The number of clients that share the work.
     pub clients: u32,
-    /// The index of this client among them, from 0.
+    /// The index of this client, in `0..clients`.
     pub index: u32,
 }
 
-/// The loss rates at both endpoints.
+/// The rates at which clients and servers deliberately drop their own messages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PacketLoss {
     /// The probability that a client drops a request before sending it.
@@ -68,7 +72,8 @@ pub struct PacketLoss {
 
 impl fmt::Display for PacketLoss {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (requests, replies) = (OptionValue::Percent(self.requests), OptionValue::Percent(self.replies));
+        let requests = OptionValue::Percent(self.requests);
+        let replies = OptionValue::Percent(self.replies);
         write!(f, "clients drop {requests} of requests, servers drop {replies} of replies")
     }
 }

@@ -1,16 +1,18 @@
+//! How each kind of message is presented: its color, its help text, and whether figures may hide it.
+
 use serde::Deserialize;
 
-/// The color and the meaning of all messages with one name. A protocol lists its kinds in a constant, and names that
-/// [in each label](super::Label::among).
+/// The presentation of all messages with the same name. A protocol lists its kinds in a constant, and attaches the list
+/// to each label with [`Label::among`](super::Label::among).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MessageKind {
     /// The name in schedules, such as `AppendEntries`.
     pub name: &'static str,
     /// The color in pictures.
     pub color: Color,
-    /// Its purpose, in a few words, for the help.
+    /// A few words of help text that explain what the message is for.
     pub meaning: &'static str,
-    /// When figures may leave it out.
+    /// When figures may leave the message out.
     pub routine: Routine,
 }
 
@@ -30,7 +32,7 @@ impl MessageKind {
 /// The color of a message, named after its usual purpose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub enum Color {
-    /// A client's request, also a forwarded one.
+    /// A client's request, whether sent directly or forwarded.
     Request,
     /// A reply to a client.
     Response,
@@ -38,11 +40,11 @@ pub enum Color {
     Data,
     /// A value that is proposed or spread.
     Proposal,
-    /// An acknowledgment or a heartbeat. Pictures label it only in a quiet moment.
+    /// An acknowledgment or a heartbeat. Pictures label it only when little else is happening.
     Ack,
     /// A question about the receiver's state.
     Query,
-    /// The reply to such a question.
+    /// The reply to a [`Query`](Self::Query).
     Answer,
     /// Data that the receiver has missed.
     Repair,
@@ -54,15 +56,17 @@ pub enum Color {
     Rejection,
 }
 
-/// Says when a message is routine. Figures draw a routine message only if it changes its receiver.
+/// When a message counts as routine background traffic. Figures draw a routine message only if it changes the state of
+/// its receiver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub enum Routine {
-    /// It is sent only when something has happened.
+    /// The message is sent only in reaction to an event, so it is never routine.
     Never,
-    /// Servers send it again and again, whether or not clients make requests.
+    /// The message is sent periodically, whether or not clients make requests.
     Always,
-    /// It is routine if the message that it answers is.
+    /// The message is routine if it replies to a routine message.
     AsReply,
-    /// It is sent again and again, but is routine only after it has reached a server that knew its content.
+    /// The message is sent periodically, but becomes routine only once it has reached a server that already knew its
+    /// content.
     OnceKnown,
 }

@@ -1,3 +1,9 @@
+//! Human-readable descriptions of messages and timers.
+//!
+//! Figures and reports don't know the message types of a protocol, so each message describes itself with a [`Label`]. A
+//! label has a *kind*, such as `Stored`, and *contents*, such as `2 entries`. The contents come from a string, from the
+//! message's `Debug` output, or from its [`Payload`] implementation.
+
 use alloc::borrow::Cow;
 use alloc::string::{String, ToString};
 use alloc::sync::Arc;
@@ -7,99 +13,78 @@ use core::fmt::{self, Debug, Display, Write as _};
 use super::{Color, MessageKind, RoundId, RoundStep, Routine};
 use crate::model::{Key, Request, Response, Value, Write};
 
-/// The description of a message or a timer, for figures, reports and schedules. `Display` writes its words.
+/// The presentation of a message whose kind the protocol doesn't list.
+const GENERIC_KIND: MessageKind = MessageKind::new("Message", Color::Data, "a message between servers");
+
+/// The presentation of every message that is marked as [idle](Label::idle).
+const HEARTBEAT_KIND: MessageKind =
+    MessageKind::new("Heartbeat", Color::Ack, "the sender is up").routine(Routine::Always);
+
+/// The description of a message or a timer, for figures, reports and schedules. `Display` writes its contents.
 ///
-/// A message has one name, its kind, on its arrow and in captions. Its words add only its contents.
+/// The contents shouldn't repeat the kind, because arrows and captions already show it.
 pub struct Label<'a> {
     /// The name, such as `AppendEntries`. It is one word, usually the name of the variant.
     pub kind: Cow<'static, str>,
-    /// Whether it is a heartbeat: it only says that the sender is up. Figures and reports leave it out.
+    /// Whether the message is a heartbeat, which only says that the sender is up. Figures and reports leave heartbeats
+    /// out.
     pub is_idle: bool,
-    /// Whether the words of a timer can follow the server's name: see [`action`](Self::action).
+    /// Whether the label was created with [`action`](Self::action).
     pub is_action: bool,
+    /// The protocol's message kinds, in which `kind` is looked up.
     kinds: &'static [MessageKind],
-    words: Words<'a>,
+    contents: LabelContents<'a>,
+    /// The writes added with [`carrying`](Self::carrying).
     writes: Vec<Write>,
 }
 
-/// The words of a label. Most labels are made only for their kind, so their words are not formatted in advance.
-enum Words<'a> {
+/// The source of a label's contents. Most callers only need the kind, so the contents are formatted on demand.
+enum LabelContents<'a> {
     Text(Cow<'static, str>),
     Debug(&'a dyn Debug),
     Payload(&'a dyn Payload),
 }
 
-/// A message that describes itself: `Display` writes its contents in a few words, without its name.
-pub trait Payload: Display {
-    /// Whether the message contains this write.
-    fn carries(&self, _write: &Write) -> bool {
-        false
-    }
-
-    /// Whether the message contains a state of the key that lacks this value, such as a tombstone.
-    fn replaces(&self, _key: &Key, _value: &Value) -> bool {
-        false
-    }
-
-    /// Returns shorter contents for an arrow in a figure. With an empty text, the arrow shows only the name.
-    fn brief(&self) -> Option<String> {
-        None
-    }
-
-    /// Returns the round of votes that the message belongs to, and its part in it.
-    fn round(&self) -> Option<(RoundId, RoundStep)> {
-        None
-    }
-
-    /// Returns the client's request, if this message only takes one to a server.
-    fn request(&self) -> Option<&Arc<Request>> {
-        None
-    }
-
-    /// Returns the response, if this message only takes one back to a client.
-    fn response(&self) -> Option<&Arc<Response>> {
-        None
-    }
-}
-
 impl<'a> Label<'a> {
-    /// Creates the label of a message whose name says it all: `Label::named("Vote")`.
+    /// Creates a label without contents: `Label::named("Vote")`.
     pub fn named(kind: &'static str) -> Self {
         Self::new(kind, "")
     }
 
     /// Creates a label from a message's name and its contents: `Label::new("Stored", "2 entries")`. For a timer, the
-    /// words say what happens when it fires.
-    pub fn new(kind: &'static str, words: impl Into<Cow<'static, str>>) -> Self {
-        Self::with_words(kind.into(), Words::Text(words.into()))
+    /// contents say what happens when it fires.
+    pub fn new(kind: &'static str, contents: impl Into<Cow<'static, str>>) -> Self {
+        Self::with_contents(kind.into(), LabelContents::Text(contents.into()))
     }
 
-    /// Creates the label of a timer that is a step of the server's own work. Captions put the words after its name:
-    /// `Label::action("Snapshot", "takes a snapshot")`.
-    pub fn action(kind: &'static str, words: &'static str) -> Self {
-        Self { is_action: true, ..Self::new(kind, words) }
+    /// Creates the label of a timer that makes the server do something. Captions put the contents after the server's
+    /// name, so `Label::action("Snapshot", "takes a snapshot")` reads as "S1 takes a snapshot".
+    pub fn action(kind: &'static str, contents: &'static str) -> Self {
+        Self { is_action: true, ..Self::new(kind, contents) }
     }
 
-    /// Creates a label whose words and writes are computed only if they are needed.
+    /// Creates a label whose contents and writes are computed only if they are needed.
     pub fn lazy(kind: &'static str, message: &'a dyn Payload) -> Self {
-        Self::with_words(kind.into(), Words::Payload(message))
+        Self::with_contents(kind.into(), LabelContents::Payload(message))
     }
 
-    /// Creates a label from the `Debug` text of a value. The kind is the name of its variant or type, and `unnamed` if
-    /// the text doesn't begin with one.
+    /// Creates a label from the `Debug` text of a value. The kind is the name of the variant or type at the start of
+    /// that text. If there is no name, as for a tuple, the kind is `unnamed`.
     pub fn debug(value: &'a dyn Debug, unnamed: &'static str) -> Self {
-        let mut name = FirstWord(String::new());
-        // The error only says that the word has ended.
-        let _ended = write!(name, "{value:?}");
-        let is_name = name.0.starts_with(char::is_alphabetic);
-        Self::with_words(if is_name { name.0.into() } else { unnamed.into() }, Words::Debug(value))
+        let mut first_word = FirstWord(String::new());
+        // An error is expected here: it is how `FirstWord` stops the formatting early.
+        let _ = write!(first_word, "{value:?}");
+
+        let FirstWord(name) = first_word;
+        let kind = if name.starts_with(char::is_alphabetic) { name.into() } else { unnamed.into() };
+        Self::with_contents(kind, LabelContents::Debug(value))
     }
 
-    fn with_words(kind: Cow<'static, str>, words: Words<'a>) -> Self {
-        Self { kind, is_idle: false, is_action: false, kinds: &[], words, writes: Vec::new() }
+    fn with_contents(kind: Cow<'static, str>, contents: LabelContents<'a>) -> Self {
+        Self { kind, is_idle: false, is_action: false, kinds: &[], contents, writes: Vec::new() }
     }
 
-    /// Names the list that has the color and the meaning of this label's kind.
+    /// Attaches the protocol's list of message kinds, from which the label gets its color and meaning.
     #[must_use]
     pub fn among(self, kinds: &'static [MessageKind]) -> Self {
         Self { kinds, ..self }
@@ -120,24 +105,21 @@ impl<'a> Label<'a> {
 
     /// Whether the message contains this write.
     pub fn carries(&self, write: &Write) -> bool {
-        self.writes.contains(write) || matches!(self.words, Words::Payload(message) if message.carries(write))
+        self.writes.contains(write) || self.payload().is_some_and(|payload| payload.carries(write))
     }
 
-    /// Whether the message contains a state of the key that lacks this value.
+    /// Whether the message carries a state of `key` that doesn't include `value`.
     pub fn replaces(&self, key: &Key, value: &Value) -> bool {
-        matches!(self.words, Words::Payload(message) if message.replaces(key, value))
+        self.payload().is_some_and(|payload| payload.replaces(key, value))
     }
 
-    /// Returns the color and the meaning of the message. A kind that is not listed gets general ones.
+    /// Returns the color and the meaning of the message, or generic defaults if its kind is not in the list given to
+    /// [`among`](Self::among).
     pub fn look(&self) -> MessageKind {
-        const OTHER: MessageKind = MessageKind::new("Message", Color::Data, "a message between servers");
-        const IDLE: MessageKind =
-            MessageKind::new("Heartbeat", Color::Ack, "the sender is up").routine(Routine::Always);
-        match self.kinds.iter().find(|kind| kind.name == self.kind) {
-            _ if self.is_idle => IDLE,
-            Some(kind) => *kind,
-            None => OTHER,
+        if self.is_idle {
+            return HEARTBEAT_KIND;
         }
+        self.kinds.iter().find(|kind| kind.name == self.kind).copied().unwrap_or(GENERIC_KIND)
     }
 
     /// Returns the name of a message with its contents, for a caption: `Stored: 2 entries`.
@@ -147,59 +129,98 @@ impl<'a> Label<'a> {
 
     /// Like [`text`](Self::text), but with the [brief](Payload::brief) contents, for an arrow in a figure.
     pub fn brief(&self) -> String {
-        match self.words {
-            Words::Payload(message) if let Some(contents) = message.brief() => self.with_name(contents),
-            _ => self.text(),
+        match self.payload().and_then(Payload::brief) {
+            Some(contents) => self.with_name(contents),
+            None => self.text(),
         }
     }
 
     /// Appends the contents of a message, if it has any, to a phrase that already names it.
     pub fn after(&self, phrase: &str) -> String {
-        joined(phrase, &self.to_string())
+        join_with_colon(phrase, &self.to_string())
     }
 
+    /// Puts the message's name in front of `contents`, unless the name would add nothing.
     fn with_name(&self, contents: String) -> String {
-        // Readers know requests and replies by their contents: `put x=1`, `ok`.
-        let is_of_client = self.request().is_some() || self.response().is_some();
-        // A text that is derived from the message's type already begins with the name, if there is one.
+        // Client requests and responses are recognizable from their contents, such as `put x=1` or `ok`.
+        let is_client_traffic = self.request().is_some() || self.response().is_some();
+        // Contents that come from `Debug` usually start with the name already.
         let has_name = contents.split(ends_word).next() == Some(&*self.kind);
-        let is_unnamed = self.kind == "Message" && !contents.is_empty();
-        if is_of_client || has_name || is_unnamed { contents } else { joined(&self.kind, &contents) }
+        let is_unnamed = self.kind == GENERIC_KIND.name && !contents.is_empty();
+        if is_client_traffic || has_name || is_unnamed { contents } else { join_with_colon(&self.kind, &contents) }
     }
 
-    /// Returns the round of votes that the message belongs to, and its part in it.
+    /// Returns the round of voting that the message belongs to, and its role in that round.
     pub fn round(&self) -> Option<(RoundId, RoundStep)> {
-        let Words::Payload(message) = self.words else { return None };
-        message.round()
+        self.payload()?.round()
     }
 
     pub(super) fn request(&self) -> Option<&'a Arc<Request>> {
-        let Words::Payload(message) = self.words else { return None };
-        message.request()
+        self.payload()?.request()
     }
 
     pub(super) fn response(&self) -> Option<&'a Arc<Response>> {
-        let Words::Payload(message) = self.words else { return None };
-        message.response()
+        self.payload()?.response()
+    }
+
+    fn payload(&self) -> Option<&'a dyn Payload> {
+        match self.contents {
+            LabelContents::Payload(payload) => Some(payload),
+            LabelContents::Text(_) | LabelContents::Debug(_) => None,
+        }
     }
 }
 
 impl Display for Label<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.words {
-            Words::Text(text) => f.write_str(text),
-            Words::Debug(value) => write!(f, "{value:?}"),
-            Words::Payload(message) => Display::fmt(message, f),
+        match &self.contents {
+            LabelContents::Text(text) => f.write_str(text),
+            LabelContents::Debug(value) => write!(f, "{value:?}"),
+            LabelContents::Payload(message) => Display::fmt(message, f),
         }
     }
 }
 
-fn joined(head: &str, contents: &str) -> String {
+/// A message that describes itself: `Display` writes its contents in a few words, without its name.
+pub trait Payload: Display {
+    /// Whether the message contains this write.
+    fn carries(&self, _write: &Write) -> bool {
+        false
+    }
+
+    /// Whether the message carries a state of `key` that doesn't include `value`, such as a tombstone.
+    fn replaces(&self, _key: &Key, _value: &Value) -> bool {
+        false
+    }
+
+    /// Returns shorter contents for an arrow in a figure. With `None`, the arrow shows the full contents. With an empty
+    /// string, it shows only the message's name.
+    fn brief(&self) -> Option<String> {
+        None
+    }
+
+    /// Returns the round of voting that the message belongs to, and its role in that round.
+    fn round(&self) -> Option<(RoundId, RoundStep)> {
+        None
+    }
+
+    /// Returns the client's request, if the only purpose of this message is to deliver it to a server.
+    fn request(&self) -> Option<&Arc<Request>> {
+        None
+    }
+
+    /// Returns the response, if the only purpose of this message is to deliver it to a client.
+    fn response(&self) -> Option<&Arc<Response>> {
+        None
+    }
+}
+
+fn join_with_colon(head: &str, contents: &str) -> String {
     if contents.is_empty() { head.into() } else { format!("{head}: {contents}") }
 }
 
-fn ends_word(sign: char) -> bool {
-    !sign.is_alphanumeric() && sign != '_'
+fn ends_word(character: char) -> bool {
+    !character.is_alphanumeric() && character != '_'
 }
 
 /// Collects a text up to the end of its first word, and then fails, so that the rest is not formatted.
@@ -207,9 +228,12 @@ struct FirstWord(String);
 
 impl fmt::Write for FirstWord {
     fn write_str(&mut self, text: &str) -> fmt::Result {
-        let end = text.find(ends_word);
-        self.0.push_str(&text[..end.unwrap_or(text.len())]);
-        if end.is_some() { Err(fmt::Error) } else { Ok(()) }
+        if let Some(end) = text.find(ends_word) {
+            self.0.push_str(&text[..end]);
+            return Err(fmt::Error);
+        }
+        self.0.push_str(text);
+        Ok(())
     }
 }
 

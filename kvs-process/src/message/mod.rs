@@ -1,5 +1,10 @@
-//! The messages of all nodes. Those between clients, servers and the user are common to all stores. Those between
-//! servers are the store's own, and travel as a [`PeerMessage`].
+//! The messages that nodes send and receive.
+//!
+//! [`Message`] covers the traffic that all stores have in common: between clients and servers, between shards, and
+//! between clients and the *user*, which is the person or test that drives the simulation. Each protocol defines its
+//! own messages between servers, and these travel as a type-erased [`PeerMessage`].
+//!
+//! Figures and reports know nothing about protocols. They learn about a message from its [`Label`].
 
 mod client;
 mod kind;
@@ -57,19 +62,20 @@ pub enum Message {
     Watch(Arc<Watch>),
     /// Client to user: a notification has arrived.
     Noticed(Arc<Noticed>),
-    /// Between a [client library](crate::client::ClientLibrary) and a server: a message of the store's own.
+    /// Between a [client library](crate::client::ClientLibrary) and a server: a store-specific message.
     Library(PeerMessage),
-    /// User to clients and servers that [can](crate::store::StoreProtocol::packet_loss): drop messages at these rates.
+    /// User to clients and servers: drop messages at these rates. Only for stores that [support
+    /// it](crate::store::StoreProtocol::packet_loss).
     PacketLoss(PacketLoss),
     /// Shard maps, handoffs and forwarded requests.
     Sharding(sharding::Message),
-    /// User to client: open traffic.
+    /// User to client: start, change or stop open traffic.
     OpenTraffic(open_traffic::Message),
     /// Server to server: a message of the store's own protocol.
     Peer(PeerMessage),
 }
 
-const KINDS: &[MessageKind] = &[
+const COMMON_KINDS: &[MessageKind] = &[
     MessageKind::new("Request", Color::Request, "a client's request"),
     MessageKind::new("Response", Color::Response, "a server's reply"),
     MessageKind::new("Redirect", Color::Rejection, "sends the client to another server"),
@@ -89,10 +95,10 @@ const KINDS: &[MessageKind] = &[
 impl Message {
     /// Returns the kinds of the common messages that travel between nodes.
     pub fn common_kinds() -> &'static [MessageKind] {
-        KINDS
+        COMMON_KINDS
     }
 
-    /// Creates the response to a request whose result depends on nothing that the client's session must remember.
+    /// Creates a response that adds nothing to what the client's session has [`Seen`].
     pub fn response(id: RequestId, result: KVSResponse) -> Self {
         Self::Response(Arc::new(Response { id, result, seen: Seen::default() }))
     }
@@ -102,10 +108,11 @@ impl Message {
         Self::Library(PeerMessage::new(message, describe))
     }
 
-    /// Unwraps a message between a client library and a server, also one from a real network. None if it is no `T`.
+    /// Unwraps a message between a client library and a server, and decodes it if it came from a real network. Returns
+    /// `None` if it is not a `T`.
     pub fn to_library<T: Data>(&self) -> Option<T> {
         match self {
-            Self::Library(message) => message.clone().take(Some(Codec::of::<T>())),
+            Self::Library(message) => message.clone().take(Some(Codec::new::<T>())),
             _ => None,
         }
     }
@@ -117,7 +124,7 @@ impl Message {
             Self::Sharding(message) => Label::lazy(message.into(), message),
             _ => Label::lazy(self.into(), self),
         };
-        label.among(KINDS)
+        label.among(COMMON_KINDS)
     }
 
     /// Returns the name of the message's type in schedules and diagrams.
@@ -125,7 +132,7 @@ impl Message {
         self.label().kind
     }
 
-    /// Returns a message of the store's own if it has the type `T`.
+    /// Returns the store-specific message inside, if there is one and it is a `T`.
     pub fn get<T: 'static>(&self) -> Option<&T> {
         match self {
             Self::Peer(message) | Self::Library(message) => message.get(),
@@ -146,7 +153,7 @@ impl Message {
         )
     }
 
-    /// Whether servers send the message again and again, whether or not clients make requests.
+    /// Whether servers send the message periodically, whether or not clients make requests.
     pub fn is_periodic(&self) -> bool {
         matches!(self.label().look().routine, Routine::Always | Routine::OnceKnown)
     }
@@ -211,7 +218,11 @@ impl Payload for Message {
     }
 
     fn brief(&self) -> Option<String> {
-        matches!(self, Self::Redirect { .. }).then(String::new)
+        match self {
+            // The arrow of a redirect shows only the message's name.
+            Self::Redirect { .. } => Some(String::new()),
+            _ => None,
+        }
     }
 
     fn request(&self) -> Option<&Arc<Request>> {

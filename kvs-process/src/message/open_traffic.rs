@@ -11,13 +11,13 @@ use serde::{Deserialize, Serialize};
 /// Random requests that arrive at random moments (a Poisson process).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpenTraffic {
-    /// How many requests all clients together send a second, on average.
+    /// The average number of requests per second, for all clients together.
     pub rate: u32,
     /// The number of keys: `k1`, `k2` and so on.
     pub keys: u32,
     /// The percentage of reads.
     pub reads_percent: u32,
-    /// The percentage of requests for `k1`. The others are for any key.
+    /// The percentage of requests that go to the hot key `k1`. The remaining requests are spread over all keys.
     pub popular_percent: u32,
 }
 
@@ -29,16 +29,16 @@ impl OpenTraffic {
 /// User to client: start, change or stop open traffic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Message {
-    /// Sends a part of this traffic.
+    /// Start sending this client's share of the traffic.
     Start {
         /// The traffic of all clients.
         traffic: OpenTraffic,
-        /// The number of clients that share it.
+        /// The number of clients that share the traffic.
         clients: u32,
         /// The seed of the run.
         seed: u64,
     },
-    /// Sends no more requests.
+    /// Stop sending requests.
     Stop,
 }
 

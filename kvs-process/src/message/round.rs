@@ -1,50 +1,57 @@
+//! A protocol-independent description of voting.
+//!
+//! In a typical *round*, one server sends a request to all voters and waits for a quorum of replies. A message reports
+//! its [`RoundId`] and its [`RoundStep`] through [`Payload::round`](super::Payload::round), so that the `votes` figure
+//! can draw the rounds of any protocol.
+
 use alloc::string::String;
 use alloc::vec::Vec;
 
 use crate::status::Ballot;
 
-/// Identifies a round of votes among those of the server that asks, or that counts them.
+/// Identifies a round of voting. The ID only needs to be unique at the server that collects the votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RoundId {
     /// Asks for promises, as phase 1 of Paxos does.
     Prepare(Ballot),
-    /// Asks to accept a value for a slot, as phase 2 of Paxos does.
+    /// Asks voters to accept a value, as phase 2 of Paxos does. The fields are the ballot and the slot.
     Accept(Ballot, u64),
-    /// Asks a read quorum for its values. The server that asks has a vote, too.
+    /// Asks a read quorum for its values. The field numbers the round. The asking server also votes.
     Read(u64),
-    /// Stores a value at a write quorum. The server that asks has a vote, too.
+    /// Stores a value at a write quorum. The field numbers the round. The asking server also votes.
     Write(u64),
-    /// All servers send their votes on a slot to each other, and none asks. The second number counts these rounds.
+    /// All servers send their votes to each other without being asked, as in Rabia. The fields are the slot and the
+    /// number of the round within that slot.
     Exchange(u64, u32),
 }
 
-/// The part that a message has in a round of votes, for the figure `votes`.
+/// The role of a message in a round of voting.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RoundStep {
     /// Asks a voter for the value that it has, or for a promise.
     Ask {
         /// The question, in a word or two.
         words: String,
-        /// The first slot that a promise must report.
+        /// The first slot for which a promise must report the accepted value.
         first_slot: u64,
     },
     /// Asks a voter to store this value. None stands for a no-op.
     Store(Option<String>),
-    /// Agrees.
+    /// A vote in favor.
     Yes {
-        /// The value that the voter reports to have. It may be empty.
+        /// The voter's current value, as text. Empty if the vote reports no value.
         has: String,
-        /// The slots that a promise reports.
+        /// The slots for which a promise reports accepted values.
         slots: Vec<u64>,
         /// The first slot that the voter has not deleted.
         first_slot: u64,
     },
-    /// Refuses, because the voter has promised this higher ballot.
+    /// A rejection, because the voter has promised this higher ballot.
     No(Ballot),
 }
 
 impl RoundStep {
-    /// Creates a vote that reports this value, and no slots.
+    /// Creates a vote in favor that reports the voter's value, but no slots.
     pub fn yes(has: impl Into<String>) -> Self {
         Self::Yes { has: has.into(), slots: Vec::new(), first_slot: 0 }
     }

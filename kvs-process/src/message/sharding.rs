@@ -1,4 +1,9 @@
-//! The messages and timers between shards: keys move, requests are forwarded, and dependencies are checked.
+//! The messages and timers of sharded stores. They serve four purposes:
+//!
+//! - Spreading *views*. A view lists the shards and their servers, and is numbered by an *epoch*.
+//! - *Handing off* keys to their new owners when the view changes.
+//! - Refusing or forwarding requests that arrive at the wrong shard.
+//! - Checking that the causal dependencies of a write have arrived at the other shards of a site (a data center).
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -13,12 +18,15 @@ use crate::model::{CausalVersion, Dependencies, Key, Request, RequestId, Stored,
 use crate::routing::view::{ShardName, ShardView};
 use crate::time::Span;
 
+/// The time after which a server resends unacknowledged handoffs, or checks dependencies again.
+pub const RESEND: Span = Span::from_ms(300);
+
 /// The messages about shards, between servers and to clients.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames)]
 pub enum Message {
-    /// Views, ordered by epoch.
+    /// Informs the receiver of new views.
     View {
-        /// The views.
+        /// The views, ordered by epoch.
         views: Arc<[Arc<ShardView>]>,
     },
     /// Asks for all views after this epoch.
@@ -26,7 +34,7 @@ pub enum Message {
         /// The newest epoch that the sender knows.
         epoch: u32,
     },
-    /// All keys that the sender keeps and the receiver owns.
+    /// Transfers all keys that the sender still stores, but that now belong to the receiver.
     Handoff {
         /// The sender's epoch.
         epoch: u32,
@@ -52,7 +60,7 @@ pub enum Message {
     WrongShard {
         /// The ID of the request. It was not executed.
         id: RequestId,
-        /// This server will never execute a copy that was sent in this epoch or before.
+        /// The server guarantees never to execute a copy of the request that was sent in this epoch or an earlier one.
         epoch: u32,
         /// The newest view that this server knows.
         hint: Arc<ShardView>,
@@ -63,22 +71,13 @@ pub enum Message {
     Lost {
         /// The shard.
         shard: ShardName,
-        /// The newest epoch at that time. In later views, new servers may keep a shard of this name.
+        /// The newest epoch when the shard was lost. Later views may reuse its name for new servers.
         until: u32,
     },
     /// Asks another shard's server at the same site which versions it has.
     DepCheck,
     /// The reply to `DepCheck`.
     DepReply(Arc<Inventory>),
-}
-
-/// The versions that a server has.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Inventory {
-    /// The version of each key that readers get.
-    pub visible: Dependencies,
-    /// The newer versions that it holds back, each with its dependencies.
-    pub held: Vec<(Key, CausalVersion, Arc<Dependencies>)>,
 }
 
 impl Payload for Message {
@@ -94,13 +93,9 @@ impl Payload for Message {
 
     fn brief(&self) -> Option<String> {
         match self {
-            Self::Handoff { parcels, .. } => Some(match &parcels[..] {
-                [] => "no keys".into(),
-                [(key, _)] => format!("{key}"),
-                [(one, _), (other, _)] => format!("{one}, {other}"),
-                [(key, _), rest @ ..] => format!("{key} and {} more", rest.len()),
-            }),
+            Self::Handoff { parcels, .. } => Some(summarize_keys(parcels)),
             Self::View { .. } | Self::Proxy(_) | Self::Lost { .. } => None,
+            // Figures show only the name of the remaining messages.
             _ => Some(String::new()),
         }
     }
@@ -128,9 +123,30 @@ impl fmt::Display for Message {
             Self::Proxy(request) => request.op.fmt(f),
             Self::Lost { shard, .. } => write!(f, "shard {shard}"),
             Self::DepCheck => Ok(()),
-            Self::DepReply(has) => write!(f, "{} visible, {} held back", has.visible.0.len(), has.held.len()),
+            Self::DepReply(inventory) => {
+                write!(f, "{} visible, {} held back", inventory.visible.0.len(), inventory.held.len())
+            }
         }
     }
+}
+
+/// Lists up to two keys, such as `x, y`. A longer list is shortened to `x and 4 more`.
+fn summarize_keys(parcels: &[(Key, Parcel)]) -> String {
+    match parcels {
+        [] => "no keys".into(),
+        [(key, _)] => format!("{key}"),
+        [(first, _), (second, _)] => format!("{first}, {second}"),
+        [(first, _), rest @ ..] => format!("{first} and {} more", rest.len()),
+    }
+}
+
+/// The versions that a server has.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Inventory {
+    /// The version of each key that reads return.
+    pub visible: Dependencies,
+    /// Newer versions that the server hides from reads until their dependencies arrive.
+    pub held: Vec<(Key, CausalVersion, Arc<Dependencies>)>,
 }
 
 /// The stored state of one key, packed to be sent to another server.
@@ -138,15 +154,15 @@ impl fmt::Display for Message {
 pub enum Parcel {
     /// A plain value.
     Value(Value),
-    /// A value with its timestamp, clock or version, as merging needs them.
+    /// A CRDT, including the timestamp, clock or version that the receiver needs to merge it.
     Stored(Stored),
 }
 
 impl Parcel {
-    /// Returns the values that a reader would get.
+    /// Returns the values that a read would return.
     pub fn values(&self) -> Vec<Value> {
         match self {
-            Self::Value(value) => Vec::from([value.clone()]),
+            Self::Value(value) => vec![value.clone()],
             Self::Stored(stored) => stored.values(),
         }
     }
@@ -174,6 +190,3 @@ impl Timer {
         Label::new(self.into(), words)
     }
 }
-
-/// The time after which a server resends unacknowledged handoffs, or checks dependencies again.
-pub const RESEND: Span = Span::from_ms(300);

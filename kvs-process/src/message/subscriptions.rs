@@ -1,13 +1,16 @@
-//! Subscriptions to changes, as a client's user sees them.
+//! The messages between a client and its user about subscriptions.
+//!
+//! The user sends a [`Watch`] to subscribe to the keys with some prefix. The client then passes on each [`Notice`] that
+//! it gets from the server.
 
-use core::fmt;
+use core::fmt::{self, Display};
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::{Cause, ChangeNotification, Key, Queued};
+use crate::model::{Cause, ChangeNotification, Key, PublishedChange, Queued};
 use crate::node_id::NodeId;
 
-/// A user's order to a client: subscribe to changes, or unsubscribe.
+/// Tells a client to subscribe to changes, or to unsubscribe.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Watch {
     /// The replica to subscribe to.
@@ -18,7 +21,7 @@ pub struct Watch {
     pub is_on: bool,
 }
 
-/// The content of a notice.
+/// An event that a subscriber is notified of.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Notice {
     /// The subscription has started: changes from now on will be reported.
@@ -40,41 +43,47 @@ pub struct Noticed {
     pub notice: Notice,
 }
 
-impl fmt::Display for Notice {
-    /// Writes a short description, such as `k = x, was y`, `k expired` or `too slow: 3 changes lost`. `{:#}` quotes no
-    /// keys and values.
+impl Display for Notice {
+    /// Writes a short description, such as `k = x, was y`, `k expired` or `too slow: 3 changes lost`. The alternate
+    /// form `{:#}` leaves keys and values unquoted.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let published = match self {
-            Self::Subscribed => return f.write_str("subscribed"),
-            Self::Queued(Queued::Lagged { n: 1 }) => return f.write_str("too slow: 1 change lost"),
-            Self::Queued(Queued::Lagged { n }) => return write!(f, "too slow: {n} changes lost"),
+        match self {
+            Self::Subscribed => f.write_str("subscribed"),
+            Self::Queued(Queued::Lagged { n: 1 }) => f.write_str("too slow: 1 change lost"),
+            Self::Queued(Queued::Lagged { n }) => write!(f, "too slow: {n} changes lost"),
             Self::Queued(Queued::Resync { slot }) => {
-                return write!(f, "missed changes up to slot {slot}: read the keys again");
+                write!(f, "missed changes up to slot {slot}: read the keys again")
             }
-            Self::Queued(Queued::Change(published)) => published,
-        };
-        match &published.change {
-            ChangeNotification::KeySet { key, value, old_value } => {
-                key.fmt(f)?;
-                f.write_str(" = ")?;
-                value.fmt(f)?;
-                let Some(old) = old_value else { return Ok(()) };
-                f.write_str(", was ")?;
-                old.fmt(f)
-            }
-            ChangeNotification::KeyDeleted { key, old_value } => {
-                key.fmt(f)?;
-                match published.cause {
-                    Cause::Client => {
-                        f.write_str(" deleted, was ")?;
-                        old_value.fmt(f)
-                    }
-                    Cause::Ttl => f.write_str(" expired"),
-                    Cause::Evict => f.write_str(" dropped to make room"),
-                }
-            }
-            ChangeNotification::StoreCleared { key_count: 1 } => f.write_str("all deleted, 1 key"),
-            ChangeNotification::StoreCleared { key_count } => write!(f, "all deleted, {key_count} keys"),
+            Self::Queued(Queued::Change(published)) => write_change(f, published),
         }
+    }
+}
+
+fn write_change(f: &mut fmt::Formatter<'_>, published: &PublishedChange) -> fmt::Result {
+    // Keys and values are written with `fmt`, because `write!` would not pass on the `{:#}` flag.
+    match &published.change {
+        ChangeNotification::KeySet { key, value, old_value } => {
+            key.fmt(f)?;
+            f.write_str(" = ")?;
+            value.fmt(f)?;
+            if let Some(old_value) = old_value {
+                f.write_str(", was ")?;
+                old_value.fmt(f)?;
+            }
+            Ok(())
+        }
+        ChangeNotification::KeyDeleted { key, old_value } => {
+            key.fmt(f)?;
+            match published.cause {
+                Cause::Client => {
+                    f.write_str(" deleted, was ")?;
+                    old_value.fmt(f)
+                }
+                Cause::Ttl => f.write_str(" expired"),
+                Cause::Evict => f.write_str(" dropped to make room"),
+            }
+        }
+        ChangeNotification::StoreCleared { key_count: 1 } => f.write_str("all deleted, 1 key"),
+        ChangeNotification::StoreCleared { key_count } => write!(f, "all deleted, {key_count} keys"),
     }
 }

@@ -1,4 +1,4 @@
-//! Keys, values, and the IDs of clients and their requests.
+//! Keys and values. Both are immutable strings of limited length, and are cheap to clone.
 
 use alloc::borrow::Cow;
 use alloc::sync::Arc;
@@ -8,7 +8,6 @@ use core::fmt;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::data::quotes::quoted;
-use crate::node_id::NodeId;
 
 /// The error for a key or value that is too long.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -22,7 +21,8 @@ pub struct TooLong {
     pub length: u32,
 }
 
-macro_rules! text {
+/// Defines a reference-counted string type with at most `$limit` characters. `$what` names it in docs and errors.
+macro_rules! bounded_string {
     ($(#[$doc:meta])* $name:ident, $what:literal, $limit:literal) => {
         $(#[$doc])*
         #[derive(Clone, PartialEq, Eq, Hash)]
@@ -36,7 +36,7 @@ macro_rules! text {
 
         impl Ord for $name {
             fn cmp(&self, other: &Self) -> Ordering {
-                // Nearly all comparisons of equal texts are between copies of one.
+                // Equal strings are nearly always clones of each other, so try comparing the pointers first.
                 if Arc::ptr_eq(&self.0, &other.0) { Ordering::Equal } else { self.0.cmp(&other.0) }
             }
         }
@@ -51,7 +51,7 @@ macro_rules! text {
             #[doc = concat!("The most characters a ", $what, " may have.")]
             pub const CHARS_MAX: u32 = $limit;
 
-            #[doc = concat!("A ", $what, " with this text, which may be empty.")]
+            #[doc = concat!("Creates a ", $what, " from `text`, which may be empty.")]
             ///
             /// # Errors
             ///
@@ -64,7 +64,7 @@ macro_rules! text {
                 Ok(Self(text.into()))
             }
 
-            #[doc = concat!("A ", $what, " with as much of this text as fits.")]
+            #[doc = concat!("Creates a ", $what, " from `text`, which is truncated if it is too long.")]
             pub fn abridged(text: &str) -> Self {
                 let end = text.char_indices().nth($limit).map_or(text.len(), |(end, _)| end);
                 Self(text[..end].into())
@@ -84,11 +84,11 @@ macro_rules! text {
         }
 
         impl fmt::Display for $name {
-            /// Writes the text in quotes if it could be taken for something else, by the rules of schedules. `{:#}`
-            /// quotes only the empty text.
+            /// Writes the text, in quotes if it would be ambiguous in a schedule. The alternate form `{:#}` adds quotes
+            /// only if the text is empty.
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 let is_plain = f.alternate() && !self.0.is_empty();
-                f.write_str(&if is_plain { Cow::Borrowed(&*self.0) } else { quoted(&self.0) })
+                if is_plain { f.write_str(&self.0) } else { f.write_str(&quoted(&self.0)) }
             }
         }
 
@@ -100,76 +100,21 @@ macro_rules! text {
 
         impl<'de> Deserialize<'de> for $name {
             fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-                Self::new(&Cow::<str>::deserialize(deserializer)?).map_err(serde::de::Error::custom)
+                let text = Cow::<str>::deserialize(deserializer)?;
+                Self::new(&text).map_err(serde::de::Error::custom)
             }
         }
     };
 }
 
-text! {
+bounded_string! {
     /// The name of an entry in a store, with at most [`CHARS_MAX`](Self::CHARS_MAX) characters.
     Key, "key", 64
 }
 
-text! {
+bounded_string! {
     /// The value that a store keeps for a key, with at most [`CHARS_MAX`](Self::CHARS_MAX) characters.
     Value, "value", 256
-}
-
-/// Identifies a session of a client. A client starts a new session when the outcome of an operation stays unknown.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct ClientId {
-    /// The client's node.
-    pub node: NodeId,
-    /// The session's number, from 0.
-    pub session: u32,
-}
-
-impl ClientId {
-    /// The first session for [open traffic](crate::message::open_traffic). Each of these has an open request of its
-    /// own.
-    pub const FIRST_OPEN_SESSION: u32 = (1 << 16) + 1;
-
-    /// Returns who sends the requests of this session.
-    pub fn sender(self) -> Sender {
-        let open = if self.session >= Self::FIRST_OPEN_SESSION { self.session } else { 0 };
-        Sender(u64::from(open) << 32 | u64::from(self.node.0))
-    }
-}
-
-/// Identifies what sends one request after the other: a client, or one of the requests that its open traffic sends at
-/// the same time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(transparent)]
-pub struct Sender(u64);
-
-/// Identifies a client's request, and says where the reply goes. A retry has the same ID.
-///
-/// A client sends one request at a time, and a later one has a greater ID.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct RequestId {
-    /// The client's session.
-    pub client: ClientId,
-    /// The operation's number within the session, from 1.
-    pub sequence: u32,
-}
-
-/// Prints the client and a number. A report shows it as `C1#2`, and as `C1#1.2` once a request has timed out.
-impl fmt::Debug for RequestId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.client {
-            ClientId { node, session: 0 } => write!(f, "{node}#{}", self.sequence),
-            ClientId { node, session } => write!(f, "{node}#{session}.{}", self.sequence),
-        }
-    }
-}
-
-impl fmt::Display for RequestId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { client, sequence } = self;
-        write!(f, "request {sequence} of {}", client.node)?;
-        if client.session > 0 { write!(f, ", session {}", client.session) } else { Ok(()) }
-    }
 }
 
 #[cfg(test)]

@@ -1,4 +1,7 @@
-//! The laws that make a merge a lattice. Tests, the search and the workbench all check them here.
+//! The algebraic laws that a [`Merge`] must obey for replicas to converge, and checks of these laws on sample states.
+//!
+//! [`check_laws`] is the entry point for compiled types. The methods of [`Law`] take the merge as a [`Join`] function,
+//! so they also work for interpreted code, which can fail.
 //!
 //! Shapiro et al., *Conflict-free Replicated Data Types*, 2011, §2.
 
@@ -13,7 +16,7 @@ use super::Merge;
 pub enum Law {
     /// `a ⊔ a = a`
     Idempotence,
-    /// `a.merge(&b)` returns true exactly if it changes `a`. Gossip passes on only what has changed.
+    /// `a.merge(&b)` returns true if and only if it changes `a`. Gossip relies on this to decide what to pass on.
     Report,
     /// `a ⊔ b = b ⊔ a`
     Commutativity,
@@ -23,7 +26,7 @@ pub enum Law {
     Inflation,
 }
 
-/// Returns `a ⊔ b`, and the result of `merge`. It fails if the code of the merge does.
+/// A function that returns `a ⊔ b` and whether the merge reported a change, or an error if the merge could not run.
 pub type Join<'a, T, E> = &'a mut dyn FnMut(&T, &T) -> Result<(T, bool), E>;
 
 /// A law that a type breaks, with the states that show it.
@@ -31,17 +34,18 @@ pub type Join<'a, T, E> = &'a mut dyn FnMut(&T, &T) -> Result<(T, bool), E>;
 pub struct BrokenLaw<T> {
     /// The law.
     pub law: Law,
-    /// `a`, `b` and `c`, as far as the law has them.
+    /// The states for which the law fails: `a`, then `b` and `c` if the law uses them.
     pub operands: Vec<T>,
-    /// The merges in the law, from left to right.
+    /// The results of the merges on the two sides of the law's equation. A side without a merge is left out.
     pub results: Vec<T>,
 }
 
 impl Law {
-    /// The laws that any states must obey, the simplest first.
-    pub const OF_MERGE: [Self; 4] = [Self::Idempotence, Self::Report, Self::Commutativity, Self::Associativity];
+    /// The laws that must hold for arbitrary states, simplest first. Inflation is missing because it only applies to
+    /// the states before and after an update.
+    const MERGE_LAWS: [Self; 4] = [Self::Idempotence, Self::Report, Self::Commutativity, Self::Associativity];
 
-    /// Returns its name, such as `commutativity`.
+    /// Returns the law's name, such as `commutativity`.
     pub fn name(self) -> &'static str {
         match self {
             Self::Idempotence => "idempotence",
@@ -52,6 +56,7 @@ impl Law {
         }
     }
 
+    /// Returns the number of operands that the law uses.
     fn arity(self) -> usize {
         match self {
             Self::Idempotence => 1,
@@ -60,7 +65,8 @@ impl Law {
         }
     }
 
-    /// Checks the law on `a`, `b` and `c`. It ignores those that it doesn't have.
+    /// Checks the law on `a`, `b` and `c`, and returns a counterexample if it fails. Operands that the law doesn't use
+    /// are ignored.
     ///
     /// # Errors
     ///
@@ -70,46 +76,65 @@ impl Law {
         [a, b, c]: [&T; 3],
         join: Join<'_, T, E>,
     ) -> Result<Option<BrokenLaw<T>>, E> {
-        let (first, has_changed) = join(a, if self == Self::Idempotence { a } else { b })?;
+        let b = if self == Self::Idempotence { a } else { b };
+        let (ab, has_changed) = join(a, b)?;
         let (holds, results) = match self {
-            Self::Idempotence => (first == *a, vec![first]),
-            Self::Report => (has_changed == (first != *a), vec![first]),
-            Self::Inflation => (first == *b, vec![first]),
+            Self::Idempotence => (ab == *a, vec![ab]),
+            Self::Report => (has_changed == (ab != *a), vec![ab]),
+            Self::Inflation => (ab == *b, vec![ab]),
             Self::Commutativity => {
-                let (swapped, _) = join(b, a)?;
-                (first == swapped, vec![first, swapped])
+                let (ba, _) = join(b, a)?;
+                (ab == ba, vec![ab, ba])
             }
             Self::Associativity => {
-                let (left, _) = join(&first, c)?;
-                let (last, _) = join(b, c)?;
-                let (right, _) = join(a, &last)?;
+                let (left, _) = join(&ab, c)?;
+                let (bc, _) = join(b, c)?;
+                let (right, _) = join(a, &bc)?;
                 (left == right, vec![left, right])
             }
         };
         if holds {
             return Ok(None);
         }
+
         let operands = [a, b, c].into_iter().take(self.arity()).cloned().collect();
         Ok(Some(BrokenLaw { law: self, operands, results }))
     }
 
-    /// Checks the laws of merging on all pairs and triples that have the last of these states.
+    /// Checks the merge laws on all combinations of `states` that include the last state. Calling this after adding
+    /// each state covers every combination exactly once.
     ///
     /// # Errors
     ///
     /// Returns the first error of `join`.
     pub fn check_last<T: Clone + PartialEq, E>(states: &[T], join: Join<'_, T, E>) -> Result<Option<BrokenLaw<T>>, E> {
+        for law in Self::MERGE_LAWS {
+            if let Some(broken) = law.check_combinations_with_last(states, join)? {
+                return Ok(Some(broken));
+            }
+        }
+        Ok(None)
+    }
+
+    fn check_combinations_with_last<T: Clone + PartialEq, E>(
+        self,
+        states: &[T],
+        join: Join<'_, T, E>,
+    ) -> Result<Option<BrokenLaw<T>>, E> {
         let count = states.len();
-        for law in Self::OF_MERGE {
-            let bound = |operand: usize| if operand < law.arity() { count } else { 1 };
-            for a in 0..count {
-                for b in 0..bound(1) {
-                    for c in 0..bound(2) {
-                        if [a, b, c].contains(&(count - 1))
-                            && let Some(broken) = law.check([&states[a], &states[b], &states[c]], join)?
-                        {
-                            return Ok(Some(broken));
-                        }
+        // There is no need to vary an operand that the law doesn't use.
+        let b_count = if self.arity() >= 2 { count } else { 1 };
+        let c_count = if self.arity() >= 3 { count } else { 1 };
+
+        for a in 0..count {
+            for b in 0..b_count {
+                for c in 0..c_count {
+                    let includes_last = [a, b, c].contains(&(count - 1));
+                    if !includes_last {
+                        continue;
+                    }
+                    if let Some(broken) = self.check([&states[a], &states[b], &states[c]], join)? {
+                        return Ok(Some(broken));
                     }
                 }
             }
@@ -118,7 +143,7 @@ impl Law {
     }
 }
 
-/// Names the law, and shows the states and their merges, one in each line.
+/// Names the law, and shows the states and their merges, one per line.
 impl<T: fmt::Debug + PartialEq> fmt::Display for BrokenLaw<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (headline, terms): (&str, &[&str]) = match self.law {
@@ -132,6 +157,7 @@ impl<T: fmt::Debug + PartialEq> fmt::Display for BrokenLaw<T> {
             Law::Inflation => ("an update is undone by a merge with the old value", &["old", "new", "old ⊔ new"]),
         };
         f.write_str(headline)?;
+
         let width = terms.iter().map(|term| term.chars().count()).max().unwrap_or_default();
         for (term, state) in terms.iter().zip(self.operands.iter().chain(&self.results)) {
             write!(f, "\n  {term:width$} = {state:?}")?;
@@ -140,8 +166,8 @@ impl<T: fmt::Debug + PartialEq> fmt::Display for BrokenLaw<T> {
     }
 }
 
-/// The [`Join`] of a compiled type.
-#[expect(clippy::unnecessary_wraps, reason = "it is a `Join`")]
+/// The [`Join`] function for any type that implements [`Merge`].
+#[expect(clippy::unnecessary_wraps, reason = "the signature must match `Join`")]
 pub(super) fn join<T: Merge + Clone>(a: &T, b: &T) -> Result<(T, bool), Infallible> {
     let mut joined = a.clone();
     let has_changed = joined.merge(b);
@@ -150,8 +176,10 @@ pub(super) fn join<T: Merge + Clone>(a: &T, b: &T) -> Result<(T, bool), Infallib
 
 /// Checks the laws of merging on all pairs and triples of the given states.
 pub fn check_laws<T: Merge + Clone + PartialEq>(states: &[T]) -> Result<(), BrokenLaw<T>> {
-    (1..=states.len()).try_for_each(|count| {
-        let Ok(broken) = Law::check_last(&states[..count], &mut join);
-        broken.map_or(Ok(()), Err)
-    })
+    for count in 1..=states.len() {
+        if let Ok(Some(broken)) = Law::check_last(&states[..count], &mut join) {
+            return Err(broken);
+        }
+    }
+    Ok(())
 }

@@ -1,4 +1,7 @@
-//! The trait for values that merge. [`Law`](super::Law) says what makes them a lattice.
+//! Merging, by which replicas combine values that they have updated independently.
+//!
+//! For replicas to converge however messages are reordered or duplicated, a merge must be idempotent, commutative and
+//! associative. [`Law`](super::Law) defines and checks these properties.
 
 /// A value that can be merged with another one.
 pub trait Merge {

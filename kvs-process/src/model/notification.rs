@@ -1,4 +1,7 @@
-//! The changes of a store of which subscribers are notified.
+//! Notifications for clients that subscribe to the changes of a store.
+//!
+//! A replica publishes each change as a [`PublishedChange`], whose position follows from the replicated log. A
+//! subscriber receives a stream of [`Queued`] items, which also report any changes that it has missed.
 
 use alloc::sync::Arc;
 
@@ -6,16 +9,16 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::{Key, Value};
 
-/// A change of the store.
+/// A change to the contents of the store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ChangeNotification {
     /// A value was written. It may equal the old one.
     KeySet {
         /// The key.
         key: Key,
-        /// The value.
+        /// The new value.
         value: Value,
-        /// The previous value.
+        /// The previous value, or `None` if the key is new.
         old_value: Option<Value>,
     },
     /// A key was deleted.
@@ -56,7 +59,7 @@ pub enum Cause {
 /// The position of a change in the order of all changes. It is the same at all replicas.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct ChangePosition {
-    /// The slot.
+    /// The log slot whose execution made the change.
     pub slot: u64,
     /// The index of the change in its slot, from 0.
     pub i: u32,
@@ -69,7 +72,7 @@ impl ChangePosition {
         Self { i: self.i.saturating_add(1), ..self }
     }
 
-    /// Whether there can be positions between `after` and this one.
+    /// Whether this position is later than the direct successor of `after`, so that other changes may lie in between.
     pub fn is_beyond(self, after: Self) -> bool {
         after.next() < self
     }
@@ -78,18 +81,18 @@ impl ChangePosition {
 /// A change with its position and cause.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PublishedChange {
-    /// The position.
+    /// Where the change is in the order of all changes.
     pub position: ChangePosition,
-    /// The cause.
+    /// Why the change happened.
     pub cause: Cause,
-    /// The change.
+    /// What changed.
     pub change: ChangeNotification,
 }
 
 /// One item of a subscriber's queue.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Queued {
-    /// A change.
+    /// A change that matches the subscription.
     Change(Arc<PublishedChange>),
     /// The subscriber was too slow, and changes were dropped.
     Lagged {

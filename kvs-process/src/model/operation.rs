@@ -1,4 +1,8 @@
-//! Operations on a key-value store, and their responses.
+//! The operations that clients request.
+//!
+//! All stores share one enum, so that the simulator can handle the requests of any store. Each store supports only some
+//! of the variants. The enum is generic so that a [`KVSOperation`] can be a batch, while a [`BatchOperation`] inside
+//! that batch can't.
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -8,9 +12,15 @@ use core::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::data::Encoded;
-use crate::model::transaction::{TransactionOp, TransactionReply};
-use crate::model::{BatchResult, CausalVersion, KVStoreError, Key, Value, VectorClock, Version, Versioned, write_list};
+use crate::model::transaction::TransactionOp;
+use crate::model::{Key, Value, Version};
 use crate::time::Span;
+
+/// An operation that a client can request.
+pub type KVSOperation = OperationOf<Arc<[BatchOperation]>>;
+
+/// A command of a batch. It can't be a batch itself, so that untrusted input can't be nested without limit.
+pub type BatchOperation = OperationOf<NoBatch>;
 
 /// An operation on a store. `B` is the content of a batch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,7 +33,7 @@ pub enum OperationOf<B> {
     Delete(Key),
     /// Read several keys. Each shard is asked for its own keys, so the result is not an atomic snapshot.
     MGet(Arc<[Key]>),
-    /// Read all keys that the contacted server keeps of its shard.
+    /// Read all entries that the contacted server stores for its shard.
     GetAll,
     /// Store a value that expires after this time (TTL).
     PutFor(Key, Value, Span),
@@ -39,141 +49,33 @@ pub enum OperationOf<B> {
     Batch(B),
     /// Store a value only if the key has this version, or, with [`Version::ABSENT`], only if the key does not exist.
     PutIf(Key, Value, Version),
-    /// Compare and set: store the second value only if the key has the first. In simulations, only
-    /// [some stores](super::OperationKind::CompareAndSet) get it.
+    /// Compare and set: store the second value only if the key currently has the first. The simulator sends this only
+    /// to stores that [support it](super::OperationKind::CompareAndSet).
     Cas(Key, Value, Value),
-    /// An operation on the one [object](super::ObjectType) of a store, such as a set or a counter.
+    /// An operation on a store that holds a single [object](super::ObjectType), such as a set or a counter.
     Keyless(Keyless),
     /// Move keys between groups of replicas. Only servers request this.
     Move(KeyMove),
     /// A request of the transaction protocol.
     Transaction(TransactionOp),
-    /// An operation on a type that a user has written.
+    /// An operation on a user-defined CRDT or state machine.
     Custom(Arc<CustomOp>),
 }
 
-/// A step by which keys move between groups of replicas. Each group executes its steps in the order of its log.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct KeyMove {
-    /// What the group does.
-    pub step: MoveStep,
-    /// The epoch of the shard map for which keys move.
-    pub epoch: u32,
-    /// The encoded shard map, keys or name of a shard. `storage::Group` knows the format.
-    pub content: Arc<[u8]>,
-}
-
-/// What a group of replicas does when keys move.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum MoveStep {
-    /// Enter the next shard map.
-    Enter,
-    /// Store the keys that another group hands over.
-    Install,
-    /// Delete the keys that another group has stored.
-    Forget,
-}
-
-impl fmt::Display for KeyMove {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { step, epoch, .. } = self;
-        match step {
-            MoveStep::Enter => write!(f, "enter shard map {epoch}"),
-            MoveStep::Install => write!(f, "store keys for shard map {epoch}"),
-            MoveStep::Forget => write!(f, "delete keys moved by shard map {epoch}"),
-        }
-    }
-}
-
-/// An operation on the one [object](super::ObjectType) of a store, such as a set or a counter.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Keyless {
-    /// Change the object.
-    Update {
-        /// The name of the update, such as `add`.
-        verb: Key,
-        /// Its argument.
-        argument: Value,
-    },
-    /// Return the object's values.
-    Read,
-}
-
-impl Keyless {
-    /// Creates an update.
-    pub fn update(verb: &str, argument: Value) -> Self {
-        Self::Update { verb: Key::abridged(verb), argument }
-    }
-}
-
-impl fmt::Display for Keyless {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Update { verb, argument } => write!(f, "{verb} {argument}"),
-            Self::Read => f.write_str("read"),
-        }
-    }
-}
-
-/// An update of a user's value, or a command of a user's state machine.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CustomOp {
-    /// The key of the value or of the machine.
-    pub key: Key,
-    /// Whether it may change the state.
-    pub is_write: bool,
-    /// The update or command.
-    pub data: Encoded,
-}
-
-impl fmt::Display for CustomOp {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.key.as_str().is_empty() { self.data.fmt(f) } else { write!(f, "{} on key {}", self.data, self.key) }
-    }
-}
-
-/// An operation that a client can request.
-pub type KVSOperation = OperationOf<Arc<[BatchOperation]>>;
-
-/// A command of a batch. It can't be a batch itself, so that untrusted input can't be nested without limit.
-pub type BatchOperation = OperationOf<NoBatch>;
-
-/// The content of a batch within a batch: there is none.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum NoBatch {}
-
-/// The content of a batch.
-pub trait Commands {
-    /// Returns the commands, in order.
-    fn commands(&self) -> &[BatchOperation];
-}
-
-impl Commands for Arc<[BatchOperation]> {
-    fn commands(&self) -> &[BatchOperation] {
-        self
-    }
-}
-
-impl Commands for NoBatch {
-    fn commands(&self) -> &[BatchOperation] {
-        match *self {}
-    }
-}
-
 impl KVSOperation {
-    /// Returns the operation as text for a narrow place: `x=1` for a put.
+    /// The maximum number of keys in one operation.
+    pub const KEYS_MAX: usize = 16;
+
+    /// The maximum number of commands in a batch.
+    pub const BATCH_MAX: usize = 16;
+
+    /// Formats the operation for places with little room. A put is shortened to `x=1`.
     pub fn brief(&self) -> String {
         match self {
             Self::Put(key, value) => format!("{key}={value}"),
             _ => format!("{self}"),
         }
     }
-
-    /// The maximum number of keys in one operation.
-    pub const KEYS_MAX: usize = 16;
-
-    /// The maximum number of commands in a batch.
-    pub const BATCH_MAX: usize = 16;
 }
 
 impl<B: Commands> OperationOf<B> {
@@ -262,19 +164,19 @@ impl<B: Commands> OperationOf<B> {
             Self::Put(key, value)
             | Self::PutFor(key, value, _)
             | Self::PutIf(key, value, _)
-            | Self::Cas(key, _, value) => [(key, value)].into(),
+            | Self::Cas(key, _, value) => vec![(key, value)],
             Self::Batch(batch) => batch.commands().iter().flat_map(BatchOperation::puts).collect(),
             _ => Vec::new(),
         }
     }
 
-    /// Whether a client sends parts of the operation to several servers under one request ID. Servers then can't tell a
-    /// duplicate from another part.
+    /// Whether a client may split the operation into parts for several servers. The parts share one request ID, so a
+    /// server can't use the ID to detect duplicates.
     pub fn is_asked_in_parts(&self) -> bool {
         matches!(self, Self::MGet(_) | Self::GetAll)
     }
 
-    /// Whether only the store of a replicated state machine supports the operation.
+    /// Whether the operation is one of the extended commands that only stores with a replicated state machine support.
     pub fn is_command(&self) -> bool {
         match self {
             Self::Put(..)
@@ -323,7 +225,10 @@ impl<B: Commands> fmt::Display for OperationOf<B> {
             Self::Batch(batch) => {
                 f.write_str("batch {")?;
                 for (index, command) in batch.commands().iter().enumerate() {
-                    write!(f, "{} {command}", if index == 0 { "" } else { "," })?;
+                    if index > 0 {
+                        f.write_str(",")?;
+                    }
+                    write!(f, " {command}")?;
                 }
                 f.write_str(" }")
             }
@@ -331,193 +236,105 @@ impl<B: Commands> fmt::Display for OperationOf<B> {
     }
 }
 
-/// One key in a response about several keys.
+/// An uninhabited type, which makes it impossible to construct a batch within a batch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum NoBatch {}
+
+/// The content of a batch.
+pub trait Commands {
+    /// Returns the commands, in order.
+    fn commands(&self) -> &[BatchOperation];
+}
+
+impl Commands for Arc<[BatchOperation]> {
+    fn commands(&self) -> &[BatchOperation] {
+        self
+    }
+}
+
+impl Commands for NoBatch {
+    fn commands(&self) -> &[BatchOperation] {
+        match *self {}
+    }
+}
+
+/// One step in moving keys between replica groups. A group puts each step in its log, so all its replicas execute the
+/// steps in the same order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct KeyEntry {
-    /// The key.
+pub struct KeyMove {
+    /// What the group does.
+    pub step: MoveStep,
+    /// The epoch of the shard map for which keys move.
+    pub epoch: u32,
+    /// Depending on the step, an encoded shard map, set of keys, or shard name. The format is defined in `kvs-core`.
+    pub content: Arc<[u8]>,
+}
+
+/// What a group of replicas does when keys move.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum MoveStep {
+    /// Switch to the next shard map.
+    Enter,
+    /// Store the keys that another group hands over.
+    Install,
+    /// Delete the keys that another group has stored.
+    Forget,
+}
+
+impl fmt::Display for KeyMove {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { step, epoch, .. } = self;
+        match step {
+            MoveStep::Enter => write!(f, "enter shard map {epoch}"),
+            MoveStep::Install => write!(f, "store keys for shard map {epoch}"),
+            MoveStep::Forget => write!(f, "delete keys moved by shard map {epoch}"),
+        }
+    }
+}
+
+/// An operation on a store that holds a single [object](super::ObjectType), such as a set or a counter.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Keyless {
+    /// Change the object.
+    Update {
+        /// The name of the update, such as `add`.
+        verb: Key,
+        /// The argument of the update, such as the element to add.
+        argument: Value,
+    },
+    /// Return the object's values.
+    Read,
+}
+
+impl Keyless {
+    /// Creates an update.
+    pub fn update(verb: &str, argument: Value) -> Self {
+        Self::Update { verb: Key::abridged(verb), argument }
+    }
+}
+
+impl fmt::Display for Keyless {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Update { verb, argument } => write!(f, "{verb} {argument}"),
+            Self::Read => f.write_str("read"),
+        }
+    }
+}
+
+/// An update of a user-defined CRDT, or a command of a user-defined state machine.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CustomOp {
+    /// The key of the value or of the machine.
     pub key: Key,
-    /// The values, as in [`KVSResponse::GetResult`].
-    pub values: Vec<Value>,
-    /// The causal context, as in [`KVSResponse::GetResult`].
-    pub context: VectorClock,
-    /// The version, in stores that track dependencies.
-    pub version: Option<CausalVersion>,
+    /// Whether the operation may change the state.
+    pub is_write: bool,
+    /// The update or command.
+    pub data: Encoded,
 }
 
-/// A store's response to an operation.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum KVSResponse {
-    /// The value was stored.
-    PutOk,
-    /// The key was deleted.
-    DeleteOk,
-    /// The result of a read: no value, one value, or several conflicting values (siblings) in order.
-    GetResult {
-        /// The values.
-        values: Vec<Value>,
-        /// The causal context. A client sends it with its next write of this key, so that the write replaces these
-        /// values.
-        context: VectorClock,
-    },
-    /// The result of a read of several keys, in the order of keys. A key that does not exist has no values.
-    Items(Arc<[KeyEntry]>),
-    /// All keys that a server keeps of its shard, in order.
-    All {
-        /// The name of the shard.
-        shard: Arc<str>,
-        /// The epoch of the server's shard map.
-        epoch: u32,
-        /// The keys and their values.
-        items: Arc<[KeyEntry]>,
-    },
-    /// Whether the key exists.
-    Exists(bool),
-    /// All keys, in order.
-    Keys(Arc<[Key]>),
-    /// All keys were deleted.
-    Cleared,
-    /// The number of keys.
-    Size(u64),
-    /// The result of each command in a batch.
-    Batch(Arc<[BatchResult]>),
-    /// The operation was refused and changed nothing.
-    Refused(KVStoreError),
-    /// The value was stored with this version.
-    PutAt(Version),
-    /// The value and its version. If the key does not exist, the response is [`nothing`](Self::nothing) instead.
-    GetAt(Versioned),
-    /// The answer to a request of the transaction protocol.
-    Transaction(TransactionReply),
-    /// A value of a user's type, or the response of a user's state machine.
-    Custom(Encoded),
-}
-
-impl KVSResponse {
-    /// The response to an operation that the store doesn't have.
-    pub const UNSUPPORTED: Self = Self::Refused(KVStoreError::Unsupported);
-
-    /// Returns the response to a read that found this value, or none.
-    pub fn found(value: Option<Value>) -> Self {
-        Self::GetResult { values: value.into_iter().collect(), context: VectorClock::default() }
-    }
-
-    /// Returns the keys of a response about several keys; otherwise an empty slice.
-    pub fn items(&self) -> &[KeyEntry] {
-        match self {
-            Self::Items(items) | Self::All { items, .. } => items,
-            _ => &[],
-        }
-    }
-
-    /// Whether the response only confirms a write.
-    pub fn is_confirmation(&self) -> bool {
-        matches!(self, Self::PutOk | Self::DeleteOk | Self::Cleared | Self::PutAt(_))
-    }
-
-    /// Returns the values that a read found; None if this is not a response to a read of one key.
-    pub fn values(&self) -> Option<&[Value]> {
-        match self {
-            Self::GetResult { values, .. } => Some(values),
-            Self::GetAt(Versioned { value, .. }) => Some(core::slice::from_ref(value)),
-            _ => None,
-        }
-    }
-
-    /// Returns why the operation was refused, if it was.
-    pub fn refusal(&self) -> Option<KVStoreError> {
-        match self {
-            Self::Refused(error) => Some(*error),
-            // The refused command has the real reason; the others report only that the batch was rolled back or
-            // stopped.
-            Self::Batch(results) => results.iter().filter_map(BatchResult::error).find(|error| !error.is_of_batch()),
-            _ => None,
-        }
-    }
-
-    /// Returns the response to a read that found nothing.
-    pub fn nothing() -> Self {
-        Self::GetResult { values: Vec::new(), context: VectorClock::default() }
-    }
-}
-
-impl fmt::Display for KVSResponse {
+impl fmt::Display for CustomOp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::PutOk | Self::DeleteOk | Self::Cleared => f.write_str("ok"),
-            Self::Exists(is_there) => f.write_str(if *is_there { "yes" } else { "no" }),
-            Self::Keys(keys) => write_list(f, keys.iter()),
-            Self::Size(size) => size.fmt(f),
-            Self::Batch(results) => write_list(f, results.iter()),
-            Self::Refused(error) => write!(f, "refused: {error}"),
-            Self::PutAt(version) => write!(f, "ok v{version}"),
-            Self::GetAt(versioned) => versioned.fmt(f),
-            Self::Transaction(answer) => answer.fmt(f),
-            Self::Custom(data) => data.fmt(f),
-            Self::GetResult { values, .. } => ShownValues(values).fmt(f),
-            Self::Items(items) | Self::All { items, .. } if items.is_empty() => f.write_str("nothing"),
-            Self::Items(items) | Self::All { items, .. } => {
-                for (index, KeyEntry { key, values, .. }) in items.iter().enumerate() {
-                    f.write_str(if index == 0 { "" } else { ", " })?;
-                    key.fmt(f)?;
-                    f.write_str(" = ")?;
-                    ShownValues(values).fmt(f)?;
-                }
-                Ok(())
-            }
-        }
-    }
-}
-
-/// The values of a key, displayed as `none`, `v`, or `{v, w}`.
-#[derive(Clone, Copy, Debug)]
-pub struct ShownValues<'a>(pub &'a [Value]);
-
-impl fmt::Display for ShownValues<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.0 {
-            [] => f.write_str("none"),
-            [value] => value.fmt(f),
-            several => {
-                f.write_str("{")?;
-                write_list(f, several.iter())?;
-                f.write_str("}")
-            }
-        }
-    }
-}
-
-/// The outcome of an operation, as its client knows it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Outcome {
-    /// The client got a response.
-    Ok(KVSResponse),
-    /// Indeterminate: no response came. The operation may have taken effect, may still do so, or never will.
-    Maybe,
-    /// No response came, but the operation had no effect: it was a read, or it was never sent.
-    Unavailable,
-    /// Indeterminate but final: the operation may have taken effect, but it can't do so from now on.
-    MaybeClosed,
-}
-
-impl Outcome {
-    /// Whether the client got a response that isn't a refusal.
-    pub fn is_success(&self) -> bool {
-        matches!(self, Self::Ok(response) if response.refusal().is_none())
-    }
-
-    /// Whether the operation was refused, so that it had no effect.
-    pub fn is_refused(&self) -> bool {
-        matches!(self, Self::Ok(response) if response.refusal().is_some())
-    }
-}
-
-impl fmt::Display for Outcome {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Ok(response) => response.fmt(f),
-            Self::Maybe => f.write_str("unknown"),
-            Self::Unavailable => f.write_str("unavailable"),
-            Self::MaybeClosed => f.write_str("unknown, but final"),
-        }
+        if self.key.as_str().is_empty() { self.data.fmt(f) } else { write!(f, "{} on key {}", self.data, self.key) }
     }
 }

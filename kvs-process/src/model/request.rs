@@ -1,4 +1,7 @@
 //! The requests that clients send to servers, and the responses.
+//!
+//! Besides an operation or its result, both carry a summary of what the client has [`Seen`]. That lets a server keep
+//! the client's session causally consistent, even if the client has so far talked to other servers.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -12,7 +15,7 @@ use crate::time::Time;
 /// A request from a client to a server. `C` is the command of a state machine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Request<C = KVSOperation> {
-    /// The request ID. A retry has the same one.
+    /// Identifies the request. A retry has the same ID.
     pub id: RequestId,
     /// The operation.
     pub op: C,
@@ -28,17 +31,25 @@ pub struct Request<C = KVSOperation> {
 }
 
 impl Request {
-    /// Divides the request among the shards that own its keys. One without keys goes to the first shard.
+    /// Splits a multi-key read into one request per shard, and returns each part with the index of its shard. Other
+    /// requests stay whole, and a request without keys goes to shard 0.
     pub fn split(self: &Arc<Self>, shard_of: &dyn Fn(&Key) -> usize) -> Vec<(usize, Arc<Self>)> {
-        let mut shards: SortedMap<usize, Vec<Key>> = SortedMap::new();
+        let mut keys_by_shard: SortedMap<usize, Vec<Key>> = SortedMap::new();
         for key in self.op.keys() {
-            shards.entry(shard_of(key)).or_default().push(key.clone());
+            keys_by_shard.entry(shard_of(key)).or_default().push(key.clone());
         }
-        if shards.len() <= 1 {
-            return vec![(shards.keys().next().copied().unwrap_or(0), self.clone())];
+        if keys_by_shard.len() <= 1 {
+            let shard = keys_by_shard.keys().next().copied().unwrap_or(0);
+            return vec![(shard, self.clone())];
         }
-        let part = |keys: Vec<Key>| Arc::new(Self { op: KVSOperation::MGet(keys.into()), ..(**self).clone() });
-        shards.into_iter().map(|(shard, keys)| (shard, part(keys))).collect()
+
+        keys_by_shard
+            .into_iter()
+            .map(|(shard, keys)| {
+                let part = Self { op: KVSOperation::MGet(keys.into()), ..Self::clone(self) };
+                (shard, Arc::new(part))
+            })
+            .collect()
     }
 }
 
@@ -49,7 +60,7 @@ pub struct Response {
     pub id: RequestId,
     /// The result.
     pub result: KVSResponse,
-    /// The versions and updates on which the result depends. The client's session has seen them from now on.
+    /// The versions and updates that the result depends on. The client adds them to what its session has seen.
     pub seen: Seen,
 }
 
@@ -57,15 +68,16 @@ pub struct Response {
 /// of store uses one of the fields.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Seen {
-    /// With causal delivery: the updates seen. A replica that lacks some of them delays the request.
+    /// The updates seen, in stores with causal delivery. A replica delays the request until it has applied them.
     pub updates: VectorClock,
-    /// With tracked dependencies: the latest version seen of each key. Reads wait for these versions.
+    /// The latest version seen of each key, in stores that track dependencies. Reads wait for these versions.
     pub versions: Option<Arc<Dependencies>>,
-    /// With hybrid logical clocks: the latest timestamp seen. A write gets a later one.
+    /// The latest timestamp seen, in stores with hybrid logical clocks. The session's next write gets a later
+    /// timestamp.
     pub time: HybridTimestamp,
 }
 
-/// A put or a deletion of one key.
+/// A put or a deletion of one key. Figures and explanations use this type to follow a write through messages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Write {
     /// The key.
@@ -77,16 +89,25 @@ pub struct Write {
 impl Write {
     /// Returns what an operation writes to a key. None if it doesn't write the key.
     pub fn of(op: &KVSOperation, key: &Key) -> Option<Self> {
-        let value = op.puts().into_iter().rev().find(|(written, _)| *written == key).map(|(_, value)| value.clone());
-        (value.is_some() || op.writes(key)).then(|| Self { key: key.clone(), value })
+        // If a batch puts the key several times, the last put wins.
+        let last_put = op.puts().into_iter().rfind(|(written, _)| *written == key);
+        if last_put.is_none() && !op.writes(key) {
+            return None;
+        }
+
+        let value = last_put.map(|(_, value)| value.clone());
+        Some(Self { key: key.clone(), value })
     }
 
-    /// Whether these values, read under the key, are the result of this write.
+    /// Whether a read of the key that returned `values` reflects this write.
     pub fn is_in(&self, values: &[Value]) -> bool {
-        self.value.as_ref().map_or(values.is_empty(), |value| values.contains(value))
+        match &self.value {
+            Some(value) => values.contains(value),
+            None => values.is_empty(),
+        }
     }
 
-    /// Whether one of these requests is this write.
+    /// Whether any of `requests` performs this write.
     pub fn is_among(&self, requests: &[Arc<Request>]) -> bool {
         requests.iter().any(|request| Self::of(&request.op, &self.key).as_ref() == Some(self))
     }

@@ -1,7 +1,11 @@
 //! The requests of transactions: what users ask of their client, and what a client asks of servers.
 //!
-//! After Peng and Dabek, *Large-scale Incremental Processing Using Distributed Transactions and Notifications*
-//! (Percolator), OSDI 2010.
+//! The protocol is Percolator's two-phase commit, coordinated by the client. The client first *prewrites* each key,
+//! which locks it, and then commits the keys. One key is the *primary*: the transaction is committed as soon as that
+//! key is. A client that runs into an abandoned lock can therefore look up the outcome at the primary.
+//!
+//! See Peng and Dabek, *Large-scale Incremental Processing Using Distributed Transactions and Notifications*, OSDI
+//! 2010.
 
 use alloc::sync::Arc;
 use core::fmt;
@@ -15,24 +19,26 @@ choices! {
     /// Isolation levels, weakest first. The names are those of Maelstrom's consistency models.
     #[derive(PartialOrd, Ord)]
     pub enum IsolationLevel {
-        /// Transactions don't overwrite each other's changes in different orders.
+        /// If two transactions write the same keys, their writes are ordered the same way on every key.
         ReadUncommitted = ("read-uncommitted", "Read uncommitted"),
-        /// In addition, transactions read only what was committed.
+        /// Like read uncommitted, but transactions read only committed values.
         ReadCommitted = ("read-committed", "Read committed"),
         /// Each transaction reads from a snapshot, and no two change the same key at the same time.
         Snapshot = ("snapshot-isolation", "Snapshot isolation"),
-        /// The result is that of some serial order.
+        /// The result is the same as if the transactions had run one at a time, in some order.
         Serializable = ("serializable", "Serializable"),
-        /// This order also agrees with real time.
+        /// Serializable in an order that agrees with real time.
         StrictSerializable = ("strict-serializable", "Strictly serializable"),
     }
 }
 
-/// A number from the timestamp server. Later ones are greater.
+/// A logical time. The timestamp server hands these out in increasing order.
 pub type Timestamp = u64;
 
-/// A request of the transaction protocol. Servers that run transactions get
-/// `Begin`, `Commit` and `Abort` from the client, and none of the others.
+/// A request of the transaction protocol.
+///
+/// If the servers of a store run transactions themselves, the client forwards `Begin`, `Commit` and `Abort` to them,
+/// and sends none of the other variants.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TransactionOp {
     /// User to client: begin a transaction. The client's next operations belong to it.
@@ -41,15 +47,15 @@ pub enum TransactionOp {
     Commit,
     /// User to client: drop the transaction and its writes.
     Abort,
-    /// Client to timestamp server: the next timestamp.
+    /// Client to timestamp server: get the next timestamp.
     Timestamp,
     /// Client to shard: a command about one key.
     Command(Arc<ShardCommand>),
-    /// User to client: a transaction that reads two balances and moves an amount, or what the first account has.
+    /// User to client: run a transaction that moves money between two accounts.
     Transfer {
-        /// The amount.
+        /// The amount to move. If the paying account has less, its whole balance is moved.
         amount: u32,
-        /// The account that pays, and the one that gets the amount.
+        /// The paying account, followed by the receiving account.
         accounts: [Key; 2],
     },
 }
@@ -74,7 +80,7 @@ pub enum ShardAction {
     Prewrite {
         /// The key that decides whether the transaction is committed.
         primary: Key,
-        /// The change.
+        /// The change to apply when the transaction commits.
         change: Mutation,
     },
     /// Show the new value to readers, and unlock the key.
@@ -82,8 +88,8 @@ pub enum ShardAction {
         /// The commit timestamp.
         at: Timestamp,
     },
-    /// Return what became of the transaction whose primary key this is. If it is neither committed nor running, roll it
-    /// back.
+    /// Look up the outcome of a transaction at its primary key. If the transaction is neither committed nor running,
+    /// roll it back.
     Decide {
         /// Whether to roll back the transaction even if it holds its lock.
         has_expired: bool,
@@ -99,7 +105,8 @@ pub enum Mutation {
     Put(Value),
     /// The key loses its value.
     Delete,
-    /// Nothing. The transaction has read the key, and no other one may change it before the end.
+    /// The key stays unchanged. The transaction has only read it, and locks it to keep other transactions from writing
+    /// it.
     None,
 }
 
@@ -110,11 +117,11 @@ pub struct Lock {
     pub start: Timestamp,
     /// The transaction's primary key.
     pub primary: Key,
-    /// Whether the transaction changes the key. Readers pass the lock if it doesn't.
+    /// Whether the transaction changes the key. If it doesn't, reads ignore the lock.
     pub is_write: bool,
 }
 
-/// A server's answer to a [`TransactionOp`], except for a value that was read.
+/// A server's reply to a [`TransactionOp`]. A successful read gets an ordinary read response instead.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TransactionReply {
     /// The next timestamp.
@@ -152,7 +159,7 @@ impl TransactionOp {
         }
     }
 
-    /// Whether a server changes its data.
+    /// Whether the operation may change the data on a server.
     pub fn is_write(&self) -> bool {
         match self {
             Self::Command(command) => command.action != ShardAction::Read,

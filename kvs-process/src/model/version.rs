@@ -1,4 +1,7 @@
-//! Versions of keys, and generations of a store.
+//! Version numbers for conditional puts.
+//!
+//! A client reads a [`Versioned`] value, and can then write on the condition that the key still has the same
+//! [`Version`]. This is safe only if versions are never reused, so each version includes a [`Generation`].
 
 use core::fmt;
 
@@ -6,14 +9,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::Value;
 
-/// Counts how often a store may have lost track of its keys' versions: at crashes and deletions. Versions of different
-/// generations are never equal.
+/// Counts the events after which a store may have forgotten the version of a key: crashes and deletions. Versions of
+/// different generations are never equal.
 ///
 /// Without generations, a key that is deleted and created again would count from 1 again. A client that remembers
 /// version 3 of the old key would mistake version 3 of the new key for it (the ABA problem).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Generation {
-    /// The server's incarnation in which the store started empty: how often the server had crashed before.
+    /// How many times the server had crashed when the store last started out empty.
     pub incarnation: u32,
     /// The number of keys deleted since then.
     pub deletions: u32,
@@ -72,13 +75,9 @@ impl Version {
 
     /// Parses the format that [`Display`](fmt::Display) writes.
     pub fn parse(text: &str) -> Option<Self> {
-        let (number, generation) = match text.split_once('/') {
-            None => (text, Generation::default()),
-            Some((number, generation)) => {
-                let (incarnation, deletions) = generation.split_once('.')?;
-                (number, Generation { incarnation: incarnation.parse().ok()?, deletions: deletions.parse().ok()? })
-            }
-        };
+        let Some((number, generation)) = text.split_once('/') else { return text.parse().ok().map(Self::new) };
+        let (incarnation, deletions) = generation.split_once('.')?;
+        let generation = Generation { incarnation: incarnation.parse().ok()?, deletions: deletions.parse().ok()? };
         Some(Self { generation, number: number.parse().ok()? })
     }
 }
@@ -87,7 +86,10 @@ impl fmt::Display for Version {
     /// Writes `3`, or `3/1.0` if the generation is not the first.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.number.fmt(f)?;
-        if self.generation == Generation::default() { Ok(()) } else { write!(f, "/{}", self.generation) }
+        if self.generation != Generation::default() {
+            write!(f, "/{}", self.generation)?;
+        }
+        Ok(())
     }
 }
 

@@ -1,10 +1,13 @@
-//! The data that the requests of a store are about. Most stores map keys to values.
+//! Workloads: the kinds of data that a store can hold.
+//!
+//! Most stores map keys to values. Others replicate a single object, such as a set or a counter. An [`ObjectType`]
+//! describes the operations of such an object, so that the simulator can parse, generate and check them.
 
 use alloc::string::ToString;
 
 use super::{KVSOperation, Key, Keyless, Value};
 
-/// The kind of data that the requests of a store are about.
+/// The kind of data that a store holds, which determines the requests that clients send.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Workload {
     /// Keys with values.
@@ -13,14 +16,52 @@ pub enum Workload {
     Object(&'static ObjectType),
 }
 
-/// The operations of a replicated object. Besides its updates, it has `read`.
+impl Workload {
+    /// Whether requests name keys.
+    pub fn has_keys(self) -> bool {
+        self == Self::Map
+    }
+
+    /// Returns the type of the object, or `None` for a map.
+    pub fn object(self) -> Option<&'static ObjectType> {
+        match self {
+            Self::Map => None,
+            Self::Object(object) => Some(object),
+        }
+    }
+
+    /// Returns the model of the object, if there is an object and it has one.
+    pub fn model(self) -> Option<ObjectModel> {
+        self.object()?.model
+    }
+
+    /// Returns the update of the object with this verb.
+    pub fn update(self, verb: &str) -> Option<&'static UpdateType> {
+        self.object()?.updates.iter().find(|update| update.verb == verb)
+    }
+
+    /// Generates a request for the object, or returns `None` for a map. For an update, `number` determines the verb and
+    /// the argument, and must be unique within the run.
+    pub fn request(self, is_read: bool, number: u32) -> Option<KVSOperation> {
+        let updates = self.object()?.updates;
+        if is_read {
+            return Some(KVSOperation::Keyless(Keyless::Read));
+        }
+
+        // The last decimal digit identifies the sender. Drop it, so that each sender cycles through all updates.
+        let update = &updates[(number / 10) as usize % updates.len()];
+        Some(update.request((update.argument)(number)))
+    }
+}
+
+/// Describes a replicated object. Every object supports `read`, in addition to the updates listed here.
 #[derive(Debug)]
 pub struct ObjectType {
-    /// Its name, such as `set`. Replicas store it under this key.
+    /// The name of the type, such as `set`. Replicas use it as the key under which they store the object.
     pub name: &'static str,
-    /// Its updates. There is at least one.
+    /// The operations that change the object. Must not be empty.
     pub updates: &'static [UpdateType],
-    /// The model against which its reads are checked. Without one, the search checks that replicas converge.
+    /// The specification that reads are checked against. Without a model, the search checks that replicas converge.
     pub model: Option<ObjectModel>,
 }
 
@@ -43,9 +84,10 @@ impl ObjectType {
 /// An update of an object, which has one argument.
 #[derive(Debug)]
 pub struct UpdateType {
-    /// Its name in schedules and on buttons, such as `add`: one word in lower case, which begins no other statement.
+    /// The name in schedules and on buttons, such as `add`. Must be a single lowercase word that is not already the
+    /// first word of a statement in schedules.
     pub verb: &'static str,
-    /// Returns the argument of a random request, from a number that no other request of the run has.
+    /// Generates the argument of a random request from a number that is unique within the run.
     pub argument: fn(u32) -> Value,
 }
 
@@ -55,7 +97,8 @@ impl UpdateType {
         KVSOperation::Keyless(Keyless::update(self.verb, argument))
     }
 
-    /// Returns a number itself as the [`argument`](Self::argument), so that each random request has another one.
+    /// An [`argument`](Self::argument) function that uses the number as it is, so that no two requests have the same
+    /// argument.
     pub fn unique_argument(number: u32) -> Value {
         Value::abridged(&number.to_string())
     }
@@ -71,7 +114,7 @@ pub enum ObjectModel {
 }
 
 impl ObjectModel {
-    /// Says what must hold for replies, in two sentences.
+    /// Describes the specification for the user.
     pub fn rule(self) -> &'static str {
         match self {
             Self::Set => "Each read must return all values. A new one may take 10 s to reach the other servers.",
@@ -80,44 +123,7 @@ impl ObjectModel {
     }
 }
 
-impl Workload {
-    /// Whether requests name keys.
-    pub fn has_keys(self) -> bool {
-        self == Self::Map
-    }
-
-    /// Returns the object, if requests are about one.
-    pub fn object(self) -> Option<&'static ObjectType> {
-        match self {
-            Self::Map => None,
-            Self::Object(object) => Some(object),
-        }
-    }
-
-    /// Returns the model of the object, if there is an object and it has one.
-    pub fn model(self) -> Option<ObjectModel> {
-        self.object()?.model
-    }
-
-    /// Returns the update of the object with this verb.
-    pub fn update(self, verb: &str) -> Option<&'static UpdateType> {
-        self.object()?.updates.iter().find(|update| update.verb == verb)
-    }
-
-    /// Returns a read, or an update that follows from `number`, which is unique in the run. None if requests are gets
-    /// and puts.
-    pub fn request(self, reads: bool, number: u32) -> Option<KVSOperation> {
-        let updates = self.object()?.updates;
-        if reads {
-            return Some(KVSOperation::Keyless(Keyless::Read));
-        }
-        // The last digit says who sends the request, and the others count its requests.
-        let update = &updates[(number / 10) as usize % updates.len()];
-        Some(update.request((update.argument)(number)))
-    }
-}
-
-/// Returns a key of random requests: `k1`, `k2` and so on.
+/// Returns the key `k1`, `k2` and so on. Random requests use these keys.
 pub fn numbered_key(number: u32) -> Key {
     Key::abridged(&format!("k{number}"))
 }

@@ -55,7 +55,7 @@ impl Server {
         options: Arc<P::Options>,
         servers: Arc<[NodeId]>,
     ) -> Self {
-        let can = Capabilities { clone: Some(P::clone), codec: Some(Codec::of::<P::Message>()) };
+        let can = Capabilities { clone: Some(P::clone), codec: Some(Codec::new::<P::Message>()) };
         Self::with_capabilities::<P, M>(options, servers, can)
     }
 

@@ -1,3 +1,5 @@
+//! The commands that consensus protocols put in their replicated log.
+
 use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use core::fmt;
@@ -7,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::members::Members;
 use crate::model::{Request, Write};
 
-/// The content of one slot of the sequence.
+/// The content of one slot of a replicated log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LogCommand {
     /// No operation. Fills a slot so that later ones can be executed.
@@ -18,11 +20,20 @@ pub enum LogCommand {
     Batch(Arc<[Arc<Request>]>),
     /// A new set of voting members. Only Raft uses this.
     Members(Members),
-    /// A command of a user's type, as text. Only a status has it.
+    /// The text of a user-defined command. This variant is only used to display a log in a server's status.
     Custom(Arc<str>),
 }
 
 impl LogCommand {
+    /// Creates the command that executes `requests`, or a no-op if there are none.
+    pub fn of(requests: &[Arc<Request>]) -> Self {
+        match requests {
+            [] => Self::Noop,
+            [one] => Self::Op(one.clone()),
+            several => Self::Batch(several.into()),
+        }
+    }
+
     /// Returns the requests in the command, in order.
     pub fn requests(&self) -> &[Arc<Request>] {
         match self {
@@ -37,20 +48,11 @@ impl LogCommand {
         write.is_among(self.requests())
     }
 
-    /// Returns the command as text for a narrow place: `x=1` for a put.
+    /// Formats the command for places with little room. A single put is shortened to `x=1`.
     pub fn brief(&self) -> String {
         match self.requests() {
             [only] => only.op.brief(),
             _ => self.to_string(),
-        }
-    }
-
-    /// Makes a command from requests; a no-op if there are none.
-    pub fn of(requests: &[Arc<Request>]) -> Self {
-        match requests {
-            [] => Self::Noop,
-            [one] => Self::Op(one.clone()),
-            several => Self::Batch(several.into()),
         }
     }
 }
@@ -58,12 +60,16 @@ impl LogCommand {
 impl fmt::Display for LogCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Members(members) => return members.fmt(f),
-            Self::Custom(text) => return f.write_str(text),
-            Self::Noop | Self::Op(_) | Self::Batch(_) => {}
+            Self::Members(members) => members.fmt(f),
+            Self::Custom(text) => f.write_str(text),
+            Self::Noop | Self::Op(_) | Self::Batch(_) => write_requests(f, self.requests()),
         }
-        let Some((first, rest)) = self.requests().split_first() else { return f.write_str("no-op") };
-        write!(f, "{}", first.op)?;
-        rest.iter().try_for_each(|request| write!(f, "; {}", request.op))
     }
+}
+
+/// Writes the operations separated by semicolons, or `no-op` if there are none.
+fn write_requests(f: &mut fmt::Formatter<'_>, requests: &[Arc<Request>]) -> fmt::Result {
+    let Some((first, rest)) = requests.split_first() else { return f.write_str("no-op") };
+    write!(f, "{}", first.op)?;
+    rest.iter().try_for_each(|request| write!(f, "; {}", request.op))
 }

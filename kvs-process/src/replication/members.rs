@@ -1,3 +1,8 @@
+//! The membership of a Raft cluster.
+//!
+//! An administrator requests a new set of servers as a numbered *view*. Raft gets there by adding or removing one
+//! server at a time, so a single view can lead to several successive [`Members`].
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
@@ -10,14 +15,14 @@ use crate::replication::majority;
 /// The voting members of a Raft cluster. An entry is committed when a majority of them has stored it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Members {
-    /// The epoch of the requested view that this set is a step towards.
+    /// The number (epoch) of the view that the cluster is moving to, or has reached.
     pub view: u32,
     /// The servers, sorted.
     pub servers: Arc<[NodeId]>,
 }
 
 impl Members {
-    /// Creates a set of members that is a step towards a view. The order of `servers` does not matter.
+    /// Creates a set of members on the way to `view`. The order of `servers` does not matter.
     pub fn new(view: u32, servers: impl IntoIterator<Item = NodeId>) -> Self {
         let mut servers: Vec<NodeId> = servers.into_iter().collect();
         servers.sort_unstable();
@@ -36,19 +41,24 @@ impl Members {
     }
 
     /// Whether every majority of this set shares a server with every majority of the other set.
-    pub fn always_meet(&self, others: &Self) -> bool {
-        let shared = self.servers.iter().filter(|server| others.has(**server)).count();
-        // The minimum number of shared servers in any majority.
-        let of_shared = |members: &Self| (members.majority() as usize).saturating_sub(members.servers.len() - shared);
-        of_shared(self) + of_shared(others) > shared
+    pub fn always_meet(&self, other: &Self) -> bool {
+        let shared = self.servers.iter().filter(|server| other.has(**server)).count();
+        // If the two majorities together need more shared servers than there are, some server must be in both.
+        self.min_shared_in_majority(shared) + other.min_shared_in_majority(shared) > shared
     }
 
-    /// Returns the members with one more server, as a step towards this view.
+    /// Given that `shared` of the members also belong to another set, returns how many of them any majority includes.
+    fn min_shared_in_majority(&self, shared: usize) -> usize {
+        let unshared = self.servers.len() - shared;
+        (self.majority() as usize).saturating_sub(unshared)
+    }
+
+    /// Returns the members with `server` added, as a step toward `view`.
     pub fn with(&self, view: u32, server: NodeId) -> Self {
         Self::new(view, self.servers.iter().copied().chain([server]))
     }
 
-    /// Returns the members without a server, as a step towards this view.
+    /// Returns the members with `server` removed, as a step toward `view`.
     pub fn without(&self, view: u32, server: NodeId) -> Self {
         Self::new(view, self.servers.iter().copied().filter(|member| *member != server))
     }

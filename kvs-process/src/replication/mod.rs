@@ -1,4 +1,8 @@
-//! What replicated stores have in common: majorities, the commands and members of a log, and the ways to read it.
+//! Building blocks that replication protocols share.
+//!
+//! - [`majority`] and [`Votes`] determine when a quorum is reached.
+//! - [`LogCommand`] is the content of a slot in a replicated log, and [`Members`] lists the servers that vote on it.
+//! - [`ReadMode`] selects whether reads go through the log or take a shortcut.
 
 mod log;
 mod members;

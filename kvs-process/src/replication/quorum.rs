@@ -1,4 +1,4 @@
-//! Majorities.
+//! Majority quorums, and the counting of votes toward them.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,6 +15,7 @@ pub const fn majority(n: u32) -> u32 {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Votes {
     voters: SortedSet<NodeId>,
+    /// The number of duplicate votes that were counted. Always 0 with [`Counted::Voters`].
     repeated: u32,
     counted: Counted,
 }
@@ -26,7 +27,7 @@ choices! {
         /// Each voter counts once, however many messages it sends.
         #[default]
         Voters = ("voters", "Per acceptor"),
-        /// Each message counts, so a duplicated message is a second vote. Not safe.
+        /// Each message counts, so a duplicated message is a second vote. This is deliberately unsafe.
         Messages = ("messages", "Per message"),
     }
 }
@@ -65,15 +66,19 @@ mod tests {
     #[test]
     fn two_majorities_share_a_member() {
         for n in 1..20 {
-            assert!(2 * majority(n) > n && 2 * (majority(n) - 1) <= n);
+            assert!(2 * majority(n) > n);
+            assert!(2 * (majority(n) - 1) <= n);
         }
     }
 
     #[test]
     fn duplicate_votes_count_once() {
-        let (one, other) = (NodeId(1), NodeId(2));
+        let one = NodeId(1);
+        let other = NodeId(2);
+
         let mut votes = Votes::default();
         assert_eq!([votes.add(one), votes.add(one), votes.add(other)], [1, 1, 2]);
+
         let mut messages = Votes::new(Counted::Messages);
         assert_eq!([messages.add(one), messages.add(one)], [1, 2]);
     }

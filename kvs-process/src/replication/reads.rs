@@ -1,10 +1,13 @@
-//! How stores that agree on an order answer reads.
+//! The ways in which consensus-based stores answer reads.
+//!
+//! Putting a read in the log is always safe, but costs as much as a write. The other modes are cheaper, and differ in
+//! what they assume and guarantee. Citations refer to Ongaro, *Consensus: Bridging Theory and Practice*, 2014.
 
+use crate::mark::Mark;
 use crate::options::{ORDER, OptionSpec, choices};
-use crate::process::Mark;
 
 choices! {
-    /// How a store with an agreed order answers reads.
+    /// How a store with a replicated log answers reads.
     #[derive(Default)]
     pub enum ReadMode {
         /// Like a write: the read gets a slot, and the reply is sent when that slot is executed.
@@ -21,10 +24,10 @@ choices! {
     }
 }
 
-/// The mark of a read with `reads=local`.
+/// The event-log entry that a server records when it answers a read in [`ReadMode::Local`].
 pub const READ_ALONE: Mark = Mark("answered a read without asking the other servers");
 
-/// The option of each protocol that has several read modes.
+/// The `reads` option, shared by all protocols that support more than one [`ReadMode`].
 pub const READS: OptionSpec = ORDER.named("reads", "Reads").marked(READ_ALONE).help(
     "How reads are answered. Through the log: like writes. Read index: the leader first checks with a majority that it \
      still leads. Lease: the leader skips that check while it holds a lease, which is safe if clocks run at nearly the \

@@ -4,8 +4,14 @@
 use crate::model::Key;
 use crate::options::choices;
 
+const FNV_OFFSET_BASIS: u64 = 0xcbf2_9ce4_8422_2325;
+const FNV_PRIME: u64 = 0x0000_0100_0000_01b3;
+
+/// The byte that [`HashOf::Text`] appends to a key. It never occurs in UTF-8.
+const END_MARKER: u8 = 0xff;
+
 choices! {
-    /// The part of a key that is hashed.
+    /// What the hash function gets as its input for a key.
     pub enum HashOf {
         /// The bytes of the key.
         Bytes = ("bytes", "Bytes"),
@@ -14,34 +20,35 @@ choices! {
     }
 }
 
-/// Computes the 64-bit FNV-1a hash. Fowler, Noll, Vo: <http://www.isthe.com/chongo/tech/comp/fnv/>.
-pub const fn fnv1a64(bytes: &[u8]) -> u64 {
-    fnv1a64_onward(0xcbf2_9ce4_8422_2325, bytes)
+/// Returns the hash by which a key is assigned to a shard.
+pub fn position_of(key: &Key, input: HashOf) -> u64 {
+    let mut hash = fnv1a64(key.as_str().as_bytes());
+    if input == HashOf::Text {
+        hash = fnv1a64_extend(hash, &[END_MARKER]);
+    }
+    mix64(hash)
 }
 
-pub(super) const fn fnv1a64_onward(mut hash: u64, bytes: &[u8]) -> u64 {
-    let mut at = 0;
-    while at < bytes.len() {
-        hash = (hash ^ bytes[at] as u64).wrapping_mul(0x0000_0100_0000_01b3);
-        at += 1;
+/// Computes the 64-bit FNV-1a hash. Fowler, Noll, Vo: <http://www.isthe.com/chongo/tech/comp/fnv/>.
+pub(super) const fn fnv1a64(bytes: &[u8]) -> u64 {
+    fnv1a64_extend(FNV_OFFSET_BASIS, bytes)
+}
+
+/// Feeds more bytes into an FNV-1a hash.
+pub(super) const fn fnv1a64_extend(mut hash: u64, bytes: &[u8]) -> u64 {
+    let mut index = 0;
+    while index < bytes.len() {
+        hash = (hash ^ bytes[index] as u64).wrapping_mul(FNV_PRIME);
+        index += 1;
     }
     hash
 }
 
 /// The finalizer of MurmurHash3: each input bit flips each output bit with probability one half.
-pub const fn mix64(mut hash: u64) -> u64 {
+pub(super) const fn mix64(mut hash: u64) -> u64 {
     hash = (hash ^ (hash >> 33)).wrapping_mul(0xff51_afd7_ed55_8ccd);
     hash = (hash ^ (hash >> 33)).wrapping_mul(0xc4ce_b9fe_1a85_ec53);
     hash ^ (hash >> 33)
-}
-
-/// Returns the hash by which a key is assigned to a shard.
-pub fn position_of(key: &Key, hashed: HashOf) -> u64 {
-    let bytes = fnv1a64(key.as_str().as_bytes());
-    mix64(match hashed {
-        HashOf::Bytes => bytes,
-        HashOf::Text => fnv1a64_onward(bytes, &[0xff]),
-    })
 }
 
 #[cfg(test)]

@@ -1,4 +1,8 @@
 //! The shard map: which shard owns which key.
+//!
+//! A [`ShardMap`] combines a [`ShardView`], which lists the shards and their servers, with a [`Placement`] rule. Nodes
+//! exchange only views, and each node computes the same map from them. Comparing two maps tells a server which shards
+//! have to hand keys over to it.
 
 use alloc::sync::Arc;
 
@@ -17,8 +21,7 @@ choices! {
     pub enum Placement {
         /// By consistent hashing on a ring of virtual nodes.
         Ring(RingOptions = RingOptions::default()) = ("ring", "Hash ring"),
-        /// By hash modulo the number of shards (`ModuloRouter`). Not consistent hashing: if the number of shards
-        /// changes, most keys move.
+        /// By hash modulo the number of shards. If the number of shards changes, most keys move.
         Modulo = ("modulo", "Hash modulo shards"),
     }
 }
@@ -48,15 +51,19 @@ impl ShardMap {
 
     /// Creates the map of another view, with the same options.
     pub fn of(&self, view: Arc<ShardView>) -> Self {
-        if self.has_shards_of(&view) {
+        if self.has_same_shards(&view) {
+            // The ring doesn't depend on the servers, so it can be reused.
             return Self { view, ..self.clone() };
         }
         Self::new(self.placement, view)
     }
 
-    /// Whether a view has the same shards, with any servers. Then all keys stay where they are.
-    fn has_shards_of(&self, view: &ShardView) -> bool {
-        self.view.shards.iter().map(|shard| &shard.name).eq(view.shards.iter().map(|shard| &shard.name))
+    /// Whether `view` lists the same shard names in the same order. If so, every key stays in its shard, even if the
+    /// servers differ.
+    fn has_same_shards(&self, view: &ShardView) -> bool {
+        let names = self.view.shards.iter().map(|shard| &shard.name);
+        let other_names = view.shards.iter().map(|shard| &shard.name);
+        names.eq(other_names)
     }
 
     /// Returns the view.
@@ -70,8 +77,8 @@ impl ShardMap {
     }
 
     /// Like [`owner`](Self::owner), for clients that may hash keys differently.
-    pub fn owner_by(&self, key: &Key, hashed: HashOf) -> usize {
-        let position = position_of(key, hashed);
+    pub fn owner_by(&self, key: &Key, input: HashOf) -> usize {
+        let position = position_of(key, input);
         let owner = match &self.ring {
             Some(ring) => ring.owner(position).map(u64::from),
             None => position.checked_rem(self.view.shards.len() as u64),
@@ -89,42 +96,49 @@ impl ShardMap {
         self.shard_of(key).nodes.contains(&node)
     }
 
-    /// Returns the ring, if one divides the keys among several shards.
+    /// Returns the hash ring, or `None` if there is only one shard or the placement is [`Placement::Modulo`].
     pub fn ring(&self) -> Option<&RingRouter> {
         self.ring.as_ref()
     }
 
-    /// Returns the shards of an earlier map from which `node` receives keys. Leaves out a shard that `node` belongs to
-    /// in both maps.
+    /// Returns the shards that must hand keys over to `node` when this map replaces `before`. If `node` stays in its
+    /// shard, that shard is left out, because `node` already has its keys.
     pub fn sources(&self, before: &Self, node: NodeId) -> SortedSet<ShardName> {
-        let Some(mine) = self.view.shards.iter().position(|shard| shard.nodes.contains(&node)) else {
+        let Some(index) = self.view.shards.iter().position(|shard| shard.nodes.contains(&node)) else {
             return SortedSet::new();
         };
-        let name = &self.view.shards[mine].name;
+        let name = &self.view.shards[index].name;
         let was_member = before.view.shard(name).is_some_and(|shard| shard.nodes.contains(&node));
-        let mut sources = self.previous_owners(before, mine);
+
+        let mut sources = self.previous_owners(before, index);
         if was_member {
             sources.remove(name);
         }
         sources
     }
 
-    /// Returns the shards of an earlier map that owned some of the keys that shard `mine` owns now. Without a ring,
-    /// the result may include more shards.
-    fn previous_owners(&self, before: &Self, mine: usize) -> SortedSet<ShardName> {
-        if before.has_shards_of(&self.view) {
-            return SortedSet::from([self.view.shards[mine].name.clone()]);
+    /// Returns the shards of `before` that owned keys which now belong to the shard at `index`. Unless both maps have a
+    /// ring, the result may include more shards than necessary.
+    fn previous_owners(&self, before: &Self, index: usize) -> SortedSet<ShardName> {
+        if before.has_same_shards(&self.view) {
+            return SortedSet::from([self.view.shards[index].name.clone()]);
         }
+
         let names = before.view.shards.iter().map(|shard| shard.name.clone());
-        let (Some(now), Some(then)) = (self.ring(), before.ring()) else { return names.collect() };
-        let givers: SortedSet<u32> =
-            now.overlaps(then).filter(|(owner, _)| *owner as usize == mine).map(|(_, giver)| giver).collect();
-        names.zip(0..).filter(|(_, shard)| givers.contains(shard)).map(|(name, _)| name).collect()
+        let Some(new_ring) = self.ring() else { return names.collect() };
+        let Some(old_ring) = before.ring() else { return names.collect() };
+
+        let old_owners: SortedSet<u32> = new_ring
+            .overlaps(old_ring)
+            .filter(|(new_owner, _)| *new_owner as usize == index)
+            .map(|(_, old_owner)| old_owner)
+            .collect();
+        names.zip(0..).filter(|(_, old_index)| old_owners.contains(old_index)).map(|(name, _)| name).collect()
     }
 }
 
 /// Counts the keys that move to another shard between two maps.
 pub fn moved<'a>(before: &ShardMap, after: &ShardMap, keys: impl IntoIterator<Item = &'a Key>) -> u32 {
-    let moves = |key: &&Key| before.shard_of(key).name != after.shard_of(key).name;
-    u32::try_from(keys.into_iter().filter(moves).count()).unwrap_or(u32::MAX)
+    let count = keys.into_iter().filter(|key| before.shard_of(key).name != after.shard_of(key).name).count();
+    u32::try_from(count).unwrap_or(u32::MAX)
 }

@@ -1,7 +1,8 @@
-//! The routing component: to which server does a client send a request?
+//! Routing: how a client decides which server gets a request.
 //!
-//! First the router finds the shard that owns the key: [`view`] lists the shards, [`map`] assigns keys to them. Then it
-//! picks one of the shard's servers. A store without sharding has one shard.
+//! A [`ClientRouter`] first finds the shard that owns the key: [`view`] lists the shards, and [`map`] assigns keys to
+//! them, using [`hash`] and [`ring`]. A store without sharding has a single shard. The router then picks one of the
+//! shard's servers according to its [`RoutingOptions`], and adjusts that choice after responses and timeouts.
 
 pub mod hash;
 pub mod map;
@@ -24,16 +25,16 @@ use crate::options::choices;
 choices! {
     /// How a client picks a server of a shard, unless the user names one.
     pub enum RoutingOptions {
-        /// Each client stays with one server: the n-th client with the n-th server of each shard, which together are
-        /// its site. If servers order requests, the client moves on to the next server after a timeout.
+        /// Each client stays with one server per shard: the n-th client uses the n-th server. In consensus-based
+        /// stores, the client moves on to the next server after a timeout.
         Sticky = ("sticky", "Always the same one"),
         /// Each request goes to the next server.
         RoundRobin = ("round-robin", "Round robin"),
         /// Requests go to the last server that responded or that a redirect named. After a timeout, the next server is
         /// tried.
         Leader = ("leader", "The leader"),
-        /// All requests go to a proxy in front of the shards. It forwards those of the n-th client to the n-th server
-        /// of the key's shard.
+        /// All requests go to a proxy in front of the shards. The proxy forwards the n-th client's requests to the n-th
+        /// server of the key's shard.
         Proxy = ("proxy", "Through a proxy"),
     }
 }
@@ -44,39 +45,43 @@ pub enum Retries {
     /// At the same server, because another one would execute the request again.
     #[default]
     SameServer,
-    /// A read may go to any server. A write stays with its server, which remembers it.
+    /// A read may be retried at any server. A write is retried at the same server, which can recognize the duplicate.
     ReadsAnywhere,
     /// At the next server.
     Anywhere,
 }
 
-/// A user's way to choose a server.
+/// A user-defined strategy for choosing a server.
 pub trait CustomRouter: Send + Sync {
-    /// Returns the server for the first attempt of a request. `servers` store its key, and there is at least one.
+    /// Returns the server for the first attempt of a request. `servers` lists the servers that store the request's key,
+    /// and is never empty.
     fn route(&self, id: RequestId, op: &KVSOperation, servers: &[NodeId]) -> NodeId;
 }
 
-/// The routing component of a client.
+/// Chooses the servers for one client's requests.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ClientRouter {
     options: RoutingOptions,
+    /// How this client hashes keys.
     hashed: HashOf,
     map: Arc<ShardMap>,
+    /// The index within a shard of the server that gets the next request, modulo the shard's size. If `sites` is set,
+    /// this is the client's site instead.
     next: u32,
-    /// If there are several shards: the servers of some of them to which the next requests go.
+    /// The preferred server of each shard, which overrides `next`. Only used if there are several shards.
     #[serde(skip_serializing_if = "SortedMap::is_empty")]
     kept: SortedMap<ShardName, NodeId>,
     retries: Retries,
     /// Whether the next request should go to the server that responded last.
     #[serde(skip)]
-    heeds_answers: bool,
+    follows_responder: bool,
     /// A user's router, which chooses the server for the first attempt of each request.
     #[serde(skip)]
     custom: Option<CustomPart<dyn CustomRouter>>,
-    /// The node that routes the requests instead.
+    /// The proxy that gets all requests, if the store has one.
     #[serde(skip)]
     proxy: Option<NodeId>,
-    /// The number of sites, if the client stays at one even when servers join or leave.
+    /// The number of sites (data centers). Set if the client must stay at its site even when servers join or leave.
     #[serde(skip)]
     sites: Option<u32>,
 }
@@ -92,7 +97,7 @@ impl ClientRouter {
             next: first,
             kept: SortedMap::new(),
             retries,
-            heeds_answers: true,
+            follows_responder: true,
             custom: None,
             proxy: None,
             sites: None,
@@ -103,30 +108,26 @@ impl ClientRouter {
         Self { proxy, ..self }
     }
 
-    pub(crate) fn at_one_of(self, sites: u32) -> Self {
+    /// Makes the client stay at its own site, out of `sites` in total.
+    pub(crate) fn pinned_to_site(self, sites: u32) -> Self {
         Self { sites: Some(sites), ..self }
-    }
-
-    /// Returns the proxy that gets all requests, if there is one.
-    pub fn proxy(&self) -> Option<NodeId> {
-        self.proxy
     }
 
     pub(crate) fn with_custom(self, custom: Option<CustomPart<dyn CustomRouter>>) -> Self {
         Self { custom, ..self }
     }
 
-    /// Makes the router ignore which server responded. For stores in which the contacted server lets another one
-    /// respond.
+    /// Makes the router ignore which server responded. This is for stores in which one server takes a request and
+    /// another server sends the response.
     #[must_use]
-    pub(crate) fn answered_by_others(self) -> Self {
-        Self { heeds_answers: false, ..self }
+    pub(crate) fn ignoring_responder(self) -> Self {
+        Self { follows_responder: false, ..self }
     }
 
-    /// Makes the router use only these servers, unless a shard has none of them. The next request goes to `first`, if
-    /// it serves the key.
+    /// Restricts the router to the servers that are up, except in shards whose servers are all down. The next request
+    /// goes to `first`, if that server stores the key.
     #[must_use]
-    pub fn among(mut self, first: NodeId, is_up: impl Fn(NodeId) -> bool) -> Self {
+    pub fn restricted_to(mut self, first: NodeId, is_up: impl Fn(NodeId) -> bool) -> Self {
         let view = self.map.view();
         let shards = view.shards.iter().map(|shard| {
             let nodes: Vec<NodeId> = shard.nodes.iter().copied().filter(|node| is_up(*node)).collect();
@@ -134,19 +135,19 @@ impl ClientRouter {
         });
         let view = ShardView { epoch: view.epoch, shards: shards.collect() };
         self.map = Arc::new(self.map.of(view.into()));
+
         if self.sites.is_some() {
-            return Self { next: first.0, ..self };
+            // A server's site is its node number, modulo the number of sites.
+            self.next = first.0;
+        } else if let Some(index) = self.index_in_shard(first) {
+            self.next = index;
         }
-        let index = self.map.view().shards.iter().find_map(|shard| shard.nodes.iter().position(|node| *node == first));
-        self.next = index.and_then(|index| u32::try_from(index).ok()).unwrap_or(self.next);
         self
     }
 
-    /// Handles a response from a server.
-    pub fn answered(&mut self, by: NodeId) {
-        if self.heeds_answers {
-            self.follow(by);
-        }
+    /// Returns the proxy that gets all requests, if there is one.
+    pub fn proxy(&self) -> Option<NodeId> {
+        self.proxy
     }
 
     /// Returns the current shard map.
@@ -170,89 +171,112 @@ impl ClientRouter {
 
     /// Returns the server for the first attempt of a request to a shard; None if there is none.
     pub(crate) fn server_for(&self, request: &Request, shard: usize) -> Option<NodeId> {
-        let usual = self.server(shard)?;
+        let default = self.server(shard)?;
+        let Some(custom) = &self.custom else { return Some(default) };
         let servers = &self.map.view().shards[shard].nodes;
-        Some(self.custom.as_ref().map_or(usual, |custom| custom.route(request.id, &request.op, servers)))
+        Some(custom.route(request.id, &request.op, servers))
     }
 
     /// Returns the server for the next request to a shard; None if there is none.
     pub fn server(&self, shard: usize) -> Option<NodeId> {
-        let shard @ Shard { name, nodes } = self.map.view().shards.get(shard)?;
+        let shard = self.map.view().shards.get(shard)?;
         if let Some(sites) = self.sites {
             return shard.server_at(self.next, sites);
         }
-        if let Some(kept) = self.kept.get(name).filter(|kept| nodes.contains(kept)) {
-            return Some(*kept);
+        if let Some(preferred) = self.kept.get(&shard.name)
+            && shard.nodes.contains(preferred)
+        {
+            return Some(*preferred);
         }
-        let count = u32::try_from(nodes.len()).ok().filter(|&count| count > 0)?;
-        Some(nodes[(self.next % count) as usize])
+        let index = (self.next as usize).checked_rem(shard.nodes.len())?;
+        Some(shard.nodes[index])
     }
 
-    /// With [`RoutingOptions::Leader`]: sends the next requests to this server.
+    /// Sends future requests to `leader` if the strategy is [`RoutingOptions::Leader`]. Does nothing otherwise.
     pub fn follow(&mut self, leader: NodeId) {
         if self.options == RoutingOptions::Leader {
-            self.keep_to(leader);
+            self.prefer(leader);
         }
     }
 
-    /// Sends the next request to this server, if it is for this server's shard.
-    pub fn keep_to(&mut self, server: NodeId) {
+    /// Makes `server` the target of the next request to its shard.
+    pub fn prefer(&mut self, server: NodeId) {
         let Some(shard) = self.map.view().shard_of(server) else { return };
         if self.map.view().shards.len() > 1 {
             self.kept.insert(shard.name.clone(), server);
-            return;
+        } else if let Some(index) = self.index_in_shard(server) {
+            self.next = index;
         }
-        let index = shard.nodes.iter().position(|node| *node == server).and_then(|index| u32::try_from(index).ok());
-        self.next = index.unwrap_or(self.next);
     }
 
-    /// Whether neither answers nor timeouts influence which servers the client contacts.
-    pub fn keeps_to_servers(&self) -> bool {
+    /// Whether the choice of servers is independent of responses and timeouts.
+    pub fn has_fixed_targets(&self) -> bool {
         self.retries == Retries::SameServer && self.options != RoutingOptions::Leader
     }
 
-    /// Returns the server for a retry after `silent` has not replied: the next server if [`Retries`] allows it,
-    /// otherwise the same one. If the user has named the server, only [`Retries::Anywhere`] allows another one.
-    pub fn after(&self, silent: NodeId, is_named: bool, is_write: bool) -> NodeId {
+    /// Returns the server for a retry after `unresponsive` has not replied: the next server if [`Retries`] allows it,
+    /// and otherwise the same server.
+    ///
+    /// `is_named` says that the user chose the server explicitly. Only [`Retries::Anywhere`] overrides that choice.
+    pub fn retry_target(&self, unresponsive: NodeId, is_named: bool, is_write: bool) -> NodeId {
         let may_change = match self.retries {
             Retries::Anywhere => true,
             Retries::ReadsAnywhere => !is_write && !is_named,
             Retries::SameServer => !is_named && self.options == RoutingOptions::Leader,
         };
-        if may_change { self.next_to(silent) } else { silent }
+        if may_change { self.successor(unresponsive) } else { unresponsive }
     }
 
-    /// Handles a request that has timed out. If its client had to stay with the server, the next requests go to another
-    /// one.
-    pub fn timed_out(&mut self, silent: NodeId) {
-        let moves_on = match self.retries {
-            Retries::ReadsAnywhere => true,
-            Retries::SameServer => self.options == RoutingOptions::Leader,
-            Retries::Anywhere => false,
-        };
-        if moves_on {
-            self.keep_to(self.next_to(silent));
+    /// Handles a response from a server.
+    pub fn on_response(&mut self, server: NodeId) {
+        if self.follows_responder {
+            self.follow(server);
         }
     }
 
-    /// Handles a server that has declined a request. With [`RoutingOptions::Leader`], the next ones go to another one.
-    pub fn declined(&mut self, by: NodeId) {
-        self.follow(self.next_to(by));
+    /// Handles a request on which the client has given up. Depending on the retry policy, later requests go to the next
+    /// server.
+    pub fn on_give_up(&mut self, unresponsive: NodeId) {
+        let moves_on = match self.retries {
+            Retries::ReadsAnywhere => true,
+            Retries::SameServer => self.options == RoutingOptions::Leader,
+            // Each retry has already moved on to the next server.
+            Retries::Anywhere => false,
+        };
+        if moves_on {
+            self.prefer(self.successor(unresponsive));
+        }
     }
 
-    fn next_to(&self, server: NodeId) -> NodeId {
-        let shards = self.map.view().shards.iter();
-        let index = |nodes: &[NodeId]| nodes.iter().position(|node| *node == server);
-        let next = shards.filter_map(|shard| Some(shard.nodes[(index(&shard.nodes)? + 1) % shard.nodes.len()])).next();
-        // The server is in no shard if clients normally use a proxy and the user has named a replica.
-        next.or_else(|| self.server(0)).unwrap_or(server)
+    /// Handles a server that has declined a request. With [`RoutingOptions::Leader`], later requests go to the next
+    /// server.
+    pub fn on_declined(&mut self, server: NodeId) {
+        self.follow(self.successor(server));
     }
 
-    /// With [`RoutingOptions::RoundRobin`]: moves on to the next server.
-    pub fn turn(&mut self) {
+    /// Moves on to the next server if the strategy is [`RoutingOptions::RoundRobin`]. Does nothing otherwise.
+    pub fn rotate(&mut self) {
         if self.options == RoutingOptions::RoundRobin {
             self.kept.clear();
             self.next = self.next.wrapping_add(1);
         }
+    }
+
+    /// Returns the server that follows `server` in its shard, wrapping around at the end.
+    fn successor(&self, server: NodeId) -> NodeId {
+        for shard in self.map.view().shards.iter() {
+            if let Some(index) = shard.nodes.iter().position(|node| *node == server) {
+                return shard.nodes[(index + 1) % shard.nodes.len()];
+            }
+        }
+        // The server is missing from the map if the client normally uses a proxy, but the user has named a replica.
+        self.server(0).unwrap_or(server)
+    }
+
+    /// Returns the index of `server` among the servers of its shard.
+    fn index_in_shard(&self, server: NodeId) -> Option<u32> {
+        let shard = self.map.view().shard_of(server)?;
+        let index = shard.nodes.iter().position(|node| *node == server)?;
+        u32::try_from(index).ok()
     }
 }

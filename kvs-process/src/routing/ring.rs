@@ -1,4 +1,7 @@
-//! A ring of virtual nodes: consistent hashing.
+//! Consistent hashing on a ring of virtual nodes.
+//!
+//! The ring is the range of 64-bit hashes, wrapping around at the end. Each member (a shard) is hashed to many
+//! positions, its *virtual nodes*. A key belongs to the member with the next virtual node on the ring.
 //!
 //! Karger et al., *Consistent Hashing and Random Trees*, STOC 1997; virtual nodes as in DeCandia et al., *Dynamo*, SOSP
 //! 2007, section 4.2.
@@ -10,9 +13,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt::Write;
 
-use serde::Serialize;
-
-use super::hash::{fnv1a64, fnv1a64_onward, mix64};
+use super::hash::{fnv1a64, fnv1a64_extend, mix64};
 use crate::options::{CLUSTER, SAFETY, choices, options};
 
 options! {
@@ -30,74 +31,99 @@ options! {
 }
 
 choices! {
-    /// From what the positions of a member's virtual nodes are computed.
+    /// What is hashed to find the positions of a member's virtual nodes.
     pub enum PlacedBy {
-        /// From the member's name, which never changes.
+        /// The member's name, which never changes.
         Name = ("name", "Shard name"),
-        /// From the member's index in the list. Removing a member shifts all that follow, so their keys move, too.
+        /// The member's index in the list. Removing a member shifts all that follow, so their keys move, too.
         Ordinal = ("ordinal", "Shard number"),
     }
 }
 
 /// A hash ring. Members are numbered in the order in which they were given.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RingRouter {
-    /// The position and the member of each virtual node, sorted by position.
-    points: Arc<[(u64, u32)]>,
+    /// The virtual nodes of all members, sorted by position.
+    points: Arc<[VirtualNode]>,
+}
+
+/// One of a member's places on the ring. It owns the positions after the previous virtual node, up to and including
+/// its own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct VirtualNode {
+    /// The position on the ring.
+    pub position: u64,
+    /// The index of the member.
+    pub member: u32,
 }
 
 impl RingRouter {
-    /// Creates the ring of these members.
+    /// Creates a ring from the names of its members.
     pub fn new<'a>(options: RingOptions, members: impl IntoIterator<Item = &'a str>) -> Self {
-        let (mut points, mut digits) = (Vec::new(), String::new());
+        let mut points = Vec::new();
+        let mut digits = String::new();
         for (member, name) in (0..).zip(members) {
-            // The text that all virtual nodes of this member begin with.
+            // A virtual node is placed at the hash of a text such as `name#7`. The common prefix is hashed only once.
             let prefix = match options.placed_by {
                 PlacedBy::Name => format!("{name}#"),
                 PlacedBy::Ordinal => format!("{member}#"),
             };
-            let begun = fnv1a64(prefix.as_bytes());
-            points.extend((0..options.virtual_nodes).map(|index| {
+            let prefix_hash = fnv1a64(prefix.as_bytes());
+
+            points.reserve(options.virtual_nodes as usize);
+            for index in 0..options.virtual_nodes {
                 digits.clear();
                 // Writing to a string can't fail.
-                let _infallible = write!(digits, "{index}");
-                // FNV-1a alone gives similar values to names that differ only in the last letter.
-                (mix64(fnv1a64_onward(begun, digits.as_bytes())), member)
-            }));
+                let _ = write!(digits, "{index}");
+                // Without `mix64`, texts that differ only in the last digit would land close together.
+                let position = mix64(fnv1a64_extend(prefix_hash, digits.as_bytes()));
+                points.push(VirtualNode { position, member });
+            }
         }
+
         points.sort_unstable();
         Self { points: points.into() }
     }
 
-    /// Returns the member that owns a position: the one with the first virtual node at or after it, wrapping around.
-    /// None if the ring is empty.
+    /// Returns the member whose virtual node is the first at or after `position`, or `None` if the ring is empty.
     pub fn owner(&self, position: u64) -> Option<u32> {
-        let after = self.points.partition_point(|(point, _)| *point < position);
-        self.points.get(after).or(self.points.first()).map(|(_, member)| *member)
+        let index = self.points.partition_point(|point| point.position < position);
+        self.member_at(index)
     }
 
-    /// Returns all virtual nodes, sorted by position. Each owns the positions after the previous node up to its own.
-    pub fn points(&self) -> &[(u64, u32)] {
+    /// Returns all virtual nodes, sorted by position.
+    pub fn points(&self) -> &[VirtualNode] {
         &self.points
     }
 
-    /// Returns the pairs of members that own the same positions: one in this ring, the other in `other`. Pairs can
-    /// repeat.
+    /// Lays this ring over `other`, and returns the two owners of each arc: first in this ring, then in `other`. The
+    /// same pair can occur many times.
     pub fn overlaps<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = (u32, u32)> + 'a {
-        let owner = |rest: &[(u64, u32)], all: &[(u64, u32)]| rest.first().or(all.first()).map(|(_, member)| *member);
-        let (mut here, mut there) = (&*self.points, &*other.points);
-        // Owners change only at the points of the two rings, so it is enough to check these points.
+        // Owners change only at virtual nodes, so it is enough to visit the virtual nodes of both rings in order.
+        let mut index = 0;
+        let mut other_index = 0;
         core::iter::from_fn(move || {
-            let position = here.first().into_iter().chain(there.first()).map(|(position, _)| *position).min()?;
-            let owners = (owner(here, &self.points)?, owner(there, &other.points)?);
-            for rest in [&mut here, &mut there] {
-                while let [(point, _), after @ ..] = *rest
-                    && *point == position
-                {
-                    *rest = after;
-                }
+            let upcoming = [self.position_at(index), other.position_at(other_index)];
+            let arc_end = upcoming.into_iter().flatten().min()?;
+            let owners = (self.member_at(index)?, other.member_at(other_index)?);
+
+            while self.position_at(index) == Some(arc_end) {
+                index += 1;
+            }
+            while other.position_at(other_index) == Some(arc_end) {
+                other_index += 1;
             }
             Some(owners)
         })
+    }
+
+    fn position_at(&self, index: usize) -> Option<u64> {
+        self.points.get(index).map(|point| point.position)
+    }
+
+    /// Returns the member of the virtual node at `index`. Past the last virtual node, the ring wraps to the first.
+    fn member_at(&self, index: usize) -> Option<u32> {
+        let point = self.points.get(index).or(self.points.first())?;
+        Some(point.member)
     }
 }

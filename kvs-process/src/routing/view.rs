@@ -1,4 +1,7 @@
-//! Views: the shards and the servers of each shard, in one epoch.
+//! Views: which shards exist, and which servers belong to each.
+//!
+//! A [`ShardView`] never changes. Adding, moving or removing a server creates a new view with the next *epoch*, so
+//! nodes can tell which of two views is newer.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -19,8 +22,9 @@ impl ShardName {
 
     /// Creates a name; None if it is not valid.
     pub fn new(name: &str) -> Option<Self> {
-        let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
-        ((1..=Self::CHARS_MAX).contains(&name.len()) && name.bytes().all(is_allowed)).then(|| Self(name.into()))
+        let has_valid_length = (1..=Self::CHARS_MAX).contains(&name.len());
+        let has_valid_chars = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
+        if has_valid_length && has_valid_chars { Some(Self(name.into())) } else { None }
     }
 
     /// Returns the name of the only shard in a store without sharding.
@@ -45,62 +49,35 @@ impl fmt::Display for ShardName {
 pub struct Shard {
     /// The name, which never changes.
     pub name: ShardName,
-    /// The servers that keep the shard.
+    /// The servers that store the shard's keys.
     pub nodes: Arc<[NodeId]>,
 }
 
 impl Shard {
-    /// Returns the server at a site, or else the one that stands in for it. Servers are at the site of their number,
-    /// and all sites count modulo `sites`. None if the shard is empty.
+    /// Returns the shard's server at a site (a data center), or a fixed fallback if the shard has no server there.
+    ///
+    /// Server `n` is located at site `n % sites`, and `site` is also taken modulo `sites`. Returns `None` if the shard
+    /// is empty or `sites` is 0.
     pub fn server_at(&self, site: u32, sites: u32) -> Option<NodeId> {
         let site = site.checked_rem(sites)?;
-        let stand_in = self.nodes.get((site as usize).checked_rem(self.nodes.len())?);
-        self.nodes.iter().find(|node| node.0 % sites == site).or(stand_in).copied()
+        let fallback_index = (site as usize).checked_rem(self.nodes.len())?;
+        let local = self.nodes.iter().find(|node| node.0 % sites == site);
+        local.or(self.nodes.get(fallback_index)).copied()
+    }
+
+    fn without(&self, node: NodeId) -> Self {
+        let nodes = self.nodes.iter().copied().filter(|other| *other != node).collect();
+        Self { name: self.name.clone(), nodes }
     }
 }
 
 /// The shards in one epoch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShardView {
-    /// The epoch, from 1. Each view has its own.
+    /// The sequence number of the view, starting at 1.
     pub epoch: u32,
     /// The shards.
     pub shards: Arc<[Shard]>,
-}
-
-/// Why a view is not valid.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum ViewError {
-    /// There is no shard.
-    #[error("a shard map needs at least one shard")]
-    NoShards,
-    /// A shard has no servers.
-    #[error("a shard needs at least one server")]
-    EmptyShard,
-    /// There are too many shards.
-    #[error("a shard map has at most {} shards", ShardView::SHARDS_MAX)]
-    TooManyShards,
-    /// Two shards have the same name.
-    #[error("two shards have the same name")]
-    SameName,
-    /// A shard's name is not valid.
-    #[error("a shard's name has 1 to {} letters, digits, `-` or `_`", ShardName::CHARS_MAX)]
-    NoName,
-    /// A server appears twice.
-    #[error("a server can belong to only one shard")]
-    NodeTwice,
-    /// The view names a node that does not exist or is not a server.
-    #[error("the shard map names a server that doesn't exist")]
-    UnknownNode,
-    /// A shard has several servers, but the store has no replication to keep their copies equal.
-    #[error("without replication, each shard has exactly one server")]
-    NotReplicated,
-    /// A shard does not have exactly the servers that agree on an order for it.
-    #[error("the servers of a shard agree on an order, so they join and leave only together")]
-    DividedGroup,
-    /// The epoch does not follow that of the newest view.
-    #[error("the next shard map must have epoch {0}: epochs count up by one")]
-    WrongEpoch(u32),
 }
 
 impl ShardView {
@@ -108,26 +85,30 @@ impl ShardView {
 
     /// Checks whether the view is valid by itself. Does not check the epoch or whether the servers exist.
     pub fn validate(&self) -> Result<(), ViewError> {
-        match self.shards.len() {
-            0 => return Err(ViewError::NoShards),
-            1..=Self::SHARDS_MAX => {}
-            _ => return Err(ViewError::TooManyShards),
+        if self.shards.is_empty() {
+            return Err(ViewError::NoShards);
         }
+        if self.shards.len() > Self::SHARDS_MAX {
+            return Err(ViewError::TooManyShards);
+        }
+
         let mut names: Vec<&str> = self.shards.iter().map(|shard| shard.name.as_str()).collect();
         names.sort();
+        // A deserialized name has not been through `ShardName::new`, so check it here.
         if names.iter().any(|name| ShardName::new(name).is_none()) {
-            return Err(ViewError::NoName);
+            return Err(ViewError::InvalidName);
         }
         if names.windows(2).any(|pair| pair[0] == pair[1]) {
             return Err(ViewError::SameName);
         }
+
         if self.shards.iter().any(|shard| shard.nodes.is_empty()) {
             return Err(ViewError::EmptyShard);
         }
         let mut nodes: Vec<NodeId> = self.nodes().collect();
         nodes.sort_unstable();
         if nodes.windows(2).any(|pair| pair[0] == pair[1]) {
-            return Err(ViewError::NodeTwice);
+            return Err(ViewError::DuplicateNode);
         }
         Ok(())
     }
@@ -137,7 +118,7 @@ impl ShardView {
         self.shards.iter().flat_map(|shard| shard.nodes.iter().copied())
     }
 
-    /// Returns the shard that a server keeps.
+    /// Returns the shard that a server belongs to.
     pub fn shard_of(&self, node: NodeId) -> Option<&Shard> {
         self.shards.iter().find(|shard| shard.nodes.contains(&node))
     }
@@ -164,13 +145,44 @@ impl ShardView {
         next
     }
 
-    /// Returns the next view, in which `node` keeps no shard. A shard without servers is removed.
+    /// Returns the next view, in which `node` belongs to no shard. A shard without servers is removed.
     pub fn without(&self, node: NodeId) -> Self {
-        let without = |shard: &Shard| Shard {
-            name: shard.name.clone(),
-            nodes: shard.nodes.iter().copied().filter(|other| *other != node).collect(),
-        };
-        let shards = self.shards.iter().map(without).filter(|shard| !shard.nodes.is_empty());
+        let shards = self.shards.iter().map(|shard| shard.without(node)).filter(|shard| !shard.nodes.is_empty());
         Self { epoch: self.epoch.saturating_add(1), shards: shards.collect() }
     }
+}
+
+/// Why a view is not valid.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ViewError {
+    /// There is no shard.
+    #[error("a shard map needs at least one shard")]
+    NoShards,
+    /// A shard has no servers.
+    #[error("a shard needs at least one server")]
+    EmptyShard,
+    /// There are too many shards.
+    #[error("a shard map has at most {} shards", ShardView::SHARDS_MAX)]
+    TooManyShards,
+    /// Two shards have the same name.
+    #[error("two shards have the same name")]
+    SameName,
+    /// A shard's name is not valid.
+    #[error("a shard's name has 1 to {} letters, digits, `-` or `_`", ShardName::CHARS_MAX)]
+    InvalidName,
+    /// A server appears twice.
+    #[error("a server can belong to only one shard")]
+    DuplicateNode,
+    /// The view names a node that does not exist or is not a server.
+    #[error("the shard map names a server that doesn't exist")]
+    UnknownNode,
+    /// A shard has several servers, but the store has no replication to keep their copies equal.
+    #[error("without replication, each shard has exactly one server")]
+    NotReplicated,
+    /// A shard's servers are not exactly one consensus group.
+    #[error("the servers of a shard agree on an order, so they join and leave only together")]
+    DividedGroup,
+    /// The epoch is not one more than the newest view's. The field is the expected epoch.
+    #[error("the next shard map must have epoch {0}: epochs count up by one")]
+    WrongEpoch(u32),
 }

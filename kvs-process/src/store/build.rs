@@ -66,7 +66,7 @@ impl ClusterConfig {
 
         let stays_at_one_site =
             self.replication().gossips() && self.sharding.is_some() && self.routing == RoutingOptions::Sticky;
-        if stays_at_one_site { router.at_one_of(self.sites()) } else { router }
+        if stays_at_one_site { router.pinned_to_site(self.sites()) } else { router }
     }
 
     /// Returns the initial shard map. In an unsharded store, all servers except the spares form a single shard.

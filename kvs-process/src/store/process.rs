@@ -101,7 +101,7 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> ProcessProtocol<P,
     where
         P::Message: Data,
     {
-        self.capabilities.codec = Some(Codec::of::<P::Message>());
+        self.capabilities.codec = Some(Codec::new::<P::Message>());
     }
 }
 

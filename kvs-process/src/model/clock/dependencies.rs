@@ -1,3 +1,7 @@
+//! Explicit dependency tracking for causal consistency.
+//!
+//! Each write gets a [`CausalVersion`], and carries the versions that its client had seen as its [`Dependencies`].
+
 use core::fmt;
 
 use serde::{Deserialize, Serialize};

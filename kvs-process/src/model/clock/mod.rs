@@ -1,4 +1,8 @@
-//! The logical clocks that requests and responses carry.
+//! Logical clocks, which order writes without relying on synchronized wall clocks.
+//!
+//! - A [`VectorClock`] can tell whether two writes are causally related or concurrent.
+//! - A [`HybridTimestamp`] respects causality and stays close to wall-clock time.
+//! - A [`CausalVersion`] is a Lamport timestamp. [`Dependencies`] lists the versions that a write depends on.
 
 mod dependencies;
 mod timestamp;

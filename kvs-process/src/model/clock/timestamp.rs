@@ -1,3 +1,7 @@
+//! Hybrid logical clocks, whose timestamps respect causality and stay close to wall-clock time.
+//!
+//! See Kulkarni et al., *Logical Physical Clocks*, OPODIS 2014.
+
 use core::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -7,9 +11,8 @@ use crate::time::{Span, Time};
 /// A timestamp of a hybrid logical clock: the latest clock reading that its writer had seen, and a counter for writes
 /// with the same reading.
 ///
-/// Kulkarni et al., *Logical Physical Clocks*, OPODIS 2014. A write gets a greater timestamp than everything its writer
-/// had seen, even if the writer's clock is slow. The drift is bounded: `time` is always the reading of some node's
-/// clock, so timestamps are never ahead of the fastest clock. They could be if each write added a microsecond instead.
+/// A write gets a greater timestamp than everything its writer had seen, even if the writer's clock is slow. In that
+/// case it increments `count` and leaves `time` unchanged, so timestamps never run ahead of the fastest clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct HybridTimestamp {
     /// The clock reading: `l` in the paper.
@@ -19,12 +22,15 @@ pub struct HybridTimestamp {
 }
 
 impl HybridTimestamp {
-    /// Returns the timestamp of a write that has seen this one, on a node whose clock shows `now`.
+    /// Returns the timestamp of a write that follows `self`, on a node whose clock shows `now`.
     #[must_use]
     pub fn next(self, now: Time) -> Self {
+        if now > self.time {
+            return Self { time: now, count: 0 };
+        }
         match self.count.checked_add(1) {
-            _ if now > self.time => Self { time: now, count: 0 },
             Some(count) => Self { count, ..self },
+            // The counter is exhausted, so only a later time can make the timestamp greater.
             None => Self { time: self.time + Span::from_us(1), count: 0 },
         }
     }
@@ -33,7 +39,10 @@ impl HybridTimestamp {
 impl fmt::Display for HybridTimestamp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.time)?;
-        if self.count > 0 { write!(f, " (write {} of that time)", self.count + 1) } else { Ok(()) }
+        if self.count > 0 {
+            write!(f, " (write {} of that time)", self.count + 1)?;
+        }
+        Ok(())
     }
 }
 
@@ -54,6 +63,7 @@ mod tests {
             last = next;
         }
         assert!(last.time >= Time::from_us(1_998), "it has kept up with the faster clock: {last}");
+
         let full = HybridTimestamp { time: Time::from_us(7), count: u32::MAX };
         assert!(full.next(Time::ZERO) > full);
     }

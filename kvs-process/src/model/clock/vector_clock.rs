@@ -1,3 +1,8 @@
+//! Vector clocks, which track the causal order of writes.
+//!
+//! Each replica numbers its own writes, so a [`ReplicaId`] and a number identify a write. This pair is called a
+//! [`Dot`]. A [`VectorClock`] summarizes a set of writes by the highest number from each replica.
+
 use core::cmp::Ordering;
 use core::fmt;
 
@@ -15,14 +20,15 @@ use crate::node_id::NodeId;
 pub struct ReplicaId {
     /// The replica's node.
     pub node: NodeId,
-    /// The incarnation: how often the node had crashed before.
+    /// The incarnation: how many times the node had crashed before.
     pub incarnation: u32,
     /// The epoch of the replica's shard map; 0 without sharding. If a key is handed over and comes back, its writes get
     /// new IDs.
     pub epoch: u32,
 }
 
-/// Short, because states have many of them: `n0`, or `n0.1.2` with an incarnation and an epoch.
+/// Writes `n0`, or `n0.1.2` with an incarnation and an epoch. The form is compact because a printed state contains many
+/// IDs.
 impl fmt::Debug for ReplicaId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (self.incarnation, self.epoch) {
@@ -42,16 +48,19 @@ impl Default for ReplicaId {
 impl fmt::Display for ReplicaId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.node)?;
-        if self.incarnation > 0 { write!(f, " incarnation {}", self.incarnation + 1) } else { Ok(()) }
+        if self.incarnation > 0 {
+            write!(f, " incarnation {}", self.incarnation + 1)?;
+        }
+        Ok(())
     }
 }
 
-/// The ID of a write: the replica that coordinated it and its number there, from 1.
+/// The unique ID of a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Dot {
-    /// The replica.
+    /// The replica that coordinated the write.
     pub replica: ReplicaId,
-    /// The number.
+    /// The write's sequence number at that replica, starting at 1.
     pub count: u64,
 }
 
@@ -73,7 +82,7 @@ impl VectorClock {
         *count
     }
 
-    /// Raises a replica's count to `count`. Returns false if it was not lower.
+    /// Raises a replica's count to `count`. Returns false if it was already at least that high.
     pub fn raise(&mut self, replica: ReplicaId, count: u64) -> bool {
         let is_new = count > self.get(replica);
         if is_new {
@@ -110,13 +119,16 @@ impl VectorClock {
     /// Compares the counts of the first replica in which the clocks differ.
     pub fn lexicographic_cmp(&self, other: &Self) -> Ordering {
         let replicas = self.0.keys().chain(other.0.keys()).collect::<SortedSet<_>>();
-        let counts = replicas.into_iter().map(|replica| self.get(*replica).cmp(&other.get(*replica)));
-        counts.fold(Ordering::Equal, Ordering::then)
+        replicas
+            .into_iter()
+            .map(|replica| self.get(*replica).cmp(&other.get(*replica)))
+            .find(|ordering| ordering.is_ne())
+            .unwrap_or(Ordering::Equal)
     }
 
-    /// Returns the clock with only the counts of these replicas.
-    pub fn only(&self, is_meant: impl Fn(ReplicaId) -> bool) -> Self {
-        Self(self.iter().filter(|(replica, _)| is_meant(*replica)).collect())
+    /// Returns a copy of the clock with only the replicas for which `keep` returns true.
+    pub fn only(&self, keep: impl Fn(ReplicaId) -> bool) -> Self {
+        Self(self.iter().filter(|(replica, _)| keep(*replica)).collect())
     }
 
     /// Whether this clock includes all writes of `other`.
@@ -152,14 +164,21 @@ mod tests {
 
     #[test]
     fn distinguishes_happened_before_from_concurrent() {
-        let [r1, r2] = [0, 1].map(|node| ReplicaId { node: NodeId(node), incarnation: 0, epoch: 0 });
+        let r1 = ReplicaId { node: NodeId(0), incarnation: 0, epoch: 0 };
+        let r2 = ReplicaId { node: NodeId(1), ..r1 };
+
         let mut a = VectorClock::default();
         assert_eq!(a.bump(r1), 1);
         let mut b = a.clone();
         b.bump(r2);
-        assert!(a.happened_before(&b) && !b.happened_before(&a));
+        assert!(a.happened_before(&b));
+        assert!(!b.happened_before(&a));
+
         a.bump(r1);
         assert!(a.is_concurrent(&b));
-        assert!(a.merge(&b) && b.happened_before(&a) && !a.merge(&b));
+
+        assert!(a.merge(&b));
+        assert!(b.happened_before(&a));
+        assert!(!a.merge(&b));
     }
 }

@@ -1,4 +1,8 @@
-//! The values of replicas that gossip: the trait [`Crdt`]. The built-in types are in `kvs-core`.
+//! Conflict-free replicated data types (CRDTs), the values of gossip-based stores.
+//!
+//! A replica applies a client's update to its own copy of a [`Crdt`], and the other replicas merge the result later.
+//! [`Replica`] gives the update the IDs and clocks that it may need. Servers and messages hold values in the
+//! type-erased form [`Stored`]. The built-in CRDTs are in `kvs-core`.
 
 mod stored;
 
@@ -18,7 +22,7 @@ use crate::node_id::NodeId;
 use crate::random::Random;
 use crate::time::{Span, Time};
 
-/// One value of this type is the state of one key at one replica.
+/// The state of one key at one replica, and the updates that change it.
 pub trait Crdt: Merge + Data + Default {
     /// A change that a client can ask for, such as "add this item". Use `Self` if clients send values to be merged.
     type Update: Data;
@@ -26,51 +30,54 @@ pub trait Crdt: Merge + Data + Default {
     /// Applies an update at the replica that the client has asked.
     fn update(&mut self, update: &Self::Update, replica: Replica<'_>);
 
-    /// Returns an update for a `hunt`.
+    /// Generates a random update for a `hunt`.
     fn random_update(random: &mut Random<'_>) -> Self::Update;
 
-    /// Returns what a user of the value reads, such as the text of a document. If there is a reading, the checks of
-    /// the laws and of convergence compare it, and not the state. A library may order or compact equal values
-    /// differently, and may read equal states differently.
+    /// Returns the value as an application sees it, such as the text of a document.
+    ///
+    /// If this returns `Some`, the checks of the merge laws and of convergence compare readings instead of internal
+    /// states. Use it to wrap a library in which `==` doesn't tell whether two values read the same, for example
+    /// because the library reorders or compacts its state.
     fn reading(&self) -> Option<String> {
         None
     }
 
-    /// Checks each value that a replica ever has.
+    /// Checks an invariant that must hold for every state of every replica.
     ///
     /// # Errors
     ///
-    /// Returns what is wrong. The run then fails.
+    /// Returns a description of the violation, which fails the run.
     fn invariant(&self) -> Result<(), String> {
         Ok(())
     }
 
-    /// Checks the value on which all replicas agree against all updates of its key. The laws can't tell whether a merge
-    /// loses updates: this can.
+    /// Checks the converged value against all updates of its key. This can catch a merge that obeys the merge laws, but
+    /// loses updates.
     ///
-    /// It is called only while every update has taken effect exactly once, so not after a timeout, a crash without a
-    /// journal, or a move of keys. The updates are in the order in which clients sent them. A replica need not have
-    /// seen an earlier one when it applied a later one.
+    /// The check runs only if every update is known to have taken effect exactly once. It is skipped after a timeout, a
+    /// crash without a journal, or a move of keys. `updates` is in the order in which clients sent them, but a replica
+    /// may have applied an update without having seen the earlier ones.
     ///
     /// # Errors
     ///
-    /// Returns what is wrong. The run then fails.
+    /// Returns a description of the violation, which fails the run.
     fn check_updates(&self, updates: &[Self::Update]) -> Result<(), String> {
         let _ = updates;
         Ok(())
     }
 
-    /// Translates an operation that all stores know, such as a put or a delete, to an update at this replica.
+    /// Translates a standard operation, such as a put or a delete, to an update at this replica.
     ///
     /// # Errors
     ///
-    /// Returns why the operation is refused. By default, all are.
+    /// Returns why the operation is refused. The default implementation refuses every operation.
     fn update_for(&self, op: &KVSOperation, replica: ReplicaId) -> Result<Self::Update, KVStoreError> {
         let _ = (op, replica);
         Err(KVStoreError::Unsupported)
     }
 
-    /// Returns the strings that a read gets, in order. By default there are none, and a read gets the whole value.
+    /// Returns the strings with which the server answers a read, in order. If this returns `None`, as it does by
+    /// default, the server answers with the whole encoded value.
     fn strings(&self) -> Option<Vec<Value>> {
         None
     }
@@ -97,38 +104,32 @@ pub trait Crdt: Merge + Data + Default {
 /// The replica that applies an update of a [`Crdt`], and what it knows about the request.
 #[derive(Clone, Copy, Debug)]
 pub struct Replica<'a> {
-    /// Its ID, for tags and counts. It gets a new one after a crash, in which it may have lost its earlier counts.
+    /// The replica's ID, for use in unique tags and per-replica counters. The ID changes after a crash, because the
+    /// replica may have forgotten how far it had counted.
     pub id: ReplicaId,
-    /// Its wall clock, since the run began. It can be wrong, jump back, and show the same time for two updates.
+    /// The replica's wall clock, as the time since the run began. It can be wrong, jump back, and show the same time
+    /// for two updates.
     pub wall_clock: Duration,
     /// The [`Crdt::context`] of the versions of this key that the client has read.
     pub context: &'a VectorClock,
-    /// The client's request, if an update replaces the earlier ones of the same client.
+    /// The ID of the client's request, with which an update can supersede the same client's earlier updates. `None` if
+    /// the store has that rule switched off.
     pub request: Option<RequestId>,
     /// The versions and timestamps that the client's session has seen, over all keys.
     pub seen: &'a Seen,
-    /// The replicas that keep the death certificate of a deletion.
+    /// For a deletion, the replicas that retain its death certificate (tombstone) after the others have discarded it.
     pub retained_by: Option<&'a [NodeId]>,
     /// The replica's logical clocks.
     pub clocks: Clocks,
 }
 
-/// The logical clocks of a replica.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
-pub struct Clocks {
-    /// The latest timestamp assigned here or, with hybrid logical clocks, seen here.
-    pub latest: HybridTimestamp,
-    /// The greatest Lamport timestamp of a version that is stored here.
-    pub lamport: u64,
-}
-
 impl Replica<'_> {
-    /// Returns a timestamp of its hybrid logical clock: later than all that it or the client has seen.
+    /// Returns a hybrid logical timestamp that is later than any that the replica or the client has seen.
     pub fn timestamp(&self) -> HybridTimestamp {
         self.clocks.latest.max(self.seen.time).next(self.now())
     }
 
-    /// Returns a version that is greater than all that it or the client has seen.
+    /// Returns a version that is greater than any that the replica or the client has seen.
     pub fn version(&self) -> CausalVersion {
         let seen = self.seen.versions.iter().flat_map(|versions| versions.0.values());
         let greatest = seen.map(|version| version.lamport).fold(self.clocks.lamport, u64::max);
@@ -140,8 +141,18 @@ impl Replica<'_> {
         self.seen.versions.clone().unwrap_or_default()
     }
 
-    /// Returns the wall clock as a moment of the run.
+    /// Returns the wall clock as a [`Time`].
     pub fn now(&self) -> Time {
         Time::ZERO + Span::from(self.wall_clock)
     }
+}
+
+/// The logical clocks of a replica.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
+pub struct Clocks {
+    /// The latest timestamp that this replica has assigned. With hybrid logical clocks, the timestamps that it has
+    /// received count as well.
+    pub latest: HybridTimestamp,
+    /// The greatest Lamport timestamp of a version that is stored here.
+    pub lamport: u64,
 }

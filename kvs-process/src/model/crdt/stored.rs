@@ -1,4 +1,8 @@
-//! A value of any [`Crdt`], as stores and messages hold it.
+//! Type-erased CRDT values.
+//!
+//! Servers and messages hold every [`Crdt`] as a [`Stored`], so that they don't have to be generic. The value behind it
+//! is an [`AnyCrdt`], which is either a compiled type or code that runs in the interpreter. Updates of user-defined
+//! types are also checked here: a merge must not undo them, and their result must survive serialization.
 
 use alloc::string::{String, ToString};
 use alloc::sync::Arc;
@@ -19,66 +23,187 @@ use crate::model::{
 /// The replicated state of one key. A deleted key keeps its tombstone.
 pub type Stored = Erased<dyn AnyCrdt>;
 
-/// [`Crdt`] as a trait object.
-#[expect(missing_docs, reason = "the methods of `Crdt`")]
+impl Stored {
+    /// Erases the type of a value.
+    pub fn new(value: impl Crdt) -> Self {
+        Self::Typed(Arc::new(value))
+    }
+
+    /// Returns the response to a read.
+    pub fn read(&self) -> KVSResponse {
+        match self.typed().and_then(AnyCrdt::strings) {
+            Some(values) => KVSResponse::GetResult { values, context: self.context() },
+            None => self.read_whole(),
+        }
+    }
+
+    /// Returns a response with the whole encoded value, even if the type implements [`Crdt::strings`].
+    pub fn read_whole(&self) -> KVSResponse {
+        KVSResponse::Custom(Encoded { bytes: self.to_bytes().into(), text: self.text().into() })
+    }
+
+    /// Returns the [`Crdt::strings`]. If the type has none, returns its reading or `Debug` text, truncated to fit a
+    /// [`Value`].
+    pub fn values(&self) -> Vec<Value> {
+        match self.typed().and_then(AnyCrdt::strings) {
+            Some(values) => values,
+            None => vec![Value::abridged(&self.text())],
+        }
+    }
+
+    fn reading(&self) -> Option<String> {
+        self.typed()?.reading()
+    }
+
+    fn text(&self) -> String {
+        self.reading().unwrap_or_else(|| format!("{self:?}"))
+    }
+
+    /// Compares two values by their [`Crdt::reading`], or with `==` if the type has no reading.
+    pub fn is_equivalent(&self, other: &Self) -> bool {
+        match self.reading() {
+            Some(reading) => other.reading() == Some(reading),
+            None => self == other,
+        }
+    }
+
+    /// Returns the [`Crdt::context`].
+    pub fn context(&self) -> VectorClock {
+        self.typed().map(AnyCrdt::context).unwrap_or_default()
+    }
+
+    /// Returns the [`Crdt::timestamp`].
+    pub fn timestamp(&self) -> Option<HybridTimestamp> {
+        self.typed()?.timestamp()
+    }
+
+    /// Returns the version of [`Crdt::version`].
+    pub fn version(&self) -> Option<CausalVersion> {
+        let (version, _) = self.typed()?.version()?;
+        Some(version)
+    }
+
+    /// Returns the dependencies of [`Crdt::version`].
+    pub fn dependencies(&self) -> Option<&Dependencies> {
+        let (_, dependencies) = self.typed()?.version()?;
+        Some(dependencies)
+    }
+
+    /// Returns a hash that is equal for equal states on every platform.
+    pub fn digest(&self) -> u64 {
+        xxh64(&self.to_bytes(), 0)
+    }
+
+    /// Decodes `other` as the same type as `self`, or clones it if it is already decoded. Returns `None` if decoding
+    /// fails.
+    pub fn decoded(&self, other: &Self) -> Option<Self> {
+        match other {
+            Self::Typed(_) => Some(other.clone()),
+            Self::Encoded(bytes) => self.typed()?.decode(bytes),
+        }
+    }
+
+    /// Returns the value after a client's write. Fails the run if a user's update breaks the contract of [`Crdt`].
+    pub fn updated(&self, op: &KVSOperation, replica: Replica<'_>) -> Result<Self, KVStoreError> {
+        let current = self.typed().ok_or(KVStoreError::Unsupported)?;
+        let new = current.updated(op, replica)?;
+
+        if matches!(op, KVSOperation::Custom(_))
+            && let Some(value) = new.typed()
+        {
+            let checked = self.check_inflation(&new).and_then(|()| self.check_encoding(&new));
+            if let Err(flaw) = checked {
+                return Ok(value.failing(flaw));
+            }
+        }
+        Ok(new)
+    }
+
+    /// Returns the [panic](AnyCrdt::panic) that has led to the value, if there was one.
+    pub fn panic(&self) -> Option<String> {
+        self.typed()?.panic()
+    }
+
+    /// Returns the [flaw](AnyCrdt::flaw) of the value, if it has one.
+    pub fn flaw(&self) -> Option<Flaw> {
+        self.typed()?.flaw()
+    }
+
+    /// Checks the value against all writes of its key: see [`Crdt::check_updates`].
+    pub fn check_updates(&self, writes: &[&CustomOp]) -> Result<(), String> {
+        self.typed().map_or(Ok(()), |value| value.check_updates(writes))
+    }
+
+    /// Checks that merging this value with its updated version `new` doesn't undo the update.
+    fn check_inflation(&self, new: &Self) -> Result<(), Flaw> {
+        let states = [ByReading(self.clone()), ByReading(new.clone())];
+        let [old, new] = &states;
+        let Ok(Some(undone)) = Law::Inflation.check([old, new, new], &mut join) else {
+            return Ok(());
+        };
+
+        // The real cause may be the merge and not the update. If the merge breaks a law, report that law instead.
+        let broken = check_laws(&states).err().unwrap_or(undone);
+        Err(Flaw { name: broken.law.name(), what: broken.to_string() })
+    }
+
+    /// Checks that a new value survives its encoding.
+    fn check_encoding(&self, new: &Self) -> Result<(), Flaw> {
+        let bytes = new.to_bytes();
+        let what = match self.decoded(&Self::Encoded(bytes.clone().into())) {
+            None => format!("the state can't be decoded: {new:?}"),
+            Some(restored) if !restored.is_equivalent(new) => {
+                format!("the state doesn't survive serialization:\n  before: {new:?}\n  after:  {restored:?}")
+            }
+            // Replicas detect differences by hashing the encoding, so it must be deterministic. Types with a reading
+            // are exempt: for them, a different encoding only causes extra messages.
+            Some(restored) if new.reading().is_none() && restored.to_bytes() != bytes => {
+                "equal values have different encodings: use `BTreeMap` and `BTreeSet`, not their hashed forms".into()
+            }
+            Some(_) => return Ok(()),
+        };
+        Err(Flaw { name: "encoding", what })
+    }
+}
+
+impl Merge for Stored {
+    fn merge(&mut self, other: &Self) -> bool {
+        let Some((merged, has_changed)) = self.typed().and_then(|mine| mine.merged(other)) else { return false };
+        *self = merged;
+        has_changed
+    }
+}
+
+/// The dyn-compatible form of [`Crdt`].
 pub trait AnyCrdt: AnyData {
     /// Decodes another value of this type.
     fn decode(&self, bytes: &[u8]) -> Option<Stored>;
     /// Returns the value after a client's write.
     fn updated(&self, op: &KVSOperation, replica: Replica<'_>) -> Result<Stored, KVStoreError>;
-    /// Returns the merge with another value of this type. Also returns the result of [`Merge::merge`].
+    /// Returns the merged value, and whether [`Merge::merge`] reported a change. `other` must have the same type.
     fn merged(&self, other: &Stored) -> Option<(Stored, bool)>;
-    /// Returns why the code that has made the value has stopped. Compiled code panics instead.
+    /// Returns the error message if interpreted code failed while computing this value. Compiled code really panics, so
+    /// it always returns `None`.
     fn panic(&self) -> Option<String> {
         None
     }
-    /// Returns why the value must not exist, such as that its [`Crdt::invariant`] is broken.
+    /// Returns how the value breaks the contract of [`Crdt`], if it does. One example is a broken [`Crdt::invariant`].
     fn flaw(&self) -> Option<Flaw>;
-    /// Fails the run, because this value breaks the contract of [`Crdt`]. Where code can't panic, returns the value
-    /// with that flaw.
+    /// Fails the run because of `flaw`. A compiled type panics. An interpreted type returns a copy of the value that
+    /// reports the flaw from [`flaw`](Self::flaw).
     fn failing(&self, flaw: Flaw) -> Stored;
-    /// Calls [`Crdt::check_updates`], unless one of these writes is no update.
+    /// Calls [`Crdt::check_updates`]. Skips the check if any of the writes is a [`CrdtWrite::Merge`].
     fn check_updates(&self, writes: &[&CustomOp]) -> Result<(), String>;
+    /// See [`Crdt::reading`].
     fn reading(&self) -> Option<String>;
+    /// See [`Crdt::strings`].
     fn strings(&self) -> Option<Vec<Value>>;
+    /// See [`Crdt::context`].
     fn context(&self) -> VectorClock;
+    /// See [`Crdt::timestamp`].
     fn timestamp(&self) -> Option<HybridTimestamp>;
+    /// See [`Crdt::version`].
     fn version(&self) -> Option<(CausalVersion, &Dependencies)>;
-}
-
-/// What is wrong with a value.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Flaw {
-    /// The name of the invariant or law.
-    pub name: &'static str,
-    /// A description, which may have the words of a user's code.
-    pub what: String,
-}
-
-impl Flaw {
-    /// The name of a broken [`Crdt::invariant`].
-    pub const INVARIANT: &str = "Invariant";
-}
-
-/// A client's write of a value `V` with updates `U`.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum CrdtWrite<V, U> {
-    /// Apply an update.
-    Update(U),
-    /// Merge a whole value.
-    Merge(V),
-}
-
-impl<V: Crdt> CrdtWrite<V, V::Update> {
-    /// Returns the operation that makes this change to a key.
-    pub fn to_op(&self, key: Key) -> KVSOperation {
-        let text = match self {
-            Self::Update(update) => format!("{update:?}"),
-            Self::Merge(value) => format!("merge {value:?}"),
-        };
-        let data = Encoded { text: text.into(), ..encode(self) };
-        KVSOperation::Custom(Arc::new(CustomOp { key, is_write: true, data }))
-    }
 }
 
 impl<V: Crdt> AnyCrdt for V {
@@ -87,14 +212,17 @@ impl<V: Crdt> AnyCrdt for V {
     }
 
     fn updated(&self, op: &KVSOperation, replica: Replica<'_>) -> Result<Stored, KVStoreError> {
-        let change = match op {
+        let write = match op {
             KVSOperation::Custom(op) => op.data.to().ok_or(KVStoreError::Unsupported)?,
             _ => CrdtWrite::Update(self.update_for(op, replica.id)?),
         };
+
         let mut new = self.clone();
-        match change {
+        match write {
             CrdtWrite::Update(update) => new.update(&update, replica),
-            CrdtWrite::Merge(value) => _ = new.merge(&value),
+            CrdtWrite::Merge(value) => {
+                new.merge(&value);
+            }
         }
         Ok(Stored::new(new))
     }
@@ -108,8 +236,8 @@ impl<V: Crdt> AnyCrdt for V {
     }
 
     fn flaw(&self) -> Option<Flaw> {
-        let why = self.invariant().err()?;
-        Some(Flaw { name: Flaw::INVARIANT, what: format!("the invariant is broken: {why}") })
+        let reason = self.invariant().err()?;
+        Some(Flaw { name: Flaw::INVARIANT, what: format!("the invariant is broken: {reason}") })
     }
 
     fn failing(&self, flaw: Flaw) -> Stored {
@@ -146,145 +274,43 @@ impl<V: Crdt> AnyCrdt for V {
     }
 }
 
-impl Stored {
-    /// Erases the type of a value.
-    pub fn new(value: impl Crdt) -> Self {
-        Self::Typed(Arc::new(value))
-    }
+/// A way in which a value breaks the contract of [`Crdt`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Flaw {
+    /// The name of the invariant or law.
+    pub name: &'static str,
+    /// The explanation for the user. It may include a message from user-written code.
+    pub what: String,
+}
 
-    /// Returns the response to a read.
-    pub fn read(&self) -> KVSResponse {
-        match self.typed().and_then(AnyCrdt::strings) {
-            Some(values) => KVSResponse::GetResult { values, context: self.context() },
-            None => self.read_whole(),
-        }
-    }
+impl Flaw {
+    /// The name of a broken [`Crdt::invariant`].
+    pub const INVARIANT: &str = "Invariant";
+}
 
-    /// Returns the response to a read of the value itself, even if it has strings.
-    pub fn read_whole(&self) -> KVSResponse {
-        KVSResponse::Custom(Encoded { bytes: self.to_bytes().into(), text: self.text().into() })
-    }
+/// A client's write of a value `V` with updates `U`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum CrdtWrite<V, U> {
+    /// Apply an update.
+    Update(U),
+    /// Merge a whole value.
+    Merge(V),
+}
 
-    /// Returns the [`Crdt::strings`], or else the beginning of the value's reading or `Debug` text.
-    pub fn values(&self) -> Vec<Value> {
-        match self.typed().and_then(AnyCrdt::strings) {
-            Some(values) => values,
-            None => Vec::from([Value::abridged(&self.text())]),
-        }
-    }
-
-    fn reading(&self) -> Option<String> {
-        self.typed()?.reading()
-    }
-
-    fn text(&self) -> String {
-        self.reading().unwrap_or_else(|| format!("{self:?}"))
-    }
-
-    /// Whether both have the same [`Crdt::reading`] or, without one, are equal.
-    pub fn is_equivalent(&self, other: &Self) -> bool {
-        match self.reading() {
-            Some(reading) => other.reading() == Some(reading),
-            None => self == other,
-        }
-    }
-
-    /// Returns the [`Crdt::context`].
-    pub fn context(&self) -> VectorClock {
-        self.typed().map(AnyCrdt::context).unwrap_or_default()
-    }
-
-    /// Returns the [`Crdt::timestamp`].
-    pub fn timestamp(&self) -> Option<HybridTimestamp> {
-        self.typed()?.timestamp()
-    }
-
-    /// Returns the version of [`Crdt::version`].
-    pub fn version(&self) -> Option<CausalVersion> {
-        Some(self.typed()?.version()?.0)
-    }
-
-    /// Returns the dependencies of [`Crdt::version`].
-    pub fn dependencies(&self) -> Option<&Dependencies> {
-        Some(self.typed()?.version()?.1)
-    }
-
-    /// Returns a hash that is equal for equal states on every platform.
-    pub fn digest(&self) -> u64 {
-        xxh64(&self.to_bytes(), 0)
-    }
-
-    /// Returns another value, decoded to the type of this one if it is encoded. None if its bytes are of another type.
-    pub fn decoded(&self, other: &Self) -> Option<Self> {
-        match other {
-            Self::Typed(_) => Some(other.clone()),
-            Self::Encoded(bytes) => self.typed()?.decode(bytes),
-        }
-    }
-
-    /// Returns the value after a client's write. Fails the run if a user's update breaks the contract of [`Crdt`].
-    pub fn updated(&self, op: &KVSOperation, replica: Replica<'_>) -> Result<Self, KVStoreError> {
-        let new = self.typed().ok_or(KVStoreError::Unsupported)?.updated(op, replica)?;
-        let (KVSOperation::Custom(_), Some(value)) = (op, new.typed()) else { return Ok(new) };
-        Ok(match self.check_growth(&new).and_then(|()| self.check_encoding(&new)) {
-            Ok(()) => new,
-            Err(flaw) => value.failing(flaw),
-        })
-    }
-
-    /// Returns the [panic](AnyCrdt::panic) that has led to the value, if there was one.
-    pub fn panic(&self) -> Option<String> {
-        self.typed()?.panic()
-    }
-
-    /// Returns the [flaw](AnyCrdt::flaw) of the value, if it has one.
-    pub fn flaw(&self) -> Option<Flaw> {
-        self.typed()?.flaw()
-    }
-
-    /// Checks the value against all writes of its key: see [`Crdt::check_updates`].
-    pub fn check_updates(&self, writes: &[&CustomOp]) -> Result<(), String> {
-        self.typed().map_or(Ok(()), |value| value.check_updates(writes))
-    }
-
-    /// Checks that an update has only added to this value.
-    fn check_growth(&self, new: &Self) -> Result<(), Flaw> {
-        let states = [ByReading(self.clone()), ByReading(new.clone())];
-        let Ok(Some(undone)) = Law::Inflation.check([&states[0], &states[1], &states[1]], &mut join) else {
-            return Ok(());
+impl<V: Crdt> CrdtWrite<V, V::Update> {
+    /// Returns the operation that makes this change to a key.
+    pub fn to_op(&self, key: Key) -> KVSOperation {
+        let text = match self {
+            Self::Update(update) => format!("{update:?}"),
+            Self::Merge(value) => format!("merge {value:?}"),
         };
-        // If the merge itself is at fault, that says more.
-        let broken = check_laws(&states).err().unwrap_or(undone);
-        Err(Flaw { name: broken.law.name(), what: broken.to_string() })
-    }
-
-    /// Checks that a new value survives its encoding.
-    fn check_encoding(&self, new: &Self) -> Result<(), Flaw> {
-        let bytes = new.to_bytes();
-        let what = match self.decoded(&Self::Encoded(bytes.clone().into())) {
-            None => format!("the state can't be decoded: {new:?}"),
-            Some(restored) if !restored.is_equivalent(new) => {
-                format!("the state doesn't survive serialization:\n  before: {new:?}\n  after:  {restored:?}")
-            }
-            // Replicas compare digests of these bytes. With a reading, other bytes only cause more messages.
-            Some(restored) if new.reading().is_none() && restored.to_bytes() != bytes => {
-                "equal values have different encodings: use `BTreeMap` and `BTreeSet`, not their hashed forms".into()
-            }
-            Some(_) => return Ok(()),
-        };
-        Err(Flaw { name: "encoding", what })
+        let data = Encoded { text: text.into(), ..encode(self) };
+        KVSOperation::Custom(Arc::new(CustomOp { key, is_write: true, data }))
     }
 }
 
-impl Merge for Stored {
-    fn merge(&mut self, other: &Self) -> bool {
-        let Some((merged, has_changed)) = self.typed().and_then(|mine| mine.merged(other)) else { return false };
-        *self = merged;
-        has_changed
-    }
-}
-
-/// A value as the laws of merging see it: by its [`Crdt::reading`], if it has one.
+/// A wrapper that compares and prints a value by its [`Crdt::reading`], if it has one. The merge laws are checked on
+/// this wrapper.
 #[derive(Clone)]
 pub struct ByReading(pub Stored);
 
@@ -301,9 +327,10 @@ impl fmt::Debug for ByReading {
 }
 
 impl Merge for ByReading {
-    /// A change that can't be read is none.
+    /// If the type has a reading, reports a change only if the reading changed.
     fn merge(&mut self, other: &Self) -> bool {
         let before = self.0.reading();
-        self.0.merge(&other.0) && (before.is_none() || before != self.0.reading())
+        let has_changed = self.0.merge(&other.0);
+        has_changed && (before.is_none() || before != self.0.reading())
     }
 }

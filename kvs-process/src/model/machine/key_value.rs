@@ -1,3 +1,5 @@
+//! The basic state machine: a map from keys to values.
+
 use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
@@ -7,12 +9,25 @@ use crate::data::ChunkedMap;
 use crate::model::{KVSOperation, KVSResponse, KVStoreError, Key, Value};
 use crate::random::Random;
 
-/// One value under each key. It supports puts, gets, deletes and compare-and-set.
+/// A map from keys to values that supports puts, gets, deletes and compare-and-set.
 ///
-/// It is also a [`StateMachine`], so a [`Process`](crate::process::Process) can keep its data in one.
+/// A [`Process`](crate::process::Process) can keep its data in this map, and execute requests with
+/// [`StateMachine::apply_command`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct KeyValue(ChunkedMap<Key, Value>);
+
+impl KeyValue {
+    /// Returns the value of a key.
+    pub fn get(&self, key: &Key) -> Option<&Value> {
+        self.0.get(key)
+    }
+
+    /// Iterates over all keys and their values, in key order.
+    pub fn iter(&self) -> impl Iterator<Item = (&Key, &Value)> {
+        self.0.iter()
+    }
+}
 
 impl StateMachine for KeyValue {
     type Command = KVSOperation;
@@ -30,8 +45,8 @@ impl StateMachine for KeyValue {
                 KVSResponse::DeleteOk
             }
             KVSOperation::Cas(key, expected, value) => match self.0.get_mut(key) {
-                Some(kept) if kept == expected => {
-                    kept.clone_from(value);
+                Some(current) if current == expected => {
+                    current.clone_from(value);
                     KVSResponse::PutOk
                 }
                 Some(_) => KVSResponse::Refused(KVStoreError::ValueMismatch),
@@ -57,26 +72,14 @@ impl StateMachine for KeyValue {
         self.get(key).cloned()
     }
 
-    fn retain_keys(&mut self, keeps: &dyn Fn(&Key) -> bool) {
-        self.0.retain(keeps);
+    fn retain_keys(&mut self, keep: &dyn Fn(&Key) -> bool) {
+        self.0.retain(keep);
     }
 
     fn take_over(&mut self, moved: &Self) {
         for (key, value) in moved.iter() {
             self.0.insert(key.clone(), value.clone());
         }
-    }
-}
-
-impl KeyValue {
-    /// Returns the value of a key.
-    pub fn get(&self, key: &Key) -> Option<&Value> {
-        self.0.get(key)
-    }
-
-    /// Iterates over all keys and their values, in key order.
-    pub fn iter(&self) -> impl Iterator<Item = (&Key, &Value)> {
-        self.0.iter()
     }
 }
 

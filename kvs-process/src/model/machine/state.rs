@@ -1,4 +1,7 @@
-//! The state of any [`StateMachine`], as servers hold it.
+//! Type-erased state machines.
+//!
+//! Servers hold their [`StateMachine`] as a [`MachineState`], so that they are compiled once instead of once per type
+//! of machine. It is a copy-on-write pointer to an [`AnyMachine`].
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -13,21 +16,33 @@ use crate::data::AnyData;
 use crate::model::{KVSOperation, KVSResponse, Key, Value};
 use crate::time::Time;
 
-/// A [`StateMachine`] whose commands are operations, as a trait object.
-#[expect(missing_docs, reason = "the methods of `StateMachine`")]
+/// The dyn-compatible form of a [`StateMachine`] whose commands are [`KVSOperation`]s.
+///
+/// Every machine implements both traits, so the methods have different names to keep calls unambiguous.
 pub trait AnyMachine: AnyData {
+    /// Clones the machine into a new allocation.
     fn duplicate(&self) -> Arc<dyn AnyMachine>;
+    /// See [`StateMachine::apply_command`].
     fn execute(&mut self, op: &KVSOperation) -> KVSResponse;
+    /// See [`StateMachine::read_locally`].
     fn execute_locally(&mut self, op: &KVSOperation) -> KVSResponse;
+    /// See [`StateMachine::begin_next_slot`].
     fn next_slot(&mut self, logged: Time, local: Time);
+    /// See [`StateMachine::needs_slot`].
     fn must_log(&self, read: &KVSOperation, called: Time) -> bool;
+    /// See [`StateMachine::stored_keys`].
     fn keys(&self) -> Vec<Key>;
+    /// See [`StateMachine::stored_value`].
     fn value(&self, key: &Key) -> Option<Value>;
+    /// See [`StateMachine::describe`].
     fn line(&self, key: &Key) -> Option<String>;
+    /// See [`StateMachine::snapshot`].
     fn save(&self) -> Snapshot;
+    /// See [`StateMachine::restore`].
     fn load(&mut self, snapshot: &Snapshot) -> Option<()>;
-    fn retain(&mut self, keeps: &dyn Fn(&Key) -> bool);
-    /// Takes over the keys of a snapshot. Returns None if it is that of another machine.
+    /// See [`StateMachine::retain_keys`].
+    fn retain(&mut self, keep: &dyn Fn(&Key) -> bool);
+    /// Adds the keys in a snapshot to this machine. Returns `None` if the snapshot is from a different type of machine.
     fn extend(&mut self, moved: &Snapshot) -> Option<()>;
 }
 
@@ -74,8 +89,8 @@ impl<M: StateMachine> AnyMachine for M {
         self.restore(snapshot)
     }
 
-    fn retain(&mut self, keeps: &dyn Fn(&Key) -> bool) {
-        self.retain_keys(keeps);
+    fn retain(&mut self, keep: &dyn Fn(&Key) -> bool) {
+        self.retain_keys(keep);
     }
 
     fn extend(&mut self, moved: &Snapshot) -> Option<()> {
@@ -86,12 +101,12 @@ impl<M: StateMachine> AnyMachine for M {
     }
 }
 
-/// The state of a machine of any type. Copies share it until one of them changes.
+/// A state machine of any type. Clones share the machine until one of them modifies it.
 #[derive(Clone, Debug)]
 pub struct MachineState(Arc<dyn AnyMachine>);
 
 impl MachineState {
-    /// Erases the type of a machine. It refuses all operations unless they are its commands.
+    /// Erases the type of a machine. If its command type is not [`KVSOperation`], all operations will be refused.
     pub fn new(machine: impl StateMachine) -> Self {
         Self(Arc::new(machine))
     }
@@ -101,13 +116,14 @@ impl MachineState {
         self.as_any().downcast_ref()
     }
 
-    /// Returns the machine for changes, if it is an `M`.
+    /// Returns a mutable reference to the machine if it is an `M`.
     pub fn get_mut<M: StateMachine>(&mut self) -> Option<&mut M> {
+        // Check the type first, so that `to_mut` doesn't clone the machine for nothing.
         self.get::<M>()?;
         (self.to_mut() as &mut dyn Any).downcast_mut()
     }
 
-    /// Returns the machine for changes. Duplicates it if a copy shares it.
+    /// Returns a mutable reference to the machine, and clones the machine first if it is shared.
     #[expect(clippy::expect_used, reason = "no other pointer to a duplicate exists")]
     pub fn to_mut(&mut self) -> &mut dyn AnyMachine {
         if Arc::strong_count(&self.0) > 1 {
