@@ -12,16 +12,16 @@ use crate::message::{Call, Message, Traffic};
 use crate::model::{KVSOperation, Request, Response};
 use crate::process::{Context, Inspect, NodeId};
 
-/// A store's own client library: what a client does with its user's operations.
+/// A store's own client library, which decides how a client carries out its user's operations.
 ///
-/// Each method has a default, and together these are the plain client: it sends an operation as one request, retries
-/// that until a response arrives or it gives up, and tells its user the outcome. A library overrides what it does
-/// differently, with the steps that its [`Connection`] offers. A protocol [gives it to its
-/// clients](crate::store::StoreProtocol::client).
+/// The default methods implement the plain client: it sends an operation as one request, retries until a response
+/// arrives or the retries are used up, and reports the outcome. A library overrides the methods in which it differs,
+/// using the building blocks of [`Connection`]. A store installs its library in
+/// [`StoreProtocol::client`](crate::store::StoreProtocol::client).
 ///
 /// Like a server, a library is plain state, which needs `#[derive(Clone, Debug, PartialEq, Serialize)]`.
 pub trait ClientLibrary: Boxable + Inspect {
-    /// Starts the user's next operation. It is called when one waits, and no request is pending.
+    /// Starts the user's next operation. Called when an operation is waiting and no request is pending.
     fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
         if let Some(call) = connection.waiting().pop_front() {
             let request = connection.announce(call.op.clone(), cx);
@@ -48,7 +48,7 @@ pub trait ClientLibrary: Boxable + Inspect {
         }
     }
 
-    /// Handles the retry timer: the pending request has got no response in time.
+    /// Handles the retry timer, which fires if the pending request gets no response in time.
     fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
         if let Some(pending) = connection.retry(self, cx) {
             let may_take_effect = pending.request.op.is_write();
@@ -81,26 +81,29 @@ pub trait ClientLibrary: Boxable + Inspect {
     ) -> Vec<KVSOperation> {
         let key = cx.random_below(traffic.keys) + 1;
         let is_read = cx.random_below(100) < traffic.reads_percent;
-        connection.invent_operation(key, is_read, cx.me()).into_iter().collect()
+        connection.generate_operation(key, is_read, cx.me()).into_iter().collect()
     }
 
-    /// Returns the user's call that the pending request belongs to. None if the library works on its own.
+    /// Returns the user's call that caused the pending request. None if no request is pending, or if the library sent
+    /// it on its own initiative.
     fn call(&self, connection: &Connection) -> Option<Call> {
         connection.call()
     }
 
-    /// Returns calls that would repeat the random operations with which it has just announced these requests.
+    /// Converts the requests that random traffic has just announced into explicit calls, so that an edited run can
+    /// repeat the same operations.
     fn calls_of_traffic(&self, announced: &[Arc<Request>], connection: &Connection) -> Vec<Call> {
         let _ = announced;
         self.call(connection).into_iter().collect()
     }
 
-    /// Whether its user has begun a transaction that has not ended.
+    /// Whether the user has begun a transaction that has not ended.
     fn is_in_transaction(&self) -> bool {
         false
     }
 }
 
+/// A client library with its type erased.
 pub(super) type AnyLibrary = Boxed<dyn ClientLibrary>;
 
 impl AnyLibrary {

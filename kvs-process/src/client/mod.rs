@@ -1,8 +1,13 @@
-//! The client: it runs one operation at a time, and retries it with the same request ID until a response arrives or it
-//! gives up.
+//! The client, which runs one operation at a time and retries it with the same request ID until a response arrives or
+//! the retries are used up.
 //!
-//! A [`ClientNode`] is the node. Its [`Connection`] has the steps that all clients take, and its [`ClientLibrary`] decides
-//! which of them come next. A store whose clients do more than send requests brings its own library.
+//! [`ClientNode`] receives the events. Its [`Connection`] provides the building blocks that all clients share, such as
+//! sending and retrying, and its [`ClientLibrary`] decides how to combine them. A store whose clients do more than send
+//! requests brings its own library.
+//!
+//! Operations come from the user (the person or test that drives the client), or the client generates them. Random
+//! [`Traffic`] waits for each operation to end, whereas [open traffic](crate::message::open_traffic) starts requests
+//! regardless of how many are in flight.
 
 mod connection;
 mod library;
@@ -31,19 +36,19 @@ use crate::time::Span;
 /// The timers of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ClientTimer {
-    /// The request has got no reply in time.
+    /// The pending request has timed out.
     Retry,
     /// The next request of random traffic is due.
     NextRequest,
     /// The next request of open traffic arrives.
     Arrival,
-    /// One of the requests of open traffic has got no reply in time.
+    /// A request of open traffic has timed out.
     OpenRetry,
     /// A timer of the client's library.
     Library {
-        /// Its name in schedules.
+        /// The name by which schedules refer to the timer.
         name: &'static str,
-        /// Says what the client does when the timer fires.
+        /// Describes what the client does when the timer fires, as in "renews its subscription".
         words: &'static str,
     },
 }
@@ -70,7 +75,7 @@ impl Protocol for ClientNode {
     type Timer = ClientTimer;
 }
 
-/// A client.
+/// A node that sends its user's operations to the servers and reports their outcomes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ClientNode {
     connection: Connection,
@@ -79,6 +84,7 @@ pub struct ClientNode {
     /// The library before its first step. Each session of open traffic gets a copy.
     #[serde(skip)]
     unused_library: Arc<AnyLibrary>,
+    /// The random traffic that the client generates, if any.
     traffic: Option<Traffic>,
     /// The requests of open traffic.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -88,20 +94,20 @@ pub struct ClientNode {
 impl ClientNode {
     /// Creates a plain client that has not started.
     pub(crate) fn new(options: ClientOptions, router: ClientRouter, workload: Workload) -> Self {
-        Self::of(Connection::new(options, router, workload), AnyLibrary::new(Plain).into())
+        Self::from_parts(Connection::new(options, router, workload), AnyLibrary::new(Plain).into())
     }
 
-    fn of(connection: Connection, unused_library: Arc<AnyLibrary>) -> Self {
+    fn from_parts(connection: Connection, unused_library: Arc<AnyLibrary>) -> Self {
         Self { connection, library: AnyLibrary::clone(&unused_library), unused_library, traffic: None, open: None }
     }
 
-    /// Gives the client a library, in place of any other.
+    /// Replaces the client's library.
     #[must_use]
     pub fn with_library(self, library: impl ClientLibrary) -> Self {
-        Self::of(self.connection, AnyLibrary::new(library).into())
+        Self::from_parts(self.connection, AnyLibrary::new(library).into())
     }
 
-    /// Tells the client that a reply can come from another server than the one that took the request.
+    /// Tells the client that a reply can come from a different server than the one it sent the request to.
     #[must_use]
     pub fn answered_by_others(mut self) -> Self {
         self.connection.router = self.connection.router.ignoring_responder();
@@ -116,7 +122,8 @@ impl ClientNode {
         self
     }
 
-    /// Makes the client ask only these servers, unless a shard has none of them. It asks `first` before the others.
+    /// Restricts the client to the servers that are up, except in shards whose servers are all down. The client tries
+    /// `first` before the others.
     #[must_use]
     pub fn asking(mut self, first: NodeId, is_up: impl Fn(NodeId) -> bool) -> Self {
         self.connection.router = self.connection.router.restricted_to(first, is_up);
@@ -128,7 +135,7 @@ impl ClientNode {
         self.library.downcast_ref()
     }
 
-    /// Returns the request in progress and the server contacted; if there are several servers, the first.
+    /// Returns the request in progress and the server it was sent to, or the first server if there are several.
     pub fn pending(&self) -> Option<(&Request, NodeId)> {
         let pending = self.connection.pending.as_ref()?;
         let (_, server) = pending.sent()?;
@@ -145,7 +152,8 @@ impl ClientNode {
         self.library.call(&self.connection)
     }
 
-    /// Returns calls that would repeat the random operations with which the client has just announced these requests.
+    /// Converts the requests that random traffic has just announced into explicit calls, so that an edited run can
+    /// repeat the same operations.
     pub fn calls_of_traffic(&self, announced: &[Arc<Request>]) -> Vec<Call> {
         self.library.calls_of_traffic(announced, &self.connection)
     }
@@ -157,7 +165,7 @@ impl ClientNode {
 
     /// Whether all requests of this client have ended.
     pub fn is_idle(&self) -> bool {
-        !self.is_busy() && self.connection.waiting.is_empty() && self.open.as_ref().is_none_or(|open| open.are_done())
+        !self.is_busy() && self.connection.waiting.is_empty() && self.open.as_ref().is_none_or(|open| open.is_idle())
     }
 
     /// Returns the number of operations that wait for the current one to end.
@@ -169,6 +177,7 @@ impl ClientNode {
         self.connection.pending.is_some()
     }
 
+    /// Handles one event from the simulator or a real process.
     pub(crate) fn run(&mut self, event: Event, mut host: Host<'_>) {
         let event = match event {
             Event::Boot => Event::Boot,
@@ -178,21 +187,36 @@ impl ClientNode {
                 None => return debug_assert!(false, "{timer:?} is no timer of a client"),
             },
         };
-        let erase_timer = |timer| Timer::new(timer, ClientTimer::label);
-        self.step(event, &mut Detached::new(Vec::new()).context(host.reborrow(), |message, _| message, erase_timer));
+
+        let mut detached = Detached::new(Vec::new());
+        let mut cx =
+            detached.context(host.reborrow(), |message, _| message, |timer| Timer::new(timer, ClientTimer::label));
+        self.step(event, &mut cx);
     }
 
     fn step(&mut self, event: ClientEvent, cx: &mut Context<'_, ClientNode>) {
-        match self.take_open(event, cx) {
-            Some(Event::Receive { from, message }) => self.on_message(from, message, cx),
-            Some(Event::Timer(timer)) => self.on_timer(timer, cx),
-            Some(Event::Boot) | None => {}
+        if let Some(open) = &mut self.open
+            && let Some(session) = open_requests::addressed_session(&event)
+        {
+            open.step(session, event, cx);
+        } else {
+            match event {
+                Event::Receive { from, message } => self.on_message(from, message, cx),
+                Event::Timer(timer) => self.on_timer(timer, cx),
+                Event::Boot => {}
+            }
         }
-        // A library may end an operation without any request, so that the next one can start in the same step.
+        self.start_waiting_calls(cx);
+    }
+
+    /// Starts waiting calls until a request is pending. Several calls can start in one step, because a library may
+    /// complete an operation without sending a request.
+    fn start_waiting_calls(&mut self, cx: &mut Context<'_, ClientNode>) {
         while !self.is_busy() && self.waiting() > 0 {
-            let waiting = self.waiting();
+            let waiting_before = self.waiting();
             self.library.start(&mut self.connection, cx);
-            if self.waiting() >= waiting {
+            // Don't loop forever if the library leaves the call in the queue.
+            if self.waiting() >= waiting_before {
                 break;
             }
         }
@@ -258,6 +282,7 @@ impl ClientNode {
         }
     }
 
+    /// Queues a put for each key in this client's share. The keys are dealt to the clients round-robin.
     fn on_fill(&mut self, Fill { keys, clients, index }: Fill, me: NodeId) {
         for number in (1..=keys).filter(|number| (number - 1) % clients.max(1) == index) {
             let value = Value::abridged(&format!("{}.{number}", me.0));

@@ -1,10 +1,16 @@
-//! A client's part in [open traffic](crate::message::open_traffic): many requests at the same time.
+//! The client side of [open traffic](crate::message::open_traffic), in which many requests are in flight at once.
+//!
+//! A [`ClientNode`] runs only one operation at a time. For open traffic, it therefore keeps a pool of nested clients,
+//! each with its own session, and gives every new request to an idle one. The nested clients share the node's timers,
+//! so their retry deadlines go into a queue that a single timer serves.
 
 use alloc::collections::VecDeque;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use serde::Serialize;
 
+use super::library::AnyLibrary;
 use super::{ClientEvent, ClientNode, ClientTimer, Connection};
 use crate::data::SortedMap;
 use crate::message;
@@ -15,29 +21,35 @@ use crate::process::{Context, Effect, Event, NodeId};
 use crate::random::{Choose, Purpose, Stream};
 use crate::time::{Instant, Span};
 
+/// The number of the hot key, `k1`, which gets an extra share of the requests.
+const HOT_KEY: u32 = 1;
+
 /// The open requests of a node. Each is in a session of its own, as if it came from another client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct OpenRequests {
-    /// The traffic, and the number of clients that share it. None: it was stopped.
+    /// The traffic, and the number of clients that share it. None after the traffic has been stopped.
     traffic: Option<(OpenTraffic, u32)>,
-    /// Its random numbers. They depend on nothing else, so that a run with a change has the same requests.
+    /// A separate random stream, so that the requests stay the same when something else in the run changes.
     #[serde(skip)]
     random: Stream,
-    /// The number of its puts. Their values don't depend on other traffic either.
+    /// The number of puts so far. Values are derived from this counter, so that other traffic doesn't affect them.
     #[serde(skip)]
     puts: u32,
-    /// By session. One without an open request serves for the next request.
+    /// The nested clients, by session number.
     sessions: SortedMap<u32, Session>,
+    /// The numbers of the sessions that have no request in flight and can be reused.
     idle: Vec<u32>,
     last_session: u32,
-    /// When to retry which session, in order of time. An entry is outdated if the session's own time differs.
+    /// Retry deadlines with their session numbers, earliest first. An entry is stale if it no longer matches the
+    /// session's `retry_at`.
     retries: VecDeque<(Instant, u32)>,
 }
 
+/// A nested client, which runs one request at a time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 struct Session {
     client: ClientNode,
-    /// When it retries, if it waits for a reply.
+    /// When to retry the request in flight, if there is one.
     retry_at: Option<Instant>,
 }
 
@@ -54,31 +66,46 @@ impl OpenRequests {
         }
     }
 
-    pub(super) fn are_done(&self) -> bool {
+    pub(super) fn is_idle(&self) -> bool {
         self.idle.len() == self.sessions.len()
     }
 
     /// Sets the timer for the next request.
-    fn await_arrival(&mut self, cx: &mut Context<'_, ClientNode>) {
+    fn schedule_arrival(&mut self, cx: &mut Context<'_, ClientNode>) {
         if let Some((traffic, clients)) = self.traffic {
             let gap = self.random.gap(Span::from_secs(u64::from(clients)), traffic.rate);
             cx.set_timer(ClientTimer::Arrival, gap);
         }
     }
 
-    /// Passes an event on to a session, and keeps the time of its retry.
-    fn step(&mut self, number: u32, event: ClientEvent, cx: &mut Context<'_, ClientNode>) {
+    /// Takes an idle session from the pool and returns its number. If all sessions are busy, creates a new one with the
+    /// settings of `template`.
+    fn acquire_session(&mut self, template: &Connection, library: &Arc<AnyLibrary>) -> u32 {
+        if let Some(number) = self.idle.pop() {
+            return number;
+        }
+
+        self.last_session += 1;
+        let connection = Connection::new(template.options.clone(), template.router.clone(), template.workload);
+        let client = ClientNode::from_parts(connection, library.clone()).in_session(self.last_session);
+        self.sessions.insert(self.last_session, Session { client, retry_at: None });
+        self.last_session
+    }
+
+    /// Passes an event to a session. If the session sets its retry timer, queues the deadline instead.
+    pub(super) fn step(&mut self, number: u32, event: ClientEvent, cx: &mut Context<'_, ClientNode>) {
         let Some(session) = self.sessions.get_mut(&number) else { return };
-        let was_open = session.client.is_busy();
+        let was_busy = session.client.is_busy();
         let mut effects = Vec::new();
         session.client.step(event, &mut cx.collecting(&mut effects));
+
         for effect in effects {
             match effect {
                 Effect::SetTimer { timer, after } if timer.get() == Some(&ClientTimer::Retry) => {
                     if self.retries.is_empty() {
                         cx.set_timer(ClientTimer::OpenRetry, after);
                     }
-                    // All sessions wait equally long, so this one is the last.
+                    // All sessions have the same timeout, so appending keeps the queue sorted.
                     let at = cx.now() + after;
                     session.retry_at = Some(at);
                     self.retries.push_back((at, number));
@@ -87,25 +114,28 @@ impl OpenRequests {
                 effect => cx.request(effect),
             }
         }
-        if was_open && !session.client.is_busy() {
+
+        if was_busy && !session.client.is_busy() {
             if session.client.connection.session == number {
                 self.idle.push(number);
             } else {
-                // The outcome is unknown, so the client has begun another session. Its number may be in use.
+                // The request timed out, and the nested client has moved on to the next session number. Another nested
+                // client may already have that number, so this one can't be reused.
                 self.sessions.remove(&number);
             }
         }
     }
 
+    /// Retries all requests that are due, and sets the timer for the next deadline.
     pub(super) fn on_retry(&mut self, cx: &mut Context<'_, ClientNode>) {
         while let Some((at, number)) = self.retries.front().copied() {
-            let is_open = self.sessions.get(&number).is_some_and(|session| session.retry_at == Some(at));
-            if is_open && at > cx.now() {
+            let is_current = self.sessions.get(&number).is_some_and(|session| session.retry_at == Some(at));
+            if is_current && at > cx.now() {
                 cx.set_timer(ClientTimer::OpenRetry, at.since(cx.now()));
                 return;
             }
             self.retries.pop_front();
-            if is_open {
+            if is_current {
                 self.step(number, Event::Timer(ClientTimer::Retry), cx);
             }
         }
@@ -118,7 +148,7 @@ impl ClientNode {
             Message::Start { traffic, clients, seed } => {
                 let open = self.open.get_or_insert_with(|| OpenRequests::new(seed, cx.me()).into());
                 open.traffic = Some((traffic, clients));
-                open.await_arrival(cx);
+                open.schedule_arrival(cx);
             }
             Message::Stop => {
                 cx.cancel_timer(ClientTimer::Arrival);
@@ -129,44 +159,33 @@ impl ClientNode {
         }
     }
 
-    /// Sends a random request in a session that has no other, and sets the timer for the next one.
+    /// Sends a random request in an idle session, and sets the timer for the next request.
     pub(super) fn on_arrival(&mut self, cx: &mut Context<'_, ClientNode>) {
-        let Some((traffic, random)) = self.open.as_mut().and_then(|open| Some((open.traffic?.0, &mut open.random)))
-        else {
-            return;
-        };
-        let is_popular = random.choose(100) < traffic.popular_percent;
-        let key = random.choose(traffic.keys) + 1;
-        let is_read = random.choose(100) < traffic.reads_percent;
-        let op = self.connection.invent_operation(if is_popular { 1 } else { key }, is_read, cx.me());
         let Some(open) = &mut self.open else { return };
-        open.await_arrival(cx);
+        let Some((traffic, _)) = open.traffic else { return };
+
+        let is_popular = open.random.choose(100) < traffic.popular_percent;
+        let random_key = open.random.choose(traffic.keys) + 1;
+        let is_read = open.random.choose(100) < traffic.reads_percent;
+        let key = if is_popular { HOT_KEY } else { random_key };
+        let op = self.connection.generate_operation(key, is_read, cx.me());
+        open.schedule_arrival(cx);
+
         let Some(mut op) = op else { return };
         if let KVSOperation::Put(_, value) = &mut op {
             open.puts += 1;
             *value = Value::abridged(&format!("{}-{}", cx.me().0, open.puts));
         }
-        let session = open.idle.pop().unwrap_or_else(|| {
-            open.last_session += 1;
-            let Connection { options, router, workload, .. } = &self.connection;
-            let connection = Connection::new(options.clone(), router.clone(), *workload);
-            let client = Self::of(connection, self.unused_library.clone()).in_session(open.last_session);
-            open.sessions.insert(open.last_session, Session { client, retry_at: None });
-            open.last_session
-        });
-        let call = Call { op, to: None }.into();
-        open.step(session, Event::Receive { from: NodeId::OUTSIDE, message: message::Message::Invoke(call) }, cx);
-    }
 
-    /// Passes a reply to an open request on to its session. Returns other events.
-    pub(super) fn take_open(&mut self, event: ClientEvent, cx: &mut Context<'_, ClientNode>) -> Option<ClientEvent> {
-        if let (Some(open), Event::Receive { message, .. }) = (&mut self.open, &event)
-            && let Some(id) = message.replied_to()
-            && id.client.session >= ClientId::FIRST_OPEN_SESSION
-        {
-            open.step(id.client.session, event, cx);
-            return None;
-        }
-        Some(event)
+        let session = open.acquire_session(&self.connection, &self.unused_library);
+        let message = message::Message::Invoke(Arc::new(Call { op, to: None }));
+        open.step(session, Event::Receive { from: NodeId::OUTSIDE, message }, cx);
     }
+}
+
+/// If the event is a reply to a request of open traffic, returns the number of that request's session.
+pub(super) fn addressed_session(event: &ClientEvent) -> Option<u32> {
+    let Event::Receive { message, .. } = event else { return None };
+    let session = message.replied_to()?.client.session;
+    (session >= ClientId::FIRST_OPEN_SESSION).then_some(session)
 }

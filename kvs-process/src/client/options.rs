@@ -1,6 +1,9 @@
+//! The options that all clients have. The playground and the command line show their doc comments as help texts.
+
 use crate::options::{CLIENTS, Condition, Needs, choices, options};
 use crate::time::Span;
 
+/// Restricts an option to stores whose values track causal dependencies.
 const CAUSAL_VALUES: &[Condition] = &[Condition::Is("values", "causal")];
 
 options! {

@@ -1,4 +1,7 @@
-//! The client of servers that run transactions.
+//! The client library for stores whose servers run the transactions.
+//!
+//! The client doesn't coordinate anything: it sends begin, commit and abort like any other operation. It only tracks
+//! whether a transaction is open, so that random traffic can wrap its reads and writes in transactions.
 
 use alloc::vec::Vec;
 
@@ -10,7 +13,10 @@ use crate::model::transaction::TransactionOp;
 use crate::model::{KVSOperation, KVStoreError, Outcome, Response};
 use crate::process::{Context, NodeId};
 
-/// Sends begin, commit and abort like any other operation, and follows whether a transaction is open.
+/// In random traffic, one in this many operations of an open transaction is a commit.
+const COMMIT_ONE_IN: u32 = 3;
+
+/// A [`ClientLibrary`] that tracks whether its client has a transaction open.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub(crate) struct ServerTransactions {
     /// Whether this client has a transaction open, as far as it knows.
@@ -35,6 +41,7 @@ impl ClientLibrary for ServerTransactions {
                 _ => {}
             }
         }
+
         if let Some(result) = connection.collect(from, response, cx) {
             connection.succeed(result, cx);
         }
@@ -42,9 +49,12 @@ impl ClientLibrary for ServerTransactions {
 
     fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
         let Some(pending) = connection.retry(self, cx) else { return };
-        // Even after a read: a late begin or abort must not hit a later transaction.
+
+        // Start a new session even if only a read has timed out, so that a delayed begin or abort from this session
+        // can't affect a later transaction.
         connection.start_session();
         self.is_in_transaction = false;
+
         let outcome = if pending.request.op.is_write() { Outcome::Maybe } else { Outcome::Unavailable };
         connection.report(pending.request.id, outcome, cx);
     }
@@ -57,13 +67,14 @@ impl ClientLibrary for ServerTransactions {
     ) -> Vec<KVSOperation> {
         let key = cx.random_below(traffic.keys) + 1;
         let is_read = cx.random_below(100) < traffic.reads_percent;
+
         if !self.is_in_transaction {
             return vec![KVSOperation::Transaction(TransactionOp::Begin)];
         }
-        if cx.random_below(3) == 0 {
+        if cx.random_below(COMMIT_ONE_IN) == 0 {
             return vec![KVSOperation::Transaction(TransactionOp::Commit)];
         }
-        connection.invent_operation(key, is_read, cx.me()).into_iter().collect()
+        connection.generate_operation(key, is_read, cx.me()).into_iter().collect()
     }
 
     fn is_in_transaction(&self) -> bool {

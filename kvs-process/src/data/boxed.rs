@@ -1,4 +1,7 @@
-//! Trait objects that can be copied and compared.
+//! Trait objects that can be cloned and compared.
+//!
+//! `Clone` and `PartialEq` are not dyn-compatible, so a struct with a `Box<dyn Trait>` can't derive them. Make
+//! [`Boxable`] a supertrait of `Trait`, and use a [`Boxed<dyn Trait>`](Boxed) instead.
 
 use alloc::boxed::Box;
 use core::any::Any;
@@ -7,7 +10,8 @@ use core::ops::{Deref, DerefMut};
 
 use dyn_clone::DynClone;
 
-/// Lets a part of a store be a trait object. Types with `#[derive(Clone, Debug, PartialEq)]` implement it.
+/// A dyn-compatible form of `Clone` and `PartialEq`. Types with `#[derive(Clone, Debug, PartialEq)]` implement it
+/// automatically.
 pub trait Boxable: Any + Debug + DynClone + Send + Sync {
     #[doc(hidden)]
     fn to_any(&self) -> &dyn Any;
@@ -25,7 +29,7 @@ impl<T: Any + Clone + Debug + PartialEq + Send + Sync> Boxable for T {
     }
 }
 
-/// A trait object that can be copied and compared.
+/// A boxed trait object that can be cloned and compared. Values of different concrete types are never equal.
 pub struct Boxed<T: ?Sized>(pub(crate) Box<T>);
 
 impl<T: Boxable + ?Sized> Boxed<T> {

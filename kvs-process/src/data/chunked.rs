@@ -1,8 +1,13 @@
-//! A sorted map for any number of keys.
+//! A sorted map that stays cheap to clone and change when it has many keys.
+//!
+//! A [`SortedMap`] is a single copy-on-write vector: an insertion shifts all later entries, and the first change after
+//! a clone copies every entry. [`ChunkedMap`] splits the entries into chunks, like a B-tree with two levels, so that a
+//! change touches the entries of only one chunk.
 
 use alloc::vec::Vec;
 use core::fmt;
 
+use serde::ser::SerializeMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::data::SortedMap;
@@ -10,86 +15,93 @@ use crate::data::SortedMap;
 /// The maximum number of entries in a chunk.
 const CHUNK_MAX: usize = 512;
 
-/// A sorted map in chunks. A change moves the entries of one chunk only, and so does the first change after a copy was
-/// made. In a [`SortedMap`], it would move or copy all entries.
+/// A sorted map whose entries are split into copy-on-write chunks.
 #[derive(Clone)]
-pub struct ChunkedMap<K, V>(
-    /// Each chunk under a key that is not greater than its own keys. The first chunk may also have smaller ones.
-    SortedMap<K, SortedMap<K, V>>,
-);
+pub struct ChunkedMap<K, V> {
+    /// The chunks, each indexed by a lower bound of its keys. A key that is below all bounds goes into the first chunk.
+    chunks: SortedMap<K, SortedMap<K, V>>,
+}
 
 impl<K, V> ChunkedMap<K, V> {
     /// Returns the entries, sorted by key.
     pub fn iter(&self) -> impl Iterator<Item = (&K, &V)> {
-        self.0.values().flat_map(SortedMap::iter)
+        self.chunks.values().flat_map(SortedMap::iter)
     }
 }
 
 impl<K: Ord + Clone, V: Clone> ChunkedMap<K, V> {
-    /// Returns the chunk that a key belongs to, and its name. None if the map is empty.
+    /// Returns the lower bound and the entries of the chunk that a key belongs in. None if the map is empty.
     fn chunk(&self, key: &K) -> Option<(&K, &SortedMap<K, V>)> {
-        self.0.range(..=key).next_back().or_else(|| self.0.first_key_value())
+        self.chunks.range(..=key).next_back().or_else(|| self.chunks.first_key_value())
     }
 
     /// Returns the value of a key.
     pub fn get(&self, key: &K) -> Option<&V> {
-        self.chunk(key)?.1.get(key)
+        let (_, chunk) = self.chunk(key)?;
+        chunk.get(key)
     }
 
-    /// Returns the value of a key for changes. Copies its chunk if that is shared.
+    /// Returns the value of a key for mutation. Copies the key's chunk first if a clone shares it.
     pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
-        let name = self.chunk(key)?.0.clone();
-        self.0.get_mut(&name)?.get_mut(key)
+        let (bound, _) = self.chunk(key)?;
+        let bound = bound.clone();
+        self.chunks.get_mut(&bound)?.get_mut(key)
     }
 
     /// Sets the value of a key.
     pub fn insert(&mut self, key: K, value: V) {
-        let name = self.chunk(&key).map_or_else(|| key.clone(), |(name, _)| name.clone());
-        let chunk = self.0.entry(name.clone()).or_default();
+        let bound = self.chunk(&key).map_or_else(|| key.clone(), |(bound, _)| bound.clone());
+        let chunk = self.chunks.entry(bound.clone()).or_default();
         chunk.insert(key, value);
         if chunk.len() <= CHUNK_MAX {
             return;
         }
+
+        // The chunk has overflowed, so split it in half.
         let Some(middle) = chunk.keys().nth(CHUNK_MAX / 2).cloned() else { return };
-        let (upper, lower) = (chunk.split_off(&middle), core::mem::take(chunk));
-        // The first chunk can have keys below its name, so the lower half gets a name of its own.
-        self.0.remove(&name);
-        let first = lower.keys().next().cloned();
-        self.0.extend(first.map(|first| (first, lower)));
-        self.0.insert(middle, upper);
+        let upper = chunk.split_off(&middle);
+        let lower = core::mem::take(chunk);
+
+        // The first chunk can have keys below its bound, so reinsert the lower half under its actual first key.
+        self.chunks.remove(&bound);
+        if let Some((first, _)) = lower.first_key_value() {
+            self.chunks.insert(first.clone(), lower);
+        }
+        self.chunks.insert(middle, upper);
     }
 
+    /// Removes a key. Drops its chunk if the chunk becomes empty.
     pub(crate) fn remove(&mut self, key: &K) {
-        let Some((name, chunk)) = self.chunk(key) else { return };
+        let Some((bound, chunk)) = self.chunk(key) else { return };
+        // Check first, because mutable access copies whatever is shared with clones.
         if !chunk.contains_key(key) {
             return;
         }
-        let name = name.clone();
-        let is_empty = self.0.get_mut(&name).is_some_and(|chunk| {
-            chunk.remove(key);
-            chunk.is_empty()
-        });
-        if is_empty {
-            self.0.remove(&name);
+
+        let bound = bound.clone();
+        let Some(chunk) = self.chunks.get_mut(&bound) else { return };
+        chunk.remove(key);
+        if chunk.is_empty() {
+            self.chunks.remove(&bound);
         }
     }
-}
 
-impl<K: Ord + Clone, V: Clone> ChunkedMap<K, V> {
-    /// Removes the entries whose keys are not to be kept.
-    pub fn retain(&mut self, keeps: impl Fn(&K) -> bool) {
-        let removed: Vec<K> = self.iter().map(|(key, _)| key).filter(|key| !keeps(key)).cloned().collect();
-        removed.iter().for_each(|key| self.remove(key));
+    /// Keeps only the entries for whose keys `keep` returns true.
+    pub fn retain(&mut self, keep: impl Fn(&K) -> bool) {
+        let removed: Vec<K> = self.iter().map(|(key, _)| key).filter(|key| !keep(key)).cloned().collect();
+        for key in &removed {
+            self.remove(key);
+        }
     }
 }
 
 impl<K, V> Default for ChunkedMap<K, V> {
     fn default() -> Self {
-        Self(SortedMap::new())
+        Self { chunks: SortedMap::new() }
     }
 }
 
-/// Equal maps can have different chunks.
+/// Compares the entries, because equal maps can be split into chunks differently.
 impl<K: PartialEq, V: PartialEq> PartialEq for ChunkedMap<K, V> {
     fn eq(&self, other: &Self) -> bool {
         self.iter().eq(other.iter())
@@ -107,19 +119,22 @@ impl<K: fmt::Debug, V: fmt::Debug> fmt::Debug for ChunkedMap<K, V> {
 impl<K: Ord + Clone, V: Clone> FromIterator<(K, V)> for ChunkedMap<K, V> {
     fn from_iter<I: IntoIterator<Item = (K, V)>>(entries: I) -> Self {
         let mut map = Self::default();
-        entries.into_iter().for_each(|(key, value)| map.insert(key, value));
+        for (key, value) in entries {
+            map.insert(key, value);
+        }
         map
     }
 }
 
-/// In the format of any other map.
+/// Serializes as a flat map, without the chunk boundaries.
 impl<K: Serialize, V: Serialize> Serialize for ChunkedMap<K, V> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut map = serializer.serialize_map(Some(self.0.values().map(SortedMap::len).sum()))?;
+        let length = self.chunks.values().map(SortedMap::len).sum();
+        let mut map = serializer.serialize_map(Some(length))?;
         for (key, value) in self.iter() {
-            serde::ser::SerializeMap::serialize_entry(&mut map, key, value)?;
+            map.serialize_entry(key, value)?;
         }
-        serde::ser::SerializeMap::end(map)
+        map.end()
     }
 }
 
@@ -138,12 +153,14 @@ mod tests {
 
     #[test]
     fn behaves_like_a_map_of_the_standard_library() {
-        let (mut map, mut expected) = (ChunkedMap::default(), BTreeMap::new());
+        let mut map = ChunkedMap::default();
+        let mut expected = BTreeMap::new();
         let mut random = Stream::new(1, Purpose::Workload);
         for step in 0..20_000_u32 {
-            // First the map grows to several chunks, then it shrinks to nothing.
+            // First the map grows to several chunks, then it shrinks again.
             let key = random.choose(if step < 15_000 { 4_000 } else { 10 + (20_000 - step) / 2 });
-            if random.choose(10) < if step < 12_000 { 2 } else { 9 } {
+            let removals_in_ten = if step < 12_000 { 2 } else { 9 };
+            if random.choose(10) < removals_in_ten {
                 map.remove(&key);
                 expected.remove(&key);
             } else {
@@ -152,6 +169,7 @@ mod tests {
             }
             assert_eq!(map.get(&key), expected.get(&key));
         }
+
         for key in 0..4_000 {
             assert_eq!(map.get_mut(&key), expected.get_mut(&key));
             if key % 2 == 0 {
@@ -159,7 +177,9 @@ mod tests {
                 expected.remove(&key);
             }
         }
-        assert!(map.iter().eq(expected.iter()) && !expected.is_empty());
+        assert!(map.iter().eq(expected.iter()));
+        assert!(!expected.is_empty());
+
         let bytes = postcard::to_allocvec(&map).expect("numbers can be encoded");
         assert_eq!(bytes, postcard::to_allocvec(&expected).expect("numbers can be encoded"));
         assert_eq!(postcard::from_bytes::<ChunkedMap<u32, u32>>(&bytes).as_ref(), Ok(&map));

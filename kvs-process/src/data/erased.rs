@@ -1,5 +1,7 @@
-//! Data whose type only its store knows. With it, servers and messages are compiled once for all types of values and
-//! state machines.
+//! Data whose type is known only to its store.
+//!
+//! Servers and messages hold such data as [`Erased`], so they are compiled once rather than for each type of value or
+//! state machine. A value stays typed while it is in memory, and is encoded only for a disk or a real network.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -36,24 +38,24 @@ impl<T: Data> AnyData for T {
     }
 }
 
-/// A value behind the trait object `T`. Copies share it.
+/// A value behind the trait object `T`. Clones share the value.
 ///
 /// Binary formats encode it as a string of bytes, and human-readable ones show its structure.
 pub enum Erased<T: ?Sized> {
-    /// The value.
+    /// The value in memory, which can be downcast to its type.
     Typed(Arc<T>),
-    /// The value as it has come from a disk or a real network. The store that receives it knows its type, and decodes
-    /// it. The `Vec` keeps this enum as small as the other variant.
+    /// The value as read from a disk or a real network, to be decoded by the store that knows its type. Unlike
+    /// `Arc<[u8]>`, `Arc<Vec<u8>>` is a thin pointer, which keeps the enum as small as `Typed`.
     Encoded(Arc<Vec<u8>>),
 }
 
 impl<T: AnyData + ?Sized> Erased<T> {
-    /// Returns the value if it is a `V`.
+    /// Returns the value if it is a `V` and is not encoded.
     pub fn get<V: Any>(&self) -> Option<&V> {
         T::as_any(self.typed()?).downcast_ref()
     }
 
-    /// Whether both are copies of one value. That is quicker to find out than equality.
+    /// Whether both point to the same typed value. This is faster than `==`, but can be false for equal values.
     pub fn is_same(&self, other: &Self) -> bool {
         matches!((self, other), (Self::Typed(one), Self::Typed(other)) if Arc::ptr_eq(one, other))
     }
@@ -80,7 +82,7 @@ impl Erased<dyn AnyData> {
         Self::Typed(Arc::new(value))
     }
 
-    /// Returns a copy of the value, decoded if it is encoded. None if it is no `V`.
+    /// Returns a copy of the value, decoded if it is encoded. None if it is not a `V`.
     pub fn to<V: Data>(&self) -> Option<V> {
         match self {
             Self::Typed(_) => self.get().cloned(),

@@ -1,10 +1,14 @@
-//! Plain data: the trait [`Data`] that a user's types need, its encoding, and values whose type is erased.
+//! Plain data: the trait [`Data`] that a user's types need, its encoding, and the containers that nodes keep it in.
 //!
-//! [`SortedMap`], [`SortedSet`] and [`ChunkedMap`] are the collections of nodes. They are cheap to copy, and their
-//! order is the same in every run.
+//! - [`SortedMap`], [`SortedSet`], [`ChunkedMap`] and [`SharedVec`] are collections that are cheap to clone and iterate
+//!   in the same order in every run.
+//! - [`Erased`], [`Encoded`], [`Boxed`] and [`CustomPart`] hide a user's types, so that the simulator doesn't have to
+//!   be generic over them.
+//! - [`quotes`] formats keys and values so that they can be parsed again.
 
 mod boxed;
 mod chunked;
+mod custom_part;
 mod encoded;
 mod erased;
 pub mod quotes;
@@ -21,15 +25,16 @@ use serde::de::DeserializeOwned;
 
 pub use self::boxed::{Boxable, Boxed};
 pub use self::chunked::ChunkedMap;
-pub use self::encoded::{CustomPart, Encoded};
+pub use self::custom_part::CustomPart;
+pub use self::encoded::Encoded;
 pub use self::erased::{AnyData, Erased};
 pub use self::shared::SharedVec;
-pub use self::sorted::{Iter, MapEntry, SortedMap, SortedSet};
+pub use self::sorted::{MapEntry, MapIter, SortedMap, SortedSet};
 
-/// How the message of a panic in [`fail`] begins.
+/// The prefix of the panic message of [`fail`].
 pub const BROKEN_CONTRACT: &str = "broken contract: ";
 
-/// Ends the present step, because a user's type has broken the contract of its trait. The run fails with this reason.
+/// Ends the current step, because a user's type has broken the contract of its trait. The run fails with this reason.
 ///
 /// # Panics
 ///
@@ -39,9 +44,9 @@ pub fn fail(reason: String) -> ! {
     panic!("{BROKEN_CONTRACT}{reason}")
 }
 
-/// Plain data that can travel in messages and lie on disks.
+/// Plain data that can travel in messages and be stored on disks.
 ///
-/// Don't implement it. A type has it after `#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]`.
+/// It is implemented automatically for types with `#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]`.
 ///
 /// Failures show data as `Debug` prints it. The encoding is that of [postcard](https://docs.rs/postcard), which
 /// supports neither `#[serde(untagged)]` nor `#[serde(flatten)]`. Use `BTreeMap` and `BTreeSet`: the order of a
@@ -52,7 +57,7 @@ impl<T: Clone + Debug + PartialEq + Serialize + DeserializeOwned + Send + Sync +
 
 /// Encodes a value. Fails the run if its type can't be encoded.
 pub fn to_bytes<T: Serialize>(value: &T) -> Vec<u8> {
-    postcard::to_allocvec(value).unwrap_or_else(|why| fail(format!("can't encode a `{}`: {why}", type_name::<T>())))
+    postcard::to_allocvec(value).unwrap_or_else(|error| fail(format!("can't encode a `{}`: {error}", type_name::<T>())))
 }
 
 /// Decodes a value. Fails the run if the bytes are of another type.
@@ -61,23 +66,16 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> T {
     match postcard::take_from_bytes(bytes) {
         Ok((value, [])) => value,
         Ok(_) => fail(format!("can't decode a `{name}`: the value was saved with another, longer type")),
-        Err(why) => fail(format!("can't decode a `{name}`: {why}")),
+        Err(error) => fail(format!("can't decode a `{name}`: {error}")),
     }
 }
 
-/// Encodes a value, together with its `Debug` text. Fails the run if the bytes can't be decoded again: their receiver
-/// would only refuse them.
+/// Encodes a value, together with its `Debug` text. Fails the run if the bytes can't be decoded again, because the
+/// mistake would otherwise show up only as a refusal by the receiver.
 pub fn encode<T: Data>(value: &T) -> Encoded {
     let bytes = to_bytes(value);
     decode::<T>(&bytes);
     Encoded { bytes: bytes.into(), text: format!("{value:?}").into() }
-}
-
-impl Encoded {
-    /// Decodes a value that another node has sent. None if the bytes are of another type.
-    pub fn to<T: DeserializeOwned>(&self) -> Option<T> {
-        postcard::from_bytes(&self.bytes).ok()
-    }
 }
 
 #[cfg(test)]

@@ -1,12 +1,15 @@
-//! When and how keys and values are quoted wherever they are shown. Schedules read them back.
+//! Quoting of keys and values.
+//!
+//! Keys and values are displayed in the syntax of schedules, the text files that describe a run, so that they can be
+//! pasted into a schedule. A text gets quotes only if the parser would otherwise misread it.
 
 use alloc::borrow::Cow;
 use alloc::string::String;
 
-/// The signs of a schedule: a word can't contain them.
+/// The punctuation tokens of a schedule, which can't be part of an unquoted word.
 pub const SIGNS: [&str; 8] = ["->", "|", "=", "{", "}", ",", ":", "*"];
 
-/// Words that stand for something else than a text where a value may stand.
+/// Keywords that a schedule allows in place of a value. A value with the same spelling needs quotes.
 const RESERVED: [&str; 9] =
     ["none", "ok", "unknown", "unknown-closed", "unavailable", "nothing", "pending", "refused", "expect"];
 
@@ -24,7 +27,7 @@ pub fn in_quotes(text: &str) -> String {
             '\\' => out.push_str("\\\\"),
             '\n' => out.push_str("\\n"),
             '\t' => out.push_str("\\t"),
-            hidden if is_hidden(hidden) => out.push_str(&format!("\\u{{{:x}}}", u32::from(hidden))),
+            invisible if is_invisible(invisible) => out.push_str(&format!("\\u{{{:x}}}", u32::from(invisible))),
             plain => out.push(plain),
         }
     }
@@ -38,26 +41,41 @@ fn is_bare(text: &str) -> bool {
     text.starts_with(begins_a_word)
         && !SIGNS.iter().any(|sign| text.starts_with(sign))
         && word_length(text, false) == text.len()
-        && !text.contains(is_hidden)
+        && !text.contains(is_invisible)
         && !RESERVED.contains(&text)
 }
 
-/// Returns the length of the word at the front. It ends at a space, a quotation mark, a sign or `->`. `#` ends it only
-/// in statements about messages, and a single `-` never does.
-pub fn word_length(text: &str, may_name_a_place: bool) -> usize {
-    let ends = |(index, character): (usize, char)| {
-        character.is_whitespace()
-            || matches!(character, '"' | '|' | '=' | '{' | '}' | ',' | ':' | '*')
-            || (character == '#' && may_name_a_place)
-            || (character == '-' && text[index..].starts_with("->"))
-    };
-    text.char_indices().skip(1).find(|found| ends(*found)).map_or(text.len(), |(index, _)| index)
+/// Returns the length in bytes of the word at the start of `text`.
+///
+/// A word ends at whitespace, a quotation mark or one of the [`SIGNS`]. Set `ends_at_hash` in statements about
+/// messages, where a `#` introduces a number instead of being part of the word.
+pub fn word_length(text: &str, ends_at_hash: bool) -> usize {
+    for (index, character) in text.char_indices().skip(1) {
+        let ends_word = match character {
+            '"' | '|' | '=' | '{' | '}' | ',' | ':' | '*' => true,
+            '#' => ends_at_hash,
+            '-' => text[index..].starts_with("->"),
+            _ => character.is_whitespace(),
+        };
+        if ends_word {
+            return index;
+        }
+    }
+    text.len()
 }
 
-/// Whether a character takes no room, or changes the order in which others are shown. Emoji need the zero-width joiner.
-fn is_hidden(character: char) -> bool {
+/// Whether a character is invisible or changes the direction of the text. The zero-width joiner doesn't count, because
+/// it is part of many emoji.
+fn is_invisible(character: char) -> bool {
     character.is_control()
-        || matches!(character, '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}')
+        || matches!(
+            character,
+            '\u{200b}' // Zero-width space
+            | '\u{200e}' | '\u{200f}' // Left-to-right and right-to-left marks
+            | '\u{2028}'..='\u{202e}' // Line and paragraph separators, directional embeddings and overrides
+            | '\u{2060}'..='\u{2069}' // Word joiner, invisible operators, directional isolates
+            | '\u{feff}' // Byte order mark
+        )
 }
 
 #[cfg(test)]

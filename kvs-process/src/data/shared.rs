@@ -1,4 +1,4 @@
-//! A vector whose copies are cheap.
+//! A copy-on-write vector.
 
 use alloc::sync::Arc;
 use alloc::vec::{self, Vec};
@@ -9,11 +9,11 @@ use core::ops::Deref;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// A vector that shares its elements with its copies until one of them changes. Read it as a slice, and change it
+/// A vector that shares its elements with its clones until one of them changes. Read it as a slice, and change it
 /// through [`to_mut`](Self::to_mut).
 ///
-/// The exhaustive search, the checks and the time travel all keep old states of nodes. One step changes little of a
-/// node.
+/// The simulator keeps many old states of each node, for searching, checking and stepping back in time. A step changes
+/// only a small part of a node, so these states can share most of their memory.
 #[derive(Clone)]
 pub struct SharedVec<T>(Option<Arc<Vec<T>>>);
 
@@ -25,7 +25,7 @@ impl<T> SharedVec<T> {
 }
 
 impl<T: Clone> SharedVec<T> {
-    /// Returns the vector for changes. Copies the elements if another copy shares them.
+    /// Returns the vector for mutation. Copies the elements first if a clone shares them.
     pub fn to_mut(&mut self) -> &mut Vec<T> {
         Arc::make_mut(self.0.get_or_insert_default())
     }
@@ -74,6 +74,7 @@ impl<T: fmt::Debug> fmt::Debug for SharedVec<T> {
 
 impl<T: PartialEq> PartialEq for SharedVec<T> {
     fn eq(&self, other: &Self) -> bool {
+        // Clones that still share their elements don't need to be compared element by element.
         core::ptr::eq(&**self, &**other) || **self == **other
     }
 }

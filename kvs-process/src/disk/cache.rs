@@ -1,4 +1,8 @@
-//! A disk in front of another one: it collects writes and syncs, and passes them on.
+//! Using one [`Disk`] as a write buffer in front of another, as [`SharedDisk`](crate::process::SharedDisk) does.
+//!
+//! The cache collects writes and syncs, and later replays them on the backing disk. A disk ignores a sync when it has
+//! no pending write, but a cache must record every sync, because the backing disk may still have pending writes. So the
+//! first pending write of a cache is always a placeholder that has no effect and is never replayed.
 
 use alloc::string::String;
 
@@ -12,26 +16,26 @@ impl Disk {
         cache
     }
 
-    /// Whether this cache has writes or syncs to pass on.
-    pub(crate) fn has_news(&self) -> bool {
+    /// Whether this cache has any syncs, or any writes besides the placeholder.
+    pub(crate) fn has_unflushed_changes(&self) -> bool {
         self.pending.len() > 1 || !self.syncs.is_empty()
     }
 
-    /// Repeats the writes and syncs of this cache on the disk behind it.
-    pub(crate) fn move_pending_to(&mut self, disk: &mut Self) {
-        for (index, (number, write)) in (self.durable().0 + 1..).zip(&self.pending).enumerate() {
-            if index > 0 {
+    /// Replays the writes and syncs of this cache on the backing disk, in their original order.
+    pub(crate) fn flush_to(&mut self, disk: &mut Self) {
+        for (index, (number, write)) in self.numbered_pending().enumerate() {
+            let is_placeholder = index == 0;
+            if !is_placeholder {
                 disk.write(write.clone());
             }
-            for (_, sync) in self.syncs.iter().filter(|(after, _)| after.0 == number) {
-                disk.record_sync(sync.clone());
+            for (_, scope) in self.syncs.iter().filter(|(after, _)| *after == number) {
+                disk.record_sync(scope.clone());
             }
         }
         self.forget_pending();
     }
 
-    /// A disk ignores a sync if no write is pending. So a cache keeps one without an effect, which stands for those
-    /// that may be pending behind it.
+    /// Clears the queues of writes and syncs, and adds a new placeholder.
     fn forget_pending(&mut self) {
         self.reach_medium(self.last_write);
         self.write(DiskWrite::Remove { file: String::new() });

@@ -1,3 +1,5 @@
+//! The error that simulated and real disks report.
+
 use alloc::string::String;
 
 use serde::{Deserialize, Serialize};

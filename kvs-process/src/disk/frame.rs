@@ -1,20 +1,27 @@
-//! Framed records in a file, and the seals that tell a torn end from damage.
+//! Checksummed records in a file, and how to distinguish a torn write from damage.
 //!
-//! A frame is a length, a checksum and a body. In a log, each write is one frame with a *seal* after it. A power
-//! failure cuts a write short, so its seal is missing. That is the legal end of a log. Damage (bit rot) changes bytes
-//! of a write that is complete, or removes some that a sync has covered. Seals prove both:
+//! A *frame* is a length, a checksum and a body. In a log, each write is one frame followed by a *seal*, a trailer with
+//! its own checksum:
 //!
-//! - The seal of an unreadable record is intact: the record was written to its end.
-//! - A later seal says that the file was already durable beyond the record.
+//! ```text
+//! frame: | length | checksum | body ... |
+//! seal:  | start of the write | durable length of the log | promise ... | checksum |
+//! ```
 //!
-//! A disk can write the sectors of one write in any order. So a power failure can leave a seal without the bytes before
-//! it. Then a whole sector is empty, and the first rule does not apply; `etcd` uses this test, too. If the last write
-//! and its seal are both unreadable, they count as torn, unless the disk knows that they were synced: see
-//! `disk/loss.rs`.
+//! A power failure can cut the last writes short. Such a *torn* end is harmless, because those writes were never
+//! synced. *Damage*, such as bit rot, destroys a write that was complete. An unreadable record counts as damaged if:
 //!
-//! A seal also repeats what the server has promised to others. This is the way of Alagappan et al., *Protocol-Aware
-//! Recovery for Consensus-Based Storage*, FAST 2018, section 3.3: others have copies of the data, but only this server
-//! knows its promises. So it keeps them twice.
+//! - its own seal is intact, which shows that the record was written to its end, or
+//! - a later seal says that the record was already durable.
+//!
+//! The first rule has an exception. A disk can write the sectors of one write in any order, so a power failure can
+//! leave a seal without the bytes before it. A record with an all-zero sector therefore counts as torn, as it does in
+//! `etcd`. If the last record and its seal are both unreadable, they also count as torn, unless a
+//! [`SyncedEnd`](super::SyncedEnd) shows that they were synced.
+//!
+//! A seal also repeats the server's *promise*: `WORDS` numbers that it must never forget, such as its term and vote.
+//! Lost data can be fetched from other servers, but a promise can't, so it is stored twice. See Alagappan et al.,
+//! *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018, section 3.3.
 
 use alloc::vec::Vec;
 
@@ -24,14 +31,18 @@ use xxhash_rust::xxh64::xxh64;
 
 use crate::data::to_bytes;
 
-/// The size of the frame header in bytes: length (8) and checksum (8).
-pub const HEAD: usize = 16;
+/// The size of each length, offset and checksum: a little-endian `u64`.
+const WORD_BYTES: usize = 8;
+/// The size in bytes of a frame's header, which consists of the length and the checksum.
+pub const HEAD: usize = 2 * WORD_BYTES;
 /// The unit in which disks write.
-const SECTOR: usize = 512;
-/// The most words of a promise.
-const WORDS_MAX: usize = 4;
+const SECTOR_BYTES: usize = 512;
+/// The number of words before the promise in a seal.
+const WORDS_BEFORE_PROMISE: usize = 2;
+/// The maximum number of words in a promise.
+const PROMISE_WORDS_MAX: usize = 4;
 
-fn checksum(bytes: &[u8]) -> [u8; 8] {
+fn checksum(bytes: &[u8]) -> [u8; WORD_BYTES] {
     xxh64(bytes, 0).to_le_bytes()
 }
 
@@ -52,8 +63,8 @@ pub fn framed(body: &[u8]) -> Vec<u8> {
 /// Takes the next frame off the front and returns its body. Returns None if the frame is missing, incomplete or
 /// damaged.
 pub fn take_body<'a>(bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
-    let (length, rest) = bytes.split_first_chunk::<8>()?;
-    let (sum, rest) = rest.split_first_chunk::<8>()?;
+    let (length, rest) = bytes.split_first_chunk::<WORD_BYTES>()?;
+    let (sum, rest) = rest.split_first_chunk::<WORD_BYTES>()?;
     let length = usize::try_from(u64::from_le_bytes(*length)).ok()?;
     let body = rest.get(..length)?;
     if checksum(body) != *sum {
@@ -65,7 +76,7 @@ pub fn take_body<'a>(bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
 
 /// Takes the next frame off the front without looking at its content.
 pub fn skip_frame(bytes: &mut &[u8]) {
-    let length = bytes.first_chunk::<8>().and_then(|length| usize::try_from(u64::from_le_bytes(*length)).ok());
+    let length = bytes.first_chunk::<WORD_BYTES>().and_then(|length| usize::try_from(u64::from_le_bytes(*length)).ok());
     let end = length.and_then(|length| length.checked_add(HEAD));
     *bytes = end.and_then(|end| bytes.get(end..)).unwrap_or_default();
 }
@@ -76,7 +87,7 @@ pub fn take_frame<'a, T: Deserialize<'a>>(bytes: &mut &'a [u8]) -> Option<T> {
     postcard::from_bytes(take_body(bytes)?).ok()
 }
 
-/// The end of a write in a log. Encoded as words of 8 bytes, and their checksum.
+/// The trailer of a write in a log.
 struct Seal<const WORDS: usize> {
     /// Where the write begins in the file.
     from: usize,
@@ -85,8 +96,9 @@ struct Seal<const WORDS: usize> {
     promise: [u64; WORDS],
 }
 
-const fn seal_length(words: usize) -> usize {
-    8 * (words + 3)
+/// Returns the size of a seal in bytes, including the final word with the checksum.
+const fn seal_length(promise_words: usize) -> usize {
+    WORD_BYTES * (WORDS_BEFORE_PROMISE + promise_words + 1)
 }
 
 impl<const WORDS: usize> Seal<WORDS> {
@@ -97,31 +109,42 @@ impl<const WORDS: usize> Seal<WORDS> {
         bytes
     }
 
-    /// Reads the seal that has this place in its file, and begins with these bytes. None if there is no intact one.
-    fn read(bytes: &[u8], index: usize) -> Option<Self> {
-        let (words, sum) = bytes.get(..seal_length(WORDS))?.split_last_chunk::<8>()?;
-        let word = |number: usize| Some(u64::from_le_bytes(*words.get(8 * number..)?.first_chunk()?));
-        let from = usize::try_from(word(0)?).ok().filter(|from| *from < index)?;
-        if checksum(words) != *sum {
+    /// Decodes the seal at the start of `bytes`, which lie at `position` in their file. None if no intact seal is
+    /// there.
+    fn read(bytes: &[u8], position: usize) -> Option<Self> {
+        let (words, sum) = bytes.get(..seal_length(WORDS))?.split_last_chunk::<WORD_BYTES>()?;
+        let word = |number: usize| Some(u64::from_le_bytes(*words.get(WORD_BYTES * number..)?.first_chunk()?));
+        let from = usize::try_from(word(0)?).ok()?;
+        // A write begins before its seal. Testing that first usually saves computing the checksum.
+        if from >= position || checksum(words) != *sum {
             return None;
         }
+
         let synced = usize::try_from(word(1)?).ok()?;
-        Some(Self { from, synced, promise: core::array::from_fn(|number| word(number + 2).unwrap_or(0)) })
+        let promise = core::array::from_fn(|number| word(WORDS_BEFORE_PROMISE + number).unwrap_or(0));
+        Some(Self { from, synced, promise })
     }
 }
 
-/// Encodes a record with its seal, for appending them to a log in one write. Returns the bytes, and how many are the
-/// record's. `from`: the length of the log. `synced`: how much of it is durable.
+/// A record that is ready to be appended to a log in one write.
+pub struct SealedRecord {
+    /// The frame, followed by its seal.
+    pub bytes: Vec<u8>,
+    /// The size of the frame without the seal, in bytes.
+    pub frame_length: usize,
+}
+
+/// Encodes and seals a record for a log that has `log_length` bytes, of which the first `synced` are durable.
 pub fn sealed<const WORDS: usize>(
     record: &impl Serialize,
-    from: usize,
+    log_length: usize,
     synced: usize,
     promise: [u64; WORDS],
-) -> (Vec<u8>, usize) {
-    let mut write = frame(record);
-    let length = write.len();
-    write.extend(Seal { from, synced, promise }.encode());
-    (write, length)
+) -> SealedRecord {
+    let mut bytes = frame(record);
+    let frame_length = bytes.len();
+    bytes.extend(Seal { from: log_length, synced, promise }.encode());
+    SealedRecord { bytes, frame_length }
 }
 
 /// Returns the promise in the seal that these bytes end with, if there is one.
@@ -134,7 +157,7 @@ pub fn last_promise<const WORDS: usize>(tail: &[u8]) -> Option<[u64; WORDS]> {
 pub struct ReadableLog<'a, const WORDS: usize> {
     /// The bodies of the records before the first unreadable one.
     pub records: Vec<&'a [u8]>,
-    /// Where the write after them begins.
+    /// The offset just after the last readable record and its seal.
     pub length: usize,
     /// Why the records end.
     pub end: LogEnd<WORDS>,
@@ -154,65 +177,82 @@ pub enum LogEnd<const WORDS: usize> {
     Damaged {
         /// Where the record begins.
         position: usize,
-        /// The promise in the last seal. None if the last write has no intact seal, because it can contain a newer
-        /// promise.
+        /// The promise in the seal at the end of the file. None if that seal is unreadable: an earlier seal won't do,
+        /// because its promise may be outdated.
         promise: Option<[u64; WORDS]>,
     },
 }
 
 /// Reads the records of a log, and tells a torn end from damage.
 pub fn read_log<const WORDS: usize>(file: &[u8]) -> ReadableLog<'_, WORDS> {
-    let (mut records, mut position) = (Vec::new(), 0);
+    let mut records = Vec::new();
+    let mut position = 0;
     while position < file.len() {
         let mut rest = &file[position..];
         let Some(body) = take_body(&mut rest) else {
-            return ReadableLog { records, length: position, end: end_at(file, position) };
+            return ReadableLog { records, length: position, end: classify_unreadable(file, position) };
         };
         records.push(body);
         // The seal of a readable record is not needed.
         position += HEAD + body.len() + seal_length(WORDS);
     }
-    ReadableLog { records, length: position, end: if position == file.len() { LogEnd::Whole } else { LogEnd::Torn } }
+
+    // The position is beyond the end of the file if the last seal was cut short.
+    let end = if position == file.len() { LogEnd::Whole } else { LogEnd::Torn };
+    ReadableLog { records, length: position, end }
 }
 
-/// Decides whether an unreadable record is torn or damaged.
-fn end_at<const WORDS: usize>(file: &[u8], position: usize) -> LogEnd<WORDS> {
-    let mut last = None;
+/// Decides whether the unreadable record at `position` is torn or damaged.
+fn classify_unreadable<const WORDS: usize>(file: &[u8], position: usize) -> LogEnd<WORDS> {
     let mut is_damaged = false;
+    let mut promise = None;
+    // The record's length can't be trusted, so look for seals at every offset.
     for index in position..file.len() {
-        if let Some(seal) = Seal::<WORDS>::read(&file[index..], index) {
-            is_damaged |= seal.synced > position || (seal.from == position && !has_empty_sector(file, position, index));
-            last = Some((index, seal.promise));
+        let Some(seal) = Seal::<WORDS>::read(&file[index..], index) else { continue };
+        let was_durable = seal.synced > position;
+        let is_own_seal = seal.from == position;
+        if was_durable || (is_own_seal && !has_empty_sector(file, position, index)) {
+            is_damaged = true;
+        }
+        if index + seal_length(WORDS) == file.len() {
+            promise = Some(seal.promise);
         }
     }
-    let promise = last.filter(|(index, _)| index + seal_length(WORDS) == file.len()).map(|(_, promise)| promise);
     if is_damaged { LogEnd::Damaged { position, promise } } else { LogEnd::Torn }
 }
 
-/// Whether a part of a file that was written in one piece lies in several sectors, and one of them has only zeros.
+/// Whether the frame in `file[from..to]` has only zeros in one of its sectors. The sector in which the intact seal
+/// begins is skipped, because it was evidently written.
 fn has_empty_sector(file: &[u8], from: usize, to: usize) -> bool {
-    let starts = core::iter::once(from).chain((from / SECTOR + 1..).map(|sector| sector * SECTOR));
-    starts.take_while(|start| *start < to).any(|start| {
-        let end = (start / SECTOR + 1) * SECTOR;
-        let part = &file[start..end.min(to)];
-        // A short part can have only zeros by chance.
-        end <= to && part.len() > HEAD && part.iter().all(|byte| *byte == 0)
+    (from / SECTOR_BYTES..to / SECTOR_BYTES).any(|sector| {
+        let start = from.max(sector * SECTOR_BYTES);
+        let end = (sector + 1) * SECTOR_BYTES;
+        let part = &file[start..end];
+        // Ignore a short part, which can be all zeros by chance.
+        part.len() > HEAD && part.iter().all(|byte| *byte == 0)
     })
 }
 
-/// Returns the bodies of all intact frames at the beginning of a file, without seals, and the bytes after the last of
-/// them.
+/// Returns the bodies of the intact frames at the start of a file, and the remaining bytes. Unlike [`read_log`], this
+/// works without knowing whether the file has seals, or how long they are.
 pub fn records(mut bytes: &[u8]) -> (Vec<&[u8]>, &[u8]) {
     let mut records = Vec::new();
     while let Some(body) = take_body(&mut bytes) {
         records.push(body);
-        let is_seal = |length: &usize| {
-            let seal = bytes.get(..*length).and_then(<[u8]>::split_last_chunk::<8>);
-            seal.is_some_and(|(words, sum)| checksum(words) == *sum)
-        };
-        if let Some(length) = (0..=WORDS_MAX).map(seal_length).find(is_seal) {
-            bytes = &bytes[length..];
-        }
+        skip_seal(&mut bytes);
     }
     (records, bytes)
+}
+
+/// Takes an intact seal of any length off the front, if there is one.
+fn skip_seal(bytes: &mut &[u8]) {
+    for promise_words in 0..=PROMISE_WORDS_MAX {
+        if let Some((seal, rest)) = bytes.split_at_checked(seal_length(promise_words))
+            && let Some((words, sum)) = seal.split_last_chunk::<WORD_BYTES>()
+            && checksum(words) == *sum
+        {
+            *bytes = rest;
+            return;
+        }
+    }
 }

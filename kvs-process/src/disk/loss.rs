@@ -1,9 +1,9 @@
-//! Synced data that a disk has lost: a file is missing, cut short, or ends in zeros or in flipped bits.
+//! Loss of data that was already synced: a file is missing, cut short, zeroed, or has flipped bits.
 //!
-//! A file can't show such a loss by itself, because it looks as it would after a crash during a write. So the end of
-//! each synced file is also kept apart from it. This follows Alagappan et al., *Protocol-Aware Recovery for
-//! Consensus-Based Storage*, FAST 2018, section 3.3. A real directory keeps these ends in a file of its own. A
-//! simulated disk keeps them only for the files that it damages.
+//! If the end of a file is lost, the file alone doesn't reveal that, because it looks just as it would after a crash
+//! during a write. So the length and last bytes of each synced file are also stored separately, as a [`SyncedEnd`].
+//! This follows Alagappan et al., *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018, section 3.3. A real
+//! server stores these ends in an extra file. A simulated disk needs them only for the files that it damages.
 
 use alloc::borrow::ToOwned;
 use alloc::string::String;
@@ -19,33 +19,36 @@ use crate::data::SortedMap;
 pub struct SyncedEnd {
     /// The length of the file, in bytes.
     pub length: u64,
-    /// Its last bytes. Those of a journal contain the server's promise.
+    /// The last bytes of the file. In a journal, they include what the server has promised, such as its vote.
     pub tail: Vec<u8>,
 }
 
 impl SyncedEnd {
-    /// The most bytes in [`Self::tail`]: enough for the seal of any journal.
+    /// The maximum length of [`Self::tail`], which is enough for the trailer (seal) of any journal record.
     const TAIL_MAX: usize = 64;
 
     /// Describes a file of this length that ends in these bytes.
     pub fn new(length: u64, last_bytes: &[u8]) -> Self {
-        Self { length, tail: last_bytes[last_bytes.len().saturating_sub(Self::TAIL_MAX)..].to_vec() }
+        let tail_start = last_bytes.len().saturating_sub(Self::TAIL_MAX);
+        Self { length, tail: last_bytes[tail_start..].to_vec() }
     }
 
-    pub(super) fn of(content: &[u8]) -> Self {
+    fn from_content(content: &[u8]) -> Self {
         Self::new(content.len() as u64, content)
     }
 
-    /// Whether a file still has these last bytes at their place.
-    fn is_in(&self, content: &[u8]) -> bool {
+    /// Whether `content` still has the synced tail at the same offset. More bytes may follow the tail.
+    fn matches(&self, content: &[u8]) -> bool {
         let synced = usize::try_from(self.length).ok().and_then(|length| content.get(..length));
         synced.is_some_and(|synced| synced.ends_with(&self.tail))
     }
 
-    /// Describes the loss in a file that has this length now. None: the file is missing.
-    pub fn fault(&self, file: &str, found: Option<u64>) -> StorageFault {
-        let (file, synced) = (file.to_owned(), self.length);
-        match found {
+    /// Describes the loss as an error. `found_length` is the current length of the file, or None if the file is
+    /// missing.
+    pub fn fault(&self, file: &str, found_length: Option<u64>) -> StorageFault {
+        let file = file.to_owned();
+        let synced = self.length;
+        match found_length {
             None => StorageFault::Io { file, why: format!("this file is missing, but {synced} bytes were synced") },
             Some(position) if position < synced => {
                 StorageFault::Damaged { file, position, what: format!("it ends here, but {synced} bytes were synced") }
@@ -61,19 +64,19 @@ impl SyncedEnd {
 /// A way in which a file loses synced data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FileDamage {
-    /// All bytes from one on become zeros.
+    /// All bytes from some offset to the end of the file become zeros.
     Zeroed,
-    /// The file ends before a byte.
+    /// The file is truncated at some offset.
     Cut,
     /// The file is missing.
     Removed,
 }
 
 impl FileDamage {
-    /// All ways.
+    /// All kinds of damage.
     pub const ALL: [Self; 3] = [Self::Zeroed, Self::Cut, Self::Removed];
 
-    /// Returns the statement in schedules.
+    /// Returns the keyword that causes this damage in a schedule.
     pub fn name(self) -> &'static str {
         match self {
             Self::Zeroed => "zero-file",
@@ -84,21 +87,66 @@ impl FileDamage {
 }
 
 impl Disk {
-    /// Damages the file that has the byte with this number, counted as by [`Self::rot_anywhere`]. The node must be
-    /// down. Returns false if the disk is empty.
-    pub fn damage(&mut self, how: FileDamage, byte: u32) -> bool {
+    /// Flips a bit of the byte at `position` in a file, in the page cache and on the medium (bit rot). Returns false if
+    /// there is no such byte.
+    pub fn rot(&mut self, file: &str, position: u64) -> bool {
+        let Ok(index) = usize::try_from(position) else { return false };
+        if let Some(content) = self.medium.get(file)
+            && index < content.len()
+        {
+            self.rotted.entry(file.to_owned()).or_insert(SyncedEnd::from_content(content));
+        }
+
+        let mut has_rotted = false;
+        for files in [&mut self.page_cache, &mut self.medium] {
+            if let Some(content) = files.get_mut(file)
+                && let Some(byte) = content.get_mut(index)
+            {
+                *byte ^= 1;
+                has_rotted = true;
+            }
+        }
+        self.has_rotted |= has_rotted;
+        has_rotted
+    }
+
+    /// Flips a bit in any durable file. `byte` is an offset into all files concatenated in order of their names, and
+    /// wraps around at the end. Returns false if the disk is empty.
+    pub fn rot_anywhere(&mut self, byte: u32) -> bool {
+        let Some((file, position)) = self.locate(byte) else { return false };
+        self.rot(&file, position as u64)
+    }
+
+    /// Converts an offset into all durable files to a file name and an offset in that file.
+    fn locate(&self, byte: u32) -> Option<(String, usize)> {
+        let total: usize = self.medium.values().map(Vec::len).sum();
+        let mut index = (byte as usize).checked_rem(total)?;
+        for (file, content) in &self.medium {
+            if index < content.len() {
+                return Some((file.clone(), index));
+            }
+            index -= content.len();
+        }
+        None
+    }
+
+    /// Damages the file at offset `byte`, which is counted as in [`Self::rot_anywhere`]. The node must be down. Returns
+    /// false if the disk is empty.
+    pub fn damage(&mut self, damage: FileDamage, byte: u32) -> bool {
         let Some((file, position)) = self.locate(byte) else { return false };
         let Some(mut content) = self.medium.remove(&file) else { return false };
-        let synced = self.rotted.remove(&file).unwrap_or_else(|| SyncedEnd::of(&content));
+        let synced = self.rotted.remove(&file).unwrap_or_else(|| SyncedEnd::from_content(&content));
         self.losses.entry(file.clone()).or_insert(synced);
-        match how {
+
+        match damage {
             FileDamage::Zeroed => content[position..].fill(0),
             FileDamage::Cut => content.truncate(position),
             FileDamage::Removed => {}
         }
-        if how != FileDamage::Removed {
+        if damage != FileDamage::Removed {
             self.medium.insert(file, content);
         }
+
         self.page_cache.clone_from(&self.medium);
         self.has_rotted = true;
         true
@@ -109,12 +157,20 @@ impl Disk {
         self.losses.insert(file, synced);
     }
 
-    /// Returns the files that have lost synced data, each with the end that it had. A file stays among them until it is
-    /// removed.
+    /// Returns the files that have lost synced data, each with the end that it should have. A file is listed until it
+    /// is removed.
     pub fn losses(&self) -> impl Iterator<Item = (&str, &SyncedEnd)> {
-        let changed = self.rotted.iter().filter(|(file, end)| self.read_medium(file).is_some_and(|it| !end.is_in(it)));
-        let all = self.losses.iter().chain(changed);
-        all.filter(|_| !self.ignores_damage).map(|(file, synced)| (file.as_str(), synced))
+        let mut losses = Vec::new();
+        if !self.ignores_damage {
+            losses.extend(&self.losses);
+            // A flipped bit counts as a loss only if it has changed the end of its file.
+            for (file, end) in &self.rotted {
+                if self.read_medium(file).is_some_and(|content| !end.matches(content)) {
+                    losses.push((file, end));
+                }
+            }
+        }
+        losses.into_iter().map(|(file, end)| (file.as_str(), end))
     }
 
     /// Returns the end that a damaged file had at its last sync, even if the damage is before that end.
@@ -123,9 +179,10 @@ impl Disk {
     }
 
     /// Keeps the ends of files with flipped bits up to date, after a write has reached the medium.
-    pub(super) fn follow_rotted(&mut self, write: &DiskWrite) {
+    pub(super) fn update_rotted_ends(&mut self, write: &DiskWrite) {
         if let DiskWrite::Append { file, bytes } = write
-            && let Some((end, content)) = self.rotted.get_mut(file).zip(self.medium.get(file))
+            && let Some(end) = self.rotted.get_mut(file)
+            && let Some(content) = self.medium.get(file)
         {
             *end = SyncedEnd::new(content.len() as u64, bytes);
         }
@@ -133,11 +190,16 @@ impl Disk {
     }
 }
 
-/// Forgets the ends of the files whose content a write takes away.
+/// Forgets the synced ends of the files that `write` removes, truncates, renames or replaces.
 pub(super) fn forget_replaced(ends: &mut SortedMap<String, SyncedEnd>, write: &DiskWrite) {
     match write {
         DiskWrite::Append { .. } => {}
-        DiskWrite::Remove { file } | DiskWrite::Truncate { file } => _ = ends.remove(file),
-        DiskWrite::Rename { from, to } => _ = (ends.remove(from), ends.remove(to)),
+        DiskWrite::Remove { file } | DiskWrite::Truncate { file } => {
+            ends.remove(file);
+        }
+        DiskWrite::Rename { from, to } => {
+            ends.remove(from);
+            ends.remove(to);
+        }
     }
 }

@@ -6,6 +6,9 @@
 //! A sync does not block and is not a write. It only orders writes: those before it reach the medium before those after
 //! it. [`Disk::sync`] does so for the content of one file, [`Disk::sync_directory`] for all file names. A
 //! [reordering](CrashFate::Reordered) crash respects that order and no other.
+//!
+//! A disk can also lose data that was already durable: see [`Disk::rot`] and [`Disk::damage`]. The modules [`frame`]
+//! and [`journal`] provide checksummed records and a write-ahead log, which detect such damage.
 
 #[cfg(feature = "std")]
 mod cache;
@@ -93,32 +96,37 @@ pub enum DiskWrite {
 
 /// What a sync covers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-enum Sync {
+enum SyncScope {
     File(String),
     Directory,
 }
+
+/// The contents of files, by name.
+type Files = SortedMap<String, Vec<u8>>;
 
 /// The files of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Disk {
     /// The files as the node reads them.
-    page_cache: SortedMap<String, Vec<u8>>,
+    page_cache: Files,
     /// The files as they survive a crash.
-    medium: SortedMap<String, Vec<u8>>,
+    medium: Files,
     /// Writes that have not reached the medium, oldest first; the last one has number `last_write`.
     pending: VecDeque<DiskWrite>,
     last_write: WriteNumber,
-    /// Syncs with pending writes. Each has the number of the last write before it.
-    syncs: VecDeque<(WriteNumber, Sync)>,
+    /// The syncs that still wait for pending writes, each with the number of the last write before it.
+    syncs: VecDeque<(WriteNumber, SyncScope)>,
     /// The newest write that a sync has covered.
     asked: WriteNumber,
     honesty: Honesty,
+    /// Whether recovery [overlooks damage](Self::ignoring_damage).
     ignores_damage: bool,
     /// Whether a bit has flipped, or a file was damaged.
     has_rotted: bool,
+    /// For each file that has lost synced data, how the file ended before the loss.
     #[serde(skip)]
     losses: SortedMap<String, SyncedEnd>,
-    /// The ends that files with flipped bits had, or have got since.
+    /// For each file with flipped bits, how the file would end if no bit had flipped.
     #[serde(skip)]
     rotted: SortedMap<String, SyncedEnd>,
 }
@@ -129,8 +137,8 @@ impl Disk {
         Self { honesty, ..Self::default() }
     }
 
-    /// The same disk, for servers that take damaged records for the end of a file. Not safe: they forget what they have
-    /// confirmed.
+    /// Sets whether recovery treats a damaged record as the end of its file. Doing so is unsafe, because a server then
+    /// forgets writes that it has acknowledged.
     #[must_use]
     pub fn ignoring_damage(self, ignores_damage: bool) -> Self {
         Self { ignores_damage, ..self }
@@ -195,20 +203,29 @@ impl Disk {
     /// the next.
     pub fn pending_with_syncs(&self) -> impl Iterator<Item = (&DiskWrite, bool)> {
         let mut syncs = self.syncs.iter().map(|(after, _)| *after).peekable();
-        (self.durable().0 + 1..).zip(&self.pending).map(move |(number, write)| {
+        self.numbered_pending().map(move |(number, write)| {
             let mut is_synced = false;
-            while syncs.next_if(|after| after.0 <= number).is_some() {
+            while syncs.next_if(|after| *after <= number).is_some() {
                 is_synced = true;
             }
             (write, is_synced)
         })
     }
 
+    /// Returns the writes that are not on the medium with their numbers, oldest first.
+    fn numbered_pending(&self) -> impl Iterator<Item = (WriteNumber, &DiskWrite)> {
+        (self.durable().0 + 1..).map(WriteNumber).zip(&self.pending)
+    }
+
     /// Returns the number of appended bytes that are not on the medium.
     pub fn pending_bytes(&self) -> usize {
-        let bytes =
-            self.pending.iter().map(|write| if let DiskWrite::Append { bytes, .. } = write { bytes.len() } else { 0 });
-        bytes.sum()
+        self.pending
+            .iter()
+            .map(|write| match write {
+                DiskWrite::Append { bytes, .. } => bytes.len(),
+                _ => 0,
+            })
+            .sum()
     }
 
     /// Appends bytes to a file. Creates the file if necessary.
@@ -235,33 +252,35 @@ impl Disk {
 
     /// Syncs a file: its current content reaches the medium before any later write.
     pub fn sync(&mut self, file: &str) {
-        self.record_sync(Sync::File(file.to_owned()));
+        self.record_sync(SyncScope::File(file.to_owned()));
     }
 
     /// Syncs the directory: the current file names, including those of new files, reach the medium before any later
     /// write.
     pub fn sync_directory(&mut self) {
-        self.record_sync(Sync::Directory);
+        self.record_sync(SyncScope::Directory);
     }
 
-    fn record_sync(&mut self, sync: Sync) {
-        if !self.pending.is_empty() {
-            let newest = match &sync {
-                Sync::File(file) => self.newest_of_content(file),
-                Sync::Directory => self.newest_of_names(),
-            };
-            self.asked = self.asked.max(newest);
-            self.syncs.push_back((self.last_write, sync));
+    fn record_sync(&mut self, scope: SyncScope) {
+        if self.pending.is_empty() {
+            return;
         }
+        let newest = match &scope {
+            SyncScope::File(file) => self.newest_content_write(file),
+            SyncScope::Directory => self.newest_directory_write(),
+        };
+        self.asked = self.asked.max(newest);
+        self.syncs.push_back((self.last_write, scope));
     }
 
     /// Returns the newest pending write to the content of this file; 0 if all of it is on the medium.
-    fn newest_of_content(&self, file: &str) -> WriteNumber {
+    fn newest_content_write(&self, file: &str) -> WriteNumber {
+        // Search backward, following the file through renames.
         let mut name = file;
-        for (back, write) in self.pending.iter().rev().enumerate() {
+        for (later_writes, write) in self.pending.iter().rev().enumerate() {
             match write {
                 DiskWrite::Append { file, .. } | DiskWrite::Truncate { file } if file == name => {
-                    return WriteNumber(self.last_write.0 - back as u64);
+                    return WriteNumber(self.last_write.0 - later_writes as u64);
                 }
                 DiskWrite::Rename { from, to } if to == name => name = from,
                 // Earlier writes under this name went to another file.
@@ -274,10 +293,10 @@ impl Disk {
     }
 
     /// Returns the newest pending write that created, renamed or removed a file; 0 if there is none.
-    fn newest_of_names(&self) -> WriteNumber {
+    fn newest_directory_write(&self) -> WriteNumber {
         let mut names: SortedSet<&str> = self.medium.keys().map(String::as_str).collect();
         let mut newest = WriteNumber::default();
-        for (number, write) in (self.durable().0 + 1..).zip(&self.pending) {
+        for (number, write) in self.numbered_pending() {
             let has_changed = match write {
                 DiskWrite::Append { file, .. } | DiskWrite::Truncate { file } => names.insert(file),
                 DiskWrite::Remove { file } => names.remove(file.as_str()),
@@ -288,14 +307,14 @@ impl Disk {
                 }
             };
             if has_changed {
-                newest = WriteNumber(number);
+                newest = number;
             }
         }
         newest
     }
 
     fn write(&mut self, write: DiskWrite) {
-        apply(&mut self.page_cache, &write, usize::MAX);
+        apply(&mut self.page_cache, &write);
         self.pending.push_back(write);
         self.last_write.0 += 1;
     }
@@ -304,12 +323,13 @@ impl Disk {
     pub fn reach_medium(&mut self, write: WriteNumber) {
         while self.durable() < write {
             let Some(next) = self.pending.pop_front() else { return };
-            apply(&mut self.medium, &next, usize::MAX);
+            apply(&mut self.medium, &next);
             if let DiskWrite::Remove { file } = &next {
                 self.losses.remove(file);
             }
-            self.follow_rotted(&next);
+            self.update_rotted_ends(&next);
         }
+
         let durable = self.durable();
         while self.syncs.pop_front_if(|(after, _)| *after <= durable).is_some() {}
     }
@@ -319,22 +339,15 @@ impl Disk {
         match fate {
             CrashFate::Dropped => {}
             CrashFate::Kept => self.reach_medium(self.last_write),
-            CrashFate::Torn => {
-                let pending = u32::try_from(self.pending.len()).unwrap_or(u32::MAX);
-                let whole = choices.choose(pending.saturating_add(1));
-                self.reach_medium(WriteNumber(self.durable().0 + u64::from(whole)));
-                if let Some(torn @ DiskWrite::Append { bytes, .. }) = self.pending.front() {
-                    let length = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
-                    apply(&mut self.medium, torn, choices.choose(length) as usize);
-                }
-            }
+            CrashFate::Torn => self.tear_pending(choices),
             CrashFate::Reordered => {
-                self.medium = self.reordered(choices);
+                self.medium = self.medium_after_reordering(choices);
                 for write in &self.pending {
                     loss::forget_replaced(&mut self.rotted, write);
                 }
             }
         }
+
         let durable = self.durable();
         self.pending.clear();
         self.syncs.clear();
@@ -343,42 +356,18 @@ impl Disk {
         self.page_cache.clone_from(&self.medium);
     }
 
-    /// Flips a bit of the byte at `position` in a file, in the page cache and on the medium (bit rot). Returns false if
-    /// there is no such byte.
-    pub fn rot(&mut self, file: &str, position: u64) -> bool {
-        if let Some(content) = self.medium.get(file).filter(|content| position < content.len() as u64) {
-            self.rotted.entry(file.to_owned()).or_insert(SyncedEnd::of(content));
-        }
-        let mut has_rotted = false;
-        for files in [&mut self.page_cache, &mut self.medium] {
-            let content = files.get_mut(file);
-            let byte = content.zip(usize::try_from(position).ok()).and_then(|(content, index)| content.get_mut(index));
-            if let Some(byte) = byte {
-                *byte ^= 1;
-                has_rotted = true;
-            }
-        }
-        self.has_rotted |= has_rotted;
-        has_rotted
-    }
+    /// Makes a random number of the oldest pending writes durable. If the next write is an append, a random prefix of
+    /// its bytes also reaches the medium.
+    fn tear_pending(&mut self, choices: &mut dyn Choose) {
+        let pending = u32::try_from(self.pending.len()).unwrap_or(u32::MAX);
+        let whole_writes = choices.choose(pending.saturating_add(1));
+        self.reach_medium(WriteNumber(self.durable().0 + u64::from(whole_writes)));
 
-    /// Flips a bit of the byte with this number, counted over all durable files in order of their names. Counts on from
-    /// the first one after the last. Returns false if the disk is empty.
-    pub fn rot_anywhere(&mut self, byte: u32) -> bool {
-        self.locate(byte).is_some_and(|(file, position)| self.rot(&file, position as u64))
-    }
-
-    /// Returns the file of the byte with this number, and its position there.
-    fn locate(&self, byte: u32) -> Option<(String, usize)> {
-        let total: usize = self.medium.values().map(Vec::len).sum();
-        let mut index = (byte as usize).checked_rem(total)?;
-        for (file, content) in &self.medium {
-            if index < content.len() {
-                return Some((file.clone(), index));
-            }
-            index -= content.len();
+        if let Some(DiskWrite::Append { file, bytes }) = self.pending.front() {
+            let length = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
+            let kept = choices.choose(length).min(length) as usize;
+            append_to(&mut self.medium, file, &bytes[..kept]);
         }
-        None
     }
 
     /// Erases all files, as if the disk had been replaced.
@@ -387,17 +376,10 @@ impl Disk {
     }
 }
 
-fn apply(files: &mut SortedMap<String, Vec<u8>>, write: &DiskWrite, bytes_max: usize) {
+/// Applies a write to the page cache or the medium.
+fn apply(files: &mut Files, write: &DiskWrite) {
     match write {
-        DiskWrite::Append { file, bytes } => {
-            let kept = &bytes[..bytes.len().min(bytes_max)];
-            match files.get_mut(file) {
-                Some(content) => content.extend_from_slice(kept),
-                None => {
-                    files.insert(file.clone(), kept.to_vec());
-                }
-            }
-        }
+        DiskWrite::Append { file, bytes } => append_to(files, file, bytes),
         DiskWrite::Remove { file } => {
             files.remove(file);
         }
@@ -408,6 +390,15 @@ fn apply(files: &mut SortedMap<String, Vec<u8>>, write: &DiskWrite, bytes_max: u
             if let Some(content) = files.remove(from) {
                 files.insert(to.clone(), content);
             }
+        }
+    }
+}
+
+fn append_to(files: &mut Files, file: &str, bytes: &[u8]) {
+    match files.get_mut(file) {
+        Some(content) => content.extend_from_slice(bytes),
+        None => {
+            files.insert(file.to_owned(), bytes.to_vec());
         }
     }
 }

@@ -2,12 +2,14 @@
 //!
 //! Like an inode, a file's content is separate from its name, and the two are written independently. Appended bytes
 //! keep their position, so a lost write before a surviving one leaves a gap of zeros.
+//!
+//! A crash splits the pending writes into [`WritePart`]s, and chooses how many syncs had completed. The parts that
+//! those syncs cover survive. Every other part that the node had issued survives or is lost at random.
 
 use alloc::borrow::ToOwned;
-use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::{Disk, DiskWrite, Honesty, Sync};
+use super::{Disk, DiskWrite, Files, Honesty, SyncScope};
 use crate::data::SortedMap;
 use crate::random::Choose;
 
@@ -15,85 +17,85 @@ use crate::random::Choose;
 type ContentId = usize;
 
 /// A part of a write. Each part reaches the medium or is lost.
+#[derive(Clone, Copy)]
 enum WritePart<'a> {
     /// Bytes are written at a position of a content.
     Bytes { content: ContentId, position: usize, bytes: &'a [u8] },
     /// A content is truncated to zero bytes.
     Truncated { content: ContentId },
-    /// A name is linked to a content. In a rename, the old name `before` is unlinked.
-    Linked { name: &'a str, content: ContentId, before: Option<&'a str> },
+    /// A name is linked to a content. In a rename, `old_name` is unlinked.
+    Linked { name: &'a str, content: ContentId, old_name: Option<&'a str> },
     /// A name is unlinked.
     Unlinked { name: &'a str },
 }
 
 impl WritePart<'_> {
-    fn is_covered_by(&self, sync: Synced) -> bool {
+    /// Chooses what a crash leaves of this part if no sync covers it. Bytes can survive partially; any other change is
+    /// atomic.
+    fn choose_survivor(self, choices: &mut dyn Choose) -> Option<Self> {
+        if let Self::Bytes { content, position, bytes } = self {
+            let kept = surviving_length(bytes.len(), choices);
+            return Some(Self::Bytes { content, position, bytes: &bytes[..kept] });
+        }
+        let is_lost = choices.choose(2) == 0;
+        if is_lost { None } else { Some(self) }
+    }
+
+    fn is_covered_by(&self, scope: ResolvedScope) -> bool {
         match self {
-            Self::Bytes { content, .. } | Self::Truncated { content } => sync == Synced::Content(*content),
-            Self::Linked { .. } | Self::Unlinked { .. } => sync == Synced::Names,
+            Self::Bytes { content, .. } | Self::Truncated { content } => scope == ResolvedScope::Content(*content),
+            Self::Linked { .. } | Self::Unlinked { .. } => scope == ResolvedScope::Names,
         }
     }
 }
 
-/// What a sync covers, with the content resolved.
+/// What a sync covers. A file is identified by its content, because its name can change.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Synced {
+enum ResolvedScope {
     Content(ContentId),
     Names,
 }
 
+/// A sync that the node has requested after some of the pending writes.
+struct PendingSync {
+    /// The number of parts that were written before the sync.
+    parts_before: usize,
+    scope: ResolvedScope,
+}
+
+/// The pending writes and syncs of a disk, oldest first.
 struct PendingParts<'a> {
     parts: Vec<WritePart<'a>>,
-    /// Each sync, with the number of parts before it.
-    syncs: Vec<(usize, Synced)>,
+    syncs: Vec<PendingSync>,
 }
 
 impl Disk {
-    pub(super) fn reordered(&self, choices: &mut dyn Choose) -> SortedMap<String, Vec<u8>> {
-        let mut contents: Vec<Vec<u8>> = self.medium.values().cloned().collect();
-        let mut names: SortedMap<&str, ContentId> =
-            self.medium.keys().enumerate().map(|(content, name)| (name.as_str(), content)).collect();
-        let pending = self.pending_parts();
+    /// Returns the files that survive a [reordering](super::CrashFate::Reordered) crash.
+    pub(super) fn medium_after_reordering(&self, choices: &mut dyn Choose) -> Files {
+        let PendingParts { parts, mut syncs } = self.pending_parts();
+        if self.honesty == Honesty::Lying {
+            syncs.clear();
+        }
 
-        // The node crashes while it waits for one of the syncs, or after all of them. With a disk that ignores syncs,
-        // it never waits.
-        let waits = if self.honesty == Honesty::Lying { 0 } else { pending.syncs.len() };
-        let ended = choices.choose(u32::try_from(waits).unwrap_or(u32::MAX).saturating_add(1)) as usize;
-        let written = if ended < waits { pending.syncs[ended].0 } else { pending.parts.len() };
-        let syncs = &pending.syncs[..ended.min(waits)];
+        // The node crashes while it waits for one of the syncs, or after all of them. It never gets to issue the writes
+        // that follow an unfinished sync.
+        let sync_count = u32::try_from(syncs.len()).unwrap_or(u32::MAX);
+        let completed = choices.choose(sync_count.saturating_add(1)) as usize;
+        let issued = syncs.get(completed).map_or(parts.len(), |unfinished| unfinished.parts_before);
+        syncs.truncate(completed);
 
-        for (index, part) in pending.parts[..written].iter().enumerate() {
-            let is_synced = syncs.iter().any(|(before, sync)| index < *before && part.is_covered_by(*sync));
-            match part {
-                WritePart::Bytes { content, position, bytes } => {
-                    let kept = if is_synced { bytes.len() } else { survivor(bytes.len(), choices) };
-                    if *content >= contents.len() {
-                        contents.resize(content + 1, Vec::new());
-                    }
-                    put(&mut contents[*content], *position, &bytes[..kept]);
-                }
-                // The change of a name or length is lost.
-                _ if !is_synced && choices.choose(2) == 0 => {}
-                WritePart::Truncated { content } => {
-                    if let Some(content) = contents.get_mut(*content) {
-                        content.clear();
-                    }
-                }
-                WritePart::Linked { name, content, before } => {
-                    if let Some(before) = before.filter(|before| names.get(before) == Some(content)) {
-                        names.remove(before);
-                    }
-                    names.insert(name, *content);
-                }
-                WritePart::Unlinked { name } => {
-                    names.remove(name);
-                }
+        let mut medium = Medium::new(&self.medium);
+        for (index, part) in parts[..issued].iter().enumerate() {
+            let is_synced = syncs.iter().any(|sync| index < sync.parts_before && part.is_covered_by(sync.scope));
+            let survivor = if is_synced { Some(*part) } else { part.choose_survivor(choices) };
+            if let Some(survivor) = survivor {
+                medium.apply(survivor);
             }
         }
-        let content = |content: ContentId| contents.get(content).cloned().unwrap_or_default();
-        names.into_iter().map(|(name, number)| (name.to_owned(), content(number))).collect()
+        medium.into_files()
     }
 
+    /// Splits the pending writes into parts, and resolves each file name to the content that it had at the time.
     fn pending_parts(&self) -> PendingParts<'_> {
         let mut pending = PendingParts { parts: Vec::new(), syncs: Vec::new() };
         let mut names = SortedMap::new();
@@ -102,15 +104,18 @@ impl Disk {
             names.insert(name.as_str(), lengths.len());
             lengths.push(bytes.len());
         }
+
         let mut syncs = self.syncs.iter().peekable();
-        for (number, write) in (self.durable().0 + 1..).zip(&self.pending) {
+        for (number, write) in self.numbered_pending() {
+            // Writing to a file that doesn't exist first creates its name, which can be lost separately.
             if let DiskWrite::Append { file, .. } | DiskWrite::Truncate { file } = write
                 && !names.contains_key(file.as_str())
             {
                 names.insert(file, lengths.len());
-                pending.parts.push(WritePart::Linked { name: file, content: lengths.len(), before: None });
+                pending.parts.push(WritePart::Linked { name: file, content: lengths.len(), old_name: None });
                 lengths.push(0);
             }
+
             match write {
                 DiskWrite::Append { file, bytes } => {
                     let content = names[file.as_str()];
@@ -125,7 +130,7 @@ impl Disk {
                 DiskWrite::Rename { from, to } => {
                     if let Some(content) = names.remove(from.as_str()) {
                         names.insert(to, content);
-                        pending.parts.push(WritePart::Linked { name: to, content, before: Some(from) });
+                        pending.parts.push(WritePart::Linked { name: to, content, old_name: Some(from) });
                     }
                 }
                 DiskWrite::Remove { file } => {
@@ -134,20 +139,74 @@ impl Disk {
                     }
                 }
             }
-            while let Some((_, sync)) = syncs.next_if(|(after, _)| after.0 <= number) {
-                let synced = match sync {
-                    Sync::File(file) => names.get(file.as_str()).copied().map(Synced::Content),
-                    Sync::Directory => Some(Synced::Names),
+
+            while let Some((_, scope)) = syncs.next_if(|(after, _)| *after <= number) {
+                let resolved = match scope {
+                    SyncScope::File(file) => names.get(file.as_str()).copied().map(ResolvedScope::Content),
+                    SyncScope::Directory => Some(ResolvedScope::Names),
                 };
-                pending.syncs.extend(synced.map(|synced| (pending.parts.len(), synced)));
+                if let Some(scope) = resolved {
+                    pending.syncs.push(PendingSync { parts_before: pending.parts.len(), scope });
+                }
             }
         }
         pending
     }
 }
 
+/// The durable files, with their names kept apart from their contents.
+struct Medium<'a> {
+    names: SortedMap<&'a str, ContentId>,
+    /// Indexed by [`ContentId`]. A content beyond the end has not been written yet, and counts as empty.
+    contents: Vec<Vec<u8>>,
+}
+
+impl<'a> Medium<'a> {
+    fn new(files: &'a Files) -> Self {
+        Self {
+            names: files.keys().enumerate().map(|(content, name)| (name.as_str(), content)).collect(),
+            contents: files.values().cloned().collect(),
+        }
+    }
+
+    fn apply(&mut self, part: WritePart<'a>) {
+        match part {
+            WritePart::Bytes { content, position, bytes } => {
+                if content >= self.contents.len() {
+                    self.contents.resize(content + 1, Vec::new());
+                }
+                write_at(&mut self.contents[content], position, bytes);
+            }
+            WritePart::Truncated { content } => {
+                if let Some(content) = self.contents.get_mut(content) {
+                    content.clear();
+                }
+            }
+            WritePart::Linked { name, content, old_name } => {
+                // If an earlier part was lost, the old name may still belong to another file, which must keep it.
+                if let Some(old_name) = old_name
+                    && self.names.get(old_name) == Some(&content)
+                {
+                    self.names.remove(old_name);
+                }
+                self.names.insert(name, content);
+            }
+            WritePart::Unlinked { name } => {
+                self.names.remove(name);
+            }
+        }
+    }
+
+    fn into_files(self) -> Files {
+        self.names
+            .into_iter()
+            .map(|(name, content)| (name.to_owned(), self.contents.get(content).cloned().unwrap_or_default()))
+            .collect()
+    }
+}
+
 /// Chooses how many of `length` bytes survive: none, half of them, or all.
-fn survivor(length: usize, choices: &mut dyn Choose) -> usize {
+fn surviving_length(length: usize, choices: &mut dyn Choose) -> usize {
     match choices.choose(3) {
         0 => 0,
         1 => length / 2,
@@ -156,7 +215,7 @@ fn survivor(length: usize, choices: &mut dyn Choose) -> usize {
 }
 
 /// Writes bytes at a position. Fills a gap before them with zeros.
-fn put(content: &mut Vec<u8>, position: usize, bytes: &[u8]) {
+fn write_at(content: &mut Vec<u8>, position: usize, bytes: &[u8]) {
     if bytes.is_empty() {
         return;
     }

@@ -1,11 +1,37 @@
+//! Tests of which writes survive each kind of crash, and of what syncs guarantee.
+
 use super::*;
 use crate::random::Odometer;
 
+/// Always makes the same choice, or the highest possible one if that is lower.
 struct Always(u32);
+
 impl Choose for Always {
     fn choose(&mut self, bound: u32) -> u32 {
         self.0.min(bound.saturating_sub(1))
     }
+}
+
+/// Returns the files after a reordering crash, for every possible sequence of choices.
+fn every_outcome(disk: &Disk) -> SortedSet<Vec<(String, String)>> {
+    let mut outcomes = SortedSet::new();
+    let mut answers = Odometer::default();
+    while answers.turn() {
+        let mut crashed = disk.clone();
+        crashed.crash(CrashFate::Reordered, &mut answers);
+        outcomes.insert(content(&crashed));
+    }
+    outcomes
+}
+
+/// Returns the name and the text of each file, as the node would read them.
+fn content(disk: &Disk) -> Vec<(String, String)> {
+    let text = |name: &str| String::from_utf8_lossy(disk.read(name).unwrap_or_default()).into_owned();
+    disk.files().map(|name| (name.to_owned(), text(name))).collect()
+}
+
+fn files<const N: usize>(files: [(&str, &str); N]) -> Vec<(String, String)> {
+    files.map(|(name, content)| (name.to_owned(), content.to_owned())).to_vec()
 }
 
 #[test]
@@ -78,7 +104,9 @@ fn flipped_bits_stay_until_the_disk_is_wiped() {
     let mut disk = Disk::new(Honesty::Honest);
     disk.append("log", b"one");
     disk.reach_medium(disk.last_write());
-    assert!(disk.rot("log", 2) && !disk.rot("log", 3) && !disk.rot("none", 0));
+    assert!(disk.rot("log", 2));
+    assert!(!disk.rot("log", 3));
+    assert!(!disk.rot("none", 0));
     disk.crash(CrashFate::Dropped, &mut Always(0));
     assert_eq!(disk.read("log"), Some(&b"ond"[..]));
     disk.wipe();
@@ -94,15 +122,18 @@ fn file_syncs_cover_content_and_directory_syncs_cover_names() {
     assert_eq!(disk.asked(), WriteNumber(0), "no sync yet");
     disk.sync("log");
     assert_eq!(disk.asked(), WriteNumber(1), "a file sync covers only that file's content");
+
     disk.append("log", b"three");
     disk.sync_directory();
     assert_eq!(disk.asked(), WriteNumber(2), "a directory sync covers the second file's name");
+
     disk.rename("other", "new");
     disk.append("log", b"four");
     disk.sync("new");
     assert_eq!(disk.asked(), WriteNumber(2), "a rename does not change the content");
     disk.sync_directory();
     assert_eq!(disk.asked(), WriteNumber(4));
+
     disk.append("other", b"another file of that name");
     disk.remove("log");
     disk.sync("log");
@@ -111,6 +142,7 @@ fn file_syncs_cover_content_and_directory_syncs_cover_names() {
     assert_eq!(disk.asked(), WriteNumber(6));
     disk.sync_directory();
     assert_eq!(disk.asked(), WriteNumber(7), "a directory sync covers removals, too");
+
     disk.crash(CrashFate::Dropped, &mut Always(0));
     assert_eq!(disk.asked(), WriteNumber(0));
 }
@@ -132,27 +164,6 @@ fn lying_disk_reports_unwritten_data_as_durable() {
     assert!(disk.admits(disk.last_write()));
     disk.crash(CrashFate::Dropped, &mut Always(0));
     assert_eq!(disk.read("log"), None);
-}
-
-/// Returns the files after a reordering crash, for every possible sequence of choices.
-fn every_outcome(disk: &Disk) -> SortedSet<Vec<(String, String)>> {
-    let mut outcomes = SortedSet::new();
-    let mut answers = Odometer::default();
-    while answers.turn() {
-        let mut crashed = disk.clone();
-        crashed.crash(CrashFate::Reordered, &mut answers);
-        outcomes.insert(content(&crashed));
-    }
-    outcomes
-}
-
-fn content(disk: &Disk) -> Vec<(String, String)> {
-    let text = |name: &str| String::from_utf8_lossy(disk.read(name).unwrap_or_default()).into_owned();
-    disk.files().map(|name| (name.to_owned(), text(name))).collect()
-}
-
-fn files<const N: usize>(files: [(&str, &str); N]) -> Vec<(String, String)> {
-    files.map(|(name, content)| (name.to_owned(), content.to_owned())).to_vec()
 }
 
 #[test]
@@ -240,11 +251,15 @@ fn pending_and_persisted_writes_are_distinguished() {
     disk.reach_medium(disk.last_write());
     disk.append("new", b"two");
     disk.rename("new", "log");
-    assert_eq!((disk.read("log"), disk.read_medium("log")), (Some(&b"two"[..]), Some(&b"one"[..])));
+    assert_eq!(disk.read("log"), Some(&b"two"[..]));
+    assert_eq!(disk.read_medium("log"), Some(&b"one"[..]));
     assert_eq!(disk.files_on_medium().collect::<Vec<_>>(), ["log"]);
-    assert_eq!((disk.pending().len(), disk.pending_bytes()), (2, 3));
+    assert_eq!(disk.pending().len(), 2);
+    assert_eq!(disk.pending_bytes(), 3);
+
     disk.reach_medium(disk.last_write());
-    assert_eq!((disk.pending().len(), disk.pending_bytes()), (0, 0));
+    assert_eq!(disk.pending().len(), 0);
+    assert_eq!(disk.pending_bytes(), 0);
     assert_eq!(disk.read_medium("log"), Some(&b"two"[..]));
 }
 

@@ -1,4 +1,7 @@
-//! The interface between a node and what runs it: the simulator, or a real process.
+//! The interface between a node and its host, which is the simulator or a real process.
+//!
+//! For each step, the host hands the node an [`Event`] and a [`Host`] with its clocks, disk and random numbers. The
+//! node does no I/O itself. It appends [`Effect`]s to a list, and the host carries them out after the step.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -10,7 +13,7 @@ use crate::disk::{Disk, StorageFault, WriteNumber};
 use crate::random::Choose;
 use crate::time::{Instant, Span, Time};
 
-/// All that the simulator or a real process provides for one step of a node.
+/// Everything that the simulator or a real process provides for one step of a node.
 pub struct Host<'a> {
     /// The node that takes the step.
     pub me: NodeId,
@@ -20,7 +23,7 @@ pub struct Host<'a> {
     pub clocks: ClockReadings,
     /// The list to which the step adds its effects.
     pub effects: &'a mut Vec<Effect>,
-    /// The node's disk. It is copied before a write if a saved copy of the world shares it.
+    /// The node's disk. It is copy-on-write, because saved states of the simulation may share it.
     pub disk: &'a mut Arc<Disk>,
     /// The node's random numbers.
     pub choices: &'a mut dyn Choose,
@@ -49,7 +52,7 @@ pub enum Event<M = Message, T = Timer> {
     Timer(T),
 }
 
-/// An effect that a step requests. The world carries it out.
+/// An effect that a step requests. The host carries it out.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
     /// Send a message.
@@ -85,7 +88,8 @@ pub enum Effect {
     },
     /// Note the line at which the step has changed the node's data. This has no effect on the run.
     Changed(SourceLine),
-    /// Note that the safety rule with this mark has applied, whether it is on or off. This has no effect on the run.
+    /// Note that the step has reached a case that the safety rule with this mark guards against, whether the rule is on
+    /// or off. This has no effect on the run.
     RuleApplied(Mark),
     /// Stop the node, as if it had crashed. Other effects of the step are dropped.
     Halt(StorageFault),
@@ -111,23 +115,24 @@ pub enum SendWhen {
     WhenSynced(WriteNumber),
 }
 
-/// The line of source code that has requested an effect, for the page to show.
+/// The line of source code that has requested an effect, for the playground to show.
 ///
-/// A line is no part of a run: all lines are equal, and none is serialized or printed. So a run stays the same when
-/// code moves.
+/// Moving code must not change a run. So all values of this type compare equal, and the location is never serialized or
+/// printed.
 #[derive(Clone, Copy, Default)]
 pub enum SourceLine {
     /// No line is known.
     #[default]
     Unknown,
-    /// A line of this program.
+    /// A line of compiled code.
     Compiled(&'static Location<'static>),
-    /// The path of a file that is interpreted, and a line of it. The second reference keeps this type small.
+    /// The path and line number in an interpreted file. The double reference is a thin pointer, which keeps this type
+    /// small.
     Interpreted(&'static &'static str, u32),
 }
 
 impl SourceLine {
-    /// Returns the line that calls this function. Within functions with `#[track_caller]`, the line that calls those.
+    /// Returns the line that calls this function, skipping callers that have `#[track_caller]`.
     #[track_caller]
     pub const fn caller() -> Self {
         Self::Compiled(Location::caller())
@@ -142,7 +147,7 @@ impl SourceLine {
         }
     }
 
-    /// Whether this is a line.
+    /// Whether the file and line are known.
     pub const fn is_known(self) -> bool {
         !matches!(self, Self::Unknown)
     }

@@ -1,4 +1,4 @@
-//! The one way to write a server: a [`Process`], and the [`Context`] through which it reaches the outside world.
+//! How a server is written: as a [`Process`], which reaches the outside world only through its [`Context`].
 //!
 //! A process is plain state. It handles one event at a time: it changes its state, and requests effects, such as
 //! sending a message, through the context. **Equal state, event and context give equal new state and effects.**
@@ -6,21 +6,24 @@
 //! A [`Server`] runs a process of any type. The simulator and real processes give it a [`Host`] for each step.
 
 mod context;
+mod debug_fields;
 mod host;
+mod hosted;
 mod saved;
 mod server;
 #[cfg(feature = "std")]
 mod shared_disk;
-mod steps;
+mod step_log;
 
 use alloc::vec::Vec;
 use core::fmt::Debug;
 
 pub use context::{Context, DAMAGED, Detached, StoreContext, SyncContext};
+pub use debug_fields::fields;
 pub use erased_serde::Serialize as Inspect;
 pub use host::{ClockReadings, Effect, Event, Host, SendWhen, SourceLine};
-pub(crate) use server::Capabilities;
-pub use server::{Server, fields};
+pub(crate) use hosted::Capabilities;
+pub use server::Server;
 #[cfg(feature = "std")]
 pub use shared_disk::SharedDisk;
 
@@ -30,11 +33,10 @@ use crate::model::{KeyValue, Request, StateMachine};
 pub use crate::node_id::NodeId;
 use crate::status::{ServerStatus, ServerValues};
 
-/// One value of this type is the state of one server.
+/// The state of one server, with a handler for each kind of event.
 pub trait Process<M: StateMachine = KeyValue>: Sized + Debug + Send + Sync + 'static {
-    /// The messages between servers. `Servers::new` needs them to be
-    /// [`Data`](crate::data::Data), and the process to be `Clone`; `Servers::minimal`
-    /// needs neither.
+    /// The messages between servers. `Servers::new` requires them to be [`Data`](crate::data::Data) and the process to
+    /// be `Clone`; `Servers::minimal` requires neither.
     type Message: PlainMessage;
     /// The names of timers; `()` if there is at most one.
     type Timer: TimerName;
@@ -64,9 +66,12 @@ pub trait Process<M: StateMachine = KeyValue>: Sized + Debug + Send + Sync + 'st
         let _ = (from, message, cx);
     }
 
-    /// Returns the things that an operator could tell this server to do now, such as to take a snapshot or to hand over
-    /// its leadership. A search triggers them at random moments: it calls [`on_timer`](Self::on_timer), although the
-    /// timer isn't set. So does `fire` in a schedule. Each needs a [kind](Self::describe_timer) of its own.
+    /// Returns the actions that an operator could trigger on this server now, such as taking a snapshot or handing over
+    /// its leadership.
+    ///
+    /// An action is a timer that can fire without having been set. A search passes actions to
+    /// [`on_timer`](Self::on_timer) at random moments, and a schedule does so with `fire`. Each action needs a distinct
+    /// [kind](Self::describe_timer).
     fn actions(&self) -> Vec<Self::Timer> {
         Vec::new()
     }
@@ -76,7 +81,8 @@ pub trait Process<M: StateMachine = KeyValue>: Sized + Debug + Send + Sync + 'st
         ServerStatus::default()
     }
 
-    /// Returns the keys and values that the server holds. Checks ask for them after each step, without the status.
+    /// Returns the keys and values that the server holds. This is separate from [`status`](Self::status), because
+    /// checks call it after every step.
     fn values(&self) -> ServerValues<'_> {
         ServerValues::Hidden
     }

@@ -1,6 +1,10 @@
+//! The storage behind [`Context::save`](super::Context::save) and [`Context::load`](super::Context::load).
+//!
+//! The saved value is cached in memory, and written to the disk at the end of a step that has changed it. Each write is
+//! a checkpoint of a [`Journal`] without records, so a crash leaves a complete value, never a mix of two.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use core::mem;
 
 use crate::disk::journal::Journal;
 use crate::disk::{Disk, StorageFault};
@@ -8,39 +12,58 @@ use crate::disk::{Disk, StorageFault};
 /// Moves the new writes of a shared disk to the disk of its node.
 pub(super) type SharedWriter = Arc<dyn Fn(&mut Arc<Disk>) + Send + Sync>;
 
-/// The one value that [`Context::save`](super::Context::save) keeps on a disk.
+/// A server's saved value, and the shared disks whose writes must be flushed along with it.
 #[derive(Clone, Default)]
-pub(super) struct Saved {
-    /// None until the process uses the value: one that doesn't may have its own journal on the disk.
+pub(super) struct SavedState {
+    /// None until the process first saves or loads. A process that does neither may keep its own journal under the same
+    /// file names, which must be left alone.
     journal: Option<Journal<Vec<u8>, ()>>,
+    /// The encoded value. None if nothing has been saved or loaded.
     pub(super) bytes: Option<Vec<u8>>,
     /// Whether `bytes` has to be written to the disk.
     pub(super) has_changed: bool,
-    /// One for each handle to the disk that the process has taken since the boot.
-    pub(super) shared: Vec<SharedWriter>,
+    /// A writer for each `SharedDisk` that the process has created since it booted.
+    pub(super) shared_writers: Vec<SharedWriter>,
 }
 
-impl Saved {
+impl SavedState {
     /// Reads the value from the disk, unless that has been done since the boot.
-    pub(super) fn open(&mut self, disk: &mut Disk) -> Result<(), StorageFault> {
+    pub(super) fn open(&mut self, disk: &Disk) -> Result<(), StorageFault> {
         if self.journal.is_some() {
             return Ok(());
         }
-        let recovered = self.journal.insert(Journal::default()).recover(disk).map_err(|damaged| damaged.fault)?;
+
+        let journal = self.journal.insert(Journal::default());
+        let recovered = journal.recover(disk).map_err(|damaged| damaged.fault)?;
         self.bytes = recovered.map(|(bytes, _)| bytes);
-        // The next checkpoint removes all but one earlier file, and the newest one may be torn.
+        // Write the recovered value again at the end of this step. The newest file may be torn, and it is the only
+        // earlier file that the next checkpoint keeps.
         self.has_changed = self.bytes.is_some();
         Ok(())
     }
 
+    /// Replaces the value in memory. It reaches the disk with the next [`write`](Self::write).
+    pub(super) fn set(&mut self, bytes: Vec<u8>) {
+        self.bytes = Some(bytes);
+        self.has_changed = true;
+    }
+
+    /// Moves the new writes of all shared disks to the node's disk.
     pub(super) fn write_shared(&self, disk: &mut Arc<Disk>) {
-        for write in &self.shared {
+        for write in &self.shared_writers {
             write(disk);
         }
     }
 
+    /// Writes the value to the disk if it has changed.
     pub(super) fn write(&mut self, disk: &mut Disk) {
-        if let (true, Some(journal), Some(bytes)) = (mem::take(&mut self.has_changed), &mut self.journal, &self.bytes) {
+        if !self.has_changed {
+            return;
+        }
+        self.has_changed = false;
+        if let Some(journal) = &mut self.journal
+            && let Some(bytes) = &self.bytes
+        {
             journal.checkpoint(disk, bytes);
         }
     }

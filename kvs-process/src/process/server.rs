@@ -1,4 +1,8 @@
-//! Runs a [`Process`] of any type.
+//! A server of any store, as the simulator and real processes see it.
+//!
+//! [`Server`] hides the type of its [`Process`]. It passes events to the process, after filtering out requests for
+//! other shards and duplicates if it is configured to. It also gives checks and figures read access to the process's
+//! status and stored values.
 
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -6,127 +10,127 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::any::Any;
 use core::fmt::{self, Debug};
-use core::marker::PhantomData;
 
 use once_cell::race::OnceBox;
 use serde::{Serialize, Serializer};
 
-use super::saved::Saved;
-use super::steps::Steps;
-use super::{Context, Effect, Event, Host, Inspect, NodeId, Process, SendWhen, SourceLine, Timer};
-use crate::data::{Data, SortedSet, fail};
+use super::hosted::{AnyHosted, Capabilities, Hosted};
+use super::{Effect, Event, Host, NodeId, Process, SendWhen, SourceLine, Timer, fields};
+use crate::data::{Data, SortedSet};
 use crate::message::{Codec, Message, sharding};
-use crate::model::{KVSResponse, Key, KeyValue, RequestId, StateMachine, Value, from_request};
+use crate::model::{KVSResponse, Key, KeyValue, RequestId, StateMachine, Value};
 use crate::options::OptionSpec;
-use crate::process::StoreContext;
 use crate::routing::map::ShardMap;
 use crate::status::{ServerStatus, ServerValues, ShardStatus, StorageRef};
-
-/// The optional capabilities of a process `P`.
-pub(crate) struct Capabilities<P> {
-    pub(crate) clone: Option<fn(&P) -> P>,
-    pub(crate) codec: Option<&'static Codec>,
-}
-
-impl<P> Clone for Capabilities<P> {
-    fn clone(&self) -> Self {
-        *self
-    }
-}
-
-impl<P> Copy for Capabilities<P> {}
 
 /// A server of any store: a [`Process`] with its type erased.
 pub struct Server {
     hosted: Box<dyn AnyHosted>,
     stores_values: bool,
+    /// The safety rules that are switched off.
     rules_off: Vec<&'static OptionSpec>,
     /// The shard map, if the server must refuse the keys of other shards.
     fixed_shards: Option<Arc<ShardMap>>,
-    /// The requests since the boot, if the server drops the copies that the network makes.
-    requests: Option<SortedSet<RequestId>>,
-    /// Collected at the first look after a step, because most steps aren't looked at.
-    values: OnceBox<KeyValue>,
+    /// The IDs of the requests received since the boot. None unless the server drops duplicates.
+    seen_requests: Option<SortedSet<RequestId>>,
+    /// A copy of the process's values. It is made on demand, because nothing reads the values after most steps.
+    cached_values: OnceBox<KeyValue>,
 }
 
 impl Server {
-    /// Creates a server that will run `P` together with these servers, which are in order and include itself.
+    /// Creates a server that will run `P`. `servers` must be sorted and include this server.
     pub fn new<P: Process<M, Message: Data> + Clone, M: StateMachine>(
         options: Arc<P::Options>,
         servers: Arc<[NodeId]>,
     ) -> Self {
-        let can = Capabilities { clone: Some(P::clone), codec: Some(Codec::new::<P::Message>()) };
-        Self::with_capabilities::<P, M>(options, servers, can)
+        let capabilities = Capabilities { clone: Some(P::clone), codec: Some(Codec::new::<P::Message>()) };
+        Self::with_capabilities::<P, M>(options, servers, capabilities)
     }
 
     pub(crate) fn with_capabilities<P: Process<M>, M: StateMachine>(
         options: Arc<P::Options>,
         servers: Arc<[NodeId]>,
-        can: Capabilities<P>,
+        capabilities: Capabilities<P>,
     ) -> Self {
         debug_assert!(servers.is_sorted());
-        let (saved, machine) = (Saved::default(), PhantomData);
-        let hosted = Hosted::<P, M> { process: None, options, servers, saved, can, steps: None, machine };
         Self {
-            hosted: Box::new(hosted),
+            hosted: Box::new(Hosted::<P, M>::new(options, servers, capabilities)),
             stores_values: true,
             rules_off: Vec::new(),
             fixed_shards: None,
-            requests: None,
-            values: OnceBox::new(),
+            seen_requests: None,
+            cached_values: OnceBox::new(),
         }
     }
 
-    /// Declares that the server keeps no copy of the values, as a proxy or an acceptor. Checks don't compare it with
-    /// the replicas.
+    /// Declares that the server keeps no copy of the values, like a proxy or an acceptor. Checks then don't compare it
+    /// with the replicas.
     #[must_use]
     pub fn without_values(self) -> Self {
         Self { stores_values: false, ..self }
     }
 
-    /// Lets the process get each request at most once between two crashes, for clients that never retry.
+    /// Makes the server drop any request that it has already received since it booted. Use this only with clients that
+    /// never retry, because a retry would be dropped, too.
     #[must_use]
     pub fn dropping_duplicates(self) -> Self {
-        Self { requests: Some(SortedSet::new()), ..self }
+        Self { seen_requests: Some(SortedSet::new()), ..self }
     }
 
     /// Whether the process gets each request [at most once](Self::dropping_duplicates).
     pub fn drops_duplicates(&self) -> bool {
-        self.requests.is_some()
+        self.seen_requests.is_some()
     }
 
-    /// Switches off these [safety rules](Context::rule).
+    /// Switches off these [safety rules](super::Context::rule).
     pub(crate) fn without_rules(self, rules_off: Vec<&'static OptionSpec>) -> Self {
         Self { rules_off, ..self }
     }
 
-    /// Lets the process get only requests for the keys of its own shard. The clients of others learn the shard map.
+    /// Makes the server refuse requests for the keys of other shards. The refusal tells the client the shard map.
     #[must_use]
     pub(crate) fn in_fixed_shard(self, map: Arc<ShardMap>) -> Self {
         Self { fixed_shards: Some(map), ..self }
     }
 
-    /// Handles one event. A server that has not booted ignores all others.
+    /// Handles one event. Until the process has booted, it ignores all events except [`Event::Boot`].
     pub fn step(&mut self, event: Event, host: Host<'_>) {
-        if let (Some(map), Event::Receive { from, message }) = (&self.fixed_shards, &event)
-            && let Some(request) = message.as_request()
-            && !request.op.keys().iter().all(|key| map.owns(host.me, key))
-        {
-            let (id, epoch, hint) = (request.id, map.view().epoch, map.view().clone());
-            let message = sharding::Message::WrongShard { id, epoch, hint }.into();
-            host.effects.push(Effect::Send { to: *from, message, leaves: SendWhen::AtOnce, line: SourceLine::Unknown });
-            return;
+        if let Event::Receive { from, message } = &event {
+            if let Some(refusal) = self.wrong_shard_refusal(host.me, message) {
+                host.effects.push(Effect::Send {
+                    to: *from,
+                    message: refusal,
+                    leaves: SendWhen::AtOnce,
+                    line: SourceLine::Unknown,
+                });
+                return;
+            }
+            if let Message::Request(request) = message
+                && let Some(seen) = &mut self.seen_requests
+            {
+                let is_new = seen.insert(request.id);
+                if !is_new {
+                    return;
+                }
+            }
         }
-        if let (Event::Receive { message: Message::Request(request), .. }, Some(seen)) = (&event, &mut self.requests)
-            && !seen.insert(request.id)
-        {
-            return;
-        }
-        self.values = OnceBox::new();
+
+        self.cached_values = OnceBox::new();
         self.hosted.step(event, host, &self.rules_off);
     }
 
-    /// Returns the process if it is a `P`. None before the boot, and so while the server is down.
+    /// Returns the refusal to send back if `message` is a request for a key outside this server's fixed shard.
+    fn wrong_shard_refusal(&self, me: NodeId, message: &Message) -> Option<Message> {
+        let map = self.fixed_shards.as_ref()?;
+        let request = message.as_request()?;
+        if request.op.keys().iter().all(|key| map.owns(me, key)) {
+            return None;
+        }
+        let view = map.view();
+        Some(sharding::Message::WrongShard { id: request.id, epoch: view.epoch, hint: view.clone() }.into())
+    }
+
+    /// Returns the process if it is a `P`. None while the server is down or has not booted yet.
     pub fn get<P: Any>(&self) -> Option<&P> {
         self.state()?.downcast_ref()
     }
@@ -145,9 +149,14 @@ impl Server {
     pub fn status(&self) -> ServerStatus<'_> {
         let mut status = self.hosted.status();
         if let Some(map) = &self.fixed_shards {
-            let (group, waits_for, leaving) = (None, None, None);
-            status.shards =
-                Some(ShardStatus { map, group, waits_for, is_handing_over: false, leaving, is_settled: true });
+            status.shards = Some(ShardStatus {
+                map,
+                group: None,
+                waits_for: None,
+                is_handing_over: false,
+                leaving: None,
+                is_settled: true,
+            });
         }
         status
     }
@@ -169,16 +178,16 @@ impl Server {
 
     /// Returns the stored values.
     pub fn storage(&self) -> StorageRef<'_> {
-        let collected = match self.values.get() {
-            Some(collected) => collected,
-            None => match self.hosted.values() {
-                ServerValues::Storage(storage) => return storage,
-                ServerValues::Hidden => self.values.get_or_init(Box::default),
-                ServerValues::Pairs(pairs) | ServerValues::Siblings(pairs) => {
-                    let pairs = pairs.into_iter().map(|(key, value)| (key.clone(), value.clone()));
-                    self.values.get_or_init(|| Box::new(pairs.collect()))
-                }
-            },
+        if let Some(cached) = self.cached_values.get() {
+            return StorageRef::Machine(cached);
+        }
+        let collected = match self.hosted.values() {
+            ServerValues::Storage(storage) => return storage,
+            ServerValues::Hidden => self.cached_values.get_or_init(Box::default),
+            ServerValues::Pairs(pairs) | ServerValues::Siblings(pairs) => {
+                let pairs = pairs.into_iter().map(|(key, value)| (key.clone(), value.clone()));
+                self.cached_values.get_or_init(|| Box::new(pairs.collect()))
+            }
         };
         StorageRef::Machine(collected)
     }
@@ -188,10 +197,11 @@ impl Server {
         self.status().read_copy.unwrap_or_else(|| self.storage()).read(key)
     }
 
-    /// Returns the value that it has stored under a key, if readers don't get that yet.
+    /// Returns the value stored under a key if reads don't return it yet, because they are served from a stale copy.
     pub fn held_back(&self, key: &Key) -> Option<KVSResponse> {
-        let shown = self.status().read_copy?.read(key);
-        Some(self.storage().read(key)).filter(|stored| stored.values() != shown.values())
+        let visible = self.status().read_copy?.read(key);
+        let stored = self.storage().read(key);
+        (stored.values() != visible.values()).then_some(stored)
     }
 
     /// Returns all keys and values, if the process shows [siblings](ServerValues::Siblings).
@@ -216,13 +226,13 @@ impl Clone for Server {
             stores_values: self.stores_values,
             rules_off: self.rules_off.clone(),
             fixed_shards: self.fixed_shards.clone(),
-            requests: self.requests.clone(),
-            values: OnceBox::new(),
+            seen_requests: self.seen_requests.clone(),
+            cached_values: OnceBox::new(),
         }
     }
 }
 
-/// Prints the process; nothing before the boot.
+/// Prints the process, or nothing if it has not booted.
 impl Debug for Server {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.hosted.debug().map_or(Ok(()), |process| process.fmt(f))
@@ -238,147 +248,4 @@ impl Serialize for Server {
         let fields = self.hosted.debug().map(fields).unwrap_or_default();
         serializer.collect_map(fields.iter().map(|field| field.split_once(": ").unwrap_or(("state", field))))
     }
-}
-
-/// A process with what its context needs.
-struct Hosted<P: Process<M>, M: StateMachine> {
-    /// None before the boot.
-    process: Option<P>,
-    options: Arc<P::Options>,
-    servers: Arc<[NodeId]>,
-    saved: Saved,
-    can: Capabilities<P>,
-    /// The steps since the boot, if the process can't be cloned, or if its clones would share a disk.
-    steps: Option<Box<Steps>>,
-    machine: PhantomData<M>,
-}
-
-trait AnyHosted: Send + Sync {
-    fn step(&mut self, event: Event, host: Host<'_>, rules_off: &[&'static OptionSpec]);
-    fn duplicate(&self, rules_off: &[&'static OptionSpec]) -> Box<dyn AnyHosted>;
-    fn state(&self) -> Option<&dyn Any>;
-    fn debug(&self) -> Option<&dyn Debug>;
-    fn inspect(&self) -> Option<&dyn Inspect>;
-    fn actions(&self) -> Vec<Timer>;
-    fn status(&self) -> ServerStatus<'_>;
-    fn values(&self) -> ServerValues<'_>;
-}
-
-impl<P: Process<M>, M: StateMachine> Hosted<P, M> {
-    fn handle(&mut self, event: Event, mut host: Host<'_>, rules_off: &[&'static OptionSpec]) {
-        let (first_effect, codec) = (host.effects.len(), self.can.codec);
-        let mut cx =
-            Context::<P, M>::new(host.reborrow(), &self.servers, &self.options, rules_off, &mut self.saved, codec);
-        match (event, &mut self.process) {
-            (Event::Boot, process) => *process = Some(P::boot(&mut cx)),
-            (Event::Receive { from, message }, Some(process)) => receive(process, from, message, codec, &mut cx),
-            (Event::Timer(timer), Some(process)) => match timer.get::<P::Timer>() {
-                Some(timer) => process.on_timer(timer.clone(), &mut cx),
-                None => debug_assert!(false, "the timer {timer:?} was set by another process"),
-            },
-            (_, None) => {}
-        }
-        cx.finish(first_effect);
-    }
-}
-
-impl<P: Process<M>, M: StateMachine> AnyHosted for Hosted<P, M> {
-    fn step(&mut self, event: Event, host: Host<'_>, rules_off: &[&'static OptionSpec]) {
-        let steps = if matches!(event, Event::Boot) { Some(Box::new(Steps::new(&host))) } else { self.steps.take() };
-        let Some(mut steps) = steps else {
-            self.handle(event, host, rules_off);
-            if !self.saved.shared.is_empty() {
-                fail("`shared_disk` can be called only in `boot`".into());
-            }
-            return;
-        };
-        steps.record(event, host, &mut |event, host| self.handle(event, host, rules_off));
-        if self.can.clone.is_none() || !self.saved.shared.is_empty() {
-            self.steps = Some(steps);
-        }
-    }
-
-    fn duplicate(&self, rules_off: &[&'static OptionSpec]) -> Box<dyn AnyHosted> {
-        let (options, servers, steps) = (self.options.clone(), self.servers.clone(), self.steps.clone());
-        let mut copy = Self { process: None, options, servers, saved: Saved::default(), steps, ..*self };
-        if let Some(steps) = &self.steps {
-            steps.repeat(&mut |event, host| copy.handle(event, host, rules_off));
-        } else if let Some(clone) = self.can.clone {
-            (copy.process, copy.saved) = (self.process.as_ref().map(clone), self.saved.clone());
-        }
-        Box::new(copy)
-    }
-
-    fn state(&self) -> Option<&dyn Any> {
-        Some(self.process.as_ref()?)
-    }
-
-    fn debug(&self) -> Option<&dyn Debug> {
-        Some(self.process.as_ref()?)
-    }
-
-    fn actions(&self) -> Vec<Timer> {
-        let mut timers = Vec::new();
-        for action in self.process.as_ref().map(P::actions).unwrap_or_default() {
-            timers.push(Timer::new(action, P::describe_timer));
-        }
-        timers
-    }
-
-    fn inspect(&self) -> Option<&dyn Inspect> {
-        self.process.as_ref()?.inspect()
-    }
-
-    fn status(&self) -> ServerStatus<'_> {
-        self.process.as_ref().map_or_else(ServerStatus::default, P::status)
-    }
-
-    fn values(&self) -> ServerValues<'_> {
-        self.process.as_ref().map_or(ServerValues::Pairs(Vec::new()), P::values)
-    }
-}
-
-/// Passes a message to the method that handles it. On a real network, any node can send anything: a message is ignored
-/// if it is not from the node that it must be from, or can't be decoded.
-fn receive<P: Process<M>, M: StateMachine>(
-    process: &mut P,
-    from: NodeId,
-    message: Message,
-    codec: Option<&Codec>,
-    cx: &mut Context<'_, P, M>,
-) {
-    match message {
-        Message::Request(request) if request.id.client.node != from => {}
-        Message::Request(request) => match from_request::<M>(&request) {
-            Some(request) => process.on_request(request, cx),
-            None => cx.send_common(from, Message::response(request.id, KVSResponse::UNSUPPORTED)),
-        },
-        Message::Peer(message) => {
-            if cx.servers().binary_search(&from).is_ok()
-                && let Some(message) = message.take(codec)
-            {
-                process.on_message(from, message, cx);
-            }
-        }
-        message => process.on_common_message(from, message, cx),
-    }
-}
-
-/// Returns the fields of a struct as `Debug` prints them, such as `term: 3`. Other types are a single field.
-pub fn fields(state: &dyn Debug) -> Vec<String> {
-    let text = format!("{state:?}");
-    let inner = text.split_once(" { ").filter(|(name, _)| name.chars().all(char::is_alphanumeric));
-    let Some(inner) = inner.and_then(|(_, rest)| rest.strip_suffix(" }")) else { return vec![text] };
-    let (mut depth, mut is_quoted, mut is_escaped) = (0, false, false);
-    let ends_field = |sign: char| {
-        match sign {
-            '"' if !is_escaped => is_quoted = !is_quoted,
-            '(' | '[' | '{' if !is_quoted => depth += 1,
-            ')' | ']' | '}' if !is_quoted => depth -= 1,
-            _ => {}
-        }
-        is_escaped = sign == '\\' && !is_escaped;
-        sign == ',' && depth == 0 && !is_quoted
-    };
-    inner.split(ends_field).map(|field| field.trim().into()).collect()
 }

@@ -1,3 +1,9 @@
+//! A disk handle that outlives a step.
+//!
+//! A [`Context`](super::Context) lends out the disk for only one step, but many libraries want to own their storage. A
+//! [`SharedDisk`] gives them a private copy of the disk, whose new writes are replayed on the server's disk at the end
+//! of each step.
+
 use alloc::sync::Arc;
 use core::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -5,7 +11,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::saved::{Saved, SharedWriter};
+use super::saved::{SavedState, SharedWriter};
 use crate::data::{decode, to_bytes};
 use crate::disk::{Disk, StorageFault};
 
@@ -21,15 +27,15 @@ pub struct SharedDisk(Arc<Mutex<Cache>>);
 /// A copy of the server's disk. Its pending writes and syncs are those that the server's disk doesn't have yet.
 struct Cache {
     disk: Disk,
-    saved: Saved,
+    saved: SavedState,
 }
 
 impl SharedDisk {
     pub(super) fn new(disk: &Disk) -> Self {
-        Self(Arc::new(Mutex::new(Cache { disk: disk.cache(), saved: Saved::default() })))
+        Self(Arc::new(Mutex::new(Cache { disk: disk.cache(), saved: SavedState::default() })))
     }
 
-    /// Reads and writes files.
+    /// Calls `act` with the disk, to read and write files.
     pub fn with<T>(&self, act: impl FnOnce(&mut Disk) -> T) -> T {
         act(&mut self.lock().disk)
     }
@@ -42,7 +48,7 @@ impl SharedDisk {
     pub fn save<T: Serialize>(&self, state: &T) -> Result<(), StorageFault> {
         let Cache { disk, saved } = &mut *self.lock();
         saved.open(disk)?;
-        (saved.bytes, saved.has_changed) = (Some(to_bytes(state)), true);
+        saved.set(to_bytes(state));
         Ok(())
     }
 
@@ -57,19 +63,20 @@ impl SharedDisk {
         Ok(saved.bytes.as_deref().map(decode))
     }
 
+    /// Returns a function that flushes this handle's new writes to the server's disk.
     pub(super) fn writer(&self) -> SharedWriter {
         let shared = self.clone();
         Arc::new(move |target| {
             let Cache { disk, saved } = &mut *shared.lock();
             saved.write(disk);
-            if disk.has_news() {
-                disk.move_pending_to(Arc::make_mut(target));
+            if disk.has_unflushed_changes() {
+                disk.flush_to(Arc::make_mut(target));
             }
         })
     }
 
     fn lock(&self) -> MutexGuard<'_, Cache> {
-        // A panic in a step crashes the server, which drops the handle.
+        // Poisoning can be ignored: a panic in a step crashes the server, which drops the handle.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -1,4 +1,10 @@
-//! The only way for a step to reach the world.
+//! The [`Context`], through which a step reaches the network, timers, clocks, randomness and the disk.
+//!
+//! Sending a message or setting a timer only records an [`Effect`], which the host carries out after the step. Effects
+//! are not generic, so the context erases the types of the process's messages and timers on the way.
+//!
+//! Less common methods are in two extension traits: [`SyncContext`] for finer control over waiting for the disk, and
+//! [`StoreContext`] for the built-in stores.
 
 mod store;
 mod sync;
@@ -10,10 +16,10 @@ use core::any::Any;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-pub use self::store::StoreContext;
+pub use self::store::{DAMAGED, StoreContext};
 pub use self::sync::SyncContext;
-use super::saved::Saved;
-use super::{Effect, Host, Mark, NodeId, PeerMessage, Process, Protocol, SendWhen, SourceLine, Timer};
+use super::saved::SavedState;
+use super::{Effect, Host, NodeId, PeerMessage, Process, Protocol, SendWhen, SourceLine, Timer};
 use crate::data::{decode, fail, to_bytes};
 use crate::disk::Disk;
 use crate::message::{Codec, Message};
@@ -21,35 +27,34 @@ use crate::model::{KVSResponse, KVStoreError, KeyValue, RequestId, StateMachine,
 use crate::options::{OptionSpec, SafetyRule};
 use crate::time::{Instant, Span, Time};
 
-/// A node refuses to start: its disk is damaged, and without the lost part it could break its promises.
-pub const DAMAGED: Mark = Mark("refuses to start: its disk is damaged");
-
-/// All that a step of a [`Process`] can use besides its state: the network, timers, clocks, randomness and a disk.
+/// Everything that a step of a [`Process`] can use besides its state: the network, timers, clocks, randomness and a
+/// disk.
 pub struct Context<'a, P: Protocol<M>, M = KeyValue> {
     host: Host<'a>,
     servers: &'a [NodeId],
     options: &'a dyn Any,
     rules_off: &'a [&'static OptionSpec],
-    saved: &'a mut Saved,
-    leaves: SendWhen,
+    saved: &'a mut SavedState,
+    /// Whether messages sent through this context wait for the disk.
+    send_when: SendWhen,
     codec: Option<&'static Codec>,
     erase_message: EraseMessage<P::Message>,
     erase_timer: fn(P::Timer) -> Timer,
 }
 
-/// Erases the type of a message. It gets the codec of the messages of the whole process.
+/// A function that erases the type of a message. Its second argument is the codec for the process's messages.
 type EraseMessage<T> = fn(T, Option<&'static Codec>) -> Message;
 
-/// Provides contexts for a node that is no [`Process`]: a client, or a part of a server in a test.
+/// Provides contexts for a node that is not a [`Process`]: a client, or a part of a server in a test.
 pub struct Detached {
     rules_off: Vec<&'static OptionSpec>,
-    saved: Saved,
+    saved: SavedState,
 }
 
 impl Detached {
     /// Creates the state of a node for which these safety rules are off.
     pub fn new(rules_off: Vec<&'static OptionSpec>) -> Self {
-        Self { rules_off, saved: Saved::default() }
+        Self { rules_off, saved: SavedState::default() }
     }
 
     /// Returns the context for one step. The functions erase the types of the node's messages and timers.
@@ -59,8 +64,17 @@ impl Detached {
         erase_message: EraseMessage<P::Message>,
         erase_timer: fn(P::Timer) -> Timer,
     ) -> Context<'a, P> {
-        let (Self { rules_off, saved }, leaves) = (self, SendWhen::AtOnce);
-        Context { host, servers: &[], options: &(), rules_off, saved, leaves, codec: None, erase_message, erase_timer }
+        Context {
+            host,
+            servers: &[],
+            options: &(),
+            rules_off: &self.rules_off,
+            saved: &mut self.saved,
+            send_when: SendWhen::AtOnce,
+            codec: None,
+            erase_message,
+            erase_timer,
+        }
     }
 }
 
@@ -93,16 +107,17 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
         self.host.choices.choose(bound)
     }
 
-    /// Sends a message to a server. The network may lose, delay or duplicate it, also on its way to this server.
+    /// Sends a message to a server. The network may lose, delay or duplicate it, even if a server sends it to itself.
     ///
-    /// The page shows the caller's line with the message. A helper that only forwards needs `#[track_caller]`, too.
+    /// The playground shows the calling line with the message. Put `#[track_caller]` on a helper that wraps this
+    /// method, so that the helper's caller is shown instead.
     #[track_caller]
     pub fn send(&mut self, to: NodeId, message: P::Message) {
         self.send_common_for(SourceLine::caller(), to, (self.erase_message)(message, self.codec));
     }
 
-    /// Starts a timer that fires once, `after` a [`Span`] or a `Duration` on the monotonic clock. Restarts it if an
-    /// equal one is running.
+    /// Starts a timer that fires once. `after` is a [`Span`] or a `Duration` on the monotonic clock. If an equal timer
+    /// is already running, it is restarted.
     pub fn set_timer(&mut self, timer: P::Timer, after: impl Into<Span>) {
         self.request(Effect::SetTimer { timer: (self.erase_timer)(timer), after: after.into() });
     }
@@ -123,20 +138,19 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
     #[cfg(feature = "std")]
     pub fn shared_disk(&mut self) -> super::SharedDisk {
         let disk = super::SharedDisk::new(self.host.disk);
-        self.saved.shared.push(disk.writer());
+        self.saved.shared_writers.push(disk.writer());
         disk
     }
 
-    /// Keeps one value of any type on the disk, and replaces the earlier one atomically. It uses the files of a
-    /// journal, so the server can't have another one.
+    /// Stores one value of any type on the disk, atomically replacing the previous value. This uses the files of the
+    /// default journal, so the server can't also use that journal directly.
     ///
-    /// The write reaches the disk after about 2 s, or after 8 ms if a message waits for it. Until then, a crash undoes
-    /// it. So send what relies on it [`durably`](Self::durably).
+    /// The write becomes durable after about 2 s, or after 8 ms if a message waits for it. Until then, a crash undoes
+    /// it, so send messages that rely on the write [`durably`](Self::durably).
     #[track_caller]
     pub fn save<T: Serialize>(&mut self, state: &T) {
         self.open_saved();
-        self.saved.bytes = Some(to_bytes(state));
-        self.saved.has_changed = true;
+        self.saved.set(to_bytes(state));
     }
 
     /// Returns what was [saved](Self::save) last, which must have the type `T`. None if the disk is empty. If the disk
@@ -157,37 +171,39 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
     /// Returns a context whose messages and replies wait until everything written by the end of this step is durable:
     /// `cx.durably().reply(id, response)`. A crash before that loses the messages along with the writes.
     pub fn durably(&mut self) -> Context<'_, P, M> {
-        self.leaving(SendWhen::WhenWritten)
+        self.with_send_when(SendWhen::WhenWritten)
     }
 
-    fn leaving(&mut self, leaves: SendWhen) -> Context<'_, P, M> {
-        Context { leaves, ..self.with_types(self.erase_message, self.erase_timer) }
+    fn with_send_when(&mut self, send_when: SendWhen) -> Context<'_, P, M> {
+        Context { send_when, ..self.with_types(self.erase_message, self.erase_timer) }
     }
 
+    /// Reborrows this context for a protocol with other types of messages and timers.
     fn with_types<Q: Protocol<N>, N>(
         &mut self,
         erase_message: EraseMessage<Q::Message>,
         erase_timer: fn(Q::Timer) -> Timer,
     ) -> Context<'_, Q, N> {
-        let Self { servers, options, rules_off, leaves, codec, .. } = *self;
+        let Self { servers, options, rules_off, send_when, codec, .. } = *self;
         let host = self.host.reborrow();
-        Context { host, servers, options, rules_off, saved: self.saved, leaves, codec, erase_message, erase_timer }
+        Context { host, servers, options, rules_off, saved: self.saved, send_when, codec, erase_message, erase_timer }
     }
 
-    /// Applies a safety rule of [`rules!`](crate::options!). Returns `applies` if the rule is on.
+    /// Checks a safety rule declared with [`rules!`](crate::options!). Returns true if the rule `applies` to the
+    /// current situation and is switched on. Pass `true` for a rule that always applies.
     ///
-    /// Returns false if the rule is switched off. If it `applies`, the step then leaves the rule's mark, once, so that
-    /// the event log and explanations show where the rule was missing. Pass `true` to guard a statement.
+    /// If the rule applies but is switched off, its mark is added to the event log, once per step, so that explanations
+    /// can show where the rule was missing.
     #[must_use]
     #[track_caller]
     pub fn rule<R: SafetyRule>(&mut self, rule: R, applies: bool) -> bool {
         applies && self.apply_rule(&R::OPTIONS[rule.index()])
     }
 
-    /// Returns a context that collects effects instead, so that the node can change them and then
-    /// [request](Self::request) them.
+    /// Returns a context that adds its effects to `effects` instead of the host's list, so that the caller can filter
+    /// them before it [requests](Self::request) them.
     pub(crate) fn collecting<'b>(&'b mut self, effects: &'b mut Vec<Effect>) -> Context<'b, P, M> {
-        let mut cx = self.leaving(self.leaves);
+        let mut cx = self.with_send_when(self.send_when);
         cx.host.effects = effects;
         cx
     }
@@ -203,11 +219,20 @@ impl<'a, P: Process<M>, M: StateMachine> Context<'a, P, M> {
         servers: &'a [NodeId],
         options: &'a P::Options,
         rules_off: &'a [&'static OptionSpec],
-        saved: &'a mut Saved,
+        saved: &'a mut SavedState,
         codec: Option<&'static Codec>,
     ) -> Self {
-        let (erase_message, erase_timer) = (Self::erased_message, Self::erased_timer);
-        Self { host, servers, options, rules_off, saved, leaves: SendWhen::AtOnce, codec, erase_message, erase_timer }
+        Self {
+            host,
+            servers,
+            options,
+            rules_off,
+            saved,
+            send_when: SendWhen::AtOnce,
+            codec,
+            erase_message: Self::erased_message,
+            erase_timer: Self::erased_timer,
+        }
     }
 
     fn erased_message(message: P::Message, codec: Option<&'static Codec>) -> Message {
@@ -218,7 +243,8 @@ impl<'a, P: Process<M>, M: StateMachine> Context<'a, P, M> {
         Timer::new(timer, P::describe_timer)
     }
 
-    /// Returns the servers that run the protocol together, in order, with this one: all, or those of its shard.
+    /// Returns the servers that run the protocol together, sorted and including this one. In a sharded store, these are
+    /// the servers of this shard.
     pub fn servers(&self) -> &'a [NodeId] {
         self.servers
     }
@@ -240,7 +266,7 @@ impl<'a, P: Process<M>, M: StateMachine> Context<'a, P, M> {
         }
     }
 
-    /// Replies to a client. It takes the first reply that arrives, and ignores the others.
+    /// Replies to a client. The client takes the first reply that arrives, and ignores the others.
     #[track_caller]
     pub fn reply(&mut self, id: RequestId, response: M::Response) {
         self.send_common(id.client.node, Message::response(id, to_answer::<M>(response)));
@@ -252,13 +278,15 @@ impl<'a, P: Process<M>, M: StateMachine> Context<'a, P, M> {
         self.send_common(id.client.node, Message::response(id, KVSResponse::Refused(KVStoreError::Declined)));
     }
 
-    /// Tells a client to send its request to another server, such as the leader; to any other one if `to` is None.
+    /// Tells a client to send its request to another server, such as the leader. If `to` is None, the client chooses a
+    /// server at its next retry.
     #[track_caller]
     pub fn redirect(&mut self, id: RequestId, to: Option<NodeId>) {
         self.send_common(id.client.node, Message::Redirect { id, to });
     }
 
-    /// Returns the context of a part of this process. The part's messages and timers become those of the process.
+    /// Returns a context for a component of this process that has its own types of messages and timers. They are
+    /// converted to the process's types with `Into`.
     pub fn part<Q: Protocol<Message: Into<P::Message>, Timer: Into<P::Timer>>>(&mut self) -> Context<'_, Q> {
         self.with_types(
             |message: Q::Message, codec| Self::erased_message(message.into(), codec),
@@ -266,13 +294,15 @@ impl<'a, P: Process<M>, M: StateMachine> Context<'a, P, M> {
         )
     }
 
-    /// Ends the step: writes what was saved, and checks the effects from index `first` on.
-    pub(super) fn finish(self, first: usize) {
+    /// Ends the step by writing saved data to the disk. Fails the run if the step, whose effects begin at index
+    /// `first_effect`, has sent a peer message to a node that is not a server.
+    pub(super) fn finish(self, first_effect: usize) {
         self.saved.write_shared(self.host.disk);
         if self.saved.has_changed {
             self.saved.write(Arc::make_mut(self.host.disk));
         }
-        for effect in &self.host.effects[first..] {
+
+        for effect in &self.host.effects[first_effect..] {
             if let Effect::Send { to, message: Message::Peer(message), .. } = effect
                 && self.servers.binary_search(to).is_err()
             {
@@ -280,19 +310,4 @@ impl<'a, P: Process<M>, M: StateMachine> Context<'a, P, M> {
             }
         }
     }
-}
-
-/// Returns whether a rule is on. Otherwise adds its mark to the effects of the step, unless they have it.
-#[track_caller]
-fn is_on_or_mark(rule: &OptionSpec, rules_off: &[&OptionSpec], effects: &mut Vec<Effect>) -> bool {
-    // Two components of a store can have rules of one name.
-    let is_off = rule.mark.is_some() && rules_off.iter().any(|off| off.name == rule.name && off.mark == rule.mark);
-    if let Some(mark) = if is_off { rule.mark } else { rule.reason } {
-        let effect = Effect::Mark { mark, subject: 0, line: SourceLine::caller() };
-        if !effects.contains(&effect) {
-            effects.push(effect);
-        }
-    }
-    effects.extend(rule.mark.map(Effect::RuleApplied));
-    !is_off
 }

@@ -1,8 +1,17 @@
-use super::{Context, DAMAGED, is_on_or_mark};
+//! Low-level methods of a [`Context`], kept in an extension trait so that they stay out of the API that users see.
+//!
+//! Several of them record a [`SourceLine`], with which the playground shows the code behind a message or a change.
+
+use alloc::vec::Vec;
+
+use super::Context;
 use crate::disk::StorageFault;
 use crate::message::Message;
 use crate::options::OptionSpec;
 use crate::process::{Effect, Mark, NodeId, Protocol, SendWhen, SourceLine};
+
+/// A node refuses to start: its disk is damaged, and without the lost part it could break its promises.
+pub const DAMAGED: Mark = Mark("refuses to start: its disk is damaged");
 
 /// The methods of a [`Context`] that only the built-in stores and the interpreter need.
 pub trait StoreContext<P: Protocol<M>, M> {
@@ -10,11 +19,11 @@ pub trait StoreContext<P: Protocol<M>, M> {
     #[track_caller]
     fn send_common(&mut self, to: NodeId, message: impl Into<Message>);
 
-    /// Sends a common message that another line has asked for.
+    /// Like [`send_common`](Self::send_common), but attributes the message to `line` instead of the caller.
     fn send_common_for(&mut self, line: SourceLine, to: NodeId, message: Message);
 
-    /// Returns `has_changed`. If it is true, the page shows the caller's line as the one at which this step has changed
-    /// the node's data.
+    /// If `has_changed` is true, records the calling line as the place where this step changed the node's data. Returns
+    /// `has_changed`, so that the call can wrap a condition.
     #[track_caller]
     fn changed(&mut self, has_changed: bool) -> bool;
 
@@ -22,28 +31,28 @@ pub trait StoreContext<P: Protocol<M>, M> {
     #[track_caller]
     fn mark(&mut self, mark: Mark, subject: u64);
 
-    /// Refuses to start, because of this fault. The node is down after this step, and its disk unchanged if the step
-    /// has not written to it.
+    /// Stops the node after this step because of a storage fault. The damaged files are left as they are.
     #[track_caller]
     fn refuse_to_start(&mut self, fault: StorageFault);
 
-    /// Returns the context of another role of the same protocol, which this node plays too.
+    /// Returns a context for another role that this node plays in the same protocol, with the same messages and timers.
     fn role<Q: Protocol<Message = P::Message, Timer = P::Timer>>(&mut self) -> Context<'_, Q>;
 
-    /// Takes back the first message that this step has sent to its own node and that `is_wanted`, so that the node can
-    /// handle it in the same step.
+    /// Removes and returns the first message that the node has sent to itself in this step and that matches
+    /// `is_wanted`. The node can then handle the message at once, without going through the network.
     fn take_back(&mut self, is_wanted: fn(&P::Message, SendWhen) -> bool) -> Option<P::Message>
     where
         P::Message: Clone + 'static;
 
-    /// Like [`rule`](Context::rule) for one that applies, if only its switch is known.
+    /// Like [`Context::rule`] with `applies` set to true, for callers that have only the rule's [`OptionSpec`].
     #[track_caller]
-    fn apply_rule(&mut self, switch: &OptionSpec) -> bool;
+    fn apply_rule(&mut self, rule: &OptionSpec) -> bool;
 
     /// Returns the number of effects that this step has requested so far.
     fn effect_count(&self) -> usize;
 
-    /// Names the line that has requested the effects from index `first` on. An interpreter needs this.
+    /// Attributes the effects from index `first` on to `source`. The interpreter uses this to point to the interpreted
+    /// line instead of its own code.
     fn attribute_effects(&mut self, first: usize, source: SourceLine);
 }
 
@@ -53,7 +62,7 @@ impl<P: Protocol<M>, M> StoreContext<P, M> for Context<'_, P, M> {
     }
 
     fn send_common_for(&mut self, line: SourceLine, to: NodeId, message: Message) {
-        self.request(Effect::Send { to, message, leaves: self.leaves, line });
+        self.request(Effect::Send { to, message, leaves: self.send_when, line });
     }
 
     fn changed(&mut self, has_changed: bool) -> bool {
@@ -94,8 +103,8 @@ impl<P: Protocol<M>, M> StoreContext<P, M> for Context<'_, P, M> {
         None
     }
 
-    fn apply_rule(&mut self, switch: &OptionSpec) -> bool {
-        is_on_or_mark(switch, self.rules_off, self.host.effects)
+    fn apply_rule(&mut self, rule: &OptionSpec) -> bool {
+        check_and_mark_rule(rule, self.rules_off, self.host.effects)
     }
 
     fn effect_count(&self) -> usize {
@@ -109,4 +118,24 @@ impl<P: Protocol<M>, M> StoreContext<P, M> for Context<'_, P, M> {
             }
         }
     }
+}
+
+/// Returns whether a rule is on, and adds its mark to the step's effects unless they already contain it. A rule has
+/// one mark for when it is off, and may have another that gives the node's reason when it is on.
+#[track_caller]
+fn check_and_mark_rule(rule: &OptionSpec, rules_off: &[&OptionSpec], effects: &mut Vec<Effect>) -> bool {
+    // Compare the marks too, because two components of a store can have rules with the same name.
+    let is_off = rule.mark.is_some() && rules_off.iter().any(|off| off.name == rule.name && off.mark == rule.mark);
+
+    let logged_mark = if is_off { rule.mark } else { rule.reason };
+    if let Some(mark) = logged_mark {
+        let effect = Effect::Mark { mark, subject: 0, line: SourceLine::caller() };
+        if !effects.contains(&effect) {
+            effects.push(effect);
+        }
+    }
+    if let Some(mark) = rule.mark {
+        effects.push(Effect::RuleApplied(mark));
+    }
+    !is_off
 }

@@ -1,8 +1,9 @@
+//! Finer control over how messages and timers wait for the disk.
+
 use super::Context;
 use crate::process::{Effect, Protocol, SendWhen};
 
-/// Other ways to wait for the disk than [`Context::durably`], for code that syncs its files by itself, or that must
-/// know when they are durable.
+/// Alternatives to [`Context::durably`], for code that syncs its own files or must know when they are durable.
 pub trait SyncContext<P: Protocol<M>, M> {
     /// Like [`durably`](Context::durably) if `waits`; otherwise the context is unchanged.
     fn durably_if(&mut self, waits: bool) -> Context<'_, P, M>;
@@ -19,12 +20,13 @@ pub trait SyncContext<P: Protocol<M>, M> {
 
 impl<P: Protocol<M>, M> SyncContext<P, M> for Context<'_, P, M> {
     fn durably_if(&mut self, waits: bool) -> Context<'_, P, M> {
-        self.leaving(if waits { SendWhen::WhenWritten } else { self.leaves })
+        self.with_send_when(if waits { SendWhen::WhenWritten } else { self.send_when })
     }
 
     fn when_synced(&mut self) -> Context<'_, P, M> {
+        // Flush the shared disks first, so that syncs made through them count, too.
         self.saved.write_shared(self.host.disk);
-        self.leaving(SendWhen::WhenSynced(self.host.disk.asked()))
+        self.with_send_when(SendWhen::WhenSynced(self.host.disk.asked()))
     }
 
     fn sync_then(&mut self, timer: P::Timer) {

@@ -1,13 +1,7 @@
-//! Maps and sets as sorted vectors.
+//! A map stored as a sorted, copy-on-write vector, for small maps that are cloned often.
 //!
-//! Most maps of a node have only a few entries: votes, followers, open requests. Searches and checks copy a node at
-//! every step, so copies [share](Shared) their entries until one of them changes. With
-//! [`BTreeMap`](alloc::collections::BTreeMap) and its set, random runs of Raft, Multi-Paxos and gossip take 27 to 45 %
-//! more processor time, and the exhaustive search of Raft 35 % more. Use those where thousands of entries arrive in any
-//! order, as in the checkers of long histories.
-//!
-//! Inserting and removing an entry moves all entries after it, so appending in order is cheap. Methods are named as in
-//! the standard library.
+//! Cloning takes constant time, and a lookup is a binary search. Inserting or removing an entry shifts all entries
+//! after it. The methods are named after those of [`BTreeMap`](alloc::collections::BTreeMap).
 
 use alloc::vec::{self, Vec};
 use core::borrow::Borrow;
@@ -24,7 +18,7 @@ use crate::data::SharedVec;
 pub struct SortedMap<K, V>(SharedVec<(K, V)>);
 
 /// The iterator over borrowed entries.
-pub type Iter<'a, K, V> = core::iter::Map<slice::Iter<'a, (K, V)>, fn(&'a (K, V)) -> (&'a K, &'a V)>;
+pub type MapIter<'a, K, V> = core::iter::Map<slice::Iter<'a, (K, V)>, fn(&'a (K, V)) -> (&'a K, &'a V)>;
 
 impl<K, V> SortedMap<K, V> {
     /// Creates an empty map without allocating.
@@ -48,7 +42,7 @@ impl<K, V> SortedMap<K, V> {
     }
 
     /// Returns the entries, sorted by key.
-    pub fn iter(&self) -> Iter<'_, K, V> {
+    pub fn iter(&self) -> MapIter<'_, K, V> {
         self.0.iter().map(|(key, value)| (key, value))
     }
 
@@ -116,7 +110,7 @@ impl<K: Ord, V> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        self.0.binary_search_by(|(own, _)| own.borrow().cmp(key))
+        self.0.binary_search_by(|(probe, _)| probe.borrow().cmp(key))
     }
 
     /// Whether there is an entry with this key.
@@ -136,7 +130,7 @@ impl<K: Ord, V> SortedMap<K, V> {
     }
 
     /// Returns the entries whose keys are in `range`.
-    pub fn range<Q: Ord + ?Sized>(&self, range: impl RangeBounds<Q>) -> Iter<'_, K, V>
+    pub fn range<Q: Ord + ?Sized>(&self, range: impl RangeBounds<Q>) -> MapIter<'_, K, V>
     where
         K: Borrow<Q>,
     {
@@ -186,14 +180,14 @@ impl<K: Ord + Clone, V: Clone> SortedMap<K, V> {
     where
         K: Borrow<Q>,
     {
-        let index = self.0.partition_point(|(own, _)| own.borrow() < key);
+        let index = self.0.partition_point(|(probe, _)| probe.borrow() < key);
         Self(self.0.to_mut().split_off(index).into())
     }
 }
 
 /// Sets the value of a key in sorted entries and returns the old one, if any.
 fn insert<K: Ord, V>(entries: &mut Vec<(K, V)>, key: K, value: V) -> Option<V> {
-    match entries.binary_search_by(|(own, _)| own.cmp(&key)) {
+    match entries.binary_search_by(|(probe, _)| probe.cmp(&key)) {
         Ok(index) => Some(core::mem::replace(&mut entries[index].1, value)),
         Err(index) => {
             entries.insert(index, (key, value));
@@ -206,6 +200,7 @@ fn insert<K: Ord, V>(entries: &mut Vec<(K, V)>, key: K, value: V) -> Option<V> {
 pub struct MapEntry<'a, K, V> {
     map: &'a mut SortedMap<K, V>,
     key: K,
+    /// `Ok` with the index of the entry, or `Err` with the index at which to insert it.
     index: Result<usize, usize>,
 }
 
@@ -213,10 +208,13 @@ impl<'a, K: Clone, V: Clone> MapEntry<'a, K, V> {
     /// Returns the value. If there is none, inserts the result of `make`.
     pub fn or_insert_with(self, make: impl FnOnce() -> V) -> &'a mut V {
         let entries = self.map.0.to_mut();
-        let index = self.index.unwrap_or_else(|index| {
-            entries.insert(index, (self.key, make()));
-            index
-        });
+        let index = match self.index {
+            Ok(index) => index,
+            Err(index) => {
+                entries.insert(index, (self.key, make()));
+                index
+            }
+        };
         &mut entries[index].1
     }
 
@@ -282,7 +280,7 @@ impl<K: Clone, V: Clone> IntoIterator for SortedMap<K, V> {
 
 impl<'a, K, V> IntoIterator for &'a SortedMap<K, V> {
     type Item = (&'a K, &'a V);
-    type IntoIter = Iter<'a, K, V>;
+    type IntoIter = MapIter<'a, K, V>;
 
     fn into_iter(self) -> Self::IntoIter {
         self.iter()
@@ -307,9 +305,9 @@ impl<K: Serialize, V: Serialize> Serialize for SortedMap<K, V> {
 
 impl<'de, K: Deserialize<'de> + Ord, V: Deserialize<'de>> Deserialize<'de> for SortedMap<K, V> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct MapIter<K, V>(Vec<(K, V)>);
+        struct MapVisitor<K, V>(Vec<(K, V)>);
 
-        impl<'de, K: Deserialize<'de> + Ord, V: Deserialize<'de>> Visitor<'de> for MapIter<K, V> {
+        impl<'de, K: Deserialize<'de> + Ord, V: Deserialize<'de>> Visitor<'de> for MapVisitor<K, V> {
             type Value = SortedMap<K, V>;
 
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -324,218 +322,6 @@ impl<'de, K: Deserialize<'de> + Ord, V: Deserialize<'de>> Deserialize<'de> for S
             }
         }
 
-        deserializer.deserialize_map(MapIter(Vec::new()))
-    }
-}
-
-/// A set whose elements are sorted.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-#[serde(transparent)]
-pub struct SortedSet<T>(SharedVec<T>);
-
-impl<T> SortedSet<T> {
-    /// Creates an empty set without allocating.
-    pub const fn new() -> Self {
-        Self(SharedVec::new())
-    }
-
-    /// Returns the number of elements.
-    pub fn len(&self) -> usize {
-        self.0.len()
-    }
-
-    /// Whether the set is empty.
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    /// Removes all elements.
-    pub fn clear(&mut self) {
-        *self = Self::new();
-    }
-
-    /// Returns the elements, in order.
-    pub fn iter(&self) -> slice::Iter<'_, T> {
-        self.0.iter()
-    }
-
-    /// Returns the lowest element.
-    pub fn first(&self) -> Option<&T> {
-        self.0.first()
-    }
-
-    /// Returns the highest element.
-    pub fn last(&self) -> Option<&T> {
-        self.0.last()
-    }
-}
-
-impl<T: Clone> SortedSet<T> {
-    /// Keeps the elements for which `keep` is true.
-    pub fn retain(&mut self, keep: impl FnMut(&T) -> bool) {
-        self.0.to_mut().retain(keep);
-    }
-}
-
-impl<T: Ord> SortedSet<T> {
-    /// Whether the set contains this element.
-    pub fn contains<Q: Ord + ?Sized>(&self, element: &Q) -> bool
-    where
-        T: Borrow<Q>,
-    {
-        self.0.binary_search_by(|own| own.borrow().cmp(element)).is_ok()
-    }
-
-    pub(crate) fn difference<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a T> {
-        self.iter().filter(|element| !other.contains(*element))
-    }
-
-    /// Returns the elements that both sets have, in order.
-    pub fn intersection<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a T> {
-        self.iter().filter(|element| other.contains(*element))
-    }
-
-    /// Whether the sets have no element in common.
-    pub fn is_disjoint(&self, other: &Self) -> bool {
-        self.intersection(other).next().is_none()
-    }
-
-    /// Whether `other` contains all elements of this set.
-    pub fn is_subset(&self, other: &Self) -> bool {
-        self.difference(other).next().is_none()
-    }
-}
-
-impl<T: Ord + Clone> SortedSet<T> {
-    /// Adds an element. Returns true if it is new.
-    pub fn insert(&mut self, element: T) -> bool {
-        let index = self.0.binary_search(&element);
-        if let Err(index) = index {
-            self.0.to_mut().insert(index, element);
-        }
-        index.is_err()
-    }
-
-    /// Removes an element. Returns true if it was in the set.
-    pub fn remove<Q: Ord + ?Sized>(&mut self, element: &Q) -> bool
-    where
-        T: Borrow<Q>,
-    {
-        let index = self.0.binary_search_by(|own| own.borrow().cmp(element));
-        if let Ok(index) = index {
-            self.0.to_mut().remove(index);
-        }
-        index.is_ok()
-    }
-}
-
-impl<T> Default for SortedSet<T> {
-    fn default() -> Self {
-        Self::new()
-    }
-}
-
-impl<T: fmt::Debug> fmt::Debug for SortedSet<T> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_set().entries(self.iter()).finish()
-    }
-}
-
-impl<T: Ord> FromIterator<T> for SortedSet<T> {
-    fn from_iter<I: IntoIterator<Item = T>>(elements: I) -> Self {
-        let mut sorted = Vec::new();
-        for element in elements {
-            if let Err(index) = sorted.binary_search(&element) {
-                sorted.insert(index, element);
-            }
-        }
-        Self(sorted.into())
-    }
-}
-
-impl<T: Ord + Clone> Extend<T> for SortedSet<T> {
-    fn extend<I: IntoIterator<Item = T>>(&mut self, elements: I) {
-        for element in elements {
-            self.insert(element);
-        }
-    }
-}
-
-impl<T: Ord, const N: usize> From<[T; N]> for SortedSet<T> {
-    fn from(elements: [T; N]) -> Self {
-        elements.into_iter().collect()
-    }
-}
-
-impl<T: Clone> IntoIterator for SortedSet<T> {
-    type Item = T;
-    type IntoIter = vec::IntoIter<T>;
-
-    fn into_iter(self) -> Self::IntoIter {
-        self.0.into_iter()
-    }
-}
-
-impl<'a, T> IntoIterator for &'a SortedSet<T> {
-    type Item = &'a T;
-    type IntoIter = slice::Iter<'a, T>;
-
-    fn into_iter(self) -> Self::IntoIter {
-        self.0.iter()
-    }
-}
-
-impl<'de, T: Deserialize<'de> + Ord> Deserialize<'de> for SortedSet<T> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Vec::deserialize(deserializer).map(Self::from_iter)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use alloc::collections::{BTreeMap, BTreeSet};
-    use alloc::vec::Vec;
-
-    use proptest::prelude::*;
-
-    use super::*;
-
-    proptest! {
-        /// After any sequence of steps, the map has the same content as the standard library's tree.
-        #[test]
-        fn map_behaves_like_btree_map(steps in prop::collection::vec((0..5u8, 0..12u8, any::<u8>()), 0..60)) {
-            let (mut map, mut tree) = (SortedMap::new(), BTreeMap::new());
-            for (step, key, value) in steps {
-                match step {
-                    0 => prop_assert_eq!(map.insert(key, value), tree.insert(key, value)),
-                    1 => prop_assert_eq!(map.remove(&key), tree.remove(&key)),
-                    2 => prop_assert_eq!(map.entry(key).or_insert(value), tree.entry(key).or_insert(value)),
-                    3 => prop_assert!(map.split_off(&key).into_iter().eq(tree.split_off(&key))),
-                    _ => prop_assert_eq!(map.pop_first(), tree.pop_first()),
-                }
-                prop_assert!(map.iter().eq(&tree));
-                let (low, high) = (key.min(value), key.max(value));
-                prop_assert!(map.range(low..high).eq(tree.range(low..high)));
-                prop_assert!(map.range(low..=high).eq(tree.range(low..=high)));
-                prop_assert_eq!(map.get(&value), tree.get(&value));
-            }
-            let bytes = postcard::to_allocvec(&map).unwrap();
-            prop_assert_eq!(&bytes, &postcard::to_allocvec(&tree).unwrap());
-            prop_assert_eq!(postcard::from_bytes::<SortedMap<u8, u8>>(&bytes).unwrap(), map);
-        }
-
-        #[test]
-        fn set_behaves_like_btree_set(one: Vec<u8>, other: Vec<u8>) {
-            let (mut set, mut tree): (SortedSet<_>, BTreeSet<_>) = (one.iter().copied().collect(), one.into_iter().collect());
-            let (with, tree_with): (SortedSet<_>, BTreeSet<_>) = (other.iter().copied().collect(), other.iter().copied().collect());
-            prop_assert!(set.iter().eq(&tree));
-            prop_assert!(set.difference(&with).eq(tree.difference(&tree_with)));
-            prop_assert!(set.intersection(&with).eq(tree.intersection(&tree_with)));
-            prop_assert_eq!(set.is_subset(&with), tree.is_subset(&tree_with));
-            for element in other {
-                prop_assert_eq!(set.remove(&element), tree.remove(&element));
-            }
-            prop_assert!(set.iter().eq(&tree));
-        }
+        deserializer.deserialize_map(MapVisitor(Vec::new()))
     }
 }

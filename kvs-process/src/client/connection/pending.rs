@@ -1,0 +1,70 @@
+//! What a client remembers about the request that it is waiting for.
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use serde::{Serialize, Serializer};
+
+use crate::data::SortedMap;
+use crate::message::Call;
+use crate::model::{Key, KeyEntry, Request};
+use crate::process::NodeId;
+
+/// A request that waits for its response.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct PendingOperation {
+    /// The original request, before it was split among shards.
+    pub request: Arc<Request>,
+    /// The requests in flight. There is only one, except that a multi-key read has one per shard.
+    pub(super) asked: Vec<SentRequest>,
+    /// The results of a multi-key read so far.
+    pub(super) answered: SortedMap<Key, KeyEntry>,
+    pub(super) retries: u32,
+    /// The user's call that caused the request.
+    #[serde(rename = "is_named", serialize_with = "serialize_has_server")]
+    pub call: Arc<Call>,
+    /// The number of redirects since the last retry.
+    pub(super) redirects: u32,
+    /// The number of "wrong shard" refusals acted on since the last retry.
+    #[serde(skip)]
+    pub(super) reroutes: u32,
+}
+
+impl PendingOperation {
+    /// Returns the request in flight and the server it was sent to. If several are in flight, returns the first.
+    pub fn sent(&self) -> Option<(&Arc<Request>, NodeId)> {
+        self.asked.first().map(|sent| (&sent.request, sent.server))
+    }
+
+    /// Whether a multi-key read has received a result for each of `keys`.
+    pub(super) fn has_results_for(&self, keys: &[Key]) -> bool {
+        keys.iter().all(|key| self.answered.contains_key(key))
+    }
+
+    /// Whether the user's call names a server, instead of leaving the choice to the router.
+    pub(super) fn is_server_chosen_by_user(&self) -> bool {
+        self.call.to.is_some()
+    }
+}
+
+/// Serializes only whether the call names a server: its operation is already in the request.
+fn serialize_has_server<S: Serializer>(call: &Arc<Call>, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_bool(call.to.is_some())
+}
+
+/// A request that was sent and has no response yet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(super) struct SentRequest {
+    /// The server to which the request was last sent.
+    pub(super) server: NodeId,
+    /// The server with which the last attempt began, before any redirects. The next attempt begins with the server
+    /// after this one. Otherwise, servers that all redirect to a dead leader could trap the client.
+    pub(super) began_at: NodeId,
+    pub(super) request: Arc<Request>,
+}
+
+impl SentRequest {
+    pub(super) fn new(server: NodeId, request: Arc<Request>) -> Self {
+        Self { server, began_at: server, request }
+    }
+}

@@ -1,0 +1,157 @@
+//! Resending a request after a timeout, a redirect, or a refusal by the wrong shard.
+//!
+//! The request keeps its ID in all three cases, so that servers can recognize duplicates. Only timeouts count toward
+//! the retry limit. Each case leaves its own [`Mark`] in the event log.
+
+use alloc::sync::Arc;
+
+use super::{Connection, PendingOperation, SentRequest};
+use crate::client::{ClientLibrary, ClientNode, ClientTimer};
+use crate::message::Message;
+use crate::model::transaction::TransactionOp;
+use crate::model::{KVSOperation, Outcome, Request, RequestId};
+use crate::process::{Context, Mark, NodeId, StoreContext};
+use crate::routing::view::ShardView;
+
+/// The client retries after a timeout.
+pub const RETRIED: Mark = Mark("no reply: retries");
+
+/// The client has given up; the outcome of the operation is unknown.
+pub const GAVE_UP: Mark = Mark("request timed out: outcome unknown");
+
+/// The client has learned that another shard owns its key.
+pub const REROUTED: Mark = Mark("wrong shard: contacts the owner");
+
+/// A server has redirected the client to another server.
+pub const REDIRECTED: Mark = Mark("redirected: contacts the other server");
+
+/// The maximum number of redirects that a client follows before it waits for the retry timer. Without a limit, two
+/// servers that each consider the other the leader would send the client back and forth.
+const REDIRECTS_MAX: u32 = 4;
+
+/// The maximum number of "wrong shard" refusals that a client acts on before it waits for the retry timer. Without a
+/// limit, a network that duplicates messages would make requests and refusals multiply for as long as the servers
+/// disagree about who owns the key.
+const REROUTES_MAX: u32 = 10;
+
+impl Connection {
+    /// Sends the pending request again, with the same ID. The router decides whether it goes to another server.
+    ///
+    /// If the retries are used up, removes the pending request and returns it, so that the caller can [give
+    /// up](Self::give_up).
+    #[must_use]
+    pub fn retry(
+        &mut self,
+        library: &mut (impl ClientLibrary + ?Sized),
+        cx: &mut Context<'_, ClientNode>,
+    ) -> Option<PendingOperation> {
+        let pending = self.pending.as_mut()?;
+        let sequence = u64::from(pending.request.id.sequence);
+        let is_server_chosen_by_user = pending.is_server_chosen_by_user();
+        if pending.retries >= self.options.retries {
+            cx.mark(GAVE_UP, sequence);
+            if !is_server_chosen_by_user && let Some(sent) = pending.asked.first() {
+                self.router.on_give_up(sent.server);
+            }
+            return self.pending.take();
+        }
+
+        pending.retries += 1;
+        pending.redirects = 0;
+        pending.reroutes = 0;
+        cx.mark(RETRIED, sequence);
+
+        for sent in &mut pending.asked {
+            let next = match &sent.request.op {
+                // There is only one timestamp server.
+                KVSOperation::Transaction(TransactionOp::Timestamp) => sent.began_at,
+                op => self.router.retry_target(sent.began_at, is_server_chosen_by_user, op.is_write()),
+            };
+            if next != sent.began_at && !is_server_chosen_by_user {
+                self.router.prefer(next);
+            }
+            sent.began_at = next;
+            sent.server = next;
+            library.transmit(next, &sent.request, cx);
+        }
+        cx.set_timer(ClientTimer::Retry, self.options.retry_after);
+        None
+    }
+
+    /// Reports that a request has timed out. If a copy of the request may still take effect, the outcome is unknown and
+    /// a new session begins.
+    #[track_caller]
+    pub fn give_up(&mut self, pending: &PendingOperation, may_take_effect: bool, cx: &mut Context<'_, ClientNode>) {
+        let outcome = if may_take_effect {
+            self.start_session();
+            Outcome::Maybe
+        } else {
+            Outcome::Unavailable
+        };
+        self.report(pending.request.id, outcome, cx);
+    }
+
+    /// Handles a redirect by resending the request to `to`. If `to` is None, the client waits for the retry timer.
+    pub(in crate::client) fn on_redirect(
+        &mut self,
+        from: NodeId,
+        id: RequestId,
+        to: Option<NodeId>,
+        cx: &mut Context<'_, ClientNode>,
+    ) {
+        let Some(pending) = self.pending.as_mut().filter(|pending| pending.request.id == id) else { return };
+        let Some(sent) = pending.asked.iter_mut().find(|sent| sent.server == from) else { return };
+        let Some(to) = to else { return };
+        if to == from || pending.redirects >= REDIRECTS_MAX {
+            return;
+        }
+
+        pending.redirects += 1;
+        cx.mark(REDIRECTED, u64::from(id.sequence));
+        cx.send(to, Message::Request(sent.request.clone()));
+        sent.server = to;
+        if !pending.is_server_chosen_by_user() {
+            self.router.follow(to);
+        }
+    }
+
+    /// Handles a refusal from a server that doesn't own the key, by resending the request to the owner in the newest
+    /// known shard map. `epoch` is the epoch of the refusing server's map.
+    pub(in crate::client) fn on_wrong_shard(
+        &mut self,
+        from: NodeId,
+        id: RequestId,
+        epoch: u32,
+        hint: &Arc<ShardView>,
+        cx: &mut Context<'_, ClientNode>,
+    ) {
+        self.router.install(hint);
+        let Some(pending) = self.pending_for(id) else { return };
+        if pending.reroutes >= REROUTES_MAX {
+            return;
+        }
+
+        // Ignore the refusal if the request is newer than the server's shard map: the server may still become the owner
+        // and execute a late copy.
+        let is_refused = |sent: &SentRequest| sent.server == from && sent.request.epoch <= epoch;
+        let Some(index) = pending.asked.iter().position(is_refused) else { return };
+        let refused = pending.asked[index].clone();
+
+        let newest_epoch = self.router.map().view().epoch;
+        let request = Arc::new(Request { epoch: newest_epoch, ..(*refused.request).clone() });
+        let rerouted = self.route(&request);
+        if rerouted.iter().any(|sent| sent.server == from && sent.request == refused.request) {
+            // This server already has exactly this request. The retry timer will send it again.
+            return;
+        }
+
+        cx.mark(REROUTED, u64::from(id.sequence));
+        for SentRequest { server, request, .. } in &rerouted {
+            cx.send(*server, Message::Request(request.clone()));
+        }
+        if let Some(pending) = &mut self.pending {
+            pending.reroutes += 1;
+            pending.asked.splice(index..=index, rerouted);
+        }
+    }
+}
