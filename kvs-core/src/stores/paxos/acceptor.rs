@@ -1,3 +1,8 @@
+//! The acceptor of Multi-Paxos, whose promises and votes decide which command is chosen for each slot of the log.
+//!
+//! An acceptor only answers requests. It writes each promise and vote to a journal, and its reply leaves once that is
+//! on disk, so that a crash can't take back what a proposer has already counted.
+
 use alloc::boxed::Box;
 use alloc::sync::Arc;
 
@@ -11,7 +16,7 @@ use kvs_process::status::{EntryState, LogEntry, ServerRole, ServerStatus};
 use kvs_process::time::Instant;
 use serde::{Deserialize, Serialize};
 
-use super::{Ballot, Instance, LogValue, Message, P2a, PaxosConfig, Rule, Timer};
+use super::{Ballot, LogValue, Message, P2a, PaxosConfig, PaxosGroup, Rule, Timer};
 
 /// A request was rejected: the acceptor has promised a higher ballot.
 pub const STALE_BALLOT: Mark = Mark("rejected: promised a higher ballot");
@@ -21,8 +26,7 @@ pub const LEASED: Mark = Mark("no reply: its lease binds it to another leader");
 /// A new leader gets no promise: the acceptor has lost commands that it had accepted.
 pub const LOST_VOTES: Mark = Mark("its disk is damaged: no promise until the lost slots are truncated");
 
-/// The usual minimum number of journal records between checkpoints. With more accepted slots than that, the acceptor
-/// waits for as many records as slots, so that a checkpoint costs no more than the records did.
+/// The minimum number of journal records between checkpoints, unless the `limits` option lowers it.
 const CHECKPOINT_AFTER_RECORDS: u32 = 64;
 
 /// The acceptor's state on disk.
@@ -32,7 +36,7 @@ struct Durable {
     accepted: SortedMap<u64, LogValue>,
     /// All slots before this one are chosen, and deleted here.
     truncated: u64,
-    /// The disk was damaged: the acceptor may have accepted commands before this slot that it no longer knows.
+    /// After damage to the disk, votes for slots before this one may be missing from `accepted`. Otherwise 0.
     lost_before: u64,
 }
 
@@ -56,7 +60,8 @@ impl Durable {
         self.truncated < self.lost_before
     }
 
-    /// What the acceptor has promised: its ballot, and the slots for which it has voted.
+    /// Returns what every journal record repeats, so that it survives damage to other records: the two parts of the
+    /// promised ballot, and [`next_slot`](Self::next_slot).
     fn promise(&self) -> [u64; 3] {
         [self.promised.num.into(), self.promised.proposer_id.into(), self.next_slot()]
     }
@@ -78,9 +83,9 @@ impl Durable {
 
 /// A promise to follow no other leader until a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-struct Lease {
-    ballot: Ballot,
-    until: Instant,
+pub(super) struct Lease {
+    pub(super) ballot: Ballot,
+    pub(super) until: Instant,
 }
 
 /// An acceptor: votes on proposals. It rejects all ballots lower than the highest one it has promised, and reports the
@@ -99,7 +104,7 @@ pub struct Acceptor {
 impl Process for Acceptor {
     type Message = Message;
     type Timer = Timer;
-    type Options = Instance;
+    type Options = PaxosGroup;
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
         let mut acceptor = Self::new(cx.options());
@@ -107,7 +112,7 @@ impl Process for Acceptor {
         acceptor
     }
 
-    /// Clients send their requests to proxies.
+    /// Ignores the request, because clients send their requests to proxies.
     fn on_request(&mut self, _request: Request, _cx: &mut Context<'_, Self>) {}
 
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
@@ -145,15 +150,18 @@ impl Process for Acceptor {
 
 impl Acceptor {
     /// Creates an acceptor that has not booted.
-    pub(super) fn new(instance: &Instance) -> Self {
-        Self { config: instance.config.clone(), durable: Durable::default(), journal: Journal::default(), lease: None }
+    pub(super) fn new(group: &PaxosGroup) -> Self {
+        Self { config: group.config.clone(), durable: Durable::default(), journal: Journal::default(), lease: None }
     }
 
+    /// Recovers the promises and votes from the journal. If the journal is so damaged that even the promised ballot is
+    /// lost, the acceptor refuses to start.
     pub(super) fn on_boot(&mut self, cx: &mut Context<'_, Self>) {
         if cx.incarnation() > 0 && !cx.rule(Rule::AcceptorJournal, true) {
             return;
         }
-        let (recovered, promise) = match self.journal.recover(cx.disk()) {
+
+        let (recovered, salvaged_promise) = match self.journal.recover(cx.disk()) {
             Ok(recovered) => (recovered, None),
             Err(damaged) => match damaged.promise {
                 Some(promise) => (damaged.before, Some(promise)),
@@ -165,22 +173,27 @@ impl Acceptor {
         for record in records {
             self.durable.apply(record);
         }
-        if let Some([num, proposer_id, next_slot]) = promise {
-            let word = |word: u64| u32::try_from(word).unwrap_or(u32::MAX);
-            self.durable.promised = Ballot { num: word(num), proposer_id: word(proposer_id) };
+
+        if let Some([num, proposer_id, next_slot]) = salvaged_promise {
+            self.durable.promised = Ballot {
+                num: u32::try_from(num).unwrap_or(u32::MAX),
+                proposer_id: u32::try_from(proposer_id).unwrap_or(u32::MAX),
+            };
             self.durable.lost_before = next_slot;
             cx.mark(LOST_VOTES, next_slot);
         }
         self.checkpoint(cx);
-        // It may have granted a lease just before the crash.
+
+        // Leases are not on disk, so assume that one was granted just before the crash.
         if self.config.reads == ReadMode::Lease && self.durable.promised != Ballot::default() {
             self.lease = Some(Lease { ballot: self.durable.promised, until: cx.now() + self.config.lease });
         }
     }
 
-    /// Phase 1: promises the ballot if it is the highest so far. The reply names the promised ballot. There is no reply
-    /// while a lease binds the acceptor to another leader, or if it has lost votes: a new leader would not learn of a
-    /// command that may be chosen. The acceptor still votes in phase 2, which depends on its promise alone.
+    /// Phase 1: promises the ballot if it is the highest so far. The reply names the promised ballot.
+    ///
+    /// There is no reply while a lease binds the acceptor to another leader. There is none after a loss of votes
+    /// either, because an incomplete report could hide a chosen command from the new leader.
     fn on_p1a(&mut self, from: NodeId, ballot: Ballot, first: u64, cx: &mut Context<'_, Self>) {
         if self.is_leased_to_another(ballot, cx) {
             cx.mark(LEASED, u64::from(ballot.num));
@@ -190,6 +203,7 @@ impl Acceptor {
             cx.mark(LOST_VOTES, self.durable.lost_before);
             return;
         }
+
         if ballot > self.durable.promised {
             self.persist(&Record::Promised(ballot), cx);
         }
@@ -197,6 +211,7 @@ impl Acceptor {
         if promised > ballot {
             cx.mark(STALE_BALLOT, u64::from(ballot.num));
         }
+
         let accepted = if promised == ballot {
             self.durable.accepted.range(first..).map(|(slot, value)| (*slot, value.clone())).collect()
         } else {
@@ -248,21 +263,26 @@ impl Acceptor {
         cx.rule(Rule::LeasesBind, self.lease.is_some_and(|lease| lease.ballot != ballot && now < lease.until))
     }
 
-    /// Returns the ballot of the leader to which a lease binds this acceptor, and when it ends. `now` is the acceptor's
-    /// monotonic clock.
-    pub(super) fn lease(&self, now: Instant) -> Option<(Ballot, Instant)> {
-        let Lease { ballot, until } = self.lease?;
-        if now < until && self.config.rules.is_on(Rule::LeasesBind) { Some((ballot, until)) } else { None }
+    /// Returns the lease that currently binds this acceptor, if any. `now` is the acceptor's monotonic clock.
+    pub(super) fn lease(&self, now: Instant) -> Option<Lease> {
+        if !self.config.rules.is_on(Rule::LeasesBind) {
+            return None;
+        }
+        self.lease.filter(|lease| now < lease.until)
     }
 
+    /// Applies a change in memory, and appends it to the journal.
     fn persist(&mut self, record: &Record, cx: &mut Context<'_, Self>) {
         self.durable.apply(record.clone());
         if self.config.rules.is_on(Rule::AcceptorJournal) {
             self.journal.promise(self.durable.promise());
             self.journal.append(cx.disk(), record);
         }
+
+        // Wait for at least one record per accepted slot, so that a checkpoint costs no more than the records did.
         let accepted = u32::try_from(self.durable.accepted.len()).unwrap_or(u32::MAX);
-        if self.journal.is_due(accepted.max(self.config.limits.records(CHECKPOINT_AFTER_RECORDS)), cx.disk()) {
+        let min_records = accepted.max(self.config.limits.records(CHECKPOINT_AFTER_RECORDS));
+        if self.journal.is_due(min_records, cx.disk()) {
             self.checkpoint(cx);
         }
     }
@@ -284,10 +304,11 @@ impl Acceptor {
         self.durable.accepted.iter().map(|(slot, value)| (*slot, value))
     }
 
-    /// Returns the accepted commands from a slot on, for a status.
+    /// Returns the accepted commands from slot `first` on, as the server's status shows them.
     pub(super) fn entries_from(&self, first: u64) -> impl DoubleEndedIterator<Item = LogEntry> {
-        let accepted = self.durable.accepted.range(first..);
-        accepted.map(|(slot, it)| LogEntry::new(*slot, &it.value, it.ballot.as_term(), EntryState::Accepted))
+        self.durable.accepted.range(first..).map(|(slot, accepted)| {
+            LogEntry::new(*slot, &accepted.value, accepted.ballot.as_term(), EntryState::Accepted)
+        })
     }
 
     /// Returns the first slot that is not deleted here.

@@ -1,4 +1,7 @@
-//! A server that plays all four roles, as in most deployments.
+//! A server that plays all four Multi-Paxos roles, as in most deployments.
+//!
+//! The roles are the same types that otherwise run on separate servers. This module passes each event to the role that
+//! it is for, and delivers most messages between the server's own roles without going through the network.
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -10,7 +13,7 @@ use kvs_process::replication::ReadMode;
 use kvs_process::status::{ServerRole, ServerStatus};
 use serde::Serialize;
 
-use super::{Acceptor, Instance, Message, Proposer, Proxy, Replica, Timer};
+use super::{Acceptor, Message, PaxosGroup, Proposer, Proxy, Replica, Timer};
 use crate::consensus::{Agreement, AgreementProgress, ReplicaContext};
 
 /// The proxy, proposer, acceptor and replica of one server. They share its disk, and crash together.
@@ -34,9 +37,10 @@ impl Protocol for AllRoles {
 impl Agreement for AllRoles {
     fn submit(&mut self, request: &Arc<Request>, cx: &mut ReplicaContext<'_, Self>) {
         if !request.op.is_write() && self.reads == ReadMode::Local {
+            // A local read bypasses the proxy, so the proxy doesn't need to know that it was answered.
             cx.as_role(|cx| self.replica.submit(request, cx)).for_each(drop);
         } else {
-            self.proxy.take(request, &mut cx.role());
+            self.proxy.submit(request, &mut cx.role());
             self.handle_own_messages(cx);
         }
     }
@@ -73,10 +77,12 @@ impl Agreement for AllRoles {
 impl AgreementProgress for AllRoles {
     /// Returns the proposer's status. Its log has the chosen slots of the replica, then the accepted ones after them.
     fn status(&self) -> ServerStatus<'_> {
-        let (mut status, replica) = (self.proposer.status(), self.replica.status());
+        let mut status = self.proposer.status();
         if status.role == Some(ServerRole::Follower) {
             status.term = status.term.max(self.acceptor.promised().as_term());
         }
+
+        let replica = self.replica.status();
         let log = replica.log.into_iter().flatten().chain(self.acceptor.entries_from(self.replica.end()));
         ServerStatus { log: Some(Box::new(log)), next_to_apply: replica.next_to_apply, ..status }
     }
@@ -88,13 +94,13 @@ impl AgreementProgress for AllRoles {
 
 impl AllRoles {
     /// Creates a server that has not booted.
-    pub(super) fn new(instance: &Instance, me: NodeId) -> Self {
+    pub(super) fn new(group: &PaxosGroup, me: NodeId) -> Self {
         Self {
-            reads: instance.config.reads,
-            proxy: Proxy::new(instance),
-            proposer: Proposer::new(instance, me),
-            acceptor: Acceptor::new(instance),
-            replica: Replica::new(instance.config.clone(), instance.cluster.clone()),
+            reads: group.config.reads,
+            proxy: Proxy::new(group),
+            proposer: Proposer::new(group, me),
+            acceptor: Acceptor::new(group),
+            replica: Replica::new(group),
         }
     }
 
@@ -125,6 +131,7 @@ impl AllRoles {
         }
     }
 
+    /// Passes an event to the replica, and tells the proxy which requests the replica has answered.
     fn step_replica(&mut self, event: Event<Message, Timer>, cx: &mut ReplicaContext<'_, Self>) {
         for answered in cx.as_role(|cx| self.replica.step(event, cx)) {
             self.proxy.on_reply(answered);
@@ -134,9 +141,10 @@ impl AllRoles {
     /// Handles the messages between this server's roles in the same step. Only replies that wait for the disk, such as
     /// the acceptor's votes, are really sent: a vote must not count while a crash can undo it.
     fn handle_own_messages(&mut self, cx: &mut ReplicaContext<'_, Self>) {
-        // `P1a` and `P2a` wait for the proposer's ballot to be on disk. The acceptor's replies wait for that, too.
-        let need_not_wait = |message: &Message, leaves| {
-            leaves == SendWhen::AtOnce || matches!(message, Message::P1a { .. } | Message::P2a(_))
+        // `P1a` and `P2a` normally wait until the proposer's ballot is on disk. The local acceptor can have them at
+        // once, because its replies wait for the same disk.
+        let need_not_wait = |message: &Message, send_when| {
+            send_when == SendWhen::AtOnce || matches!(message, Message::P1a { .. } | Message::P2a(_))
         };
         while let Some(message) = cx.take_back(need_not_wait) {
             self.on_message(cx.me(), message, cx);

@@ -1,3 +1,7 @@
+//! The buffer in which a replica puts chosen commands back into the order of their log slots.
+//!
+//! Only [`GapBuffer::Kept`] does that correctly. The other two modes are deliberate bugs that users can switch on.
+
 use kvs_process::data::SortedMap;
 use kvs_process::replication::LogCommand;
 use serde::Serialize;
@@ -41,38 +45,41 @@ impl SlotOrderEnforcer {
     }
 
     /// Adds a command. Call [`pop`](Self::pop) until it returns None to get the commands that are ready.
-    /// Returns false if the order of slots is lost by this, which never happens with [`GapBuffer::Kept`].
+    ///
+    /// Returns false if the command has made the enforcer lose the order of slots. That never happens with
+    /// [`GapBuffer::Kept`].
     pub fn push(&mut self, slot: u64, command: LogCommand) -> bool {
-        let next = self.next;
         match self.buffer {
             GapBuffer::Kept => {
                 if slot >= self.next {
                     self.waiting.entry(slot).or_insert(command);
                 }
+                true
             }
             GapBuffer::Restarts => {
+                let next_before = self.next;
                 self.waiting.insert(slot, command);
                 if !self.waiting.contains_key(&self.next) {
                     self.next = 0;
                 }
+                self.next == next_before
             }
             GapBuffer::None => {
                 self.waiting.insert(slot, command);
-                return slot == next + self.waiting.len() as u64 - 1;
+                let expected_slot = self.next + self.waiting.len() as u64 - 1;
+                slot == expected_slot
             }
         }
-        self.next == next
     }
 
     /// Returns the next command in order, with its slot. None if it has not arrived.
     pub fn pop(&mut self) -> Option<(u64, LogCommand)> {
-        if self.buffer == GapBuffer::None {
-            self.next += u64::from(!self.waiting.is_empty());
-            return self.waiting.pop_first();
-        }
-        let command = self.waiting.remove(&self.next)?;
+        let ready = match self.buffer {
+            GapBuffer::Kept | GapBuffer::Restarts => (self.next, self.waiting.remove(&self.next)?),
+            GapBuffer::None => self.waiting.pop_first()?,
+        };
         self.next += 1;
-        Some((self.next - 1, command))
+        Some(ready)
     }
 }
 
@@ -88,7 +95,9 @@ mod tests {
         let mut out = Vec::new();
         for slot in slots {
             enforcer.push(*slot, LogCommand::Noop);
-            out.extend(core::iter::from_fn(|| enforcer.pop()).map(|(slot, _)| slot));
+            while let Some((slot, _)) = enforcer.pop() {
+                out.push(slot);
+            }
         }
         out
     }

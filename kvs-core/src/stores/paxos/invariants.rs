@@ -1,4 +1,4 @@
-//! Invariants of Multi-Paxos.
+//! Invariants of Multi-Paxos, which the simulator checks against each message and after each step of a node.
 //!
 //! - **monotonic promises**: the promised ballot of an acceptor never decreases, even across crashes.
 //! - **accepted within promise**: an acceptor has accepted no ballot above the one it has promised.
@@ -9,7 +9,7 @@
 //! - **recovery before reads**: a leader passes on no read before it knows what was chosen before its ballot.
 //! - **one leader per ballot**: a ballot has one leader, and `f + 1` acceptors have promised it.
 //! - **ballot lease** (with leases): as long as a leader has a lease, `f + 1` acceptors would promise no higher ballot,
-//!   if clocks run alike.
+//!   if clocks run at nearly the same speed.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -30,37 +30,49 @@ use super::{Acceptor, AllRoles, Ballot, Message, P2a, PaxosConfig, Proposer, Rep
 use crate::server::{ReplicatedLog, first_group};
 use crate::stores::shared_invariants::{LogProtocol, Reference, after_power_loss, agreement};
 
+/// What the checks remember about one Paxos group over the course of a run.
 #[derive(Clone, Default)]
 pub(super) struct PaxosInvariants {
+    /// How many of the `2f + 1` acceptors may fail.
     f: u32,
-    /// The nodes of the group, and those of them that are replicas.
+    /// The IDs of all nodes of the group.
     nodes: Range<u32>,
     replicas: Vec<NodeId>,
     /// The highest ballot that each acceptor has promised in a message.
     promised: SortedMap<NodeId, Ballot>,
-    /// By ballot: the acceptors that have promised it in phase 1.
+    /// The acceptors that have promised each ballot in phase 1.
     supporters: SortedMap<Ballot, SortedSet<NodeId>>,
     /// The highest ballot that each acceptor knew after its last step.
-    held: PreviousStates<Ballot>,
-    /// The command that a ballot has proposed for a slot. Each new ballot adds entries in the middle.
+    last_promised: PreviousStates<Ballot>,
+    /// The proposed command for each slot and ballot. This is a tree because each new ballot inserts in the middle.
     proposed: BTreeMap<(u64, Ballot), LogCommand>,
-    /// The acceptors that have accepted it, according to their messages.
+    /// The acceptors that have accepted each proposal, according to their messages.
     votes: BTreeMap<(u64, Ballot), SortedSet<NodeId>>,
     /// The chosen command of each slot, and the lowest ballot that is known to have chosen it.
     chosen: SortedMap<u64, (Ballot, LogCommand)>,
-    /// The commands that replicas were sent as decided.
+    /// The command that replicas were told to execute in each slot.
     decided: SortedMap<u64, LogCommand>,
+    /// A state machine that executes all decided commands. Each replica's data is compared with it.
     reference: Reference,
     /// The leader of each ballot.
     leaders: SortedMap<Ballot, NodeId>,
     /// Whether reads use leases and all clocks have always run at nearly the same speed.
     trusts_clocks: bool,
     /// Until when each acceptor is bound by a lease, by its own clock.
-    leased: SortedMap<NodeId, Instant>,
+    leased_until: SortedMap<NodeId, Instant>,
+    /// The slot up to which each acceptor's truncation has been checked.
     truncated: SortedMap<NodeId, u64>,
-    /// Reads that leaders have passed on to replicas, and the leaders that did so in this step.
-    passed_on: SortedSet<(NodeId, RequestId, u64)>,
-    passing_on: Vec<NodeId>,
+    forwarded_reads: SortedSet<ForwardedRead>,
+    /// The nodes that have forwarded a read in the current step.
+    forwarders: Vec<NodeId>,
+}
+
+/// A read that a node has passed on to a replica in a [`Message::ReadAt`].
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct ForwardedRead {
+    from: NodeId,
+    id: RequestId,
+    slot: u64,
 }
 
 impl Invariant for PaxosInvariants {
@@ -70,7 +82,7 @@ impl Invariant for PaxosInvariants {
             | WorldEvent::Lost { from, message, why: Loss::Random | Loss::Cut, .. }
                 if let Some(message) = message.get() =>
             {
-                self.said(*from, message)
+                self.check_sent(*from, message)
             }
             _ => Ok(()),
         }
@@ -78,7 +90,7 @@ impl Invariant for PaxosInvariants {
 
     fn on_step(&mut self, step: &Step<'_>) -> Checked {
         if let Some(acceptor) = acceptor_of(step.state) {
-            let before = self.held.replace(step, acceptor.promised()).unwrap_or_default();
+            let before = self.last_promised.replace(step, acceptor.promised()).unwrap_or_default();
             self.check_acceptor(step.node, before, acceptor, step.cluster)?;
             self.check_granted(step.node, acceptor, step.cluster.stopwatch(step.node))?;
         }
@@ -94,9 +106,9 @@ impl Invariant for PaxosInvariants {
 
     /// Checks the leaders that have passed on reads in this step.
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
-        for node in core::mem::take(&mut self.passing_on) {
+        for node in core::mem::take(&mut self.forwarders) {
             let Some(proposer) = proposer_of(cluster.node(node)) else { continue };
-            if proposer.leader().is_some_and(|leader| !leader.knows_the_past()) {
+            if proposer.leader().is_some_and(|leader| !leader.has_recovered_log()) {
                 let what = "it answers a read before it knows what earlier leaders have chosen".into();
                 return violated_at("recovery before reads", node, what);
             }
@@ -120,43 +132,47 @@ impl PaxosInvariants {
     }
 
     /// Checks a message as it leaves a node.
-    fn said(&mut self, from: NodeId, message: &Message) -> Checked {
+    fn check_sent(&mut self, from: NodeId, message: &Message) -> Checked {
         match message {
             Message::P1b { promised, .. } => {
-                self.promises(from, *promised);
+                self.record_promise(from, *promised);
                 self.supporters.entry(*promised).or_default().insert(from);
             }
-            Message::P2a(proposal) => return self.proposes(proposal),
+            Message::P2a(proposal) => return self.check_proposal(proposal),
             Message::P2b { promised, ballot, slot, truncated } => {
-                self.promises(from, *promised);
+                self.record_promise(from, *promised);
                 if promised == ballot && slot >= truncated {
-                    return self.accepts(from, *slot, *ballot);
+                    return self.check_vote(from, *slot, *ballot);
                 }
             }
-            Message::Decide { slot, command } => return self.decides(*slot, command),
+            Message::Decide { slot, command } => return self.check_decision(*slot, command),
             Message::LearnReply { decisions, .. } => {
-                return decisions.iter().try_for_each(|(slot, command)| self.decides(*slot, command));
+                return decisions.iter().try_for_each(|(slot, command)| self.check_decision(*slot, command));
             }
-            Message::ReadAt { slot, request }
-                // A duplicate made by the network is no new message.
-                if self.passed_on.insert((from, request.id, *slot)) => {
-                    self.passing_on.push(from);
+            Message::ReadAt { slot, request } => {
+                // The network may duplicate the message, and only the first copy counts.
+                let is_new = self.forwarded_reads.insert(ForwardedRead { from, id: request.id, slot: *slot });
+                if is_new {
+                    self.forwarders.push(from);
                 }
+            }
             _ => {}
         }
         Ok(())
     }
 
-    fn promises(&mut self, acceptor: NodeId, ballot: Ballot) {
+    fn record_promise(&mut self, acceptor: NodeId, ballot: Ballot) {
         let known = self.promised.entry(acceptor).or_default();
         *known = ballot.max(*known);
     }
 
-    fn proposes(&mut self, P2a { ballot, slot, command }: &P2a) -> Checked {
+    /// Checks that a proposal contradicts neither its own ballot nor a command that a lower ballot has chosen.
+    fn check_proposal(&mut self, P2a { ballot, slot, command }: &P2a) -> Checked {
         let known = self.proposed.entry((*slot, *ballot)).or_insert_with(|| command.clone());
         check(known == command, "one proposal per ballot", || {
             format!("ballot {ballot} proposed {known} for slot {slot}, and then {command}")
         })?;
+
         match self.chosen.get(slot) {
             Some((chosen_by, chosen)) if chosen_by < ballot && chosen != command => violated(
                 "chosen values stay",
@@ -168,29 +184,34 @@ impl PaxosInvariants {
         }
     }
 
-    fn accepts(&mut self, acceptor: NodeId, slot: u64, ballot: Ballot) -> Checked {
+    /// Counts a vote. If the command is then chosen, checks that no other command was chosen for the slot, or proposed
+    /// in a higher ballot.
+    fn check_vote(&mut self, acceptor: NodeId, slot: u64, ballot: Ballot) -> Checked {
         let Some(command) = self.proposed.get(&(slot, ballot)) else { return Ok(()) };
         let votes = self.votes.entry((slot, ballot)).or_default();
         votes.insert(acceptor);
         if votes.len() <= self.f as usize {
             return Ok(());
         }
+
         let (known_by, known) = self.chosen.entry(slot).or_insert_with(|| (ballot, command.clone()));
         check(known == command, "chosen values stay", || {
             format!("slot {slot} has two chosen commands: {known} and {command}")
         })?;
         *known_by = ballot.min(*known_by);
-        let later = self.proposed.range((slot, ballot)..).take_while(|((of, _), _)| *of == slot);
-        match later.map(|((_, by), other)| (by, other)).find(|(_, other)| *other != command) {
-            Some((by, other)) => violated(
-                "chosen values stay",
-                format!("{command} was chosen for slot {slot} in ballot {ballot}, but ballot {by} proposes {other}"),
-            ),
-            None => Ok(()),
+
+        let later_proposals =
+            self.proposed.range((slot, ballot)..).take_while(|((other_slot, _), _)| *other_slot == slot);
+        for ((_, later), other) in later_proposals {
+            check(other == command, "chosen values stay", || {
+                format!("{command} was chosen for slot {slot} in ballot {ballot}, but ballot {later} proposes {other}")
+            })?;
         }
+        Ok(())
     }
 
-    fn decides(&mut self, slot: u64, command: &LogCommand) -> Checked {
+    /// Checks that a command that is sent to a replica was really chosen, and executes it on the reference machine.
+    fn check_decision(&mut self, slot: u64, command: &LogCommand) -> Checked {
         let known = self.decided.entry(slot).or_insert_with(|| command.clone());
         check(known == command, "learned values are chosen", || {
             format!("slot {slot} was decided as {known}, and then as {command}")
@@ -200,12 +221,14 @@ impl PaxosInvariants {
             "learned values are chosen",
             || format!("slot {slot} was decided as {command}, but no ballot has chosen it"),
         )?;
+
         while let Some(next) = self.decided.get(&self.reference.executed()) {
             self.reference.execute(next);
         }
         Ok(())
     }
 
+    /// Checks an acceptor's promise and its truncation. `before` is the ballot that it had promised before this step.
     fn check_acceptor(
         &mut self,
         node: NodeId,
@@ -224,16 +247,17 @@ impl PaxosInvariants {
                 format!("it promised {promised}, but accepted {} in slot {slot}", value.ballot),
             );
         }
+
         let known = self.truncated.entry(node).or_default();
         let truncated = acceptor.truncated();
         if truncated > *known {
             *known = truncated;
-            let has_it = |replica: &&NodeId| {
+            let has_snapshot = |replica: &&NodeId| {
                 let disk = after_power_loss(cluster.disk(**replica));
-                // A replica whose disk was damaged had it, or will get it from the others.
+                // A replica with a damaged disk counts: it may have had the snapshot, and can get it from the others.
                 disk.has_rotted() || Replica::durable_slot(&disk) >= truncated
             };
-            let holders = self.replicas.iter().filter(has_it).count();
+            let holders = self.replicas.iter().filter(has_snapshot).count();
             check(holders > self.f as usize, "safe truncation", || {
                 format!("it deletes slots before {truncated}, which only {holders} replicas have on disk")
             })?;
@@ -241,14 +265,15 @@ impl PaxosInvariants {
         Ok(())
     }
 
-    /// Checks that an acceptor knows each lease that it has granted until that ends, even across crashes.
+    /// Checks that an acceptor remembers each lease that it has granted until the lease ends, even across crashes.
     fn check_granted(&mut self, node: NodeId, acceptor: &Acceptor, now: Instant) -> Checked {
-        if let Some((_, until)) = acceptor.lease(now) {
-            self.leased.insert(node, until);
+        if let Some(lease) = acceptor.lease(now) {
+            self.leased_until.insert(node, lease.until);
         } else if acceptor.promised() == Ballot::default() {
-            // A crash has undone its first promise, so the grant that waited for the same sync has never left.
-            self.leased.remove(&node);
-        } else if self.leased.get(&node).is_some_and(|until| now < *until) {
+            // A crash has undone the acceptor's first promise. The grant was waiting for that promise to reach the
+            // disk, so it was never sent.
+            self.leased_until.remove(&node);
+        } else if self.leased_until.get(&node).is_some_and(|until| now < *until) {
             return violated("ballot lease", "it has forgotten a lease that it had granted".into());
         }
         Ok(())
@@ -259,6 +284,7 @@ impl PaxosInvariants {
         let Some(ballot) = proposer.leader().map(Leader::ballot) else { return Ok(()) };
         let other = *self.leaders.entry(ballot).or_insert(node);
         check(other == node, "one leader per ballot", || format!("it leads ballot {ballot}, and so does {other}"))?;
+
         let supporters = self.supporters.get(&ballot).map_or(0, SortedSet::len);
         check(supporters > self.f as usize, "one leader per ballot", || {
             format!("it leads ballot {ballot}, which only {supporters} acceptors have promised")
@@ -266,26 +292,28 @@ impl PaxosInvariants {
     }
 
     /// Checks that as long as a leader has a lease, `f + 1` acceptors follow no higher ballot and would promise none.
-    /// An acceptor that is down must know its lease when it starts.
+    /// An acceptor that is down counts as bound, because it must honor the lease when it restarts.
     fn check_leases(&mut self, cluster: &dyn ClusterView) -> Checked {
+        self.trusts_clocks = self.trusts_clocks && cluster.has_bounded_drift();
         if !self.trusts_clocks {
             return Ok(());
         }
-        self.trusts_clocks = cluster.has_bounded_drift();
-        let nodes = self.nodes.clone().filter(|_| self.trusts_clocks).map(NodeId);
-        for node in nodes.filter(|node| cluster.is_up(*node)) {
+
+        for node in self.nodes.clone().map(NodeId).filter(|node| cluster.is_up(*node)) {
             let Some(proposer) = proposer_of(cluster.node(node)) else { continue };
             let Some(leader) = proposer.leader().filter(|leader| leader.has_lease(cluster.stopwatch(node))) else {
                 continue;
             };
+
             let ballot = leader.ballot();
-            let is_bound = |acceptor: NodeId| match acceptor_of(cluster.node(acceptor)) {
-                Some(it) => it.lease(cluster.stopwatch(acceptor)).is_some_and(|(leader, _)| leader == ballot),
-                _ => true,
+            let is_bound = |node: NodeId| match acceptor_of(cluster.node(node)) {
+                Some(acceptor) => acceptor.lease(cluster.stopwatch(node)).is_some_and(|lease| lease.ballot == ballot),
+                None => true,
             };
-            let left = self.held.iter().filter(|(node, promised)| **promised > ballot || !is_bound(**node)).count();
-            check(left <= self.f as usize, "ballot lease", || {
-                format!("{node} has a lease for ballot {ballot}, but {left} acceptors can follow another")
+            let unbound =
+                self.last_promised.iter().filter(|(node, promised)| **promised > ballot || !is_bound(**node)).count();
+            check(unbound <= self.f as usize, "ballot lease", || {
+                format!("{node} has a lease for ballot {ballot}, but {unbound} acceptors can follow another")
             })?;
         }
         Ok(())

@@ -1,4 +1,11 @@
-//! The work of a leading proposer: phase 2, reads, and truncation of slots that are in snapshots.
+//! The work of a Multi-Paxos proposer once it has won phase 1.
+//!
+//! - **Phase 2**: it proposes requests for the next slots of the log, and tells the replicas which ones are chosen. A
+//!   slot is *open* from its proposal until it is chosen, and only a window of slots may be open at once.
+//! - **Heartbeats**: replicas answer them with their progress. The leader resends what they lack, and lets acceptors
+//!   delete the slots that enough replicas have in snapshots.
+//! - **Reads** that bypass the log: the leader makes sure that it still leads, by asking the acceptors or by holding a
+//!   lease, and then passes the read to a replica.
 
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
@@ -13,6 +20,7 @@ use kvs_process::status::{EntryState, LogEntry};
 use kvs_process::time::{Instant, Span};
 use serde::Serialize;
 
+use super::message::SLOTS_AT_ONCE;
 use super::{Ballot, Message, P2a, PaxosConfig, PaxosNodes, Proposer, Rule, Timer, TruncatesAt};
 
 /// A new leader fills a gap: a slot for which no acceptor has reported a command.
@@ -24,11 +32,12 @@ pub const QUEUED: Mark = Mark("request waits: too many open slots");
 /// A read found no valid lease, so the leader asks the acceptors.
 pub const NO_LEASE: Mark = Mark("no lease: asks the acceptors first");
 
-/// The usual maximum number of slots in one message to a replica that is behind.
-const SLOTS_AT_ONCE: u32 = 64;
-/// The usual maximum number of decisions that the leader resends to a replica with each heartbeat.
+/// The maximum number of decisions that are resent to a replica per heartbeat, unless the `limits` option lowers it.
 const RESENT_AT_ONCE: u32 = 8;
+/// The part of a lease for which the leader trusts it, in tenths. The rest is a margin for clock drift.
+const TRUSTED_LEASE_TENTHS: u64 = 9;
 
+/// A command that this leader has proposed for a slot, and the acceptors that have accepted it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 struct Proposal {
     command: LogCommand,
@@ -39,17 +48,19 @@ struct Proposal {
 /// A replica's progress, as it last reported.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 struct ReplicaProgress {
+    /// The first slot that the replica has not executed.
     slot_out: u64,
+    /// The first slot that the replica's snapshot on disk does not cover.
     snapshot: u64,
     /// The commit index at the last heartbeat. The replica should have executed all slots before it by now.
     owed: u64,
 }
 
-/// A read without a slot of its own.
+/// A read that bypasses the log, and waits for confirmation that this proposer still leads.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 struct Read {
     request: Arc<Request>,
-    /// The proxy that has forwarded it last.
+    /// The proxy that forwarded the read most recently.
     proxy: NodeId,
     /// The commit index when the read started: the slots before it must be executed. None while this leader does not
     /// know all commands chosen earlier.
@@ -60,13 +71,17 @@ struct Read {
 /// The leases that acceptors have granted to this leader.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 struct Leases {
+    /// The number of the latest lease request.
     round: u32,
     /// When the leader sent the latest lease request.
     asked: Instant,
+    /// The acceptors that have granted the latest request.
     grants: Votes,
+    /// When the leader stops trusting its lease. None until a majority has granted one.
     until: Option<Instant>,
 }
 
+/// The state of a proposer while it leads one ballot. None of it is on disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct Leader {
     #[serde(skip)]
@@ -78,8 +93,8 @@ pub(super) struct Leader {
     next_slot: u64,
     /// All slots before this one are chosen.
     commit: u64,
-    /// The first slot that this leader proposed itself. Once it is chosen, the leader knows all commands chosen
-    /// earlier.
+    /// The first slot after those that earlier leaders may have used. Once `commit` has passed it, this leader knows
+    /// all commands that were chosen before it led.
     own_slot: u64,
     /// Requests that wait for room in the window of open slots.
     queue: VecDeque<Arc<Request>>,
@@ -90,7 +105,7 @@ pub(super) struct Leader {
     truncated: u64,
     /// Whether the resend timer is set.
     is_resending: bool,
-    /// The value of `next_slot` at the last resend: earlier slots have been open since then.
+    /// The value of `next_slot` when the resend timer last fired. Only earlier slots are old enough to be resent.
     looked_at: u64,
     /// The round-robin position that picks the replica for the next read.
     turn: u32,
@@ -124,7 +139,7 @@ impl Leader {
     }
 
     /// Whether the leader knows all commands that were chosen before it led.
-    pub(super) fn knows_the_past(&self) -> bool {
+    pub(super) fn has_recovered_log(&self) -> bool {
         self.commit > self.own_slot
     }
 
@@ -153,8 +168,8 @@ impl Leader {
         self.next_slot = self.next_slot.max(slot + 1);
     }
 
-    /// Proposes a no-op in the first slot of its own.
-    pub(super) fn propose_own(&mut self, cx: &mut Context<'_, Proposer>) {
+    /// Proposes a no-op after the slots of earlier leaders. Reads wait until it is committed.
+    pub(super) fn propose_first_noop(&mut self, cx: &mut Context<'_, Proposer>) {
         self.own_slot = self.next_slot;
         self.send_p2a(self.own_slot, LogCommand::Noop, cx);
     }
@@ -172,11 +187,16 @@ impl Leader {
 
     /// Queues a request for the next free slot. Ignores it if it is queued or proposed already.
     pub(super) fn on_request(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Proposer>) {
-        let is_it = |other: &Arc<Request>| other.id == request.id;
-        let mut open = self.log.range(self.commit..).filter(|(_, proposal)| !proposal.is_chosen);
-        if self.queue.iter().any(is_it) || open.any(|(_, proposal)| proposal.command.requests().iter().any(is_it)) {
+        let is_same = |other: &Arc<Request>| other.id == request.id;
+        let mut proposed = self
+            .log
+            .range(self.commit..)
+            .filter(|(_, proposal)| !proposal.is_chosen)
+            .flat_map(|(_, proposal)| proposal.command.requests());
+        if self.queue.iter().any(is_same) || proposed.any(is_same) {
             return;
         }
+
         self.queue.push_back(request.clone());
         if !self.has_room() {
             cx.mark(QUEUED, self.next_slot);
@@ -215,24 +235,28 @@ impl Leader {
         if promised != ballot || cx.rule(Rule::VotesByBallot, ballot != self.ballot) {
             return cx.mark(STALE_VOTE, slot);
         }
+
         let votes = proposal.votes.add(from);
         if proposal.is_chosen || votes <= self.config.f {
             return;
         }
+
         proposal.is_chosen = true;
         let command = proposal.command.clone();
         for replica in self.cluster.replicas.iter() {
             cx.send(*replica, Message::Decide { slot, command: command.clone() });
         }
-        self.advance(cx);
+        self.advance_commit(cx);
     }
 
-    fn advance(&mut self, cx: &mut Context<'_, Proposer>) {
-        let knew_the_past = self.knows_the_past();
+    /// Moves `commit` past the chosen slots, and starts the reads and requests that were waiting for that.
+    fn advance_commit(&mut self, cx: &mut Context<'_, Proposer>) {
+        let had_recovered_log = self.has_recovered_log();
         while self.log.get(&self.commit).is_some_and(|proposal| proposal.is_chosen) {
             self.commit += 1;
         }
-        if self.knows_the_past() && !knew_the_past {
+
+        if self.has_recovered_log() && !had_recovered_log {
             for sender in self.reads.keys().copied().collect::<Vec<_>>() {
                 self.begin_read(sender, cx);
             }
@@ -247,7 +271,7 @@ impl Leader {
             self.commit = slot;
             self.next_slot = self.next_slot.max(slot);
             self.truncated = self.truncated.max(slot);
-            self.advance(cx);
+            self.advance_commit(cx);
         }
     }
 
@@ -263,74 +287,89 @@ impl Leader {
         self.is_resending = false;
         let open = self.log.range(self.commit..self.looked_at.max(self.commit));
         for (slot, proposal) in open.filter(|(_, proposal)| !proposal.is_chosen) {
-            let command = &proposal.command;
-            let has_voted = |acceptor: &&NodeId| proposal.votes.voters().any(|voter| voter == **acceptor);
-            for acceptor in self.cluster.acceptors.iter().filter(|acceptor| !has_voted(acceptor)) {
-                let proposal = P2a { ballot: self.ballot, slot: *slot, command: command.clone() };
+            for acceptor in self.missing_voters(&proposal.votes) {
+                let proposal = P2a { ballot: self.ballot, slot: *slot, command: proposal.command.clone() };
                 cx.durably().send(*acceptor, Message::P2a(proposal));
             }
         }
+
         for read in self.reads.values().filter(|read| read.index.is_some()) {
-            // If all replied again, a full queue could drop the same replies each time.
-            let has_replied = |acceptor: &&NodeId| read.votes.voters().any(|voter| voter == **acceptor);
-            for acceptor in self.cluster.acceptors.iter().filter(|acceptor| !has_replied(acceptor)) {
+            // Ask only the acceptors that have not replied. If all of them replied again, a full queue could drop the
+            // same replies each time.
+            for acceptor in self.missing_voters(&read.votes) {
                 cx.send(*acceptor, Message::ReadIndex { id: read.request.id });
             }
         }
+
         self.looked_at = self.next_slot;
         if self.commit < self.next_slot || !self.reads.is_empty() {
             self.resend_later(cx);
         }
     }
 
+    /// Returns the acceptors that are not among `votes`.
+    fn missing_voters(&self, votes: &Votes) -> impl Iterator<Item = &NodeId> {
+        self.cluster.acceptors.iter().filter(|acceptor| !votes.voters().any(|voter| voter == **acceptor))
+    }
+
     // ---- heartbeats and replicas
 
+    /// Sends a heartbeat to the other proposers and to the replicas, and sets the timer for the next one.
     pub(super) fn on_send_i_am_leader(&mut self, cx: &mut Context<'_, Proposer>) {
         let message = Message::IAmLeader { ballot: self.ballot, commit: self.commit };
         let PaxosNodes { proposers, replicas, .. } = &*self.cluster;
+        // A server that is both a proposer and a replica needs only one heartbeat.
         let others = proposers.iter().filter(|proposer| **proposer != cx.me() && !replicas.contains(proposer));
         for node in others.chain(replicas.iter()).copied().collect::<Vec<_>>() {
             cx.send(node, message.clone());
         }
+
         self.resend_chosen(cx);
         if self.config.reads == ReadMode::Lease {
-            let grants = Votes::new(self.config.counted);
-            self.leases.round += 1;
-            (self.leases.asked, self.leases.grants) = (cx.now(), grants);
-            for acceptor in self.cluster.acceptors.iter() {
-                cx.send(*acceptor, Message::Lease { ballot: self.ballot, round: self.leases.round });
-            }
+            self.renew_lease(cx);
         }
         cx.set_timer(Timer::SendIAmLeader, self.config.i_am_leader_send_timeout);
     }
 
+    fn renew_lease(&mut self, cx: &mut Context<'_, Proposer>) {
+        self.leases.round += 1;
+        self.leases.asked = cx.now();
+        self.leases.grants = Votes::new(self.config.counted);
+        for acceptor in self.cluster.acceptors.iter() {
+            cx.send(*acceptor, Message::Lease { ballot: self.ballot, round: self.leases.round });
+        }
+    }
+
     /// Resends chosen commands to replicas that should have executed them by now.
     fn resend_chosen(&mut self, cx: &mut Context<'_, Proposer>) {
-        let most = self.config.limits.records(RESENT_AT_ONCE) as usize;
+        let limit = self.config.limits.records(RESENT_AT_ONCE) as usize;
         for (replica, progress) in self.replicas.iter_mut() {
             let missing = self.log.range(progress.slot_out..progress.owed.max(progress.slot_out));
-            for (slot, proposal) in missing.filter(|(_, proposal)| proposal.is_chosen).take(most) {
+            for (slot, proposal) in missing.filter(|(_, proposal)| proposal.is_chosen).take(limit) {
                 cx.send(*replica, Message::Decide { slot: *slot, command: proposal.command.clone() });
             }
             progress.owed = self.commit;
         }
     }
 
+    /// Records a replica's progress, and truncates the slots that enough replicas now have in snapshots.
     pub(super) fn on_applied(&mut self, from: NodeId, slot_out: u64, snapshot: u64, cx: &mut Context<'_, Proposer>) {
         let Some(progress) = self.replicas.get_mut(&from) else { return };
         // A replica that crashed may have executed less than it reported before.
         progress.slot_out = slot_out;
         progress.snapshot = progress.snapshot.max(snapshot);
+
         let mut snapshots: Vec<u64> = self.replicas.values().map(|progress| progress.snapshot).collect();
         snapshots.sort_unstable();
-        let holders = match self.config.truncates_at {
-            TruncatesAt::Quorum => self.config.f as usize,
-            TruncatesAt::One => 0,
+        let copies_needed = match self.config.truncates_at {
+            TruncatesAt::Quorum => self.config.f as usize + 1,
+            TruncatesAt::One => 1,
         };
-        let upto = snapshots.into_iter().nth_back(holders).unwrap_or(0).min(self.commit);
+        let upto = snapshots.into_iter().nth_back(copies_needed - 1).unwrap_or(0).min(self.commit);
         if upto <= self.truncated {
             return;
         }
+
         self.truncated = upto;
         self.log = self.log.split_off(&upto);
         for acceptor in self.cluster.acceptors.iter() {
@@ -362,17 +401,20 @@ impl Leader {
         }
         let votes = Votes::new(self.config.counted);
         self.reads.insert(sender, Read { request: request.clone(), proxy, index: None, votes });
-        if self.knows_the_past() {
+        if self.has_recovered_log() {
             self.begin_read(sender, cx);
         }
     }
 
+    /// Fixes the slots that a waiting read must see. Then asks the acceptors whether this proposer still leads, unless
+    /// a lease guarantees that.
     fn begin_read(&mut self, sender: Sender, cx: &mut Context<'_, Proposer>) {
         let has_lease = self.has_lease(cx.now());
         let Some(read) = self.reads.get_mut(&sender) else {
             debug_assert!(false, "only a waiting read begins");
             return;
         };
+
         read.index = Some(self.commit);
         if self.config.reads == ReadMode::Lease {
             if has_lease {
@@ -399,15 +441,17 @@ impl Leader {
     ) {
         let sender = id.client.sender();
         let Some(read) = self.reads.get_mut(&sender) else { return };
-        if read.request.id == id
-            && read.index.is_some()
-            && promised <= self.ballot
-            && read.votes.add(from) > self.config.f
-        {
+        if read.request.id != id || read.index.is_none() || promised > self.ballot {
+            return;
+        }
+
+        let votes = read.votes.add(from);
+        if votes > self.config.f {
             self.end_read(sender, cx);
         }
     }
 
+    /// Passes a confirmed read to a replica, which answers it.
     fn end_read(&mut self, sender: Sender, cx: &mut Context<'_, Proposer>) {
         let Some(Read { request, proxy, index: Some(slot), .. }) = self.reads.remove(&sender) else {
             debug_assert!(false, "only a read that has begun ends");
@@ -421,11 +465,16 @@ impl Leader {
         }
     }
 
-    /// Counts a granted lease. The leader trusts it for 10 % less time than the acceptors do, because clocks may run at
-    /// different speeds.
+    /// Counts an acceptor's grant. With `f + 1` grants the leader has a lease. The lease counts from the time of the
+    /// request, because no acceptor can have granted it earlier.
     pub(super) fn on_lease_grant(&mut self, from: NodeId, ballot: Ballot, round: u32) {
-        if ballot == self.ballot && round == self.leases.round && self.leases.grants.add(from) > self.config.f {
-            let trusted = Span::from_us(self.config.lease.as_us() / 10 * 9);
+        if ballot != self.ballot || round != self.leases.round {
+            return;
+        }
+
+        let grants = self.leases.grants.add(from);
+        if grants > self.config.f {
+            let trusted = Span::from_us(self.config.lease.as_us() / 10 * TRUSTED_LEASE_TENTHS);
             self.leases.until = Some(self.leases.asked + trusted);
         }
     }

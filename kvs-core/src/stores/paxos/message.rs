@@ -1,3 +1,8 @@
+//! The messages and timers of all Multi-Paxos roles, and how they are labeled in pictures and in the event log.
+//!
+//! `P1a` and `P1b` are the request and the reply of phase 1 (prepare and promise). `P2a` and `P2b` are those of phase 2
+//! (accept and accepted).
+
 use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
@@ -8,8 +13,22 @@ use kvs_process::replication::LogCommand;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
-use super::{Ballot, P2a};
+use super::Ballot;
 use crate::storage::MachineSnapshot;
+
+/// The maximum number of slots in a [`Message::LearnReply`], unless the `limits` option lowers it.
+pub(super) const SLOTS_AT_ONCE: u32 = 64;
+
+/// A proposal: asks acceptors to accept a command for a slot.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct P2a {
+    /// The proposer's ballot.
+    pub ballot: Ballot,
+    /// The position in the log, from 0.
+    pub slot: u64,
+    /// The command to accept.
+    pub command: LogCommand,
+}
 
 /// A command that an acceptor has accepted for a slot.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,9 +47,9 @@ pub enum Message {
         /// The request.
         request: Arc<Request>,
     },
-    /// Proposer to proxy: it does not lead.
+    /// Proposer to proxy: the proposer can't take a request, because it is not the leader.
     NotLeader {
-        /// The request.
+        /// The rejected request.
         id: RequestId,
         /// The highest ballot that the proposer has seen.
         ballot: Ballot,
@@ -69,9 +88,9 @@ pub enum Message {
     },
     /// Leader to replica: a command is chosen.
     Decide {
-        /// The slot.
+        /// The command's position in the log.
         slot: u64,
-        /// The command.
+        /// The chosen command.
         command: LogCommand,
     },
     /// Leader to the other proposers and to replicas: a heartbeat.
@@ -100,7 +119,7 @@ pub enum Message {
     },
     /// The reply to `Learn`.
     LearnReply {
-        /// If the commands are no longer available: a snapshot of the state after all slots before this one.
+        /// A slot, and the state after all slots before it. Sent instead of commands that the sender no longer has.
         snapshot: Option<(u64, Arc<MachineSnapshot>)>,
         /// The commands, by slot.
         decisions: Arc<[(u64, LogCommand)]>,
@@ -121,7 +140,7 @@ pub enum Message {
     },
     /// Leader or proxy to replica: answer this read once all slots before `slot` are executed.
     ReadAt {
-        /// The slot.
+        /// The first slot that the read doesn't have to wait for.
         slot: u64,
         /// The read.
         request: Arc<Request>,
@@ -140,13 +159,14 @@ pub enum Message {
         /// The number of the lease request.
         round: u32,
     },
-    /// Replica to leader: a read that it can't answer without a slot.
+    /// Replica to leader: the replica can't answer this read directly, so it must go through the log.
     NeedsSlot {
         /// The read.
         request: Arc<Request>,
     },
 }
 
+/// The color and the explanation of each kind of message.
 pub(super) const KINDS: &[MessageKind] = &[
     MessageKind::new("Propose", Color::Request, "the proxy forwards a request"),
     MessageKind::new("NotLeader", Color::Rejection, "rejected: another node leads"),
@@ -208,27 +228,26 @@ impl Payload for Message {
     }
 
     fn round(&self) -> Option<(RoundId, RoundStep)> {
-        let vote =
-            |promised: &Ballot, ballot: &Ballot, yes| if promised > ballot { RoundStep::No(*promised) } else { yes };
         Some(match self {
             Self::P1a { ballot, from } => {
                 (RoundId::Prepare(*ballot), RoundStep::Ask { words: "promise?".into(), first_slot: *from })
             }
-            Self::P1b { promised, ballot, accepted, truncated } => {
+            Self::P1b { promised, ballot, .. } if promised > ballot => {
+                (RoundId::Prepare(*ballot), RoundStep::No(*promised))
+            }
+            Self::P1b { ballot, accepted, truncated, .. } => {
                 let newest = accepted.iter().rfind(|(_, accepted)| !accepted.value.requests().is_empty());
                 let has = newest.map_or_else(String::new, |(_, accepted)| accepted.value.brief());
                 let slots = accepted.iter().map(|(slot, _)| *slot).collect();
-                (
-                    RoundId::Prepare(*ballot),
-                    vote(promised, ballot, RoundStep::Yes { has, slots, first_slot: *truncated }),
-                )
+                (RoundId::Prepare(*ballot), RoundStep::Yes { has, slots, first_slot: *truncated })
             }
             Self::P2a(P2a { ballot, slot, command }) => {
                 let value = (*command != LogCommand::Noop).then(|| command.brief());
                 (RoundId::Accept(*ballot, *slot), RoundStep::Store(value))
             }
             Self::P2b { promised, ballot, slot, .. } => {
-                (RoundId::Accept(*ballot, *slot), vote(promised, ballot, RoundStep::yes("")))
+                let vote = if promised > ballot { RoundStep::No(*promised) } else { RoundStep::yes("") };
+                (RoundId::Accept(*ballot, *slot), vote)
             }
             _ => return None,
         })

@@ -1,8 +1,13 @@
 //! Multi-Paxos: proxies take requests, proposers order them, acceptors vote, replicas execute. Each role has servers of
 //! its own, or each server plays [all roles](AllRoles).
 //!
-//! After Lamport 1998 and 2001 ("Paxos Made Simple"), and van Renesse and Altınbüken 2015 ("Paxos Made Moderately
-//! Complex"). The roles are those of the latter, but the proxy does the proposing work of its replicas.
+//! A [`Proxy`] forwards a request to the [`Proposer`] that leads. That proposer has won promises for its *ballot* from
+//! a majority of the [`Acceptor`]s (phase 1), and now asks them to accept the request for the next *slot* of the log
+//! (phase 2). Once a majority has accepted it, the request is *chosen*, and each [`Replica`] executes it.
+//!
+//! This follows Lamport 1998 and 2001 ("Paxos Made Simple"), and van Renesse and Altınbüken 2015 ("Paxos Made
+//! Moderately Complex"). The roles are from the last paper, except that proxies, not replicas, send requests to the
+//! leader.
 //!
 //! **Guarantee**: at most one command is chosen for each slot, whatever messages are lost, late or repeated and
 //! whichever nodes crash, as long as no disk is lost. Replicas that execute the slots in order therefore behave like a
@@ -35,45 +40,24 @@ pub use acceptor::{Acceptor, LEASED, LOST_VOTES, STALE_BALLOT};
 pub use all_roles::AllRoles;
 pub use enforcer::SlotOrderEnforcer;
 use kvs_process::process::NodeId;
-use kvs_process::replication::LogCommand;
 use kvs_process::status::Ballot;
-use kvs_process::time::Span;
 pub use leader::{FILLED, NO_LEASE, QUEUED, STALE_VOTE};
-pub use message::{LogValue, Message, Timer};
+pub use message::{LogValue, Message, P2a, Timer};
 pub use options::{Adopts, GapBuffer, PaxosConfig, PaxosNodes, PaxosRole, Reproposes, Roles, Rule, TruncatesAt};
 pub use proposer::{LEADS, Proposer, STEPPED_DOWN};
 pub use proxy::Proxy;
 pub use replica::{ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, LOST_SNAPSHOT, Replica};
-use serde::{Deserialize, Serialize};
 
 pub use self::store::store;
 
-/// The options and the members of an instance, which each of its roles boots with.
+/// The options and the nodes of one Paxos group. Each role gets them when it boots.
 #[derive(Debug)]
-pub struct Instance {
+pub struct PaxosGroup {
     config: Arc<PaxosConfig>,
     cluster: Arc<PaxosNodes>,
 }
 
-/// A proposal: asks acceptors to accept a command for a slot.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct P2a {
-    /// The proposer's ballot.
-    pub ballot: Ballot,
-    /// The slot.
-    pub slot: u64,
-    /// The command.
-    pub command: LogCommand,
-}
-
-impl PaxosConfig {
-    /// Returns how long a proposer waits before it resends messages to acceptors that have not replied.
-    fn resend_after(&self) -> Span {
-        self.i_am_leader_send_timeout.saturating_mul(2)
-    }
-}
-
-/// Returns the next node in round-robin order.
+/// Returns the next node in round-robin order, and advances `turn`. None if there are no nodes.
 fn next_in_turn(nodes: &[NodeId], turn: &mut u32) -> Option<NodeId> {
     let count = u32::try_from(nodes.len()).ok().filter(|count| *count > 0)?;
     let node = nodes[(*turn % count) as usize];

@@ -1,3 +1,8 @@
+//! The options of Multi-Paxos, and the roles and timeouts that follow from them.
+//!
+//! The rules and the `SAFETY` options plant well-known bugs, to show what goes wrong. Their defaults are safe. The doc
+//! comments of options and rules are also the help texts that users see.
+
 use alloc::sync::Arc;
 
 use kvs_process::options::{
@@ -7,10 +12,11 @@ use kvs_process::process::{Mark, NodeId};
 use kvs_process::replication::{Counted, READS, ReadMode};
 use kvs_process::time::Span;
 
+// Some options have an effect only under one of these conditions.
 const LEASES: &[Condition] = &[Condition::Is("reads", "lease")];
 const SEPARATE: &[Condition] = &[Condition::Is("roles", "separate")];
 
-// The marks of options with unsafe values.
+/// The note that a replica leaves in the event log when an unsafe [`GapBuffer`] makes it lose the order of slots.
 pub(super) const LOST_ORDER: Mark = Mark("got a slot out of order, and lost track of which one to execute next");
 
 options! {
@@ -200,20 +206,26 @@ impl PaxosConfig {
         if self.roles == Roles::Together {
             return None;
         }
-        let parts = [
+
+        let role_counts = [
             (PaxosRole::Replica, self.replicas),
             (PaxosRole::Proposer, self.proposers),
             (PaxosRole::Acceptor, self.acceptors()),
             (PaxosRole::Proxy, self.proxies),
         ];
         let mut index = node.0;
-        for (part, count) in parts {
+        for (role, count) in role_counts {
             if index < count {
-                return Some((part, index));
+                return Some((role, index));
             }
             index -= count;
         }
         None
+    }
+
+    /// Returns how long a proposer waits before it resends messages to acceptors that have not replied.
+    pub(super) fn resend_after(&self) -> Span {
+        self.i_am_leader_send_timeout.saturating_mul(2)
     }
 
     /// Returns how much longer this proposer waits for a heartbeat than the first one. Each waits one heartbeat longer
@@ -247,19 +259,24 @@ pub struct PaxosNodes {
 impl PaxosNodes {
     /// Assigns roles to these nodes. If the roles are separate: replicas first, then proposers, acceptors and proxies.
     pub fn new(config: &PaxosConfig, nodes: &[NodeId]) -> Self {
-        let of = |wanted: PaxosRole| -> Arc<[NodeId]> {
-            let has_part = |index: u32| config.role_of(NodeId(index)).is_none_or(|(part, _)| part == wanted);
-            nodes.iter().zip(0..).filter(|(_, index)| has_part(*index)).map(|(node, _)| *node).collect()
+        let with_role = |wanted: PaxosRole| -> Arc<[NodeId]> {
+            // A server without a role of its own plays all of them.
+            nodes
+                .iter()
+                .zip(0..)
+                .filter(|(_, index)| config.role_of(NodeId(*index)).is_none_or(|(role, _)| role == wanted))
+                .map(|(node, _)| *node)
+                .collect()
         };
         Self {
-            replicas: of(PaxosRole::Replica),
-            proposers: of(PaxosRole::Proposer),
-            acceptors: of(PaxosRole::Acceptor),
-            proxies: of(PaxosRole::Proxy),
+            replicas: with_role(PaxosRole::Replica),
+            proposers: with_role(PaxosRole::Proposer),
+            acceptors: with_role(PaxosRole::Acceptor),
+            proxies: with_role(PaxosRole::Proxy),
         }
     }
 
-    /// Returns the proposer that a ballot belongs to.
+    /// Returns the node with the `proposer_id` of a ballot. These IDs count from 1.
     pub fn proposer(&self, proposer_id: u32) -> Option<NodeId> {
         self.proposers.get(proposer_id.checked_sub(1)? as usize).copied()
     }
@@ -267,17 +284,25 @@ impl PaxosNodes {
 
 #[cfg(test)]
 mod tests {
+    use alloc::vec::Vec;
+
     use super::*;
 
     #[test]
     fn every_node_has_one_role_and_replicas_come_first() {
         for f in 1..=2 {
             let config = PaxosConfig { f, proxies: f, ..PaxosConfig::default() };
-            let nodes: alloc::vec::Vec<NodeId> = (0..config.nodes()).map(NodeId).collect();
+            let nodes: Vec<NodeId> = (0..config.nodes()).map(NodeId).collect();
             let cluster = PaxosNodes::new(&config, &nodes);
-            let all = cluster.replicas.iter().chain(&*cluster.proposers).chain(&*cluster.acceptors);
-            let all: alloc::vec::Vec<u32> = all.chain(&*cluster.proxies).map(|node| node.0).collect();
-            assert_eq!(all, (0..config.nodes()).collect::<alloc::vec::Vec<u32>>());
+            let all: Vec<u32> = cluster
+                .replicas
+                .iter()
+                .chain(&*cluster.proposers)
+                .chain(&*cluster.acceptors)
+                .chain(&*cluster.proxies)
+                .map(|node| node.0)
+                .collect();
+            assert_eq!(all, (0..config.nodes()).collect::<Vec<u32>>());
             assert_eq!(config.role_of(NodeId(config.nodes())), None);
             assert_eq!(cluster.proposer(1), Some(NodeId(3)));
             assert_eq!(cluster.proposer(0), None);

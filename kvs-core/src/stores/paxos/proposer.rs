@@ -1,3 +1,9 @@
+//! The proposer of Multi-Paxos: failure detection, and phase 1.
+//!
+//! A proposer follows as long as it hears a leader's heartbeats. When they stop, it picks a higher ballot and asks the
+//! acceptors for promises. With `f + 1` promises it becomes the [`Leader`], which runs phase 2, until it sees a higher
+//! ballot than its own.
+
 use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -13,18 +19,20 @@ use kvs_process::time::Span;
 use serde::Serialize;
 
 use super::leader::Leader;
-use super::{Adopts, Ballot, Instance, LogValue, Message, PaxosConfig, PaxosNodes, Reproposes, Rule, Timer};
+use super::{Adopts, Ballot, LogValue, Message, PaxosConfig, PaxosGroup, PaxosNodes, Reproposes, Rule, Timer};
 
 /// A proposer becomes leader.
 pub const LEADS: Mark = Mark("becomes leader: a majority of acceptors promised");
 /// A proposer has seen a higher ballot than its own.
 pub const STEPPED_DOWN: Mark = Mark("steps down: preempted by a higher ballot");
 
-/// How often the random part of the timeout can double.
+/// The random part of the leader timeout doubles with each failed election, up to this many times.
 const DOUBLINGS_MAX: u32 = 3;
+/// The number of evenly spaced values from which the random part of the leader timeout is drawn.
+const JITTER_STEPS: u32 = 16;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-enum Phase {
+enum ProposerPhase {
     /// Waits for heartbeats of the leader.
     Follower,
     /// Phase 1: collects promises for its ballot.
@@ -42,10 +50,21 @@ struct Prepare {
     votes: Votes,
 }
 
+/// An acceptor's report in phase 1.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 struct Promise {
+    /// The commands that the acceptor has accepted, sorted by slot.
     accepted: Arc<[(u64, LogValue)]>,
+    /// All slots before this one are chosen, and the acceptor has deleted them.
     truncated: u64,
+}
+
+impl Promise {
+    fn accepted_in(&self, slot: u64) -> Option<&LogValue> {
+        let index = self.accepted.binary_search_by_key(&slot, |(slot, _)| *slot).ok()?;
+        let (_, value) = &self.accepted[index];
+        Some(value)
+    }
 }
 
 /// A proposer: orders requests while it leads, and tries to lead when it hears no heartbeat.
@@ -57,15 +76,18 @@ pub struct Proposer {
     cluster: Arc<PaxosNodes>,
     /// The proposer's position among the proposers, from 1.
     proposer_id: u32,
-    // On disk: the number of its last ballot, so that it never uses a ballot twice.
+
+    // On disk.
+    /// The number of the proposer's last ballot, kept so that it never uses a ballot twice.
     max_num: u32,
     journal: Journal<u32, (), 1>,
+
     // In memory.
     /// The proposer's last ballot.
     ballot: Ballot,
     /// The highest ballot it has seen.
     seen: Ballot,
-    phase: Phase,
+    phase: ProposerPhase,
     /// Whether a heartbeat has arrived since the last check.
     has_heard: bool,
     /// How many of its attempts were preempted since it last heard a heartbeat or led.
@@ -77,7 +99,7 @@ pub struct Proposer {
 impl Process for Proposer {
     type Message = Message;
     type Timer = Timer;
-    type Options = Instance;
+    type Options = PaxosGroup;
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
         let mut proposer = Self::new(cx.options(), cx.me());
@@ -85,16 +107,16 @@ impl Process for Proposer {
         proposer
     }
 
-    /// Clients send their requests to proxies.
+    /// Ignores the request, because clients send their requests to proxies.
     fn on_request(&mut self, _request: Request, _cx: &mut Context<'_, Self>) {}
 
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
         match message {
             Message::Propose { request } => {
-                let goes_by_log = request.op.is_write() || self.config.reads == ReadMode::Log;
-                self.on_propose(from, &request, goes_by_log, cx);
+                let mode = if request.op.is_write() { ReadMode::Log } else { self.config.reads };
+                self.on_propose(from, &request, mode, cx);
             }
-            Message::NeedsSlot { request } => self.on_propose(from, &request, true, cx),
+            Message::NeedsSlot { request } => self.on_propose(from, &request, ReadMode::Log, cx),
             Message::P1b { promised, ballot, accepted, truncated } => {
                 self.on_p1b(from, promised, ballot, Promise { accepted, truncated }, cx);
             }
@@ -130,13 +152,13 @@ impl Process for Proposer {
 
     fn status(&self) -> ServerStatus<'_> {
         let (role, ballot) = match &self.phase {
-            Phase::Follower => (ServerRole::Follower, self.seen),
-            Phase::Prepare(_) => (ServerRole::Candidate, self.ballot),
-            Phase::Lead(_) => (ServerRole::Leader, self.ballot),
+            ProposerPhase::Follower => (ServerRole::Follower, self.seen),
+            ProposerPhase::Prepare(_) => (ServerRole::Candidate, self.ballot),
+            ProposerPhase::Lead(_) => (ServerRole::Leader, self.ballot),
         };
         let votes = match &self.phase {
-            Phase::Prepare(prepare) => Some((prepare.votes.count(), self.config.f + 1)),
-            Phase::Follower | Phase::Lead(_) => None,
+            ProposerPhase::Prepare(prepare) => Some((prepare.votes.count(), self.config.f + 1)),
+            ProposerPhase::Follower | ProposerPhase::Lead(_) => None,
         };
         let longest = self.config.i_am_leader_check_timeout.saturating_mul(2) + self.config.stagger(self.proposer_id);
         ServerStatus {
@@ -163,17 +185,17 @@ impl Process for Proposer {
 
 impl Proposer {
     /// Creates a proposer that has not booted.
-    pub(super) fn new(Instance { config, cluster }: &Instance, me: NodeId) -> Self {
-        let before = cluster.proposers.iter().take_while(|proposer| **proposer != me);
+    pub(super) fn new(PaxosGroup { config, cluster }: &PaxosGroup, me: NodeId) -> Self {
+        let index = cluster.proposers.iter().take_while(|proposer| **proposer != me).count();
         Self {
             config: config.clone(),
             cluster: cluster.clone(),
-            proposer_id: before.fold(1, |id, _| id + 1),
+            proposer_id: u32::try_from(index + 1).unwrap_or(u32::MAX),
             max_num: 0,
             journal: Journal::in_files("journal-ballot-"),
             ballot: Ballot::default(),
             seen: Ballot::default(),
-            phase: Phase::Follower,
+            phase: ProposerPhase::Follower,
             has_heard: false,
             attempts: 0,
             truncated: 0,
@@ -185,7 +207,7 @@ impl Proposer {
         if self.config.rules.is_on(Rule::BallotJournal) {
             self.max_num = match self.journal.recover(cx.disk()) {
                 Ok(recovered) => recovered.map_or(0, |(max_num, _)| max_num),
-                // The promise repeats the number.
+                // The journal keeps a second copy of the number, which may have survived the damage.
                 Err(damaged) => match damaged.promise.and_then(|[max_num]| u32::try_from(max_num).ok()) {
                     Some(max_num) => max_num,
                     None => return cx.refuse_to_start(damaged.fault),
@@ -193,6 +215,7 @@ impl Proposer {
             };
             self.persist_ballot(cx);
         }
+
         if self.proposer_id == 1 && cx.incarnation() == 0 {
             self.start_election(cx);
         } else {
@@ -205,18 +228,19 @@ impl Proposer {
         self.journal.checkpoint(cx.disk(), &self.max_num);
     }
 
+    /// Sets the timer that checks for a heartbeat. Its length varies, so that proposers rarely compete for the lead.
     fn await_heartbeat(&mut self, cx: &mut Context<'_, Self>) {
-        const PARTS: u32 = 16;
         self.has_heard = false;
-        let usual = self.config.i_am_leader_check_timeout;
-        let part = usual.as_us() * u64::from(cx.random_below(PARTS)) / u64::from(PARTS);
-        let random = Span::from_us(part << self.attempts.min(DOUBLINGS_MAX));
-        cx.set_timer(Timer::CheckIAmLeader, usual + self.config.stagger(self.proposer_id) + random);
+
+        let timeout = self.config.i_am_leader_check_timeout;
+        let jitter_us = timeout.as_us() * u64::from(cx.random_below(JITTER_STEPS)) / u64::from(JITTER_STEPS);
+        let backoff = Span::from_us(jitter_us << self.attempts.min(DOUBLINGS_MAX));
+        cx.set_timer(Timer::CheckIAmLeader, timeout + self.config.stagger(self.proposer_id) + backoff);
     }
 
     /// Tries to lead if no heartbeat has arrived since the last check.
     fn on_check(&mut self, cx: &mut Context<'_, Self>) {
-        if !matches!(self.phase, Phase::Follower) {
+        if !matches!(self.phase, ProposerPhase::Follower) {
             return;
         }
         if self.has_heard {
@@ -236,15 +260,16 @@ impl Proposer {
         }
         self.ballot = Ballot { num: self.max_num, proposer_id: self.proposer_id };
         self.seen = self.seen.max(self.ballot);
+
         let votes = Votes::new(self.config.counted);
-        self.phase = Phase::Prepare(Prepare { from: self.truncated, promises: SortedMap::new(), votes });
+        self.phase = ProposerPhase::Prepare(Prepare { from: self.truncated, promises: SortedMap::new(), votes });
         cx.cancel_timer(Timer::CheckIAmLeader);
         self.send_p1a(cx);
     }
 
     /// Sends phase 1 requests to the acceptors that have not replied.
     fn send_p1a(&self, cx: &mut Context<'_, Self>) {
-        let Phase::Prepare(prepare) = &self.phase else { return };
+        let ProposerPhase::Prepare(prepare) = &self.phase else { return };
         for acceptor in self.cluster.acceptors.iter().filter(|node| !prepare.promises.contains_key(node)) {
             cx.durably().send(*acceptor, Message::P1a { ballot: self.ballot, from: prepare.from });
         }
@@ -253,12 +278,14 @@ impl Proposer {
 
     fn on_p1b(&mut self, from: NodeId, promised: Ballot, ballot: Ballot, promise: Promise, cx: &mut Context<'_, Self>) {
         self.observe_ballot(promised, cx);
-        let Phase::Prepare(prepare) = &mut self.phase else { return };
+        let ProposerPhase::Prepare(prepare) = &mut self.phase else { return };
         if ballot != self.ballot || promised != self.ballot {
             return;
         }
+
         prepare.promises.insert(from, promise);
-        if prepare.votes.add(from) > self.config.f {
+        let votes = prepare.votes.add(from);
+        if votes > self.config.f {
             self.become_leader(cx);
         }
     }
@@ -266,51 +293,53 @@ impl Proposer {
     /// Becomes leader. Before it takes new requests, it proposes again, with its own ballot, every command that may
     /// already be chosen.
     fn become_leader(&mut self, cx: &mut Context<'_, Self>) {
-        let Phase::Prepare(Prepare { from, promises, .. }) = core::mem::replace(&mut self.phase, Phase::Follower)
+        let ProposerPhase::Prepare(Prepare { from, promises, .. }) =
+            core::mem::replace(&mut self.phase, ProposerPhase::Follower)
         else {
             return;
         };
         cx.mark(LEADS, u64::from(self.ballot.num));
+
+        // Only the slots in `first..next` are in doubt. Earlier slots are truncated, so they are chosen. No acceptor of
+        // this majority has voted on a later slot, so no lower ballot can have chosen a command there.
         let first = promises.values().map(|promise| promise.truncated).max().unwrap_or(0).max(from);
         let reported = promises.values().flat_map(|promise| promise.accepted.iter().map(|(slot, _)| slot + 1));
         let next = reported.max().unwrap_or(0).max(first);
+
         let mut leader = Box::new(Leader::new(self.config.clone(), self.cluster.clone(), self.ballot, first));
         for slot in first..next {
-            match self.adopted(slot, &promises, cx) {
+            match self.command_to_adopt(slot, &promises, cx) {
                 Some(command) => leader.propose(slot, command, cx),
                 None => leader.skip_slot(slot),
             }
         }
-        leader.propose_own(cx);
+        leader.propose_first_noop(cx);
         leader.on_send_i_am_leader(cx);
         self.attempts = 0;
-        self.phase = Phase::Lead(leader);
+        self.phase = ProposerPhase::Lead(leader);
     }
 
     /// Returns the command to propose for a slot: the one that may have been chosen, otherwise a no-op. None if the
     /// slot is to be skipped.
-    fn adopted(
+    fn command_to_adopt(
         &self,
         slot: u64,
         promises: &SortedMap<NodeId, Promise>,
         cx: &mut Context<'_, Self>,
     ) -> Option<LogCommand> {
-        let of_slot = |promise: &'_ Promise| {
-            let index = promise.accepted.binary_search_by_key(&slot, |(slot, _)| *slot).ok()?;
-            Some(promise.accepted[index].1.clone())
-        };
-        let reported: Vec<LogValue> = promises.values().filter_map(of_slot).collect();
-        let alike = |value: &LogValue| reported.iter().filter(|other| other.value == value.value).count();
-        let looks_chosen = reported.iter().any(|value| alike(value) > self.config.f as usize);
+        let reported: Vec<&LogValue> = promises.values().filter_map(|promise| promise.accepted_in(slot)).collect();
+        let count_reports = |value: &LogValue| reported.iter().filter(|other| other.value == value.value).count();
+        let looks_chosen = reported.iter().any(|value| count_reports(value) > self.config.f as usize);
         if self.config.reproposes == Reproposes::WhatLooksOpen && looks_chosen {
             return None;
         }
+
         let adopted = match self.config.adopts {
             Adopts::HighestBallot => reported.into_iter().max_by_key(|value| value.ballot),
             Adopts::Any => reported.into_iter().next(),
         };
         match adopted {
-            Some(adopted) => Some(adopted.value),
+            Some(adopted) => Some(adopted.value.clone()),
             None if cx.rule(Rule::FillHoles, true) => Some(LogCommand::Noop),
             None => None,
         }
@@ -320,22 +349,24 @@ impl Proposer {
 
     /// Calls `act` with the leader state, if this proposer leads.
     fn with_leader(&mut self, cx: &mut Context<'_, Self>, act: impl FnOnce(&mut Leader, &mut Context<'_, Self>)) {
-        if let Phase::Lead(leader) = &mut self.phase {
+        if let ProposerPhase::Lead(leader) = &mut self.phase {
             act(leader, cx);
             self.truncated = self.truncated.max(leader.truncated());
         }
     }
 
-    fn on_propose(&mut self, from: NodeId, request: &Arc<Request>, goes_by_log: bool, cx: &mut Context<'_, Self>) {
+    /// Takes a request if this proposer leads, and rejects it otherwise. Only with [`ReadMode::Log`] does the request
+    /// get a slot.
+    fn on_propose(&mut self, from: NodeId, request: &Arc<Request>, mode: ReadMode, cx: &mut Context<'_, Self>) {
         match &mut self.phase {
-            Phase::Lead(leader) => {
-                if goes_by_log {
+            ProposerPhase::Lead(leader) => {
+                if mode == ReadMode::Log {
                     leader.on_request(request, cx);
                 } else {
                     leader.on_read(from, request, cx);
                 }
             }
-            Phase::Follower | Phase::Prepare(_) => {
+            ProposerPhase::Follower | ProposerPhase::Prepare(_) => {
                 cx.send(from, Message::NotLeader { id: request.id, ballot: self.seen });
             }
         }
@@ -343,9 +374,9 @@ impl Proposer {
 
     fn on_resend(&mut self, cx: &mut Context<'_, Self>) {
         match &mut self.phase {
-            Phase::Follower => {}
-            Phase::Prepare(_) => self.send_p1a(cx),
-            Phase::Lead(leader) => leader.on_resend(cx),
+            ProposerPhase::Follower => {}
+            ProposerPhase::Prepare(_) => self.send_p1a(cx),
+            ProposerPhase::Lead(leader) => leader.on_resend(cx),
         }
     }
 
@@ -353,21 +384,28 @@ impl Proposer {
 
     fn on_i_am_leader(&mut self, ballot: Ballot, cx: &mut Context<'_, Self>) {
         self.observe_ballot(ballot, cx);
-        self.has_heard |= ballot >= self.seen;
+        // Heartbeats of a leader that has been replaced must not delay an election.
+        if ballot >= self.seen {
+            self.has_heard = true;
+        }
     }
 
     /// Records a ballot. Steps down if it is higher than the proposer's own; without `backoff`, tries to lead again at
     /// once.
     fn observe_ballot(&mut self, ballot: Ballot, cx: &mut Context<'_, Self>) {
         self.seen = self.seen.max(ballot);
-        if ballot <= self.ballot || matches!(self.phase, Phase::Follower) {
+        if ballot <= self.ballot || matches!(self.phase, ProposerPhase::Follower) {
             return;
         }
+
         cx.mark(STEPPED_DOWN, u64::from(ballot.num));
-        self.attempts = self.attempts.saturating_add(u32::from(matches!(self.phase, Phase::Prepare(_))));
-        self.phase = Phase::Follower;
+        if matches!(self.phase, ProposerPhase::Prepare(_)) {
+            self.attempts = self.attempts.saturating_add(1);
+        }
+        self.phase = ProposerPhase::Follower;
         cx.cancel_timer(Timer::SendIAmLeader);
         cx.cancel_timer(Timer::Resend);
+
         if self.config.backoff {
             self.await_heartbeat(cx);
         } else {
@@ -377,8 +415,8 @@ impl Proposer {
 
     pub(super) fn leader(&self) -> Option<&Leader> {
         match &self.phase {
-            Phase::Lead(leader) => Some(leader),
-            Phase::Follower | Phase::Prepare(_) => None,
+            ProposerPhase::Lead(leader) => Some(leader),
+            ProposerPhase::Follower | ProposerPhase::Prepare(_) => None,
         }
     }
 }

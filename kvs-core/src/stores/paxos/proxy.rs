@@ -1,3 +1,8 @@
+//! The proxy of Multi-Paxos, which hides from clients which proposer leads.
+//!
+//! It forwards each request to the proposer with the highest ballot that it knows of. If that proposer names another
+//! leader, the proxy follows the hint. If no reply comes, it tries the other proposers in turn.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -9,7 +14,7 @@ use kvs_process::replication::ReadMode;
 use kvs_process::status::{ServerRole, ServerStatus};
 use serde::Serialize;
 
-use super::{Ballot, Instance, Message, PaxosConfig, PaxosNodes, Timer};
+use super::{Ballot, Message, PaxosConfig, PaxosGroup, PaxosNodes, Timer};
 use crate::storage::{Known, Machine};
 
 /// The proxy: takes requests from clients, finds the leader, and returns the first reply. Keeps no state on disk.
@@ -23,32 +28,32 @@ pub struct Proxy {
     pending: SortedMap<Sender, Arc<Request>>,
     /// The highest ballot seen. Its proposer is assumed to lead.
     leader: Ballot,
-    /// If that proposer does not reply, the proxy sends requests to the one this many positions after it.
+    /// The offset from the assumed leader to the proposer that gets the requests. It is 0 until a timeout.
     turn: u32,
     /// How often the proxy has retried. Unlike `turn`, it is not reset when a proposer names a leader. So the search
     /// does not start over if that leader is down.
     tries: u32,
-    /// The round-robin position that picks the replica for the next read without a leader.
+    /// The round-robin position that picks the replica for the next local read.
     reader: u32,
 }
 
 impl Process for Proxy {
     type Message = Message;
     type Timer = Timer;
-    type Options = Instance;
+    type Options = PaxosGroup;
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
         Self::new(cx.options())
     }
 
     fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
-        self.take(&Arc::new(request), cx);
+        self.submit(&Arc::new(request), cx);
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
         match message {
             // Forwarded by a replica that a client contacted directly.
-            Message::Propose { request } => self.take(&request, cx),
+            Message::Propose { request } => self.submit(&request, cx),
             Message::NotLeader { id, ballot } => self.on_not_leader(from, id, ballot, cx),
             // Messages for other roles.
             _ => {}
@@ -62,7 +67,8 @@ impl Process for Proxy {
 
     fn on_common_message(&mut self, _from: NodeId, message: Common, cx: &mut Context<'_, Self>) {
         if let Common::Sharding(sharding::Message::View { .. }) = message {
-            // Replicas may have missed the announcement of a shard map. Clients and other groups know only the proxies.
+            // Pass the shard map on, in case the replicas have missed it. Clients and other groups can't send it to
+            // them, because they know only the proxies.
             for replica in &*self.cluster.replicas {
                 cx.send_common(*replica, message.clone());
             }
@@ -91,19 +97,26 @@ impl Process for Proxy {
 }
 
 impl Proxy {
-    pub(super) fn new(instance: &Instance) -> Self {
-        let (config, cluster) = (instance.config.clone(), instance.cluster.clone());
-        Self { config, cluster, pending: SortedMap::new(), leader: Ballot::default(), turn: 0, tries: 0, reader: 0 }
+    pub(super) fn new(group: &PaxosGroup) -> Self {
+        Self {
+            config: group.config.clone(),
+            cluster: group.cluster.clone(),
+            pending: SortedMap::new(),
+            leader: Ballot::default(),
+            turn: 0,
+            tries: 0,
+            reader: 0,
+        }
     }
 
     /// Takes a client's request. It replaces the client's previous request, for which the client no longer waits.
-    pub(super) fn take(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Self>) {
+    pub(super) fn submit(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Self>) {
         let sender = request.id.client.sender();
-        let is_older = |pending: &Arc<Request>| pending.id >= request.id;
-        if self.pending.get(&sender).is_some_and(is_older) {
-            // A retry: the request is in progress, and the timer will forward it again.
+        if self.pending.get(&sender).is_some_and(|pending| pending.id >= request.id) {
+            // This is a retry or an outdated request. The timer will forward the pending request again anyway.
             return;
         }
+
         if self.pending.is_empty() {
             cx.set_timer(Timer::ProxyRetry, self.config.i_am_leader_check_timeout);
         }
@@ -116,15 +129,12 @@ impl Proxy {
             debug_assert!(false, "only a pending request is forwarded");
             return;
         };
-        match (request.op.is_write(), self.config.reads) {
-            (false, ReadMode::Local) => {
-                if let Some(replica) = super::next_in_turn(&self.cluster.replicas, &mut self.reader) {
-                    cx.send(replica, Message::ReadAt { slot: 0, request });
-                }
-            }
-            (true, _) | (false, ReadMode::Log | ReadMode::ReadIndex | ReadMode::Lease) => {
-                cx.send(self.target(), Message::Propose { request });
-            }
+
+        let is_local_read = !request.op.is_write() && self.config.reads == ReadMode::Local;
+        if !is_local_read {
+            cx.send(self.target(), Message::Propose { request });
+        } else if let Some(replica) = super::next_in_turn(&self.cluster.replicas, &mut self.reader) {
+            cx.send(replica, Message::ReadAt { slot: 0, request });
         }
     }
 
@@ -135,31 +145,41 @@ impl Proxy {
         proposers[index % proposers.len()]
     }
 
+    /// Sends requests to the proposer of this ballot from now on.
+    fn follow(&mut self, ballot: Ballot) {
+        self.leader = ballot;
+        self.turn = 0;
+    }
+
     /// Handles the reply of a proposer that does not lead. It names the highest ballot that it has seen.
     fn on_not_leader(&mut self, from: NodeId, id: RequestId, ballot: Ballot, cx: &mut Context<'_, Self>) {
         if ballot < self.leader {
             return;
         }
-        (self.leader, self.turn) = (ballot, 0);
+        self.follow(ballot);
+
         let sender = id.client.sender();
-        let waits = self.pending.get(&sender).is_some_and(|pending| pending.id == id);
-        // If the ballot belongs to the sender itself, the proxy waits for the retry timer.
-        if waits && ballot != Ballot::default() && self.target() != from {
+        let is_pending = self.pending.get(&sender).is_some_and(|pending| pending.id == id);
+        // If the proposer knows of no leader, or names its own ballot, leave the request to the retry timer.
+        if is_pending && ballot != Ballot::default() && self.target() != from {
             self.forward(sender, cx);
         }
     }
 
+    /// Forwards all unanswered requests to the next proposer.
     fn on_retry(&mut self, cx: &mut Context<'_, Self>) {
         if self.pending.is_empty() {
             return;
         }
-        let all_asked = |tries: u32| (tries as usize).is_multiple_of(self.cluster.proposers.len());
+
         self.tries = self.tries.wrapping_add(1);
-        if self.turn == 0 && all_asked(self.tries) {
+        let is_back_at_leader = (self.tries as usize).is_multiple_of(self.cluster.proposers.len());
+        if self.turn == 0 && is_back_at_leader {
             // The assumed leader was asked just now, because another proposer named it. Skip it.
             self.tries = self.tries.wrapping_add(1);
         }
         self.turn = self.tries;
+
         self.forward_all(cx);
         cx.set_timer(Timer::ProxyRetry, self.config.i_am_leader_check_timeout);
     }
@@ -167,7 +187,7 @@ impl Proxy {
     /// Handles a heartbeat that another role of this server has received. A new leader gets the open requests at once.
     pub(super) fn on_i_am_leader(&mut self, ballot: Ballot, cx: &mut Context<'_, Self>) {
         if ballot > self.leader {
-            (self.leader, self.turn) = (ballot, 0);
+            self.follow(ballot);
             self.forward_all(cx);
         }
     }
@@ -178,7 +198,8 @@ impl Proxy {
         }
     }
 
-    /// Drops the open requests that this machine has executed. One that came in a snapshot gets no reply.
+    /// Drops the pending requests that the server's state machine has already executed. A request whose effect arrived
+    /// in a snapshot produces no reply here, so it would otherwise stay pending.
     pub(super) fn drop_executed(&mut self, machine: &Machine) {
         self.pending.retain(|_, request| matches!(machine.known(request), Known::New));
     }

@@ -1,3 +1,9 @@
+//! The replica of Multi-Paxos, which holds the data.
+//!
+//! The leader tells it which command was chosen for each slot of the log. These messages can be lost or reordered, so
+//! the replica buffers early slots, and asks the leader or another replica for missing ones. It writes only snapshots
+//! to disk: after a crash, it learns the later slots again.
+
 use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -12,8 +18,9 @@ use kvs_process::replication::{LogCommand, READ_ALONE, ReadMode};
 use kvs_process::status::{EntryState, LogEntry, ServerRole, ServerStatus};
 use serde::{Deserialize, Serialize};
 
+use super::message::SLOTS_AT_ONCE;
 use super::options::LOST_ORDER;
-use super::{Ballot, GapBuffer, Message, PaxosConfig, PaxosNodes, Rule, SlotOrderEnforcer, Timer};
+use super::{Ballot, GapBuffer, Message, PaxosConfig, PaxosGroup, PaxosNodes, Rule, SlotOrderEnforcer, Timer};
 use crate::consensus::{Agreement, AgreementProgress, ReplicaContext, ReplyRoute};
 use crate::storage::MachineSnapshot;
 
@@ -28,10 +35,8 @@ pub const LOST_SNAPSHOT: Mark = Mark("its snapshot is damaged: asks another repl
 /// A client contacted the replica directly; it forwards the request to the proxy.
 pub const ASKED: Mark = Mark("direct request: forwards it to the proxy");
 
-/// The usual maximum number of slots in one message.
-const SLOTS_AT_ONCE: u32 = 64;
-/// The beginning of the names of the files with snapshots.
-const FILES: &str = "journal-snapshot-";
+/// The prefix of the names of snapshot files.
+const FILE_PREFIX: &str = "journal-snapshot-";
 
 /// A snapshot of the state after all slots before `slot_out`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,10 +53,12 @@ pub struct Replica {
     config: Arc<PaxosConfig>,
     #[serde(skip)]
     cluster: Arc<PaxosNodes>,
+
     // On disk: a snapshot of the machine.
     snapshots: Journal<Checkpoint, ()>,
     /// The first slot that the snapshot does not cover.
     snapshot: u64,
+
     // In memory.
     enforcer: SlotOrderEnforcer,
     /// The commands executed since the snapshot, for replicas that lack them.
@@ -60,7 +67,7 @@ pub struct Replica {
     commit: u64,
     /// The highest ballot in a heartbeat so far.
     leader: Ballot,
-    /// Reads that wait for a slot, by client.
+    /// Each client's waiting read, with the number of slots that must be executed before it is answered.
     reads: SortedMap<Sender, (u64, Arc<Request>)>,
     /// Whether the timer that checks for missing slots is set.
     is_looking: bool,
@@ -98,7 +105,9 @@ impl Agreement for Replica {
             self.read(request, cx);
             return;
         }
+
         cx.mark(ASKED, u64::from(request.id.sequence));
+        // Each replica uses the proxy at its own position, which spreads the replicas over the proxies.
         let proxies = &self.cluster.proxies;
         let index = self.cluster.replicas.iter().take_while(|replica| **replica != cx.me()).count();
         cx.send(proxies[index % proxies.len()], Message::Propose { request: request.clone() });
@@ -115,12 +124,17 @@ impl Agreement for Replica {
 
 impl AgreementProgress for Replica {
     fn status(&self) -> ServerStatus<'_> {
-        let entry = |state| move |(slot, command): (&u64, &LogCommand)| LogEntry::new(*slot, command, None, state);
-        let executed = self.executed.iter().map(entry(EntryState::Applied));
-        let waiting = self.enforcer.waiting().iter().map(entry(EntryState::Chosen));
+        let executed =
+            self.executed.iter().map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Applied));
+        let waiting = self
+            .enforcer
+            .waiting()
+            .iter()
+            .map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Chosen));
         let missing = self.enforcer.next();
         let has_hole = self.enforcer.has_gap() && self.config.gap_buffer == GapBuffer::Kept;
         let hole = has_hole.then_some(LogEntry { index: missing, command: None, term: None, state: EntryState::Hole });
+
         ServerStatus {
             term: self.leader.as_term(),
             log: Some(Box::new(executed.chain(hole).chain(waiting))),
@@ -140,12 +154,12 @@ impl AgreementProgress for Replica {
 
 impl Replica {
     /// Creates a replica that has not booted.
-    pub fn new(config: Arc<PaxosConfig>, cluster: Arc<PaxosNodes>) -> Self {
+    pub(super) fn new(PaxosGroup { config, cluster }: &PaxosGroup) -> Self {
         let enforcer = SlotOrderEnforcer::new(config.gap_buffer);
         Self {
-            config,
-            cluster,
-            snapshots: Journal::in_files(FILES),
+            config: config.clone(),
+            cluster: cluster.clone(),
+            snapshots: Journal::in_files(FILE_PREFIX),
             snapshot: 0,
             enforcer,
             executed: SortedMap::new(),
@@ -158,8 +172,8 @@ impl Replica {
     }
 
     fn on_boot(&mut self, cx: &mut ReplicaContext<'_, Self>) {
-        // A replica votes on nothing. If its snapshot is damaged, it begins without one, and asks the others. They have
-        // one, because acceptors delete only slots that `f + 1` replicas have in snapshots.
+        // A replica casts no votes, so it can safely start empty if its snapshot is damaged. It can catch up from the
+        // others, because acceptors delete only slots that `f + 1` replicas have in snapshots.
         let recovered = self.snapshots.recover(cx.disk()).unwrap_or_else(|_| {
             cx.mark(LOST_SNAPSHOT, 0);
             None
@@ -168,6 +182,7 @@ impl Replica {
         if !cx.restore(&snapshot.machine) {
             return;
         }
+
         self.snapshots.checkpoint(cx.disk(), &snapshot);
         if snapshot.slot_out > 0 {
             self.enforcer.skip_to(snapshot.slot_out);
@@ -177,29 +192,34 @@ impl Replica {
 
     /// Takes a chosen command. It is executed after all earlier slots.
     fn on_decide(&mut self, slot: u64, command: LogCommand, cx: &mut ReplicaContext<'_, Self>) {
-        self.take(slot, command, cx);
+        self.enqueue(slot, command, cx);
         self.execute_ready(cx);
         self.check_for_gaps(cx);
     }
 
-    fn take(&mut self, slot: u64, command: LogCommand, cx: &mut ReplicaContext<'_, Self>) {
-        if !self.enforcer.push(slot, command) {
+    fn enqueue(&mut self, slot: u64, command: LogCommand, cx: &mut ReplicaContext<'_, Self>) {
+        let is_order_kept = self.enforcer.push(slot, command);
+        if !is_order_kept {
             cx.mark(LOST_ORDER, slot);
         }
     }
 
+    /// Executes the commands that are next in order, answers the reads that waited for them, and writes a snapshot if
+    /// one is due.
     fn execute_ready(&mut self, cx: &mut ReplicaContext<'_, Self>) {
         while let Some((slot, command)) = self.enforcer.pop() {
             cx.execute(&command);
             self.executed.insert(slot, command);
         }
-        let (next, reads) = (self.enforcer.next(), core::mem::take(&mut self.reads));
-        let (ready, waiting) = reads.into_iter().partition(|(_, (slot, _))| *slot <= next);
+
+        let next = self.enforcer.next();
+        let (ready, waiting): (SortedMap<_, _>, _) =
+            core::mem::take(&mut self.reads).into_iter().partition(|(_, (slot, _))| *slot <= next);
         self.reads = waiting;
-        let ready: SortedMap<_, (u64, Arc<Request>)> = ready;
         for (_, request) in ready.values() {
             self.read(request, cx);
         }
+
         if next >= self.snapshot + u64::from(self.config.checkpoint_frequency.max(1)) {
             self.write_snapshot(cx);
         }
@@ -237,6 +257,7 @@ impl Replica {
         self.enforcer.has_gap() || self.enforcer.next() < self.commit
     }
 
+    /// Sets a timer if slots are missing. They may still be in flight, so the replica doesn't ask for them at once.
     fn check_for_gaps(&mut self, cx: &mut ReplicaContext<'_, Self>) {
         if self.is_behind() && !self.is_looking {
             self.is_looking = true;
@@ -250,6 +271,7 @@ impl Replica {
         if !self.is_behind() {
             return;
         }
+
         cx.mark(BEHIND, self.enforcer.next());
         let leader = self.cluster.proposer(self.leader.proposer_id);
         let others = self.cluster.replicas.iter().copied().filter(|replica| *replica != cx.me());
@@ -270,6 +292,7 @@ impl Replica {
             cx.send(from, Message::LearnReply { snapshot, decisions: Arc::default() });
             return;
         }
+
         let executed = self.executed.range(slot..).take(self.config.limits.records(SLOTS_AT_ONCE) as usize);
         let decisions = executed.map(|(slot, command)| (*slot, command.clone())).collect();
         cx.send(from, Message::LearnReply { snapshot: None, decisions });
@@ -289,8 +312,9 @@ impl Replica {
             self.enforcer.skip_to(slot);
             self.write_snapshot(cx);
         }
+
         for (slot, command) in decisions {
-            self.take(*slot, command.clone(), cx);
+            self.enqueue(*slot, command.clone(), cx);
         }
         self.execute_ready(cx);
         self.check_for_gaps(cx);
@@ -305,7 +329,8 @@ impl Replica {
         }
     }
 
-    /// Answers a read from this replica's state. If the machine needs a slot for it, asks the leader for one.
+    /// Answers a read from this replica's state. If the state machine requires the read to go through the log, sends it
+    /// to the leader instead.
     fn read(&self, request: &Arc<Request>, cx: &mut ReplicaContext<'_, Self>) {
         if !cx.machine.needs_slot(request) {
             if self.config.reads == ReadMode::Local {
@@ -329,7 +354,7 @@ impl Replica {
 
     /// Returns the first slot that the snapshot on a disk does not cover; 0 if there is no snapshot.
     pub(super) fn durable_slot(disk: &Disk) -> u64 {
-        let kept = Journal::<Checkpoint, ()>::in_files(FILES).recover(disk).ok().flatten();
+        let kept = Journal::<Checkpoint, ()>::in_files(FILE_PREFIX).recover(disk).ok().flatten();
         kept.map_or(0, |(snapshot, _)| snapshot.slot_out)
     }
 }

@@ -1,3 +1,6 @@
+//! Describes Multi-Paxos to the catalog and the simulator: how to build its servers, what they guarantee, and which
+//! options are valid.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -12,9 +15,14 @@ use kvs_process::time::Span;
 use strum::VariantNames;
 
 use super::invariants::PaxosInvariants;
-use super::{Acceptor, AllRoles, Instance, PaxosConfig, PaxosNodes, PaxosRole, Proposer, Proxy, Replica, Roles, Timer};
+use super::{
+    Acceptor, AllRoles, PaxosConfig, PaxosGroup, PaxosNodes, PaxosRole, Proposer, Proxy, Replica, Roles, Timer,
+};
 use crate::server::replicated_log;
 use crate::stores::shared_invariants::add_log_invariants;
+
+/// The maximum number of replicas, and of proposers, in one group.
+const NODES_PER_ROLE_MAX: u32 = 9;
 
 const INFO: StoreInfo = StoreInfo {
     other_names: &["paxos", "multi-paxos"],
@@ -43,16 +51,19 @@ impl StoreProtocol for PaxosConfig {
     }
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
-        let (options, cluster) = (Arc::new(self.clone()), Arc::new(PaxosNodes::new(self, servers)));
-        let instance = Arc::new(Instance { config: options.clone(), cluster: cluster.clone() });
-        let server = |(me, index): (&NodeId, u32)| match self.role(index, self.nodes()) {
-            Role::Proposer => Server::new::<Proposer, _>(instance.clone(), servers.clone()).without_values(),
-            Role::Acceptor => Server::new::<Acceptor, _>(instance.clone(), servers.clone()).without_values(),
-            Role::Proxy => Server::new::<Proxy, _>(instance.clone(), servers.clone()).without_values(),
-            Role::Server => replicated_log(config, *me, servers, AllRoles::new(&instance, *me)),
-            _ => replicated_log(config, *me, servers, Replica::new(options.clone(), cluster.clone())),
-        };
-        servers.iter().zip(0..).map(server).collect()
+        let group =
+            Arc::new(PaxosGroup { config: Arc::new(self.clone()), cluster: Arc::new(PaxosNodes::new(self, servers)) });
+        servers
+            .iter()
+            .zip(0..)
+            .map(|(me, index)| match self.role(index, self.nodes()) {
+                Role::Proposer => Server::new::<Proposer, _>(group.clone(), servers.clone()).without_values(),
+                Role::Acceptor => Server::new::<Acceptor, _>(group.clone(), servers.clone()).without_values(),
+                Role::Proxy => Server::new::<Proxy, _>(group.clone(), servers.clone()).without_values(),
+                Role::Server => replicated_log(config, *me, servers, AllRoles::new(&group, *me)),
+                _ => replicated_log(config, *me, servers, Replica::new(&group)),
+            })
+            .collect()
     }
 
     fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
@@ -64,7 +75,8 @@ impl StoreProtocol for PaxosConfig {
     }
 
     fn survives(&self, _config: &ClusterConfig) -> Option<Survives> {
-        // Acceptors forget the slots that f + 1 replicas have in their snapshots, so no more than f may be lost.
+        // Acceptors delete a slot once f + 1 replicas have it in a snapshot, so at most f replicas may fail. Without
+        // backoff, two proposers can preempt each other forever.
         let keeps_a_snapshot = Survives::AnyMinority.losses(self.replicas as usize) <= self.f as usize;
         (self.backoff && keeps_a_snapshot).then_some(Survives::AnyMinority)
     }
@@ -111,17 +123,20 @@ impl StoreProtocol for PaxosConfig {
     }
 
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
-        const PARTS_MAX: u32 = 9;
         check(config.group_size() == self.nodes(), || {
             "the number of servers doesn't match the proposers, acceptors, replicas and proxies".into()
         })?;
-        let (f, least) = (self.f, self.f + 1);
-        for (what, count) in [("replicas", self.replicas), ("proposers", self.proposers)] {
-            check((least..=PARTS_MAX).contains(&count), || {
-                format!("f={f} needs {least} to {PARTS_MAX} {what}, not {count}")
+
+        let f = self.f;
+        let least = f + 1;
+        for (role, count) in [("replicas", self.replicas), ("proposers", self.proposers)] {
+            check((least..=NODES_PER_ROLE_MAX).contains(&count), || {
+                format!("f={f} needs {least} to {NODES_PER_ROLE_MAX} {role}, not {count}")
             })?;
         }
-        let (send, wait) = (self.i_am_leader_send_timeout, self.i_am_leader_check_timeout);
+
+        let send = self.i_am_leader_send_timeout;
+        let wait = self.i_am_leader_check_timeout;
         check(send < wait, || format!("i-am-leader-send ({send}) must be shorter than i-am-leader-check ({wait})"))
     }
 }

@@ -1,7 +1,15 @@
 //! Agreement on one slot: weak multi-valued consensus. The replicas decide whether the slot gets the request that a
 //! majority has proposed (1) or stays empty (0).
 //!
-//! This module has no messages, clock or disk: it takes the messages received and returns the next one to send.
+//! Of `n` replicas, `f` may fail, so each round waits for `n - f` messages. After a round of proposals, the replicas
+//! repeat *phases* of two rounds:
+//!
+//! 1. Each replica sends its *state*, 0 or 1. The first state is 1 if it has seen a majority propose the same request.
+//! 2. Each replica *votes* for the state that a majority has sent, or `?` if it has seen no majority.
+//!
+//! `f + 1` votes for a value decide it. Otherwise the next state is the value that got a vote, or else a coin toss.
+//!
+//! This module does no I/O: it takes the messages received and returns the next one to send.
 
 use kvs_process::data::SortedMap;
 use kvs_process::process::NodeId;
@@ -12,7 +20,7 @@ use super::{AgreeOn, Coin, RabiaOptions, WithoutMajority, common_coin};
 
 /// The number from which all replicas compute the common coin.
 const COIN_SEED: u32 = 1;
-/// The number of the replica set, which never changes.
+/// Identifies the set of replicas, which never changes in this store.
 const EPOCH: u32 = 1;
 
 /// A replica's message about a slot. The replica may resend it, but never changes it, not even after a crash.
@@ -36,6 +44,16 @@ pub enum Said {
     },
 }
 
+impl Said {
+    /// Returns the phase that the message belongs to; 0 for a proposal.
+    pub(super) fn phase(&self) -> u32 {
+        match self {
+            Self::Proposal(_) => 0,
+            Self::State { phase, .. } | Self::Vote { phase, .. } => *phase,
+        }
+    }
+}
+
 /// The next step of a replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Turn {
@@ -46,7 +64,7 @@ pub enum Turn {
         /// Whether the coin chose the value.
         by_coin: bool,
     },
-    /// The slot is decided.
+    /// The slot is decided: true if it gets the request, false if it stays empty.
     Decide(bool),
 }
 
@@ -57,7 +75,7 @@ pub struct Parameters<'a> {
     pub options: &'a RabiaOptions,
     /// The number of replicas.
     pub replicas: u32,
-    /// The slot.
+    /// The slot of the log that the agreement is about.
     pub slot: u64,
 }
 
@@ -68,7 +86,7 @@ impl Parameters<'_> {
     }
 
     /// Returns `n - f`, the number of replicas to wait for. Waiting for more could block forever.
-    pub(super) fn heard_min(&self) -> u32 {
+    pub(super) fn quorum(&self) -> u32 {
         self.replicas - self.faulty_max()
     }
 
@@ -78,23 +96,24 @@ impl Parameters<'_> {
     }
 }
 
+/// The messages of one phase that a replica has received, by sender.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 struct PhaseMessages {
     states: SortedMap<NodeId, bool>,
     votes: SortedMap<NodeId, Option<bool>>,
 }
 
-/// The messages that a replica waits for.
+/// How far a replica has come in the agreement.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub enum Awaited {
-    /// Proposals.
+    /// Waiting for proposals.
     #[default]
     Proposals,
-    /// The states of a phase.
+    /// Waiting for the states of this phase.
     States(u32),
-    /// The votes of a phase.
+    /// Waiting for the votes of this phase.
     Votes(u32),
-    /// No messages: the slot is decided.
+    /// Finished: true if the slot gets the request, false if it stays empty.
     Decided(bool),
 }
 
@@ -104,16 +123,16 @@ pub struct SlotAgreement {
     stage: Awaited,
     proposals: SortedMap<NodeId, LogCommand>,
     phases: SortedMap<u32, PhaseMessages>,
-    /// The request that a majority has proposed, if another replica's state has named it, or the disk after a crash.
+    /// The request that a majority has proposed, as learned from another replica's state or recovered from disk.
     held: Option<LogCommand>,
 }
 
 impl SlotAgreement {
     /// Restores the state after a crash from the replica's own messages and the request it had stored.
-    pub fn restored(me: NodeId, said: &[Said], held: Option<LogCommand>, rules: Parameters<'_>) -> Self {
+    pub fn restored(me: NodeId, sent: &[Said], held: Option<LogCommand>, parameters: Parameters<'_>) -> Self {
         let mut agreement = Self { held, ..Self::default() };
-        for said in said {
-            agreement.hear(me, said.clone(), rules);
+        for said in sent {
+            agreement.hear(me, said.clone(), parameters);
             agreement.stage = match said {
                 Said::Proposal(_) => Awaited::Proposals,
                 Said::State { phase, .. } => Awaited::States(*phase),
@@ -123,7 +142,7 @@ impl SlotAgreement {
         agreement
     }
 
-    /// Returns the messages that the replica waits for.
+    /// Returns what the replica is waiting for, or the decision.
     pub fn stage(&self) -> Awaited {
         self.stage
     }
@@ -137,8 +156,8 @@ impl SlotAgreement {
     }
 
     /// Records a message of any replica, this one included. Duplicates change nothing.
-    pub fn hear(&mut self, from: NodeId, said: Said, rules: Parameters<'_>) {
-        let is_final = rules.options.votes_are_frozen;
+    pub fn hear(&mut self, from: NodeId, said: Said, parameters: Parameters<'_>) {
+        let is_final = parameters.options.votes_are_frozen;
         match said {
             Said::Proposal(command) => {
                 self.proposals.entry(from).or_insert(command);
@@ -163,92 +182,108 @@ impl SlotAgreement {
 
     /// Returns the next message to send, or the decision, if enough messages have arrived. `toss` tosses the replica's
     /// own coin.
-    pub fn turn(&mut self, rules: Parameters<'_>, toss: &mut dyn FnMut() -> bool) -> Option<Turn> {
+    pub fn turn(&mut self, parameters: Parameters<'_>, toss: &mut dyn FnMut() -> bool) -> Option<Turn> {
+        if self.received_in_round()? < parameters.quorum() {
+            return None;
+        }
+
         match self.stage {
-            Awaited::Proposals if count(&self.proposals) < rules.heard_min() => None,
-            Awaited::Proposals => Some(self.state(1, self.majority_proposal(rules).is_some(), false)),
-            Awaited::States(phase) if count(&self.phases.get(&phase)?.states) < rules.heard_min() => None,
-            Awaited::States(phase) => Some(self.vote(phase, rules, toss)),
-            Awaited::Votes(phase) => {
-                let votes = &self.phases.get(&phase)?.votes;
-                if count(votes) < rules.heard_min() {
-                    return None;
-                }
-                let for_value = |value| number(votes.values().filter(|vote| **vote == Some(value)));
-                Some(match [true, false].map(|value| (value, for_value(value))) {
-                    [(value, many), _] | [_, (value, many)] if many > rules.faulty_max() => {
-                        self.stage = Awaited::Decided(value);
-                        Turn::Decide(value)
-                    }
-                    [(value, some), _] | [_, (value, some)] if some > 0 => self.state(phase + 1, value, false),
-                    _ => {
-                        let is_common = rules.options.coin == Coin::Common;
-                        let value = if is_common { rules.coin(phase) } else { toss() };
-                        self.state(phase + 1, value, true)
-                    }
-                })
+            Awaited::Proposals => {
+                let has_majority = self.majority_proposal(parameters).is_some();
+                Some(Turn::Say { said: self.begin_phase(1, has_majority), by_coin: false })
             }
+            Awaited::States(phase) => Some(self.vote(phase, parameters, toss)),
+            Awaited::Votes(phase) => self.end_phase(phase, parameters, toss),
             Awaited::Decided(_) => None,
         }
     }
 
-    fn state(&mut self, phase: u32, value: bool, by_coin: bool) -> Turn {
+    /// Returns how many messages of the current round have arrived. None if the slot is decided, or if nothing is known
+    /// about the current phase.
+    fn received_in_round(&self) -> Option<u32> {
+        match self.stage {
+            Awaited::Proposals => Some(count(self.proposals.keys())),
+            Awaited::States(phase) => Some(count(self.phases.get(&phase)?.states.keys())),
+            Awaited::Votes(phase) => Some(count(self.phases.get(&phase)?.votes.keys())),
+            Awaited::Decided(_) => None,
+        }
+    }
+
+    /// Enters a phase with `value` as the replica's state, and returns the message that announces it.
+    fn begin_phase(&mut self, phase: u32, value: bool) -> Said {
         self.stage = Awaited::States(phase);
-        Turn::Say { said: Said::State { phase, value }, by_coin }
+        Said::State { phase, value }
+    }
+
+    /// Counts the votes of a phase, and either decides or begins the next phase.
+    fn end_phase(&mut self, phase: u32, parameters: Parameters<'_>, toss: &mut dyn FnMut() -> bool) -> Option<Turn> {
+        let votes = &self.phases.get(&phase)?.votes;
+        let votes_for = |value| count(votes.values().filter(|vote| **vote == Some(value)));
+
+        if let Some(value) = [true, false].into_iter().find(|value| votes_for(*value) > parameters.faulty_max()) {
+            self.stage = Awaited::Decided(value);
+            return Some(Turn::Decide(value));
+        }
+
+        // Even a single vote must be followed: another replica may have seen `f + 1` such votes and decided.
+        let voted_value = [true, false].into_iter().find(|value| votes_for(*value) > 0);
+        let value = voted_value.unwrap_or_else(|| match parameters.options.coin {
+            Coin::Common => parameters.coin(phase),
+            Coin::Private => toss(),
+        });
+        Some(Turn::Say { said: self.begin_phase(phase + 1, value), by_coin: voted_value.is_none() })
     }
 
     /// Computes the vote from the states received so far. States that arrive later do not change it.
-    fn vote(&mut self, phase: u32, rules: Parameters<'_>, toss: &mut dyn FnMut() -> bool) -> Turn {
+    fn vote(&mut self, phase: u32, parameters: Parameters<'_>, toss: &mut dyn FnMut() -> bool) -> Turn {
         self.stage = Awaited::Votes(phase);
-        let of_majority = self.of_majority(phase, rules);
-        let vote = match rules.options.without_majority {
-            WithoutMajority::Question => of_majority,
-            WithoutMajority::Random => of_majority.or_else(|| Some(toss())),
+        let majority_state = self.majority_state(phase, parameters);
+        let vote = match parameters.options.without_majority {
+            WithoutMajority::Question => majority_state,
+            WithoutMajority::Random => majority_state.or_else(|| Some(toss())),
         };
         Turn::Say { said: Said::Vote { phase, vote }, by_coin: false }
     }
 
-    fn of_majority(&self, phase: u32, rules: Parameters<'_>) -> Option<bool> {
+    fn majority_state(&self, phase: u32, parameters: Parameters<'_>) -> Option<bool> {
         let states = &self.phases.get(&phase)?.states;
-        let many = |value: &bool| number(states.values().filter(|state| *state == value)) >= majority(rules.replicas);
-        [true, false].into_iter().find(many)
+        [true, false]
+            .into_iter()
+            .find(|value| count(states.values().filter(|state| *state == value)) >= majority(parameters.replicas))
     }
 
-    /// For votes that are not frozen: returns a new vote if the states received since then change the result.
-    pub(super) fn vote_again(&self, me: NodeId, rules: Parameters<'_>) -> Option<Turn> {
+    /// Returns a new vote if states that arrived after the replica voted lead to a different one. Sending it is unsafe,
+    /// so this is used only if `votes_are_frozen` is off.
+    pub(super) fn changed_vote(&self, me: NodeId, parameters: Parameters<'_>) -> Option<Said> {
         let Awaited::Votes(phase) = self.stage else { return None };
         let mine = *self.phases.get(&phase)?.votes.get(&me)?;
-        let vote = self.of_majority(phase, rules);
-        (vote != mine).then_some(Turn::Say { said: Said::Vote { phase, vote }, by_coin: false })
+        let vote = self.majority_state(phase, parameters);
+        (vote != mine).then_some(Said::Vote { phase, vote })
     }
 
     /// Returns the request that a majority has proposed, as far as this replica knows.
-    pub fn most_proposed(&self, rules: Parameters<'_>) -> Option<&LogCommand> {
-        self.majority_proposal(rules).or(self.held.as_ref())
+    pub fn most_proposed(&self, parameters: Parameters<'_>) -> Option<&LogCommand> {
+        self.majority_proposal(parameters).or(self.held.as_ref())
     }
 
     /// Returns the request that this replica has itself received in the proposals of a majority.
-    fn majority_proposal(&self, rules: Parameters<'_>) -> Option<&LogCommand> {
-        let many = |command: &&LogCommand| {
-            number(self.proposals.values().filter(|other| other == command)) >= majority(rules.replicas)
-        };
-        self.proposals.values().find(many)
+    fn majority_proposal(&self, parameters: Parameters<'_>) -> Option<&LogCommand> {
+        self.proposals.values().find(|command| {
+            let supporters = count(self.proposals.values().filter(|other| other == command));
+            supporters >= majority(parameters.replicas)
+        })
     }
 
     /// Returns the slot's request if 1 is decided; None if this replica does not have it.
-    pub fn request(&self, me: NodeId, rules: Parameters<'_>) -> Option<&LogCommand> {
-        match rules.options.agree_on {
-            AgreeOn::Request => self.most_proposed(rules),
+    pub fn request(&self, me: NodeId, parameters: Parameters<'_>) -> Option<&LogCommand> {
+        match parameters.options.agree_on {
+            AgreeOn::Request => self.most_proposed(parameters),
             AgreeOn::Bit => self.proposals.get(&me),
         }
     }
 }
 
 #[expect(clippy::cast_possible_truncation, reason = "nodes are numbered by u32")]
-fn number(of: impl Iterator) -> u32 {
-    of.count() as u32
-}
-
-fn count<T>(of: &SortedMap<NodeId, T>) -> u32 {
-    number(of.keys())
+fn count(messages: impl Iterator) -> u32 {
+    messages.count() as u32
 }

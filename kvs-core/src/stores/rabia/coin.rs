@@ -1,4 +1,7 @@
-//! The common coin: every replica gets the same result.
+//! The coin that breaks ties in Rabia's agreement.
+//!
+//! A replica tosses it when all the votes that it has received are `?`, which means "I saw no majority". The coin is
+//! *common*: all replicas that toss it get the same result, so they enter the next phase with the same value.
 
 use kvs_process::options::choices;
 use xxhash_rust::xxh64::xxh64;
@@ -15,7 +18,7 @@ choices! {
 
 /// Returns the common coin's result for a phase of a slot: one bit of a hash, so replicas agree on it without messages.
 ///
-/// `epoch` is the number of the replica set. It is always the same, because the set does not change.
+/// `epoch` identifies the set of replicas. This store never changes that set, so it always passes the same epoch.
 pub fn common_coin(shared_seed: u32, epoch: u32, slot: u64, phase: u32) -> bool {
     let mut bytes = [0; 20];
     bytes[..4].copy_from_slice(&shared_seed.to_le_bytes());

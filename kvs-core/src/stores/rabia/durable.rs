@@ -1,4 +1,8 @@
-//! State that survives a crash, and truncation of past decisions.
+//! State of a Rabia replica that survives a crash, and the deletion of old decisions.
+//!
+//! A replica must never contradict itself. So besides its decisions, it stores each message that it sends about its
+//! *open slot*, the first slot of the log that it has not decided. The journal holds a [`Checkpoint`], followed by a
+//! [`Record`] for each later change.
 
 use alloc::vec::Vec;
 
@@ -11,32 +15,30 @@ use super::agreement::{Parameters, Said, SlotAgreement};
 use super::{COMPACTED, Cx, LogCommand, Message, RESUMED, Rabia, Rule, SILENT};
 use crate::storage::MachineSnapshot;
 
+/// A change since the last checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Record {
     /// A message that the replica is about to send.
-    Said {
-        slot: u64,
-        said: Said,
-    },
-    /// The request that a majority has proposed, stored with the replica's first message after it knows that.
-    Held {
-        slot: u64,
-        command: LogCommand,
-    },
-    Decided {
-        slot: u64,
-        command: LogCommand,
-    },
+    Said { slot: u64, said: Said },
+    /// The request that a majority has proposed. Once the replica knows it, it is stored before the next message.
+    Held { slot: u64, command: LogCommand },
+    /// The final content of a slot.
+    Decided { slot: u64, command: LogCommand },
 }
 
+/// All of a replica's state on disk at one moment.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Checkpoint {
     /// The first slot that is not executed.
     slot: u64,
     machine: MachineSnapshot,
+    /// Past decisions, kept for replicas that lack them.
     decided: SortedMap<u64, LogCommand>,
+    /// The replica's own messages about the open slot.
     said: Vec<Said>,
+    /// The request that a majority has proposed for the open slot, if known.
     held: Option<LogCommand>,
+    /// After damage to its disk, the replica takes no part in slots before this one.
     silent_until: u64,
 }
 
@@ -56,66 +58,87 @@ impl Rabia {
                 None => return cx.refuse_to_start(damaged.fault),
             },
         };
-        let mut held = None;
-        if let Some((snapshot, records)) = recovered {
-            if !cx.restore(&snapshot.machine) {
+
+        let mut majority_request = None;
+        if let Some((checkpoint, records)) = recovered {
+            if !cx.restore(&checkpoint.machine) {
                 return;
             }
-            (self.slot, self.decided, self.said) = (snapshot.slot, snapshot.decided, snapshot.said);
-            held = snapshot.held;
-            self.silent_until = self.silent_until.max(snapshot.silent_until);
-            for record in records {
-                match record {
-                    Record::Said { slot, said } if slot == self.slot => self.said.push(said),
-                    Record::Held { slot, command } if slot == self.slot => held = Some(command),
-                    Record::Decided { slot, command } if slot == self.slot => {
-                        held = None;
-                        self.execute(command, cx);
-                    }
-                    Record::Said { .. } | Record::Held { .. } | Record::Decided { .. } => {}
-                }
-            }
+            majority_request = self.replay(checkpoint, records, cx);
         }
+
         if self.is_silent() {
             self.said.clear();
         }
         if let Some(Said::Proposal(mine)) = self.said.first() {
             cx.mark(RESUMED, self.slot);
             self.pending.add(mine, cx.machine);
-            let rules = Parameters { options: &self.options, ..self.rules() };
-            self.agreement = SlotAgreement::restored(self.me, &self.said, held, rules);
+            let parameters = Parameters { options: &self.options, ..self.parameters() };
+            self.agreement = SlotAgreement::restored(self.me, &self.said, majority_request, parameters);
         }
         self.checkpoint(cx);
+
         // Messages written before the crash may not have been sent.
         self.resend_messages(cx);
         if cx.incarnation() > 0 {
             self.send_to_all(&Message::CatchUp { from: self.slot }, cx);
         } else {
+            // This is the first boot, so assume that the others start at slot 0 too.
             self.levels = self.others().map(|other| (other, 0)).collect();
         }
     }
 
-    /// Whether the replica may have sent messages about the open slot that it has lost.
+    /// Loads a checkpoint and applies the records after it. Returns the request that a majority has proposed for the
+    /// open slot, if the journal has it.
+    fn replay(&mut self, checkpoint: Checkpoint, records: Vec<Record>, cx: &mut Cx<'_>) -> Option<LogCommand> {
+        self.slot = checkpoint.slot;
+        self.decided = checkpoint.decided;
+        self.said = checkpoint.said;
+        self.silent_until = self.silent_until.max(checkpoint.silent_until);
+
+        let mut held = checkpoint.held;
+        for record in records {
+            match record {
+                Record::Said { slot, said } if slot == self.slot => self.said.push(said),
+                Record::Held { slot, command } if slot == self.slot => held = Some(command),
+                Record::Decided { slot, command } if slot == self.slot => {
+                    held = None;
+                    self.execute(command, cx);
+                }
+                Record::Said { .. } | Record::Held { .. } | Record::Decided { .. } => {}
+            }
+        }
+        held
+    }
+
+    /// Whether the replica must stay out of the open slot, because its damaged disk may have lost messages that it has
+    /// already sent.
     pub(super) fn is_silent(&self) -> bool {
         self.slot < self.silent_until
     }
 
-    /// Repeats in the journal which slot the replica is working on.
+    /// Makes all later journal records repeat the highest slot that the replica may have worked on, so that this number
+    /// survives damage to any one record.
     pub(super) fn promise_slot(&mut self) {
         self.journal.promise([self.slot.max(self.silent_until.saturating_sub(1))]);
     }
 
     pub(super) fn checkpoint(&mut self, cx: &mut Cx<'_>) {
-        let (said, held) = if self.options.rules.is_on(Rule::PersistVotes) {
-            (self.said.clone(), self.agreement.most_proposed(self.rules()).cloned())
-        } else {
-            (Vec::new(), None)
+        let mut checkpoint = Checkpoint {
+            slot: self.slot,
+            machine: cx.machine.snapshot(),
+            decided: self.decided.clone(),
+            said: Vec::new(),
+            held: None,
+            silent_until: self.silent_until,
         };
-        let (slot, decided) = (self.slot, self.decided.clone());
-        let snapshot =
-            Checkpoint { slot, machine: cx.machine.snapshot(), decided, said, held, silent_until: self.silent_until };
+        if self.options.rules.is_on(Rule::PersistVotes) {
+            checkpoint.said = self.said.clone();
+            checkpoint.held = self.agreement.most_proposed(self.parameters()).cloned();
+        }
+
         self.promise_slot();
-        self.journal.checkpoint(cx.disk(), &snapshot);
+        self.journal.checkpoint(cx.disk(), &checkpoint);
     }
 
     /// Writes a snapshot every `snapshot_every` slots, and deletes decisions that a majority has executed. A replica
@@ -124,7 +147,8 @@ impl Rabia {
         if !self.slot.is_multiple_of(u64::from(self.options.snapshot_every)) {
             return;
         }
-        let kept = self.decided.split_off(&self.level_of_quorum());
+
+        let kept = self.decided.split_off(&self.slot_reached_by_majority());
         if !self.decided.is_empty() {
             cx.mark(COMPACTED, self.slot);
         }
@@ -132,12 +156,11 @@ impl Rabia {
         self.checkpoint(cx);
     }
 
-    /// Returns the first slot that is not known to be decided at a majority. Any `n - f` replicas include one of that
-    /// majority.
-    fn level_of_quorum(&self) -> u64 {
+    /// Returns the highest slot that a majority of the replicas is known to have reached.
+    fn slot_reached_by_majority(&self) -> u64 {
         let mut levels: Vec<u64> = self.levels.values().copied().chain([self.slot]).collect();
         levels.sort_unstable();
-        let quorum = majority(self.rules().replicas);
+        let quorum = majority(self.parameters().replicas);
         levels.into_iter().rev().nth(quorum.saturating_sub(1) as usize).unwrap_or(0)
     }
 }

@@ -1,4 +1,5 @@
-//! Invariants of Rabia, which follow the conjectures in the paper's Ivy proof.
+//! Invariants of Rabia, which follow the conjectures in the paper's Ivy proof. The simulator checks them against each
+//! message and after each step of a replica. [`super::agreement`] explains phases, states and votes.
 //!
 //! - **no equivocation**: a replica sends one proposal per slot, and one state and one vote per phase, even across
 //!   crashes.
@@ -6,7 +7,7 @@
 //! - **votes need a majority**: a replica votes for a value only if a majority had it as their state.
 //! - **value locking**: once `f + 1` replicas have voted for a value, it is the state of all replicas in the next
 //!   phase.
-//! - **slot agreement**: a slot has the same content everywhere: either null, or what a majority proposed for it.
+//! - **slot agreement**: a slot has the same content everywhere: either nothing, or what a majority proposed for it.
 //! - **validity**: slots contain only requests that clients have sent, and no request is in two slots.
 //! - **common coin**: a replica tosses the coin only if it received nothing but `?` votes, and the coin is the same
 //!   everywhere.
@@ -23,13 +24,14 @@ use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{Checked, Facts, Invariant, Loss, Step, WorldEvent, check, violated};
 
 use super::agreement::Parameters;
-use super::{Message, Missed, Rabia, RabiaOptions, Rule};
+use super::{Message, MissedSlots, Rabia, RabiaOptions, Rule};
 use crate::server::ReplicatedLog;
 use crate::stores::shared_invariants::{LogProtocol, agreement};
 
 /// A slot and a phase.
 type SlotPhase = (u64, u32);
 
+/// What the replicas of one group have sent and received over the course of a run.
 #[derive(Clone, Default)]
 pub(super) struct RabiaInvariants {
     options: RabiaOptions,
@@ -41,7 +43,8 @@ pub(super) struct RabiaInvariants {
     states: SortedMap<SlotPhase, SortedMap<NodeId, bool>>,
     votes: SortedMap<SlotPhase, SortedMap<NodeId, Option<bool>>>,
     /// The votes that have arrived at each replica, by phase and receiver.
-    heard: SortedMap<(SlotPhase, NodeId), SortedMap<NodeId, Option<bool>>>,
+    received_votes: SortedMap<(SlotPhase, NodeId), SortedMap<NodeId, Option<bool>>>,
+    /// The decision for each slot, with the replica that announced it first.
     decisions: SortedMap<u64, (NodeId, LogCommand)>,
     /// The slot in which each request was executed.
     executed: SortedMap<RequestId, u64>,
@@ -53,29 +56,33 @@ impl Invariant for RabiaInvariants {
             WorldEvent::Delivered { from, to, message, .. }
                 if let Some(Message::Vote { slot, phase, vote }) = message.get() =>
             {
-                self.heard.entry(((*slot, *phase), *to)).or_default().insert(*from, *vote);
+                self.received_votes.entry(((*slot, *phase), *to)).or_default().insert(*from, *vote);
                 Ok(())
             }
             WorldEvent::Sent { from, message, .. }
             | WorldEvent::Lost { from, message, why: Loss::Random | Loss::Cut, .. }
                 if let Some(message) = message.get() =>
             {
-                self.said(*from, message, facts)
+                self.check_sent(*from, message, facts)
             }
             _ => Ok(()),
         }
     }
 
     /// Checks that a replica that has sent state 1 for its open slot has the slot's request, even after a crash.
-    /// It may be the only one.
+    /// It could be the only running replica that knows the request.
     fn on_step(&mut self, step: &Step<'_>) -> Checked {
         let Some(rabia) = step.server().and_then(agreement::<Rabia>) else { return Ok(()) };
         let slot = rabia.applied();
         let mut phases = self.states.range((slot, 1)..(slot, u32::MAX));
         let has_sent = phases.any(|(_, states)| states.get(&step.node) == Some(&true));
         // A replica with a damaged disk sends nothing for the slot any more.
-        let is_bound = has_sent && self.options.rules.is_on(Rule::PersistVotes) && !rabia.is_silent();
-        check(!is_bound || rabia.agreement().most_proposed(self.rules(slot)).is_some(), "request retention", || {
+        let needs_request = has_sent && self.options.rules.is_on(Rule::PersistVotes) && !rabia.is_silent();
+        if !needs_request {
+            return Ok(());
+        }
+
+        check(rabia.agreement().most_proposed(self.parameters(slot)).is_some(), "request retention", || {
             format!("it has sent state 1 for slot {slot}, but lacks the request")
         })
     }
@@ -87,12 +94,12 @@ impl RabiaInvariants {
         Self { options: options.clone(), replicas: servers.end - servers.start, may_repeat, ..Self::default() }
     }
 
-    fn rules(&self, slot: u64) -> Parameters<'_> {
+    fn parameters(&self, slot: u64) -> Parameters<'_> {
         Parameters { options: &self.options, replicas: self.replicas, slot }
     }
 
     /// Checks a message as it leaves a replica.
-    fn said(&mut self, from: NodeId, message: &Message, facts: &Facts) -> Checked {
+    fn check_sent(&mut self, from: NodeId, message: &Message, facts: &Facts) -> Checked {
         match message {
             Message::Proposal { slot, command } => {
                 let known = self.proposals.entry(*slot).or_default().entry(from).or_insert_with(|| command.clone());
@@ -100,57 +107,71 @@ impl RabiaInvariants {
                     format!("it proposed {known} for slot {slot}, and now {command}")
                 })
             }
-            Message::State { slot, phase, value, .. } => self.said_state(from, (*slot, *phase), *value),
-            Message::Vote { slot, phase, vote } => self.said_vote(from, (*slot, *phase), *vote),
-            Message::Decision { slot, command } => self.decided(from, *slot, command, facts),
-            Message::CatchUpReply { missed: Missed::Decisions { from: first, commands }, .. } => {
-                (*first..).zip(commands.iter()).try_for_each(|(slot, command)| self.decided(from, slot, command, facts))
+            Message::State { slot, phase, value, .. } => self.check_state(from, (*slot, *phase), *value),
+            Message::Vote { slot, phase, vote } => self.check_vote(from, (*slot, *phase), *vote),
+            Message::Decision { slot, command } => self.check_decision(from, *slot, command, facts),
+            Message::CatchUpReply { missed: MissedSlots::Decisions { from: first, commands }, .. } => {
+                for (slot, command) in (*first..).zip(commands.iter()) {
+                    self.check_decision(from, slot, command, facts)?;
+                }
+                Ok(())
             }
             Message::Forward { .. } | Message::CatchUp { .. } | Message::CatchUpReply { .. } => Ok(()),
         }
     }
 
-    fn said_state(&mut self, from: NodeId, round: SlotPhase, value: bool) -> Checked {
-        let (slot, phase) = round;
-        let known = *self.states.entry(round).or_default().entry(from).or_insert(value);
+    /// Checks that a replica keeps its state within a phase, and that the state follows from the previous phase: from a
+    /// vote, or else from the common coin.
+    fn check_state(&mut self, from: NodeId, slot_phase: SlotPhase, value: bool) -> Checked {
+        let (slot, phase) = slot_phase;
+        let known = *self.states.entry(slot_phase).or_default().entry(from).or_insert(value);
         check(known == value, "no equivocation", || {
             format!("it has changed its state in phase {phase} of slot {slot}")
         })?;
         if phase <= 1 {
             return Ok(());
         }
+
         let before = (slot, phase - 1);
-        self.decided_value_stays(before)?;
+        self.check_value_locking(before)?;
+
         // The votes that this replica has received, including its own.
-        let mut heard = self.heard.get(&(before, from)).cloned().unwrap_or_default();
-        heard.extend(self.votes.get(&before).and_then(|votes| votes.get(&from)).map(|own| (from, *own)));
-        if heard.values().any(|vote| *vote == Some(value)) {
+        let mut received_votes = self.received_votes.get(&(before, from)).cloned().unwrap_or_default();
+        if let Some(own) = self.votes.get(&before).and_then(|votes| votes.get(&from)) {
+            received_votes.insert(from, *own);
+        }
+        if received_votes.values().any(|vote| *vote == Some(value)) {
             return Ok(());
         }
-        let rules = self.rules(slot);
-        let questions = heard.values().filter(|vote| vote.is_none()).count();
-        if questions < rules.heard_min() as usize {
+
+        // No vote was for this value, so the replica must have tossed the coin.
+        let parameters = self.parameters(slot);
+        let questions = received_votes.values().filter(|vote| vote.is_none()).count();
+        if questions < parameters.quorum() as usize {
             return violated(
                 "common coin",
                 format!("it tosses the coin in phase {phase} of slot {slot}, but received only {questions} votes of ?"),
             );
         }
-        check(value == rules.coin(phase - 1), "common coin", || {
+        check(value == parameters.coin(phase - 1), "common coin", || {
             format!("in phase {phase} of slot {slot}, its coin differs from the common one")
         })
     }
 
-    fn said_vote(&mut self, from: NodeId, round: SlotPhase, vote: Option<bool>) -> Checked {
-        let (slot, phase) = round;
-        let votes = self.votes.entry(round).or_default();
+    /// Checks that a replica keeps its vote within a phase, and that the states of a majority back the vote.
+    fn check_vote(&mut self, from: NodeId, slot_phase: SlotPhase, vote: Option<bool>) -> Checked {
+        let (slot, phase) = slot_phase;
+        let votes = self.votes.entry(slot_phase).or_default();
         check(*votes.entry(from).or_insert(vote) == vote, "no equivocation", || {
             format!("it has changed its vote in phase {phase} of slot {slot}")
         })?;
+
         let Some(value) = vote else { return Ok(()) };
         check(!votes.values().any(|other| *other == Some(!value)), "votes agree", || {
             format!("phase {phase} of slot {slot} has votes for 0 and for 1")
         })?;
-        let states = self.states.get(&round).into_iter().flat_map(SortedMap::values);
+
+        let states = self.states.get(&slot_phase).into_iter().flat_map(SortedMap::values);
         let supporters = states.filter(|state| **state == value).count();
         if supporters < majority(self.replicas) as usize {
             let bit = u8::from(value);
@@ -161,48 +182,45 @@ impl RabiaInvariants {
                 ),
             );
         }
-        self.decided_value_stays(round)
+        self.check_value_locking(slot_phase)
     }
 
     /// Checks that once `f + 1` replicas have voted for a value, all states of the next phase have that value.
-    fn decided_value_stays(&self, round: SlotPhase) -> Checked {
-        let (slot, phase) = round;
-        let votes = || self.votes.get(&round).into_iter().flat_map(SortedMap::values);
+    fn check_value_locking(&self, slot_phase: SlotPhase) -> Checked {
+        let (slot, phase) = slot_phase;
+        let votes = || self.votes.get(&slot_phase).into_iter().flat_map(SortedMap::values);
         let is_decided = |value: &bool| {
-            votes().filter(|vote| **vote == Some(*value)).count() > self.rules(slot).faulty_max() as usize
+            votes().filter(|vote| **vote == Some(*value)).count() > self.parameters(slot).faulty_max() as usize
         };
         let Some(value) = [true, false].into_iter().find(is_decided) else { return Ok(()) };
-        let next = self.states.get(&(slot, phase + 1)).into_iter().flat_map(SortedMap::values);
-        match next.into_iter().any(|state| *state != value) {
-            false => Ok(()),
-            true => violated(
-                "value locking",
-                format!(
-                    "phase {phase} of slot {slot} was decided, but another replica continues with a different value"
-                ),
-            ),
-        }
+
+        let mut next_states = self.states.get(&(slot, phase + 1)).into_iter().flat_map(SortedMap::values);
+        check(next_states.all(|state| *state == value), "value locking", || {
+            format!("phase {phase} of slot {slot} was decided, but another replica continues with a different value")
+        })
     }
 
-    fn decided(&mut self, from: NodeId, slot: u64, command: &LogCommand, facts: &Facts) -> Checked {
+    /// Checks that all replicas decide the same for a slot, that a majority proposed it, and that clients requested it.
+    fn check_decision(&mut self, from: NodeId, slot: u64, command: &LogCommand, facts: &Facts) -> Checked {
         if let Some((other, known)) = self.decisions.get(&slot) {
-            return match known == command {
-                true => Ok(()),
-                false => violated("slot agreement", format!("slot {slot} is {command} here, but {known} at {other}")),
-            };
+            return check(known == command, "slot agreement", || {
+                format!("slot {slot} is {command} here, but {known} at {other}")
+            });
         }
         self.decisions.insert(slot, (from, command.clone()));
         if *command == LogCommand::Noop {
             return Ok(());
         }
+
         let proposals = self.proposals.get(&slot).into_iter().flat_map(SortedMap::values);
         let supporters = proposals.filter(|proposal| *proposal == command).count();
         check(supporters >= majority(self.replicas) as usize, "slot agreement", || {
             format!("slot {slot} is {command}, but only {supporters} replicas proposed it")
         })?;
+
         for request in command.requests() {
-            let is_of_server = matches!(request.op, KVSOperation::Move(_));
-            check(is_of_server || facts.requests.contains_key(&request.id), "validity", || {
+            let is_from_server = matches!(request.op, KVSOperation::Move(_));
+            check(is_from_server || facts.requests.contains_key(&request.id), "validity", || {
                 format!("slot {slot} contains {}, which no client has requested", request.id)
             })?;
             let known = *self.executed.entry(request.id).or_insert(slot);

@@ -1,3 +1,8 @@
+//! The messages and timers of Rabia, and how they are labeled in pictures and in the event log.
+//!
+//! For each slot of the log, the replicas exchange `Proposal`s, and then `State`s and `Vote`s in numbered phases until
+//! they reach a `Decision`.
+
 use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
@@ -13,41 +18,41 @@ use crate::storage::MachineSnapshot;
 /// A message between replicas.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames)]
 pub enum Message {
-    /// Proxy to all other replicas: a client's request.
+    /// A client's request, which the replica that received it passes on to all others.
     Forward {
         /// The request, or a batch of them.
         command: LogCommand,
     },
     /// The sender's proposal for a slot.
     Proposal {
-        /// The slot.
+        /// The position in the log, from 0.
         slot: u64,
         /// The request.
         command: LogCommand,
     },
     /// The first round of a phase: the sender's current estimate of the outcome.
     State {
-        /// The slot.
+        /// The position in the log, from 0.
         slot: u64,
         /// The phase, from 1.
         phase: u32,
         /// Whether the request goes into the slot.
         value: bool,
-        /// If it does: the request, which a majority has proposed.
+        /// The request that a majority has proposed. None if `value` is false.
         request: Option<LogCommand>,
     },
     /// The second round of a phase: the estimate that a majority has sent.
     Vote {
-        /// The slot.
+        /// The position in the log, from 0.
         slot: u64,
         /// The phase, from 1.
         phase: u32,
-        /// None, written `?`: no majority has sent the same estimate.
+        /// The majority's estimate. None, written `?`, if the sender saw no majority.
         vote: Option<bool>,
     },
     /// The final content of a slot.
     Decision {
-        /// The slot.
+        /// The position in the log, from 0.
         slot: u64,
         /// The request; a no-op if the slot stays empty.
         command: LogCommand,
@@ -62,13 +67,13 @@ pub enum Message {
         /// The first slot that the sender of the reply has not decided.
         until: u64,
         /// The decisions that the asking replica lacks.
-        missed: Missed,
+        missed: MissedSlots,
     },
 }
 
 /// The decisions that a replica lacks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Missed {
+pub enum MissedSlots {
     /// The decisions themselves, in slot order; empty if there are none.
     Decisions {
         /// The first slot.
@@ -100,6 +105,7 @@ impl Timer {
     }
 }
 
+/// The color and the explanation of each kind of message.
 pub(super) const KINDS: &[MessageKind] = &[
     MessageKind::new("Forward", Color::Data, "a replica sends a request to the others"),
     MessageKind::new("Proposal", Color::Proposal, "the request that a replica proposes for a slot"),
@@ -117,14 +123,14 @@ pub(super) const KINDS: &[MessageKind] = &[
 impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         match self {
-            // A state's request is left out, because a state only says whether it goes into the slot.
+            // `State` doesn't count, although it can include the request: its purpose is only to say yes or no.
             Self::Forward { command } | Self::Proposal { command, .. } | Self::Decision { command, .. } => {
                 command.carries(write)
             }
-            Self::CatchUpReply { missed: Missed::Decisions { commands, .. }, .. } => {
+            Self::CatchUpReply { missed: MissedSlots::Decisions { commands, .. }, .. } => {
                 commands.iter().any(|command| command.carries(write))
             }
-            Self::CatchUpReply { missed: Missed::Snapshot(machine), .. } => machine.carries(write),
+            Self::CatchUpReply { missed: MissedSlots::Snapshot(machine), .. } => machine.carries(write),
             _ => false,
         }
     }
@@ -172,13 +178,13 @@ impl fmt::Display for Message {
             Self::Decision { slot, command: LogCommand::Noop } => write!(f, "slot {slot} stays empty"),
             Self::Decision { slot, command } => write!(f, "{command} in slot {slot}"),
             Self::CatchUp { from } => write!(f, "from slot {from}"),
-            Self::CatchUpReply { until, missed: Missed::Snapshot(_) } => {
+            Self::CatchUpReply { until, missed: MissedSlots::Snapshot(_) } => {
                 write!(f, "snapshot of all slots before {until}")
             }
-            Self::CatchUpReply { until, missed: Missed::Decisions { commands, .. } } => match commands.len() {
+            Self::CatchUpReply { until, missed: MissedSlots::Decisions { commands, .. } } => match commands.len() {
                 0 => write!(f, "nothing new before slot {until}"),
                 1 => f.write_str("1 decision"),
-                some => write!(f, "{some} decisions"),
+                count => write!(f, "{count} decisions"),
             },
         }
     }

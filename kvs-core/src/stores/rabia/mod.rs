@@ -6,6 +6,9 @@
 //! common coin, which shows the same result at every replica, breaks ties that could otherwise go on forever. Since
 //! there is no leader, a failure needs no failover.
 //!
+//! A replica works on one slot of the log at a time, its *open slot*. After the proposals, the agreement runs in
+//! *phases*. In each, replicas exchange their *states* (1: fill the slot, 0: leave it empty), and then vote on them.
+//!
 //! **Guarantee**: of `n` replicas, `f < n / 2` may fail, and messages may be lost, late, repeated and out of order.
 //! Replicas never decide differently, and they decide with probability 1 while `n - f` of them are connected. In the
 //! paper, a crashed replica stops for good. Here it can restart, so every proposal, state and vote is on disk before it
@@ -27,6 +30,7 @@ mod coin;
 mod durable;
 mod invariants;
 mod message;
+mod options;
 mod pending;
 mod store;
 mod stragglers;
@@ -39,9 +43,8 @@ use kvs_process::data::SortedMap;
 use kvs_process::disk::journal::Journal;
 use kvs_process::message::Label;
 use kvs_process::model::{KVSOperation, Request, RequestId};
-use kvs_process::options::{LIMITS, Limits, Needs, ORDER, RuleSet, SAFETY, choices, options, rules};
 use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
-use kvs_process::replication::{LogCommand, READ_ALONE, READS, ReadMode};
+use kvs_process::replication::{LogCommand, READ_ALONE, ReadMode};
 use kvs_process::status::{Activity, EntryState, LogEntry, ServerRole, ServerStatus};
 use kvs_process::time::Span;
 use serde::Serialize;
@@ -49,83 +52,18 @@ use serde::Serialize;
 use self::agreement::{Awaited, Parameters, Said, SlotAgreement, Turn};
 pub use self::coin::{Coin, common_coin};
 use self::durable::{Checkpoint, Record};
-pub use self::message::{Message, Missed, Timer};
+pub use self::message::{Message, MissedSlots, Timer};
+pub use self::options::{AgreeOn, RabiaOptions, Rule, WithoutMajority};
 use self::pending::Pending;
 pub use self::store::store;
 use crate::consensus::{Agreement, AgreementProgress, ReplicaContext};
 
 /// How long a replica waits for more requests before it proposes a batch.
 const BATCH_WAIT: Span = Span::from_ms(20);
+/// A replica ignores messages that are more than this many slots or phases ahead. The `limits` option can lower it.
+const AHEAD_MAX: u32 = 64;
 
-options! {
-    /// Options of Rabia. Changing a safety option from its default breaks a guarantee.
-    pub struct RabiaOptions {
-        /// How long a replica waits before it resends its messages about a slot.
-        #[option(ORDER.named("resend-after", "Resend after").between(10, 10_000))]
-        pub resend_after: Span = Span::from_ms(300),
-        /// The maximum number of requests that a replica proposes together.
-        #[option(ORDER.named("batch", "Requests per batch").between(1, 16))]
-        pub batch_max: u32 = 1,
-        /// How reads are answered: in the log, or by the contacted replica from its own state.
-        #[option(READS)]
-        pub reads: ReadMode = ReadMode::Log,
-        /// How many slots a replica executes before it writes a snapshot and drops decisions that most replicas have.
-        #[option(ORDER.named("snapshot-every", "Slots per snapshot").between(1, 1_000).needs(Needs::NoGroups))]
-        pub snapshot_every: u32 = 16,
-        /// For how many slots and phases ahead a replica keeps messages.
-        #[option(LIMITS)]
-        pub limits: Limits = Limits::Usual,
-        /// Which coin replicas toss when a vote is inconclusive. Common: all replicas get the same result. Private:
-        /// each replica tosses its own coin, which can delay a decision.
-        #[option(SAFETY.named("coin", "Coin"))]
-        pub coin: Coin = Coin::Common,
-        /// How a replica votes when it sees no majority for either value. The safe vote is “?”. If it tosses a coin
-        /// instead, replicas can reach different decisions.
-        #[option(SAFETY.named("without-majority", "Without a majority"))]
-        pub without_majority: WithoutMajority = WithoutMajority::Question,
-        /// On: a replica never changes its vote. Off: later messages can change it, and replicas can decide
-        /// differently.
-        #[option(SAFETY.named("frozen-votes", "Votes are final"))]
-        pub votes_are_frozen: bool = true,
-        /// What the replicas agree on for each slot: the request itself, or only whether the slot is filled. In the
-        /// second case, each replica fills it with its own request.
-        #[option(SAFETY.named("agree-on", "Replicas agree on"))]
-        pub agree_on: AgreeOn = AgreeOn::Request,
-        /// The safety rules.
-        #[options(RuleSet<Rule>)]
-        pub rules: RuleSet<Rule> = RuleSet::default(),
-    }
-}
-
-rules! {
-    /// The safety rules of Rabia.
-    pub enum Rule {
-        /// On: a replica writes its votes to disk before it sends them. Off: after a crash it can vote differently.
-        PersistVotes = ("persist-votes", "Votes on disk", "sent a message about a slot without writing it to disk"),
-        /// On: a replica that is behind gets the decisions that it missed. Off: it stays behind.
-        AnswerStragglers = ("answer-stragglers", "Help slow replicas", "did not tell another replica the decisions"),
-    }
-}
-
-choices! {
-    /// The vote of a replica that has received no majority of equal states.
-    pub enum WithoutMajority {
-        /// `?`: no majority.
-        Question = ("question", "Vote ?"),
-        /// 0 or 1, by the replica's own coin.
-        Random = ("random", "Vote by coin"),
-    }
-}
-
-choices! {
-    /// What the replicas agree on.
-    pub enum AgreeOn {
-        /// The request that a majority has proposed.
-        Request = ("request", "The request"),
-        /// Only whether the slot gets a request. Each replica then executes its own proposal.
-        Bit = ("bit", "Yes or no"),
-    }
-}
+// Marks are notes that a replica leaves in the event log, to explain what it did in a step.
 
 /// An idle replica proposes a request that it learned from another replica's proposal.
 pub const ADOPTED: Mark = Mark("has no request of its own, and proposes that of another replica");
@@ -135,23 +73,27 @@ pub const FORFEITED: Mark = Mark("proposals differ: the slot stays empty");
 pub const PUSHED_BACK: Mark = Mark("its proposal lost: proposes it again");
 /// All votes received were `?`, so the coin decides.
 pub const TOSSED: Mark = Mark("received only votes of ?: tosses the coin");
-/// Another replica is behind.
+/// A decision was sent to a replica that is still working on that slot.
 pub const STRAGGLER_TOLD: Mark = Mark("sends decisions to a replica that is behind");
 /// The disk is damaged: the replica may have lost votes.
 pub const SILENT: Mark = Mark("its disk is damaged: doesn't vote until the others have decided this slot");
 /// This replica has installed another replica's snapshot.
 pub const CAUGHT_UP: Mark = Mark("catches up with a snapshot");
-/// Decisions that a majority has were deleted.
+/// The replica has deleted old decisions that a majority has executed.
 pub const COMPACTED: Mark = Mark("deletes decisions that a majority has");
 /// A restarted replica resends its messages about the open slot.
 pub const RESUMED: Mark = Mark("continues the slot after the crash");
 /// A message is about a slot or phase too far ahead.
 pub const TOO_FAR: Mark = Mark("ignored: too far ahead");
 
-/// How many slots and phases ahead a replica usually stores messages.
-const AHEAD_MAX: u32 = 64;
-
 type Cx<'a> = ReplicaContext<'a, Rabia>;
+
+/// How a replica has learned the decision for a slot.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum DecisionSource {
+    Votes,
+    OtherReplica,
+}
 
 /// A Rabia replica.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -162,6 +104,7 @@ pub struct Rabia {
     replicas: Arc<[NodeId]>,
     #[serde(skip)]
     me: NodeId,
+
     // On disk:
     journal: Journal<Checkpoint, Record, 1>,
     /// The first slot that is not decided here. All earlier slots are executed.
@@ -170,10 +113,11 @@ pub struct Rabia {
     decided: SortedMap<u64, LogCommand>,
     /// This replica's own messages about the open slot.
     said: Vec<Said>,
-    /// The disk was damaged: the replica sends no messages about slots before this one, because it may have sent
-    /// others.
+    /// After damage to its disk, the replica takes no part in slots before this one, because it could contradict
+    /// messages that it has sent and forgotten.
     #[serde(skip)]
     silent_until: u64,
+
     // In memory:
     pending: Pending,
     /// The messages received about the open slot.
@@ -209,14 +153,14 @@ impl Agreement for Rabia {
                 Message::State { slot, phase, value, request } => {
                     self.on_state(from, slot, Said::State { phase, value }, request, cx);
                 }
-                Message::Vote { slot, phase, vote } => self.on_said(from, slot, Said::Vote { phase, vote }, cx),
+                Message::Vote { slot, phase, vote } => self.on_slot_message(from, slot, Said::Vote { phase, vote }, cx),
                 Message::Decision { slot, command } => self.on_decision(from, slot, command, cx),
                 Message::CatchUp { from: slot } => self.on_catch_up(from, slot, cx),
                 Message::CatchUpReply { until, missed } => self.on_catch_up_reply(from, until, &missed, cx),
             },
         }
         self.make_progress(cx);
-        self.set_resend(cx);
+        self.set_resend_timer(cx);
     }
 
     fn submit(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
@@ -227,12 +171,14 @@ impl Agreement for Rabia {
             cx.read(request);
             return;
         }
-        // Refuses a key that the shard doesn't have, without a slot. The oldest request is proposed first, so retries
-        // could otherwise take all slots, ahead of the steps that bring the key.
+
+        // If this shard doesn't have the key, `read` rejects the request without using a slot. The oldest request is
+        // always proposed first, so retries could otherwise starve the commands that move the key here.
         if !cx.machine.accepts(request) {
             cx.read(request);
             return;
         }
+
         if !self.is_pending(request.id) {
             self.gathering.push(request.clone());
             if self.gathering.len() >= self.options.batch_max as usize {
@@ -242,7 +188,7 @@ impl Agreement for Rabia {
             }
         }
         self.make_progress(cx);
-        self.set_resend(cx);
+        self.set_resend_timer(cx);
     }
 
     fn describe(message: &Message) -> Label<'_> {
@@ -256,19 +202,22 @@ impl Agreement for Rabia {
 
 impl AgreementProgress for Rabia {
     fn status(&self) -> ServerStatus<'_> {
-        let decided = self.decided.iter();
-        let decided = decided.map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Applied));
+        let decided =
+            self.decided.iter().map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Applied));
         let phase = self.agreement.phase();
         let state = if phase == 0 { EntryState::Proposed } else { EntryState::Accepted };
         let open = match self.said.first() {
             Some(Said::Proposal(command)) => Some(LogEntry::new(self.slot, command, None, state)),
             _ => None,
         };
-        let activity = match phase {
-            _ if self.said.is_empty() => None,
-            0 => Some(Activity::new("slot", self.slot)),
-            _ => Some(Activity::new("phase", phase.into())),
+        let activity = if self.said.is_empty() {
+            None
+        } else if phase == 0 {
+            Some(Activity::new("slot", self.slot))
+        } else {
+            Some(Activity::new("phase", phase.into()))
         };
+
         ServerStatus {
             activity,
             log: Some(Box::new(decided.chain(open))),
@@ -319,9 +268,11 @@ impl Rabia {
         self.pending.includes(id) || self.gathering.iter().any(|known| known.id == id)
     }
 
+    /// Queues the gathered requests as one command, and forwards it so that the other replicas can propose it too.
     fn send_batch(&mut self, cx: &mut Cx<'_>) {
         let command = LogCommand::of(&core::mem::take(&mut self.gathering));
-        if self.pending.add(&command, cx.machine) {
+        let is_new = self.pending.add(&command, cx.machine);
+        if is_new {
             self.send_to_all(&Message::Forward { command }, cx);
         }
     }
@@ -337,44 +288,52 @@ impl Rabia {
     fn on_proposal(&mut self, from: NodeId, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
         if slot >= self.slot {
             let is_idle = self.pending.is_empty() && self.said.is_empty();
-            if self.pending.add(&command, cx.machine) && is_idle && slot == self.slot {
+            let is_new = self.pending.add(&command, cx.machine);
+            if is_new && is_idle && slot == self.slot {
                 cx.mark(ADOPTED, slot);
             }
         }
-        self.on_said(from, slot, Said::Proposal(command), cx);
+        self.on_slot_message(from, slot, Said::Proposal(command), cx);
     }
 
     fn on_state(&mut self, from: NodeId, slot: u64, state: Said, request: Option<LogCommand>, cx: &mut Cx<'_>) {
-        self.on_said(from, slot, state, cx);
+        self.on_slot_message(from, slot, state, cx);
         let agreement = if slot == self.slot { Some(&mut self.agreement) } else { self.later.get_mut(&slot) };
-        if let (Some(agreement), Some(request)) = (agreement, request) {
+        if let Some(agreement) = agreement
+            && let Some(request) = request
+        {
             agreement.hold(request);
         }
-        if slot == self.slot && !self.options.votes_are_frozen {
-            let again = self.agreement.vote_again(self.me, self.rules());
-            if let Some(Turn::Say { said, .. }) = again {
-                self.send_durably(said, cx);
-            }
+
+        // A deliberate bug, if votes are not frozen: a late state makes the replica change its vote.
+        if slot == self.slot
+            && !self.options.votes_are_frozen
+            && let Some(vote) = self.agreement.changed_vote(self.me, self.parameters())
+        {
+            self.send_durably(vote, cx);
         }
     }
 
-    fn on_said(&mut self, from: NodeId, slot: u64, said: Said, cx: &mut Cx<'_>) {
+    /// Passes a proposal, state or vote to the agreement on its slot. If that slot is already decided here, answers
+    /// with the decision.
+    fn on_slot_message(&mut self, from: NodeId, slot: u64, said: Said, cx: &mut Cx<'_>) {
         self.record_slot(from, slot);
-        let phase = match said {
-            Said::Proposal(_) => 0,
-            Said::State { phase, .. } | Said::Vote { phase, .. } => phase,
-        };
-        let here = if slot == self.slot { self.agreement.phase() } else { 0 };
         if slot < self.slot {
             self.send_decision(from, slot, cx);
-        } else if slot - self.slot > u64::from(self.ahead_max()) || phase > here.saturating_add(self.ahead_max()) {
-            cx.mark(TOO_FAR, slot);
-        } else {
-            let rules = Parameters { options: &self.options, slot, ..self.rules() };
-            let is_open = slot == self.slot;
-            let agreement = if is_open { &mut self.agreement } else { self.later.entry(slot).or_default() };
-            agreement.hear(from, said, rules);
+            return;
         }
+
+        let is_open = slot == self.slot;
+        let own_phase = if is_open { self.agreement.phase() } else { 0 };
+        let ahead_max = self.ahead_max();
+        if slot - self.slot > u64::from(ahead_max) || said.phase() > own_phase.saturating_add(ahead_max) {
+            cx.mark(TOO_FAR, slot);
+            return;
+        }
+
+        let parameters = Parameters { options: &self.options, slot, ..self.parameters() };
+        let agreement = if is_open { &mut self.agreement } else { self.later.entry(slot).or_default() };
+        agreement.hear(from, said, parameters);
     }
 
     fn on_decision(&mut self, from: NodeId, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
@@ -398,31 +357,35 @@ impl Rabia {
     fn make_progress(&mut self, cx: &mut Cx<'_>) {
         loop {
             if let Some(command) = self.early.remove(&self.slot) {
-                self.decide(&command, false, cx);
+                self.decide(&command, DecisionSource::OtherReplica, cx);
                 continue;
             }
             if self.is_silent() {
                 return;
             }
+
             if self.said.is_empty() {
                 let Some(command) = self.pending.first().cloned() else { return };
                 cx.set_timer(Timer::Resend, self.options.resend_after);
                 self.resend_is_set = true;
                 self.send_durably(Said::Proposal(command), cx);
             }
-            let rules = Parameters { options: &self.options, ..self.rules() };
-            let turn = self.agreement.turn(rules, &mut || cx.random_below(2) == 1);
-            match turn {
+
+            // Naming `options` again borrows only that field, so that `agreement` can be changed.
+            let parameters = Parameters { options: &self.options, ..self.parameters() };
+            let step = self.agreement.turn(parameters, &mut || cx.random_below(2) == 1);
+            match step {
                 Some(Turn::Say { said, by_coin }) => {
                     if by_coin {
                         cx.mark(TOSSED, self.slot);
                     }
                     self.send_durably(said, cx);
                 }
+                // The next iteration picks up the decision through `outcome`.
                 Some(Turn::Decide(_)) => {}
                 None => {
                     let Some(command) = self.outcome() else { return };
-                    self.decide(&command, true, cx);
+                    self.decide(&command, DecisionSource::Votes, cx);
                 }
             }
         }
@@ -432,7 +395,7 @@ impl Rabia {
     fn outcome(&self) -> Option<LogCommand> {
         match self.agreement.stage() {
             Awaited::Decided(false) => Some(LogCommand::Noop),
-            Awaited::Decided(true) => self.agreement.request(self.me, self.rules()).cloned(),
+            Awaited::Decided(true) => self.agreement.request(self.me, self.parameters()).cloned(),
             Awaited::Proposals | Awaited::States(_) | Awaited::Votes(_) => None,
         }
     }
@@ -441,28 +404,30 @@ impl Rabia {
     #[track_caller]
     fn send_durably(&mut self, said: Said, cx: &mut Cx<'_>) {
         if cx.rule(Rule::PersistVotes, true) {
-            // After a crash, this replica may have to send state 1 while all others that have the request are down.
+            // Store the majority's request too. After a crash, this replica may have to send it with a state of 1 while
+            // all other replicas that know it are down.
             if !self.has_stored_request
-                && let Some(command) = self.agreement.most_proposed(self.rules()).cloned()
+                && let Some(command) = self.agreement.most_proposed(self.parameters()).cloned()
             {
                 self.journal.append(cx.disk(), &Record::Held { slot: self.slot, command });
                 self.has_stored_request = true;
             }
             self.journal.append(cx.disk(), &Record::Said { slot: self.slot, said: said.clone() });
         }
+
         self.send_to_all(&self.message(&said), cx);
-        let rules = Parameters { options: &self.options, ..self.rules() };
-        self.agreement.hear(self.me, said.clone(), rules);
+        let parameters = Parameters { options: &self.options, ..self.parameters() };
+        self.agreement.hear(self.me, said.clone(), parameters);
         self.said.push(said);
     }
 
-    /// Makes a message of this replica's proposal, state or vote for the open slot.
+    /// Builds the network message for this replica's proposal, state or vote for the open slot.
     fn message(&self, said: &Said) -> Message {
         let slot = self.slot;
         match *said {
             Said::Proposal(ref command) => Message::Proposal { slot, command: command.clone() },
             Said::State { phase, value } => {
-                let request = if value { self.agreement.most_proposed(self.rules()).cloned() } else { None };
+                let request = if value { self.agreement.most_proposed(self.parameters()).cloned() } else { None };
                 Message::State { slot, phase, value, request }
             }
             Said::Vote { phase, vote } => Message::Vote { slot, phase, vote },
@@ -471,22 +436,23 @@ impl Rabia {
 
     /// Stores a slot's decision, executes it and moves to the next slot. Tells the other replicas if this one decided
     /// by votes.
-    fn decide(&mut self, command: &LogCommand, by_votes: bool, cx: &mut Cx<'_>) {
+    fn decide(&mut self, command: &LogCommand, source: DecisionSource, cx: &mut Cx<'_>) {
         let slot = self.slot;
         self.journal.append(cx.disk(), &Record::Decided { slot, command: command.clone() });
-        if by_votes {
+        if source == DecisionSource::Votes {
             self.send_to_all(&Message::Decision { slot, command: command.clone() }, cx);
         }
         if *command == LogCommand::Noop {
             cx.mark(FORFEITED, slot);
         }
+
         let proposed = self.said.first().cloned();
         self.execute(command.clone(), cx);
         if let Some(Said::Proposal(mine)) = proposed
             && mine != *command
         {
             self.pending.add(&mine, cx.machine);
-            if self.pending.first().is_some() {
+            if !self.pending.is_empty() {
                 cx.mark(PUSHED_BACK, slot);
             }
         }
@@ -518,7 +484,7 @@ impl Rabia {
         self.options.limits.records(AHEAD_MAX)
     }
 
-    fn rules(&self) -> Parameters<'_> {
+    fn parameters(&self) -> Parameters<'_> {
         let replicas = u32::try_from(self.replicas.len()).unwrap_or(u32::MAX);
         Parameters { options: &self.options, replicas, slot: self.slot }
     }

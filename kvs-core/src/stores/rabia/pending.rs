@@ -1,3 +1,5 @@
+//! The queue from which a Rabia replica takes its next proposal.
+
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
@@ -10,26 +12,22 @@ use crate::storage::{Known, Machine};
 
 /// The sort key of a waiting command: oldest request first, by the clients' clocks. All replicas use the same order, so
 /// replicas that know the same requests propose the same one.
-type Rank = Vec<(Time, RequestId)>;
+type QueueKey = Vec<(Time, RequestId)>;
 
-/// The requests that wait for a slot: the queue `PQ` of the paper. The paper's dictionary is the machine's table of
-/// executed requests.
+/// The commands that wait for a slot of the log: the priority queue `PQ` of the Rabia paper.
+///
+/// The paper also keeps a dictionary of requests that are already in the log. Here, the state machine's table of
+/// executed requests serves that purpose.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub(super) struct Pending(SortedMap<Rank, LogCommand>);
-
-fn rank(command: &LogCommand) -> Rank {
-    command.requests().iter().map(|request| (request.called, request.id)).collect()
-}
-
-/// Whether all requests of a command are executed.
-fn is_done(command: &LogCommand, machine: &Machine) -> bool {
-    command.requests().iter().all(|request| machine.known(request) != Known::New)
-}
+pub(super) struct Pending(SortedMap<QueueKey, LogCommand>);
 
 impl Pending {
     /// Adds a command, unless all its requests are executed. Returns true if it was not waiting already.
     pub(super) fn add(&mut self, command: &LogCommand, machine: &Machine) -> bool {
-        !is_done(command, machine) && self.0.insert(rank(command), command.clone()).is_none()
+        if is_executed(command, machine) {
+            return false;
+        }
+        self.0.insert(queue_key(command), command.clone()).is_none()
     }
 
     pub(super) fn includes(&self, id: RequestId) -> bool {
@@ -47,6 +45,15 @@ impl Pending {
 
     /// Removes an executed command, and all others whose requests are executed.
     pub(super) fn remove(&mut self, executed: &LogCommand, machine: &Machine) {
-        self.0.retain(|_, command| command != executed && !is_done(command, machine));
+        self.0.retain(|_, command| command != executed && !is_executed(command, machine));
     }
+}
+
+fn queue_key(command: &LogCommand) -> QueueKey {
+    command.requests().iter().map(|request| (request.called, request.id)).collect()
+}
+
+/// Whether all requests of a command are executed.
+fn is_executed(command: &LogCommand, machine: &Machine) -> bool {
+    command.requests().iter().all(|request| machine.known(request) != Known::New)
 }

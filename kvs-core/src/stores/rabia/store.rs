@@ -1,3 +1,6 @@
+//! Describes Rabia to the catalog and the simulator: how to build its servers, what they guarantee, and which options
+//! are valid.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -15,6 +18,10 @@ use super::{Rabia, RabiaOptions, Timer};
 use crate::server::replicated_log;
 use crate::storage::smr::KVStoreConfig;
 use crate::stores::shared_invariants::add_log_invariants;
+
+/// The smallest group that still has a majority when one replica fails.
+const REPLICAS_MIN: u32 = 3;
+const REPLICAS_MAX: u32 = 7;
 
 const INFO: StoreInfo = StoreInfo {
     other_names: &["rabia"],
@@ -43,9 +50,13 @@ impl StoreProtocol for RabiaOptions {
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
         let options = Arc::new(self.clone());
-        let server =
-            |me: &NodeId| replicated_log(config, *me, servers, Rabia::new(options.clone(), servers.clone(), *me));
-        servers.iter().map(server).collect()
+        servers
+            .iter()
+            .map(|&me| {
+                let rabia = Rabia::new(options.clone(), servers.clone(), me);
+                replicated_log(config, me, servers, rabia)
+            })
+            .collect()
     }
 
     fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
@@ -87,8 +98,9 @@ impl StoreProtocol for RabiaOptions {
     }
 
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
-        check((3..=7).contains(&config.group_size()), || {
-            format!("Rabia needs 3 to 7 replicas, not {}", config.group_size())
+        let replicas = config.group_size();
+        check((REPLICAS_MIN..=REPLICAS_MAX).contains(&replicas), || {
+            format!("Rabia needs {REPLICAS_MIN} to {REPLICAS_MAX} replicas, not {replicas}")
         })?;
         check(matches!(self.reads, ReadMode::Log | ReadMode::Local), || {
             "Rabia has no leader and no leases: reads must be log or local".into()

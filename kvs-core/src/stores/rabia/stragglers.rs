@@ -1,11 +1,15 @@
-//! Resending messages, and helping replicas that are behind.
+//! Recovery from lost messages: resending, and helping replicas that are behind.
+//!
+//! A Rabia replica works on one slot of the log at a time, its *open slot*. From their messages, it learns the open
+//! slots of the others (`levels`). As long as its own slot is in progress, or another replica may be at a different
+//! one, a timer makes it resend its messages and ask for missed decisions.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::process::{NodeId, StoreContext};
 
-use super::{CAUGHT_UP, Cx, LogCommand, Message, Missed, Rabia, Rule, STRAGGLER_TOLD, Timer};
+use super::{CAUGHT_UP, Cx, LogCommand, Message, MissedSlots, Rabia, Rule, STRAGGLER_TOLD, Timer};
 
 impl Rabia {
     /// Records that another replica has reached at least this slot.
@@ -17,7 +21,7 @@ impl Rabia {
     /// Sends a decision to a replica that is still working on a decided slot.
     pub(super) fn send_decision(&mut self, node: NodeId, slot: u64, cx: &mut Cx<'_>) {
         let is_behind = self.levels.get(&node).is_none_or(|level| *level <= slot);
-        // If the decision is deleted, the replica will send `CatchUp`.
+        // If the decision is already deleted here, the other replica will get a snapshot when it sends `CatchUp`.
         let Some(command) = self.decided.get(&slot) else { return };
         if cx.rule(Rule::AnswerStragglers, is_behind) {
             cx.mark(STRAGGLER_TOLD, slot);
@@ -25,41 +29,44 @@ impl Rabia {
         }
     }
 
+    /// Sends a replica all decisions from slot `from` on, or a snapshot if some of them are already deleted.
     pub(super) fn on_catch_up(&mut self, node: NodeId, from: u64, cx: &mut Cx<'_>) {
         self.record_slot(node, from);
         if !cx.rule(Rule::AnswerStragglers, true) {
             return;
         }
+
         let commands: Vec<LogCommand> = self.decided.range(from..).map(|(_, command)| command.clone()).collect();
-        let is_whole = commands.len() as u64 == self.slot.saturating_sub(from);
-        let missed = if is_whole {
-            Missed::Decisions { from, commands: commands.into() }
+        let is_complete = commands.len() as u64 == self.slot.saturating_sub(from);
+        let missed = if is_complete {
+            MissedSlots::Decisions { from, commands: commands.into() }
         } else {
-            Missed::Snapshot(Arc::new(cx.machine.snapshot()))
+            MissedSlots::Snapshot(Arc::new(cx.machine.snapshot()))
         };
         cx.durably().send(node, Message::CatchUpReply { until: self.slot, missed });
     }
 
-    pub(super) fn on_catch_up_reply(&mut self, node: NodeId, until: u64, missed: &Missed, cx: &mut Cx<'_>) {
+    pub(super) fn on_catch_up_reply(&mut self, node: NodeId, until: u64, missed: &MissedSlots, cx: &mut Cx<'_>) {
         self.record_slot(node, until);
         match missed {
-            Missed::Decisions { from, commands } => {
+            MissedSlots::Decisions { from, commands } => {
                 let slots = (*from..).zip(commands.iter());
                 for (slot, command) in slots.filter(|(slot, _)| *slot >= self.slot) {
                     self.early.entry(slot).or_insert_with(|| command.clone());
                 }
             }
-            Missed::Snapshot(snapshot) if until > self.slot => {
+            MissedSlots::Snapshot(snapshot) if until > self.slot => {
                 if !cx.install(snapshot) {
                     return;
                 }
                 self.decided.clear();
                 self.move_to_slot(until);
+                // Drop the waiting requests that the snapshot has already executed.
                 self.pending.remove(&LogCommand::Noop, cx.machine);
                 self.checkpoint(cx);
                 cx.mark(CAUGHT_UP, until);
             }
-            Missed::Snapshot(_) => {}
+            MissedSlots::Snapshot(_) => {}
         }
     }
 
@@ -69,13 +76,18 @@ impl Rabia {
     pub(super) fn on_resend(&mut self, cx: &mut Cx<'_>) {
         self.resend_is_set = false;
         self.resend_messages(cx);
+
         let is_idle = self.said.is_empty();
-        let asked = self.others().filter(|other| match self.levels.get(other) {
-            Some(level) if *level < self.slot => is_idle,
-            level => level != Some(&self.slot),
-        });
-        for other in asked.collect::<Vec<_>>() {
-            cx.durably().send(other, Message::CatchUp { from: self.slot });
+        for other in self.others() {
+            let should_ask = match self.levels.get(&other) {
+                // The resent messages already show the other replica that it is behind, unless there were none.
+                Some(level) if *level < self.slot => is_idle,
+                Some(level) => *level > self.slot,
+                None => true,
+            };
+            if should_ask {
+                cx.durably().send(other, Message::CatchUp { from: self.slot });
+            }
         }
     }
 
@@ -90,7 +102,7 @@ impl Rabia {
         !self.said.is_empty() || self.others().any(|other| self.levels.get(&other) != Some(&self.slot))
     }
 
-    pub(super) fn set_resend(&mut self, cx: &mut Cx<'_>) {
+    pub(super) fn set_resend_timer(&mut self, cx: &mut Cx<'_>) {
         if self.needs_resend() && !self.resend_is_set {
             self.resend_is_set = true;
             cx.set_timer(Timer::Resend, self.options.resend_after);

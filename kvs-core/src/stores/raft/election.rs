@@ -1,4 +1,8 @@
-//! Leader election: sections 5.2 and 5.4.1. Pre-votes: thesis, section 9.6.
+//! Leader election.
+//!
+//! A server that stops hearing from its leader first asks for *pre-votes*, to find out whether it could win without
+//! disturbing anyone's term. If a majority agrees, it starts a new term and asks for real votes. See sections 5.2 and
+//! 5.4.1 of the Raft paper, and section 9.6 of Ongaro's thesis. The quotations are from figure 2 of the paper.
 
 use alloc::boxed::Box;
 
@@ -6,8 +10,8 @@ use kvs_process::process::{NodeId, StoreContext};
 use kvs_process::replication::{LogCommand, ReadMode, Votes};
 use kvs_process::time::{Instant, Span};
 
+use super::leadership::Leadership;
 use super::log::Position;
-use super::replication::Leadership;
 use super::{
     Cx, DEPOSED, ELECTED, LEADER_HEARD, LOST_ENTRIES, Message, OLD_TERM, OUTDATED_LOG, REFUSED_VOTE, Raft, RaftRole,
     Rule, Timer,
@@ -15,24 +19,24 @@ use super::{
 
 impl Raft {
     /// Starts the election timer with a random timeout, so that usually one server's timer fires before the others'.
-    pub(super) fn await_leader(&self, cx: &mut Cx<'_>) {
-        let least = self.options.election_timeout;
-        let more = cx.random_below(u32::try_from(least.as_us()).unwrap_or(u32::MAX));
-        cx.set_timer(Timer::Election, least + Span::from_us(u64::from(more)));
+    pub(super) fn reset_election_timer(&self, cx: &mut Cx<'_>) {
+        let timeout = self.options.election_timeout;
+        let jitter_us = cx.random_below(u32::try_from(timeout.as_us()).unwrap_or(u32::MAX));
+        cx.set_timer(Timer::Election, timeout + Span::from_us(u64::from(jitter_us)));
     }
 
     /// "If RPC request or response contains term T > currentTerm: set currentTerm = T, convert to follower." Two kinds
     /// of messages don't count: pre-vote messages about a term that has not started, and vote requests that this server
     /// must ignore.
     pub(super) fn observe_term(&mut self, from: NodeId, message: &Message, cx: &mut Cx<'_>) {
-        let has_begun = match message {
+        let term_counts = match message {
             Message::PreVote { .. } | Message::PreVoteReply { granted: true, .. } => false,
             Message::RequestVote { .. } => !self.ignores_candidate(from, cx),
             _ => true,
         };
-        if has_begun && message.term() > self.term {
-            let leads = matches!(message, Message::AppendEntries { .. } | Message::InstallSnapshot { .. });
-            self.step_down(message.term(), leads.then_some(from), cx);
+        if term_counts && message.term() > self.term {
+            let is_from_leader = matches!(message, Message::AppendEntries { .. } | Message::InstallSnapshot { .. });
+            self.step_down(message.term(), is_from_leader.then_some(from), cx);
         }
     }
 
@@ -41,16 +45,17 @@ impl Raft {
         if term > self.term {
             self.term = term;
             self.voted_for = None;
-            self.keep_vote(cx);
+            self.persist_vote(cx);
         }
         self.leader = leader;
+
         if let RaftRole::Leader(leadership) = core::mem::replace(&mut self.role, RaftRole::Follower) {
             cx.mark(DEPOSED, self.term);
             cx.cancel_timer(Timer::Heartbeat);
             for read in leadership.reads {
                 cx.redirect(read.request.id, leader);
             }
-            self.await_leader(cx);
+            self.reset_election_timer(cx);
         }
     }
 
@@ -70,9 +75,11 @@ impl Raft {
         self.options.rules.is_on(Rule::HeedLeader) && self.has_granted_lease(now)
     }
 
-    /// Whether to ignore a candidate: this server hears from a leader, and either a lease binds it or the candidate is
-    /// not a member. A removed server may not know that it was removed. Thesis, section 4.2.3. A new member may not be
-    /// in this server's log yet; its vote requests count once the leader is silent.
+    /// Whether to ignore a vote request. That happens only while this server hears from a leader, in two cases:
+    ///
+    /// - The candidate is not a member. It may have been removed without knowing it (thesis, section 4.2.3). If it is a
+    ///   new member that this server's log doesn't list yet, its requests count once the leader falls silent.
+    /// - The leader may rely on a lease from this server.
     fn ignores_candidate(&self, candidate: NodeId, cx: &mut Cx<'_>) -> bool {
         let now = cx.now();
         if !self.members().has(candidate) {
@@ -81,6 +88,7 @@ impl Raft {
         cx.rule(Rule::HeedLeader, self.has_granted_lease(now))
     }
 
+    /// At a leader, checks that a majority still replies. Any other server runs for leader, if it may.
     pub(super) fn on_election_timeout(&mut self, cx: &mut Cx<'_>) {
         let members = self.members().clone();
         if let RaftRole::Leader(leadership) = &mut self.role {
@@ -93,12 +101,14 @@ impl Raft {
             }
             return;
         }
+
         if !self.may_start_election() {
-            // A non-member (a learner or spare) whose leader no longer sends anything.
+            // A server that is not a member only forgets the leader that has fallen silent.
             self.leader = None;
             return;
         }
-        self.await_leader(cx);
+
+        self.reset_election_timer(cx);
         let now = cx.now();
         if cx.rule(Rule::HeedLeader, self.has_granted_lease(now)) {
             cx.mark(LEADER_HEARD, self.term);
@@ -106,9 +116,11 @@ impl Raft {
         }
         self.leader = None;
         if self.log.last() < self.lost {
+            // The entries that its damaged disk has lost may be committed, so the server must not lead without them.
             cx.mark(LOST_ENTRIES, self.log.last().index + 1);
             return;
         }
+
         if self.options.pre_vote {
             self.ask_for_pre_votes(cx);
         } else {
@@ -124,7 +136,9 @@ impl Raft {
             self.start_election(cx);
             return;
         }
-        let (term, last) = (self.term.saturating_add(1), self.log.last());
+
+        let term = self.term.saturating_add(1);
+        let last = self.log.last();
         for peer in self.peers() {
             cx.durably().send(peer, Message::PreVote { term, last });
         }
@@ -155,12 +169,13 @@ impl Raft {
     }
 
     pub(super) fn on_pre_vote_reply(&mut self, from: NodeId, term: u64, granted: bool, cx: &mut Cx<'_>) {
-        let needed = self.majority();
-        let is_next = granted && term == self.term.saturating_add(1) && self.members().has(from);
-        if let RaftRole::PreCandidate(votes) = &mut self.role
-            && is_next
-            && votes.add(from) >= needed
-        {
+        if !granted || term != self.term.saturating_add(1) || !self.members().has(from) {
+            return;
+        }
+        let RaftRole::PreCandidate(votes) = &mut self.role else { return };
+
+        let count = votes.add(from);
+        if count >= self.majority() {
             self.start_election(cx);
         }
     }
@@ -170,9 +185,10 @@ impl Raft {
     fn start_election(&mut self, cx: &mut Cx<'_>) {
         self.term = self.term.saturating_add(1);
         self.voted_for = Some(cx.me());
-        self.keep_vote(cx);
+        self.persist_vote(cx);
         self.leader = None;
-        self.await_leader(cx);
+        self.reset_election_timer(cx);
+
         let votes = self.own_vote();
         let count = votes.count();
         self.role = RaftRole::Candidate(votes);
@@ -180,9 +196,10 @@ impl Raft {
             self.become_leader(cx);
             return;
         }
-        let (term, last) = (self.term, self.log.last());
+
+        let last = self.log.last();
         for peer in self.peers() {
-            cx.durably().send(peer, Message::RequestVote { term, last });
+            cx.durably().send(peer, Message::RequestVote { term: self.term, last });
         }
     }
 
@@ -193,6 +210,7 @@ impl Raft {
             cx.mark(LEADER_HEARD, term);
             return;
         }
+
         let granted = if term < self.term {
             cx.mark(OLD_TERM, term);
             false
@@ -202,13 +220,14 @@ impl Raft {
         } else {
             self.is_up_to_date(last, cx)
         };
+
         if granted {
             if self.voted_for != Some(from) {
                 self.voted_for = Some(from);
-                self.keep_vote(cx);
+                self.persist_vote(cx);
             }
             if !self.leads() {
-                self.await_leader(cx);
+                self.reset_election_timer(cx);
             }
         }
         cx.durably().send(from, Message::VoteReply { term: self.term, granted });
@@ -225,23 +244,26 @@ impl Raft {
     }
 
     pub(super) fn on_vote_reply(&mut self, from: NodeId, term: u64, granted: bool, cx: &mut Cx<'_>) {
-        let needed = self.majority();
-        let is_now = granted && term == self.term && self.members().has(from);
-        if let RaftRole::Candidate(votes) = &mut self.role
-            && is_now
-            && votes.add(from) >= needed
-        {
+        if !granted || term != self.term || !self.members().has(from) {
+            return;
+        }
+        let RaftRole::Candidate(votes) = &mut self.role else { return };
+
+        let count = votes.add(from);
+        if count >= self.majority() {
             self.become_leader(cx);
         }
     }
 
-    /// Becomes leader and appends a no-op: once that is committed, the leader knows which entries are. Section 8.
+    /// Becomes leader and appends a no-op. Committing the no-op also commits all entries of earlier terms, which the
+    /// leader can't commit directly. Section 8.
     fn become_leader(&mut self, cx: &mut Cx<'_>) {
         cx.mark(ELECTED, self.term);
         let last = self.log.last().index;
         self.role = RaftRole::Leader(Box::new(Leadership::new(self.me, self.peers(), last, cx.now())));
         self.leader = Some(cx.me());
         cx.set_timer(Timer::Election, self.options.election_timeout);
+
         self.append(LogCommand::Noop, cx);
         self.advance_commit(cx);
         self.on_heartbeat(cx);

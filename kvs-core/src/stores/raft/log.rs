@@ -1,4 +1,7 @@
-//! The log: entries, their positions, and the snapshot that replaced older entries.
+//! A Raft server's log.
+//!
+//! Indices count from 1. A snapshot replaces all entries up to the log's *base*, so the log holds only later ones. The
+//! log also defines the members of the cluster, because each membership change is an entry.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -22,18 +25,20 @@ pub struct Position {
 pub struct Entry {
     /// The term of the leader that created the entry.
     pub term: u64,
-    /// The command.
+    /// What the state machine executes once the entry is committed.
     pub command: LogCommand,
 }
 
 /// A log: the entries after a snapshot.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Log {
+    /// The last position that the snapshot covers.
     base: Position,
     /// The members at the end of the snapshot.
     base_members: Members,
     entries: SharedVec<Entry>,
-    /// The last entries that the snapshot covers, up to `base`. In memory only.
+    /// The newest entries up to `base`. They stay in memory so that a follower that is only slightly behind doesn't
+    /// need the snapshot.
     #[serde(skip)]
     covered: SharedVec<Entry>,
     /// The indices of the membership changes in `entries`.
@@ -44,8 +49,8 @@ pub struct Log {
 impl Log {
     /// Creates a log that continues after a snapshot, which ends at `base` with the members `base_members`.
     pub(super) fn new(base: Position, base_members: Members, entries: Vec<Entry>) -> Self {
-        let (covered, changes) = (SharedVec::new(), SharedVec::new());
-        let mut log = Self { base, base_members, entries: entries.into(), covered, changes };
+        let mut log =
+            Self { base, base_members, entries: entries.into(), covered: SharedVec::new(), changes: SharedVec::new() };
         log.find_changes();
         log
     }
@@ -74,7 +79,7 @@ impl Log {
     }
 
     /// Returns the index of the newest membership entry. If the snapshot covers it, returns the snapshot's last index.
-    pub(super) fn members_at(&self) -> u64 {
+    pub(super) fn last_change_index(&self) -> u64 {
         self.changes().next().map_or(self.base.index, |(index, _)| index)
     }
 
@@ -88,6 +93,7 @@ impl Log {
         Position { term, index: self.base.index.saturating_add(self.entries.len() as u64) }
     }
 
+    /// Converts a log index to an index into `entries`. None if the snapshot covers it.
     fn offset(&self, index: u64) -> Option<usize> {
         usize::try_from(index.checked_sub(self.base.index)?.checked_sub(1)?).ok()
     }
@@ -116,19 +122,20 @@ impl Log {
         self.entries.iter().enumerate().map(move |(offset, entry)| (first.saturating_add(offset as u64), entry))
     }
 
-    /// Returns the entries after an index, `at_most` of them.
+    /// Returns up to `at_most` entries that follow `index`.
     pub(super) fn after(&self, index: u64, at_most: u32) -> Arc<[Entry]> {
         let rest =
             self.offset(index.saturating_add(1)).and_then(|offset| self.entries.get(offset..)).unwrap_or_default();
         rest.iter().take(at_most as usize).cloned().collect()
     }
 
-    /// Returns the entries after an index, `at_most` of them, and the position before them. None if they are no longer
-    /// available.
+    /// Returns the position at `index` and up to `at_most` entries after it, even if the snapshot covers them. None if
+    /// they are no longer in memory.
     pub(super) fn following(&self, index: u64, at_most: u32) -> Option<(Position, Arc<[Entry]>)> {
         if let Some(position) = self.position(index) {
             return Some((position, self.after(index, at_most)));
         }
+
         let from_end = usize::try_from(self.base.index.checked_sub(index)?).ok()?;
         let offset = self.covered.len().checked_sub(from_end)?;
         let term = self.covered.get(offset.checked_sub(1)?)?.term;
@@ -148,34 +155,38 @@ impl Log {
         self.iter().rev().find(|(_, entry)| entry.term == term).map(|(index, _)| index)
     }
 
-    /// Replaces all entries after an index with these.
+    /// Replaces everything after `index` with `entries`. Does nothing if `index` is before the end of the snapshot.
     pub(super) fn replace_after(&mut self, index: u64, entries: &[Entry]) {
-        if let Some(offset) = self.offset(index.saturating_add(1)) {
-            let all = self.entries.to_mut();
-            all.truncate(offset);
-            all.extend_from_slice(entries);
-            if self.changes.last().is_some_and(|last| *last > index) {
-                self.changes.to_mut().retain(|change| *change <= index);
-            }
-            for (index, entry) in (index.saturating_add(1)..).zip(entries) {
-                if matches!(entry.command, LogCommand::Members(_)) {
-                    self.changes.to_mut().push(index);
-                }
+        let Some(offset) = self.offset(index.saturating_add(1)) else { return };
+        let all = self.entries.to_mut();
+        all.truncate(offset);
+        all.extend_from_slice(entries);
+
+        if self.changes.last().is_some_and(|last| *last > index) {
+            self.changes.to_mut().retain(|change| *change <= index);
+        }
+        for (index, entry) in (index.saturating_add(1)..).zip(entries) {
+            if matches!(entry.command, LogCommand::Members(_)) {
+                self.changes.to_mut().push(index);
             }
         }
     }
 
     /// Moves the entries up to an index to `covered`, because a snapshot has replaced them.
     pub(super) fn compact(&mut self, upto: u64) {
-        if let (Some(base), Some(offset)) = (self.position(upto), self.offset(upto.saturating_add(1))) {
-            let covered = self.changes().find(|(index, _)| *index <= upto).map(|(_, members)| members.clone());
-            self.base_members = covered.unwrap_or_else(|| self.base_members.clone());
-            let rest = self.entries.to_mut().split_off(offset);
-            let newly_covered = core::mem::replace(&mut self.entries, rest.into());
-            self.covered.to_mut().extend_from_slice(&newly_covered);
-            self.changes = self.changes.iter().copied().filter(|index| *index > upto).collect();
-            self.base = base;
+        let Some(base) = self.position(upto) else { return };
+        let Some(offset) = self.offset(upto.saturating_add(1)) else { return };
+
+        let last_covered_change = self.changes().find(|(index, _)| *index <= upto);
+        if let Some((_, members)) = last_covered_change {
+            self.base_members = members.clone();
         }
+
+        let rest = self.entries.to_mut().split_off(offset);
+        let newly_covered = core::mem::replace(&mut self.entries, rest.into());
+        self.covered.to_mut().extend_from_slice(&newly_covered);
+        self.changes = self.changes.iter().copied().filter(|index| *index > upto).collect();
+        self.base = base;
     }
 
     /// Drops the entries that the snapshot covers, except for the newest ones.
@@ -216,11 +227,11 @@ mod tests {
         let members = |view| Members::new(view, (0..view).map(NodeId));
         let change = |view| Entry { term: 1, command: LogCommand::Members(members(view)) };
         let mut log = Log::new(Position::default(), members(1), [change(2), change(3)].into());
-        assert_eq!((log.members(), log.members_at()), (&members(3), 2));
+        assert_eq!((log.members(), log.last_change_index()), (&members(3), 2));
         log.replace_after(1, &[]);
-        assert_eq!((log.members(), log.members_at()), (&members(2), 1));
+        assert_eq!((log.members(), log.last_change_index()), (&members(2), 1));
         log.compact(1);
-        assert_eq!((log.base_members(), log.members_at(), log.changes().count()), (&members(2), 1, 0));
+        assert_eq!((log.base_members(), log.last_change_index(), log.changes().count()), (&members(2), 1, 0));
     }
 
     #[test]

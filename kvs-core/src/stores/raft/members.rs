@@ -1,4 +1,8 @@
-//! Membership changes: one server joins or leaves at a time. Thesis, sections 4.1 to 4.3.
+//! Membership changes, as in sections 4.1 to 4.3 of Ongaro's thesis.
+//!
+//! An administrator requests a set of members in a numbered *view*. The leader gets there by adding or removing one
+//! server per log entry, so that the majorities before and after each change overlap. A new server starts as a
+//! *learner*: it receives the log, but doesn't vote until it has caught up.
 
 use alloc::vec::Vec;
 
@@ -6,7 +10,7 @@ use kvs_process::process::{NodeId, StoreContext};
 use kvs_process::replication::{LogCommand, Members};
 use kvs_process::routing::view::ShardView;
 
-use super::replication::FollowerProgress;
+use super::leadership::FollowerProgress;
 use super::{CATCHES_UP, Cx, JOINS, LEAVES, RETIRED, Raft, RaftRole, Rule, Timer};
 
 impl Raft {
@@ -17,7 +21,7 @@ impl Raft {
     }
 
     /// Returns the members that an administrator requested last, as far as this server knows.
-    pub(super) fn asked_for(&self) -> Option<&Members> {
+    pub(super) fn requested_members(&self) -> Option<&Members> {
         self.asked.as_ref()
     }
 
@@ -26,15 +30,15 @@ impl Raft {
         self.members().has(self.me)
     }
 
-    /// Whether this server may start an election: if it is a member, or does not know yet that its removal is
-    /// committed. It may be the only server with the entry that removes it, and then no other server can win. Thesis,
-    /// section 4.2.2.
+    /// Whether this server may start an election. Members may, and so may a removed server until it knows that its
+    /// removal is committed: if only that server has the newest entry, the others may be unable to win. Thesis, section
+    /// 4.2.2.
     pub(super) fn may_start_election(&self) -> bool {
-        self.is_member() || self.log.members_at() > self.commit
+        self.is_member() || self.log.last_change_index() > self.commit
     }
 
     /// Takes an administrator's request for new members; ignores it if it is not newer than the last one.
-    pub(super) fn ask_for(&mut self, view: &ShardView, cx: &mut Cx<'_>) {
+    pub(super) fn request_members(&mut self, view: &ShardView, cx: &mut Cx<'_>) {
         if self.asked.as_ref().is_none_or(|asked| asked.view < view.epoch) {
             self.asked = Some(Members::new(view.epoch, view.nodes()));
             if let RaftRole::Leader(leadership) = &mut self.role {
@@ -46,29 +50,32 @@ impl Raft {
 
     /// Takes the leader's next step towards the requested members.
     pub(super) fn change_members(&mut self, cx: &mut Cx<'_>) {
-        let is_settled = self.log.members_at() <= self.commit;
         if !self.leads() || (self.asked.is_none() && self.is_member()) {
             return;
         }
+
+        let is_last_change_committed = self.log.last_change_index() <= self.commit;
         let members = self.members().clone();
         // If the log already has members of a newer view, the known request is outdated.
         let asked = match &self.asked {
             Some(asked) if asked.view >= members.view => asked.clone(),
             _ => members.clone(),
         };
+
         self.add_learners(&asked, cx);
-        if is_settled {
+        if is_last_change_committed {
             self.remove_servers(&members, &asked, cx);
         }
-        if is_settled && !self.is_member() {
+        if is_last_change_committed && !self.is_member() {
             self.retire_from_lead(cx);
             return;
         }
         if asked.servers == members.servers {
             return;
         }
+
         let next = if cx.rule(Rule::OneChangeAtATime, true) {
-            if !is_settled || cx.rule(Rule::ChangeAfterOwnEntry, !self.knows_commit()) {
+            if !is_last_change_committed || cx.rule(Rule::ChangeAfterOwnEntry, !self.knows_commit()) {
                 return;
             }
             let Some(next) = self.next_members(&members, &asked, cx) else { return };
@@ -92,48 +99,64 @@ impl Raft {
     /// requested members are members already.
     fn next_members(&mut self, members: &Members, asked: &Members, cx: &mut Cx<'_>) -> Option<Members> {
         let RaftRole::Leader(leadership) = &self.role else { return None };
-        let (now, timeout) = (cx.now(), self.options.election_timeout);
-        let is_silent = |server: &NodeId| leadership.is_silent(*server, now, timeout);
+        let now = cx.now();
+        let is_silent = |server: &NodeId| leadership.is_silent(*server, now, self.options.election_timeout);
         let joining = || asked.servers.iter().copied().filter(|server| !members.has(*server));
         let leaving = || members.servers.iter().copied().filter(|server| !asked.has(*server));
-        let without = |server| members.without(asked.view, server);
+
         if let Some(dead) = leaving().find(is_silent) {
-            return Some(without(dead));
+            return Some(members.without(asked.view, dead));
         }
+
         let has_caught_up = |server: &NodeId| leadership.has_caught_up(*server) && !is_silent(server);
         if let Some(new) = joining().find(|server| !self.options.catch_up || has_caught_up(server)) {
             return Some(members.with(asked.view, new));
         }
-        let stay = members.servers.iter().filter(|server| asked.has(**server)).count();
-        if joining().any(|server| !is_silent(&server)) || stay < asked.majority() as usize {
+
+        let awaits_learner = joining().any(|server| !is_silent(&server));
+        let staying = members.servers.iter().filter(|server| asked.has(**server)).count();
+        if awaits_learner || staying < asked.majority() as usize {
             return None;
         }
-        let (me, mut leaving): (NodeId, Vec<NodeId>) = (self.me, leaving().collect());
-        leaving.sort_by_key(|server| *server == me);
+
+        let mut leaving: Vec<NodeId> = leaving().collect();
         if leaving.is_empty() {
             return None;
         }
+        leaving.sort_by_key(|server| *server == self.me);
+
         // A removal that too few servers can commit would stay pending and block all later changes. So the leader first
         // checks that a majority of the remaining members replies.
-        let round = match leadership.removal_round {
-            Some(round) => round,
-            None => {
-                self.begin_round(cx);
-                let RaftRole::Leader(leadership) = &mut self.role else { return None };
-                *leadership.removal_round.insert(leadership.round)
-            }
-        };
+        let round = self.ensure_removal_round(cx)?;
         let RaftRole::Leader(leadership) = &self.role else { return None };
-        leaving.into_iter().map(without).find(|next| leadership.confirmed_round(next) >= round)
+        leaving
+            .into_iter()
+            .map(|server| members.without(asked.view, server))
+            .find(|next| leadership.confirmed_round(next) >= round)
+    }
+
+    /// Returns the heartbeat round that must be answered before the next removal, and starts it if there is none yet.
+    fn ensure_removal_round(&mut self, cx: &mut Cx<'_>) -> Option<u64> {
+        let RaftRole::Leader(leadership) = &self.role else { return None };
+        if let Some(round) = leadership.removal_round {
+            return Some(round);
+        }
+
+        self.begin_round(cx);
+        let RaftRole::Leader(leadership) = &mut self.role else { return None };
+        leadership.removal_round = Some(leadership.round);
+        leadership.removal_round
     }
 
     /// Starts to replicate the log to new servers. They are learners and do not vote yet.
     fn add_learners(&mut self, asked: &Members, cx: &mut Cx<'_>) {
-        let (me, last) = (self.me, self.log.last().index);
+        let me = self.me;
+        let last = self.log.last().index;
         for server in asked.servers.iter().copied().filter(|server| *server != me) {
             let RaftRole::Leader(leadership) = &mut self.role else { return };
-            if leadership.start_replicating(server, FollowerProgress::of_learner(last, cx.now())) {
-                cx.mark(JOINS, u64::from(server.0) + 1);
+            let is_new = leadership.start_replicating(server, FollowerProgress::for_learner(last, cx.now()));
+            if is_new {
+                cx.mark(JOINS, server_number(server));
                 self.send_entries(server, cx);
             }
         }
@@ -146,7 +169,7 @@ impl Raft {
         let is_gone = |server: &NodeId| !members.has(*server) && !asked.has(*server);
         let gone: Vec<NodeId> = leadership.followers().filter(is_gone).collect();
         for server in gone {
-            cx.mark(LEAVES, u64::from(server.0) + 1);
+            cx.mark(LEAVES, server_number(server));
             self.send_entries(server, cx);
             if let RaftRole::Leader(leadership) = &mut self.role {
                 leadership.stop_replicating(server);
@@ -173,19 +196,25 @@ impl Raft {
     /// Handles a learner's reply. The learner has caught up if it took less than one election timeout to receive
     /// everything that was in the log. Otherwise it must next receive what was added meanwhile.
     pub(super) fn note_catching_up(&mut self, server: NodeId, cx: &mut Cx<'_>) {
-        let (last, timeout) = (self.log.last().index, self.options.election_timeout);
+        let last = self.log.last().index;
         let RaftRole::Leader(leadership) = &mut self.role else { return };
-        if leadership.note_catching_up(server, last, cx.now(), timeout) {
-            cx.mark(CATCHES_UP, u64::from(server.0) + 1);
+        let has_caught_up = leadership.note_catching_up(server, last, cx.now(), self.options.election_timeout);
+        if has_caught_up {
+            cx.mark(CATCHES_UP, server_number(server));
         }
     }
+}
+
+/// Returns the number by which users know a server. It counts from 1, while node IDs count from 0.
+fn server_number(server: NodeId) -> u64 {
+    u64::from(server.0) + 1
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn of(servers: &[u32]) -> Members {
+    fn members(servers: &[u32]) -> Members {
         Members::new(1, servers.iter().copied().map(NodeId))
     }
 
@@ -201,9 +230,9 @@ mod tests {
 
     #[test]
     fn majorities_may_not_overlap_when_two_servers_change() {
-        assert!(!of(&[0, 1, 2]).always_meet(&of(&[0, 1, 2, 3, 4])));
-        assert!(!of(&[0, 1, 2]).always_meet(&of(&[0, 3, 4])));
-        assert!(!of(&[0]).always_meet(&of(&[1])));
-        assert!(of(&[0, 1, 2, 3]).always_meet(&of(&[0, 1, 2])));
+        assert!(!members(&[0, 1, 2]).always_meet(&members(&[0, 1, 2, 3, 4])));
+        assert!(!members(&[0, 1, 2]).always_meet(&members(&[0, 3, 4])));
+        assert!(!members(&[0]).always_meet(&members(&[1])));
+        assert!(members(&[0, 1, 2, 3]).always_meet(&members(&[0, 1, 2])));
     }
 }

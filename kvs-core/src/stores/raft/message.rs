@@ -1,3 +1,7 @@
+//! The messages and timers of Raft, and how they are labeled in pictures and in the event log.
+//!
+//! Sections and figures are those of the Raft paper, unless Ongaro's thesis is named.
+
 use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
@@ -49,7 +53,7 @@ pub enum Message {
         term: u64,
         /// The position right before the entries.
         prev: Position,
-        /// The entries.
+        /// The entries to append after `prev`.
         entries: Arc<[Entry]>,
         /// The leader's commit index.
         commit: u64,
@@ -64,7 +68,7 @@ pub enum Message {
         /// The round that the reply belongs to.
         round: u64,
         /// The result of the log consistency check.
-        result: Appended,
+        result: AppendResult,
     },
     /// A snapshot of the state after all entries up to a position, sent in one piece. Section 7.
     InstallSnapshot {
@@ -83,10 +87,11 @@ pub enum Message {
 
 /// The result of AppendEntries at a follower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Appended {
+pub enum AppendResult {
     /// Success: the follower's log matches the leader's up to this index.
     UpTo(u64),
-    /// The entry before the new ones is missing or has another term. Section 5.3, last but one paragraph.
+    /// The entry before the new ones is missing or has another term. The fields let the leader skip a whole
+    /// term of conflicting entries, as described near the end of section 5.3.
     Refused {
         /// The term of the follower's conflicting entry, if it has one at that index.
         term: Option<u64>,
@@ -114,6 +119,7 @@ impl Message {
     }
 }
 
+/// The color and the explanation of each kind of message.
 pub(super) const KINDS: &[MessageKind] = &[
     MessageKind::new("PreVote", Color::Election, "pre-vote: would you vote for me?").routine(Routine::Always),
     MessageKind::new("PreVoteReply", Color::Ack, "pre-vote: yes or no").routine(Routine::Always),
@@ -141,7 +147,7 @@ impl Payload for Message {
         Some(match self {
             Self::PreVoteReply { granted, .. } | Self::VoteReply { granted, .. } => yes_or_no(*granted).into(),
             Self::AppendEntries { entries, .. } if let [only] = &entries[..] => only.command.brief(),
-            Self::AppendReply { result, .. } => yes_or_no(matches!(result, Appended::UpTo(_))).into(),
+            Self::AppendReply { result, .. } => yes_or_no(matches!(result, AppendResult::UpTo(_))).into(),
             _ => String::new(),
         })
     }
@@ -166,11 +172,11 @@ impl fmt::Display for Message {
                     write!(f, "term {term}, slots {} to {last}", prev.index + 1)
                 }
             },
-            Self::AppendReply { result: Appended::UpTo(index), .. } => write!(f, "yes, up to slot {index}"),
-            Self::AppendReply { result: Appended::Refused { index, .. }, .. } => {
+            Self::AppendReply { result: AppendResult::UpTo(index), .. } => write!(f, "yes, up to slot {index}"),
+            Self::AppendReply { result: AppendResult::Refused { index, .. }, .. } => {
                 write!(f, "no, resend from slot {index}")
             }
-            Self::AppendReply { term, result: Appended::TermIsOver, .. } => write!(f, "no, the term is {term}"),
+            Self::AppendReply { term, result: AppendResult::TermIsOver, .. } => write!(f, "no, the term is {term}"),
             Self::InstallSnapshot { last, .. } => write!(f, "up to slot {}", last.index),
         }
     }

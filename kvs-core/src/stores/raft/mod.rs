@@ -34,11 +34,11 @@
 //!
 //! # Damaged disks
 //!
-//! Each journal record repeats the term, the vote and the last position of the log. So a server with a damaged record
-//! has lost entries, but no promise. It votes only for candidates that are as up to date as its log was, can't lead
-//! until its log is, and gets the lost entries from the leader. Without an intact copy of its promises, it refuses to
-//! start. After Alagappan et al., *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018, sections 3.3 and
-//! 3.4.
+//! Each journal record repeats the term, the vote and the last position of the log. So a damaged record can cost a
+//! server entries, but the server still knows these three. It votes only for candidates that are as up to date as its
+//! log was before the damage, and doesn't run for leader until it has caught up again. If no intact copy of the three
+//! is left, it refuses to start. This follows Alagappan et al., *Protocol-Aware Recovery for Consensus-Based Storage*,
+//! FAST 2018, sections 3.3 and 3.4.
 //!
 //! # Messages
 //!
@@ -115,10 +115,12 @@
 //!
 //! # Reads
 //!
+//! A *round* is one heartbeat to each follower. The leader numbers its rounds, and replies repeat the number.
+//!
 //! | mode | rule |
 //! |---|---|
 //! | `Log` | a read gets a slot, as a write does |
-//! | `ReadIndex` | the leader replies when a majority has answered a heartbeat round that started after the read arrived |
+//! | `ReadIndex` | the leader replies when a majority has answered a round that started after the read arrived |
 //! | `Lease` | the leader replies at once if a majority has answered a round that started less than 0.9·E ago |
 //! | `Local` | the contacted server replies from its own state |
 //!
@@ -177,6 +179,7 @@
 mod durable;
 mod election;
 mod invariants;
+mod leadership;
 mod log;
 mod members;
 mod message;
@@ -199,16 +202,17 @@ use kvs_process::routing::view::ShardView;
 use kvs_process::status::{EntryState, Field, LogEntry, ServerRole, ServerStatus, Term};
 use kvs_process::time::Instant;
 pub use log::{Entry, Log, Position};
-pub use message::{Appended, Message, Timer};
+pub use message::{AppendResult, Message, Timer};
 pub use options::{RaftOptions, Rule};
 use serde::Serialize;
 
 use self::durable::RaftJournal;
-use self::reads::WaitingRead;
-use self::replication::Leadership;
+use self::leadership::Leadership;
 pub use self::store::store;
 use crate::consensus::{Agreement, AgreementProgress, ReplicaContext};
 use crate::storage::MachineSnapshot;
+
+// Marks are notes that a server leaves in the event log, to explain what it did in a step.
 
 /// A candidate received votes from a majority.
 pub const ELECTED: Mark = Mark("elected leader");
@@ -267,10 +271,12 @@ type Cx<'a> = ReplicaContext<'a, Raft>;
 pub struct Raft {
     #[serde(skip)]
     options: Arc<RaftOptions>,
+    /// All servers of the cluster, including those that are not members.
     #[serde(skip)]
     servers: Arc<[NodeId]>,
     #[serde(skip)]
     me: NodeId,
+
     // On disk:
     term: u64,
     voted_for: Option<NodeId>,
@@ -280,10 +286,14 @@ pub struct Raft {
     /// The last position of the log before the disk was damaged; zero if it was not.
     #[serde(skip)]
     lost: Position,
+
     // In memory:
+    /// The last index that is known to be committed.
     commit: u64,
+    /// The last index that the state machine has executed.
     applied: u64,
     leader: Option<NodeId>,
+    /// When the last message from a leader arrived.
     heard_at: Option<Instant>,
     /// The members that an administrator requested last.
     asked: Option<Members>,
@@ -317,7 +327,7 @@ impl Agreement for Raft {
 
     fn announce(&mut self, views: &[Arc<ShardView>], cx: &mut Cx<'_>) {
         if let Some(newest) = views.last() {
-            self.ask_for(newest, cx);
+            self.request_members(newest, cx);
         }
     }
 
@@ -345,28 +355,21 @@ impl AgreementProgress for Raft {
             RaftRole::Candidate(_) => ServerRole::Candidate,
             RaftRole::Leader(_) => ServerRole::Leader,
         };
-        let entry = |(index, entry): (u64, &Entry)| {
-            let state = match index {
-                _ if index <= self.applied => EntryState::Applied,
-                _ if index <= self.commit => EntryState::Chosen,
-                _ => EntryState::Accepted,
-            };
-            LogEntry::new(index, &entry.command, Some(Term::Election(entry.term)), state)
-        };
         let votes = match &self.role {
             RaftRole::PreCandidate(votes) | RaftRole::Candidate(votes) => {
                 Some((votes.count(), self.members().majority()))
             }
             RaftRole::Follower | RaftRole::Leader(_) => None,
         };
-        let is_timed = !self.leads() && self.may_start_election();
+        let awaits_leader = !self.leads() && self.may_start_election();
+
         ServerStatus {
             leads: self.leads(),
             term: Some(Term::Election(self.term)),
-            log: Some(Box::new(self.log.iter().map(entry))),
+            log: Some(Box::new(self.log.iter().map(|(index, entry)| self.entry_status(index, entry)))),
             next_to_apply: self.applied + 1,
             votes,
-            timer: is_timed.then(|| (Timer::Election.into(), self.options.longest_election_timeout())),
+            timer: awaits_leader.then(|| (Timer::Election.into(), self.options.longest_election_timeout())),
             ..ServerStatus::new(role).with_fields(|| [Field::server("voted for", self.voted_for)].into())
         }
     }
@@ -383,8 +386,8 @@ impl AgreementProgress for Raft {
 impl Raft {
     /// Creates a server that has not booted. The last `options.spares` servers are not members at first.
     pub fn new(options: Arc<RaftOptions>, servers: Arc<[NodeId]>, me: NodeId) -> Self {
-        let members = servers.len().saturating_sub(options.spares as usize);
-        let members = Members::new(1, servers.iter().copied().take(members));
+        let member_count = servers.len().saturating_sub(options.spares as usize);
+        let members = Members::new(1, servers.iter().copied().take(member_count));
         Self {
             options,
             servers,
@@ -434,25 +437,41 @@ impl Raft {
             Err(fault) => return cx.refuse_to_start(fault),
         };
         if let Some(durable) = durable {
-            (self.term, self.voted_for) = (durable.term, durable.voted_for);
-            (self.log, self.snapshot, self.lost) = (durable.log, durable.snapshot, durable.lost);
+            self.term = durable.term;
+            self.voted_for = durable.voted_for;
+            self.log = durable.log;
+            self.snapshot = durable.snapshot;
+            self.lost = durable.lost;
             if !cx.restore(&self.snapshot) {
                 return;
             }
-            // It may have promised a lease before the crash, so it acts as if it had just heard from a leader.
+            // The server may have granted a lease before the crash, so it acts as if it had just heard from a leader.
             self.heard_at = Some(cx.now());
         }
+
         self.commit = self.log.base().index;
         self.applied = self.commit;
         self.checkpoint(cx);
         if self.may_start_election() {
-            self.await_leader(cx);
+            self.reset_election_timer(cx);
         }
     }
 
-    /// Returns the other members.
+    fn entry_status(&self, index: u64, entry: &Entry) -> LogEntry {
+        let state = if index <= self.applied {
+            EntryState::Applied
+        } else if index <= self.commit {
+            EntryState::Chosen
+        } else {
+            EntryState::Accepted
+        };
+        LogEntry::new(index, &entry.command, Some(Term::Election(entry.term)), state)
+    }
+
+    /// Returns the other members. The iterator doesn't borrow `self`.
     fn peers(&self) -> impl Iterator<Item = NodeId> + use<> {
-        let (servers, me) = (self.members().servers.clone(), self.me);
+        let servers = self.members().servers.clone();
+        let me = self.me;
         (0..servers.len()).map(move |index| servers[index]).filter(move |server| *server != me)
     }
 

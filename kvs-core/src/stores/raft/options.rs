@@ -1,7 +1,16 @@
+//! The options of Raft, and the safety rules that can be switched off to see what goes wrong without them.
+//!
+//! The doc comments inside the macros are also the help texts that users see. Section numbers refer to the Raft paper,
+//! unless they name Ongaro's thesis.
+
 use kvs_process::options::{CLUSTER, Condition, LIMITS, Limits, Needs, ORDER, RuleSet, SAFETY, options, rules};
 use kvs_process::replication::{READS, ReadMode};
 use kvs_process::time::Span;
 
+/// The part of the election timeout for which a leader trusts its lease, in tenths.
+const TRUSTED_LEASE_TENTHS: u64 = 9;
+
+// Some options have an effect only under one of these conditions.
 const LEASES: &[Condition] = &[Condition::Is("reads", "lease")];
 const READ_ROUNDS: &[Condition] =
     &[Condition::Any(&[Condition::Is("reads", "read-index"), Condition::Is("reads", "lease")])];
@@ -121,6 +130,6 @@ impl RaftOptions {
     /// Returns how long a leader trusts its lease. It is 10 % shorter than the followers' timeout, because clocks may
     /// run at different speeds.
     pub fn lease(&self) -> Span {
-        Span::from_us(self.election_timeout.as_us() / 10 * 9)
+        Span::from_us(self.election_timeout.as_us() / 10 * TRUSTED_LEASE_TENTHS)
     }
 }

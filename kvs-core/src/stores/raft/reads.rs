@@ -1,4 +1,8 @@
-//! Client requests: writes get a slot; reads may be answered without one. Section 8; thesis, sections 6.3 and 6.4.
+//! Client requests. A write always goes through the log, but a read can avoid that, depending on the [`ReadMode`].
+//!
+//! To answer a read from its own state, a leader must be sure that it has not been replaced. It either waits until a
+//! majority has answered a new round of heartbeats, or relies on a *lease*: a majority has answered so recently that it
+//! won't vote for anyone else yet. See section 8 of the Raft paper, and sections 6.3 and 6.4 of Ongaro's thesis.
 
 use alloc::sync::Arc;
 
@@ -20,27 +24,33 @@ pub(super) struct WaitingRead {
 impl Raft {
     /// Takes a client's request: replies to it, appends it to the log, or redirects the client to the leader.
     pub(super) fn on_request(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
-        let reads = if cx.machine.needs_slot(request) { ReadMode::Log } else { self.options.reads };
-        if reads == ReadMode::Local {
-            cx.mark(READ_ALONE, u64::from(request.id.sequence));
-            cx.read(request);
-            return;
-        }
-        if !self.leads() {
+        let mode = if cx.machine.needs_slot(request) { ReadMode::Log } else { self.options.reads };
+        if mode != ReadMode::Local && !self.leads() {
             cx.redirect(request.id, self.leader);
             return;
         }
-        match reads {
+
+        match mode {
+            ReadMode::Local => {
+                cx.mark(READ_ALONE, u64::from(request.id.sequence));
+                cx.read(request);
+            }
             ReadMode::Lease if self.has_lease(cx.now()) => cx.read(request),
             ReadMode::Lease | ReadMode::ReadIndex => self.await_round(request, cx),
-            // Drops a retry. If each retry were appended, slow replies would cause retries that slow down all replies.
-            _ if self.is_in_log(request) => cx.mark(ALREADY_THERE, u64::from(request.id.sequence)),
-            _ => {
-                self.append(LogCommand::Op(request.clone()), cx);
-                self.advance_commit(cx);
-                self.replicate(cx);
-            }
+            ReadMode::Log => self.append_request(request, cx),
         }
+    }
+
+    fn append_request(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
+        // If retries were appended too, slow replies would cause more work, which would slow the replies even more.
+        if self.is_in_log(request) {
+            cx.mark(ALREADY_THERE, u64::from(request.id.sequence));
+            return;
+        }
+
+        self.append(LogCommand::Op(request.clone()), cx);
+        self.advance_commit(cx);
+        self.replicate(cx);
     }
 
     /// Whether this request is in the log and not committed yet.
@@ -63,7 +73,9 @@ impl Raft {
         let began = if self.options.lease_from_request {
             leadership.rounds.iter().find(|(round, _)| *round == confirmed).map(|(_, began)| *began)
         } else if confirmed > 0 {
-            Some(leadership.confirmed.1)
+            // A deliberate bug: the followers' timeouts began before their replies arrived here.
+            let (_, confirmed_at) = leadership.confirmed;
+            Some(confirmed_at)
         } else {
             None
         };
@@ -76,13 +88,15 @@ impl Raft {
         let members = self.members().clone();
         let RaftRole::Leader(leadership) = &mut self.role else { return };
         cx.mark(READ_WAITS, u64::from(request.id.sequence));
+
         let is_round_open = leadership.confirmed_round(&members) < leadership.round;
         // A retry keeps its original round. Otherwise a client that retries often would never get a reply.
         if leadership.reads.iter().all(|read| read.request.id != request.id) {
-            let joins = is_round_open && !cx.rule(Rule::ReadsStartRound, true);
-            let round = leadership.round + u64::from(!joins);
+            let joins_open_round = is_round_open && !cx.rule(Rule::ReadsStartRound, true);
+            let round = if joins_open_round { leadership.round } else { leadership.round + 1 };
             leadership.reads.push(WaitingRead { request: request.clone(), round });
         }
+
         if !is_round_open {
             self.begin_round(cx);
         }
@@ -92,7 +106,8 @@ impl Raft {
     /// Answers the reads whose round is confirmed. This server has executed everything it has committed, so there is
     /// nothing else to wait for.
     pub(super) fn serve_reads(&mut self, cx: &mut Cx<'_>) {
-        let (members, knows_commit) = (self.members().clone(), self.knows_commit());
+        let members = self.members().clone();
+        let knows_commit = self.knows_commit();
         let RaftRole::Leader(leadership) = &mut self.role else { return };
         let confirmed = leadership.confirmed_round(&members);
         leadership.reads.retain(|read| {
@@ -102,6 +117,8 @@ impl Raft {
             }
             !is_confirmed
         });
+
+        // Reads that arrived during the last round need another one. Start it now instead of at the next heartbeat.
         let round = leadership.round;
         if confirmed == round && leadership.reads.iter().any(|read| read.round > round) {
             self.begin_round(cx);

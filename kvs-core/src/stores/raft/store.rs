@@ -1,3 +1,6 @@
+//! Describes Raft to the catalog and the simulator: how to build its servers, what they guarantee, and which options
+//! are valid.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -14,6 +17,9 @@ use super::invariants::RaftInvariants;
 use super::{Raft, RaftOptions, Timer};
 use crate::server::replicated_log;
 use crate::stores::shared_invariants::add_log_invariants;
+
+/// The maximum size of a Raft group, spares included.
+const SERVERS_MAX: u32 = 9;
 
 const INFO: StoreInfo = StoreInfo {
     title: "Raft",
@@ -41,9 +47,13 @@ impl StoreProtocol for RaftOptions {
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
         let options = Arc::new(self.clone());
-        let server =
-            |me: &NodeId| replicated_log(config, *me, servers, Raft::new(options.clone(), servers.clone(), *me));
-        servers.iter().map(server).collect()
+        servers
+            .iter()
+            .map(|&me| {
+                let raft = Raft::new(options.clone(), servers.clone(), me);
+                replicated_log(config, me, servers, raft)
+            })
+            .collect()
     }
 
     fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
@@ -93,16 +103,16 @@ impl StoreProtocol for RaftOptions {
     }
 
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
-        const SERVERS_MAX: u32 = 9;
-        let (servers, heartbeat, timeout) = (config.group_size(), self.heartbeat, self.election_timeout);
+        let servers = config.group_size();
         check(self.spares < servers, || {
             "spares must be fewer than all servers: Raft needs at least one member".into()
         })?;
         check(servers <= SERVERS_MAX, || {
             format!("{servers} servers are too many: Raft supports at most {SERVERS_MAX}")
         })?;
-        check(heartbeat < timeout, || {
-            format!("heartbeat ({heartbeat}) must be shorter than election-timeout ({timeout})")
+
+        check(self.heartbeat < self.election_timeout, || {
+            format!("heartbeat ({}) must be shorter than election-timeout ({})", self.heartbeat, self.election_timeout)
         })
     }
 }

@@ -13,7 +13,7 @@ impl Bench {
     fn announce(&mut self, epoch: u32, nodes: &[NodeId]) -> Vec<(NodeId, Message)> {
         let all = Shard { name: ShardName::whole(), nodes: nodes.into() };
         let view = ShardView { epoch, shards: [all].into() };
-        self.with(|raft, cx| raft.ask_for(&view, cx))
+        self.with(|raft, cx| raft.request_members(&view, cx))
     }
 
     fn members(&self) -> Vec<NodeId> {
@@ -27,7 +27,7 @@ impl Bench {
     /// A follower answers the latest round: it stores the log up to `upto`.
     fn acknowledge(&mut self, from: NodeId, upto: u64) -> Vec<(NodeId, Message)> {
         let round = if let RaftRole::Leader(leadership) = &self.raft.role { leadership.round } else { 1 };
-        self.receive(from, Message::AppendReply { term: self.raft.term, round, result: Appended::UpTo(upto) })
+        self.receive(from, Message::AppendReply { term: self.raft.term, round, result: AppendResult::UpTo(upto) })
     }
 }
 
@@ -48,8 +48,10 @@ fn new_servers_start_as_learners() {
     assert_eq!(bench.members(), [ME, YOU]);
     bench.submit(1, put());
     let commit = bench.raft.commit;
-    bench
-        .receive(THIRD, Message::AppendReply { term: 1, round: 1, result: Appended::Refused { term: None, index: 1 } });
+    bench.receive(
+        THIRD,
+        Message::AppendReply { term: 1, round: 1, result: AppendResult::Refused { term: None, index: 1 } },
+    );
     assert_eq!((bench.raft.commit, bench.members()), (commit, [ME, YOU].into()));
     bench.acknowledge_all(YOU);
     assert_eq!(bench.raft.commit, commit + 1);

@@ -55,7 +55,7 @@ impl Bench {
         self.receive(YOU, Message::VoteReply { term, granted: true });
         assert!(self.raft.leads());
         let (index, round) = (self.raft.log.last().index, 1);
-        self.receive(YOU, Message::AppendReply { term, round, result: Appended::UpTo(index) });
+        self.receive(YOU, Message::AppendReply { term, round, result: AppendResult::UpTo(index) });
         assert_eq!(self.raft.commit, index);
         self
     }
@@ -78,7 +78,7 @@ fn entries(term: u64, prev: Position, terms: &[u64], commit: u64) -> Message {
     Message::AppendEntries { term, prev, entries: noops(terms), commit, round: 1 }
 }
 
-fn reply(term: u64, result: Appended) -> Vec<(NodeId, Message)> {
+fn reply(term: u64, result: AppendResult) -> Vec<(NodeId, Message)> {
     [(YOU, Message::AppendReply { term, round: 1, result })].into()
 }
 
@@ -94,8 +94,8 @@ fn no_vote_in_an_old_term() {
 /// "RequestVote 2. If votedFor is null or candidateId […] grant vote", also after a crash.
 #[test]
 fn one_vote_per_term_even_after_a_crash() {
-    for (keep_vote, second) in [(true, false), (false, true)] {
-        let mut bench = Bench::new(|options| options.rules = options.rules.with(Rule::KeepVote, keep_vote));
+    for (persist_vote, second) in [(true, false), (false, true)] {
+        let mut bench = Bench::new(|options| options.rules = options.rules.with(Rule::KeepVote, persist_vote));
         let vote_request = Message::RequestVote { term: 1, last: at(0, 0) };
         let vote = Message::VoteReply { term: 1, granted: true };
         assert_eq!(bench.receive(YOU, vote_request.clone()), [(YOU, vote.clone())]);
@@ -127,7 +127,7 @@ fn no_vote_for_an_outdated_log() {
 fn entries_from_a_stale_leader_are_rejected() {
     let mut bench = Bench::new(|_| {});
     bench.receive(THIRD, entries(3, at(0, 0), &[], 0));
-    assert_eq!(bench.receive(YOU, entries(2, at(0, 0), &[2], 0)), reply(3, Appended::TermIsOver));
+    assert_eq!(bench.receive(YOU, entries(2, at(0, 0), &[2], 0)), reply(3, AppendResult::TermIsOver));
     assert!(bench.terms().is_empty());
 }
 
@@ -137,7 +137,8 @@ fn entries_from_a_stale_leader_are_rejected() {
 fn mismatched_entries_are_rejected_with_a_hint() {
     let mut bench = Bench::new(|_| {});
     bench.receive(YOU, entries(2, at(0, 0), &[1, 2, 2], 0));
-    let (beyond, other) = (Appended::Refused { term: None, index: 4 }, Appended::Refused { term: Some(2), index: 2 });
+    let (beyond, other) =
+        (AppendResult::Refused { term: None, index: 4 }, AppendResult::Refused { term: Some(2), index: 2 });
     assert_eq!(bench.receive(YOU, entries(3, at(3, 7), &[3], 0)), reply(3, beyond));
     assert_eq!(bench.receive(YOU, entries(3, at(3, 3), &[3], 0)), reply(3, other));
     assert_eq!(bench.terms(), [1, 2, 2]);
@@ -149,7 +150,7 @@ fn mismatched_entries_are_rejected_with_a_hint() {
 fn only_conflicting_entries_are_deleted() {
     let mut bench = Bench::new(|_| {});
     bench.receive(YOU, entries(2, at(0, 0), &[1, 2, 2], 0));
-    assert_eq!(bench.receive(YOU, entries(2, at(0, 0), &[1], 0)), reply(2, Appended::UpTo(1)));
+    assert_eq!(bench.receive(YOU, entries(2, at(0, 0), &[1], 0)), reply(2, AppendResult::UpTo(1)));
     assert_eq!(bench.terms(), [1, 2, 2], "a delayed message deletes nothing");
     bench.receive(YOU, entries(3, at(1, 1), &[2, 3], 0));
     assert_eq!(bench.terms(), [1, 2, 3]);
@@ -188,9 +189,9 @@ fn earlier_terms_are_committed_with_an_entry_of_the_current_term() {
         bench.receive(THIRD, entries(1, at(0, 0), &[1, 1], 0));
         bench.step(Event::Timer(Timer::Election));
         bench.receive(YOU, Message::VoteReply { term: 2, granted: true });
-        bench.receive(YOU, Message::AppendReply { term: 2, round: 1, result: Appended::UpTo(2) });
+        bench.receive(YOU, Message::AppendReply { term: 2, round: 1, result: AppendResult::UpTo(2) });
         assert_eq!(bench.raft.commit, early);
-        bench.receive(YOU, Message::AppendReply { term: 2, round: 1, result: Appended::UpTo(3) });
+        bench.receive(YOU, Message::AppendReply { term: 2, round: 1, result: AppendResult::UpTo(3) });
         assert_eq!(bench.raft.commit, 3);
     }
 }
@@ -204,7 +205,7 @@ fn waiting_requests_are_batched() {
     assert_eq!(to_you(bench.submit(1, put())), 1);
     assert_eq!([to_you(bench.submit(2, put())), to_you(bench.submit(3, put()))], [0, 0]);
     assert_eq!(bench.submit(3, put()), [], "a retry is not appended again");
-    let sent = bench.receive(YOU, Message::AppendReply { term: 1, round: 1, result: Appended::UpTo(2) });
+    let sent = bench.receive(YOU, Message::AppendReply { term: 1, round: 1, result: AppendResult::UpTo(2) });
     assert!(matches!(&sent[..], [(YOU, Message::AppendEntries { entries, .. })] if entries.len() == 2), "{sent:?}");
     assert_eq!(bench.host.replies.len(), 1);
 }
@@ -218,7 +219,7 @@ fn replies_of_earlier_terms_are_ignored() {
         bench.step(Event::Timer(Timer::Election));
         bench.receive(YOU, Message::VoteReply { term: 2, granted: true });
         assert_eq!(bench.terms(), [1, 2]);
-        bench.receive(YOU, Message::AppendReply { term: 1, round: 1, result: Appended::UpTo(2) });
+        bench.receive(YOU, Message::AppendReply { term: 1, round: 1, result: AppendResult::UpTo(2) });
         assert_eq!(bench.raft.commit, commit);
     }
 }
@@ -230,7 +231,7 @@ fn reads_wait_for_a_new_round() {
         Some((_, Message::AppendEntries { round, .. })) => *round,
         other => panic!("{other:?}"),
     };
-    let answer = |round| Message::AppendReply { term: 1, round, result: Appended::UpTo(1) };
+    let answer = |round| Message::AppendReply { term: 1, round, result: AppendResult::UpTo(1) };
     for reads_start_round in [true, false] {
         let change = |options: &mut RaftOptions| {
             options.reads = ReadMode::ReadIndex;
@@ -254,7 +255,7 @@ fn rejections_confirm_no_round() {
     let mut bench = Bench::new(|options| options.reads = ReadMode::ReadIndex).elected();
     bench.step(Event::Timer(Timer::Heartbeat));
     bench.submit(1, get());
-    bench.receive(THIRD, Message::AppendReply { term: 1, round: 9, result: Appended::TermIsOver });
+    bench.receive(THIRD, Message::AppendReply { term: 1, round: 9, result: AppendResult::TermIsOver });
     assert!(bench.host.replies.is_empty());
 }
 
@@ -273,7 +274,7 @@ fn lease_ends_before_another_leader_can_be_elected() {
         bench.host.now = asked;
         bench.step(Event::Timer(Timer::Heartbeat));
         bench.host.now = asked + Span::from_ms(150);
-        bench.receive(YOU, Message::AppendReply { term: 1, round: 2, result: Appended::UpTo(1) });
+        bench.receive(YOU, Message::AppendReply { term: 1, round: 2, result: AppendResult::UpTo(1) });
         bench.host.now = asked + Span::from_us(lease.as_us() - 1);
         bench.submit(1, get());
         assert_eq!(bench.host.replies.len(), 1);
@@ -301,9 +302,9 @@ fn snapshot_replaces_only_the_entries_it_covers() {
     for (last, kept) in [(at(1, 2), &[2][..]), (at(2, 2), &[]), (at(2, 9), &[])] {
         let mut bench = Bench::new(|_| {});
         bench.receive(YOU, entries(2, at(0, 0), &[1, 1, 2], 0));
-        assert_eq!(bench.receive(YOU, install(last)), reply(2, Appended::UpTo(last.index)));
+        assert_eq!(bench.receive(YOU, install(last)), reply(2, AppendResult::UpTo(last.index)));
         assert_eq!((bench.raft.log.base(), &bench.terms()[..], bench.raft.applied), (last, kept, last.index));
-        assert_eq!(bench.receive(YOU, install(at(1, 1))), reply(2, Appended::UpTo(1)));
+        assert_eq!(bench.receive(YOU, install(at(1, 1))), reply(2, AppendResult::UpTo(1)));
         assert_eq!(bench.raft.applied, last.index, "an old snapshot has no effect");
     }
 }

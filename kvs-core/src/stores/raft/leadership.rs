@@ -1,0 +1,186 @@
+//! What a Raft leader keeps in memory during its term: the progress of each follower, and its heartbeat rounds.
+//!
+//! A *round* is one numbered heartbeat to each follower. It is *confirmed* once a majority has answered it, which
+//! proves that no newer leader had been elected when it began. Reads and leases rely on that proof. A *learner* is a
+//! joining server that receives the log but doesn't vote yet.
+
+use alloc::collections::VecDeque;
+use alloc::vec::Vec;
+
+use kvs_process::data::SortedMap;
+use kvs_process::process::NodeId;
+use kvs_process::replication::{Members, Votes};
+use kvs_process::time::{Instant, Span};
+use serde::Serialize;
+
+use super::reads::WaitingRead;
+
+/// A leader's volatile state.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(super) struct Leadership {
+    me: NodeId,
+    /// The other members, and the learners.
+    pub(super) followers: SortedMap<NodeId, FollowerProgress>,
+    /// The servers that have replied since the last election timeout.
+    pub(super) heard: Votes,
+    /// The number of the latest heartbeat round.
+    pub(super) round: u64,
+    /// The number and start time of each round, from the last confirmed one on. A lease counts from such a time.
+    pub(super) rounds: VecDeque<(u64, Instant)>,
+    /// The last confirmed round, and when it was confirmed.
+    pub(super) confirmed: (u64, Instant),
+    /// Reads that wait for a round to be confirmed.
+    pub(super) reads: Vec<WaitingRead>,
+    /// The round that a majority of the remaining members must answer before the leader removes a running server.
+    pub(super) removal_round: Option<u64>,
+}
+
+impl Leadership {
+    pub(super) fn new(me: NodeId, followers: impl Iterator<Item = NodeId>, last: u64, now: Instant) -> Self {
+        let progress = FollowerProgress::new(last, now);
+        let mut heard = Votes::default();
+        heard.add(me);
+        Self {
+            me,
+            followers: followers.map(|follower| (follower, progress)).collect(),
+            heard,
+            round: 0,
+            rounds: VecDeque::new(),
+            confirmed: (0, Instant::START),
+            reads: Vec::new(),
+            removal_round: None,
+        }
+    }
+
+    /// Returns how many members have replied since the last call, the leader included.
+    #[expect(clippy::cast_possible_truncation, reason = "nodes are numbered by u32")]
+    pub(super) fn take_responsive(&mut self, members: &Members) -> u32 {
+        let heard = core::mem::take(&mut self.heard);
+        self.heard.add(self.me);
+        heard.voters().filter(|server| members.has(*server)).count() as u32
+    }
+
+    /// Returns the greatest number that a majority of the members has reached. The leader itself has reached `mine`; it
+    /// counts only if it is a member.
+    pub(super) fn reached_by_majority(
+        &self,
+        members: &Members,
+        mine: u64,
+        number_of: impl Fn(&FollowerProgress) -> u64,
+    ) -> u64 {
+        let mut numbers: Vec<u64> = members
+            .servers
+            .iter()
+            .map(|server| if *server == self.me { mine } else { self.followers.get(server).map_or(0, &number_of) })
+            .collect();
+        numbers.sort_unstable();
+        numbers.iter().rev().nth(members.majority().saturating_sub(1) as usize).copied().unwrap_or(0)
+    }
+
+    /// Returns the last round that a majority of the members has answered.
+    pub(super) fn confirmed_round(&self, members: &Members) -> u64 {
+        self.reached_by_majority(members, self.round, |follower| follower.round)
+    }
+
+    /// Returns the last index that each follower is known to store.
+    pub(super) fn matched(&self) -> impl Iterator<Item = (NodeId, u64)> + '_ {
+        self.followers.iter().map(|(follower, progress)| (*follower, progress.matched))
+    }
+
+    /// Starts the next round, and forgets the start times of the rounds before the last confirmed one.
+    pub(super) fn begin_round(&mut self, members: &Members, now: Instant) {
+        self.round += 1;
+        self.rounds.push_back((self.round, now));
+
+        let confirmed = self.confirmed_round(members);
+        while self.rounds.front().is_some_and(|(round, _)| *round < confirmed) {
+            self.rounds.pop_front();
+        }
+    }
+
+    /// Records that a follower has answered a round.
+    pub(super) fn note_round(&mut self, from: NodeId, round: u64, members: &Members, now: Instant) {
+        let Some(follower) = self.followers.get_mut(&from) else { return };
+        follower.round = follower.round.max(round);
+        let confirmed = self.confirmed_round(members);
+        if confirmed > self.confirmed.0 {
+            self.confirmed = (confirmed, now);
+        }
+    }
+
+    /// Returns the servers to which the leader replicates its log.
+    pub(super) fn followers(&self) -> impl Iterator<Item = NodeId> + '_ {
+        self.followers.keys().copied()
+    }
+
+    /// Starts to replicate to a server. Returns false if the leader already does.
+    pub(super) fn start_replicating(&mut self, server: NodeId, progress: FollowerProgress) -> bool {
+        let is_new = !self.followers.contains_key(&server);
+        self.followers.entry(server).or_insert(progress);
+        is_new
+    }
+
+    pub(super) fn stop_replicating(&mut self, server: NodeId) {
+        self.followers.remove(&server);
+    }
+
+    /// Whether a follower has not replied for `timeout`.
+    pub(super) fn is_silent(&self, server: NodeId, now: Instant, timeout: Span) -> bool {
+        self.followers.get(&server).is_some_and(|progress| now >= progress.heard_at + timeout)
+    }
+
+    /// Whether a follower's log is complete enough for it to vote.
+    pub(super) fn has_caught_up(&self, server: NodeId) -> bool {
+        self.followers.get(&server).is_some_and(|progress| progress.catching_up.is_none())
+    }
+
+    /// Checks whether a learner has just caught up. If it reached its goal but took longer than `timeout`, it gets a
+    /// new goal: `last`.
+    pub(super) fn note_catching_up(&mut self, server: NodeId, last: u64, now: Instant, timeout: Span) -> bool {
+        let Some(progress) = self.followers.get_mut(&server) else { return false };
+        let Some(CatchingUp { upto, since }) = progress.catching_up else { return false };
+        if progress.matched < upto {
+            return false;
+        }
+
+        let is_quick = now < since + timeout;
+        progress.catching_up = if is_quick { None } else { Some(CatchingUp { upto: last, since: now }) };
+        is_quick
+    }
+}
+
+/// A leader's knowledge of one follower: the "volatile state on leaders" in figure 2 of the Raft paper.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub(super) struct FollowerProgress {
+    /// The index of the next entry to send.
+    pub(super) next: u64,
+    /// The last index that the follower is known to store.
+    pub(super) matched: u64,
+    /// The last index in flight: sent and not acknowledged.
+    pub(super) under_way: Option<u64>,
+    /// The last heartbeat round that the follower has answered.
+    round: u64,
+    /// When the follower last replied. Until its first reply: when the leader started to replicate to it.
+    pub(super) heard_at: Instant,
+    /// The goal of a learner that has not caught up yet. None for all other followers.
+    catching_up: Option<CatchingUp>,
+}
+
+/// The index that a learner must reach to have caught up, and when the leader set that goal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+struct CatchingUp {
+    upto: u64,
+    since: Instant,
+}
+
+impl FollowerProgress {
+    /// Progress of a follower whose log is unknown. The leader first tries to send what follows `last`.
+    fn new(last: u64, now: Instant) -> Self {
+        Self { next: last + 1, matched: 0, under_way: None, round: 0, heard_at: now, catching_up: None }
+    }
+
+    /// Progress of a learner: like [`new`](Self::new), with the goal to reach `last`.
+    pub(super) fn for_learner(last: u64, now: Instant) -> Self {
+        Self { catching_up: Some(CatchingUp { upto: last, since: now }), ..Self::new(last, now) }
+    }
+}
