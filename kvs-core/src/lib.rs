@@ -11,7 +11,8 @@
 //!
 //! - The components of a store: [`lattice`] and [`crdt`] (values that merge), [`storage`] (how values are stored),
 //!   [`gossip`] (how replicas exchange writes without agreement), [`consensus`] (how servers agree on an order of
-//!   requests), [`sharding`] (how keys are divided among servers).
+//!   requests), [`sharding`] (how keys are divided among servers), [`transactions`] (how several keys change
+//!   atomically).
 //! - [`server`]: the servers that several stores share, which combine the components.
 //! - [`stores`]: the built-in stores. [`catalog`]: their list.
 //!
@@ -35,3 +36,4 @@ pub mod server;
 pub mod sharding;
 pub mod storage;
 pub mod stores;
+pub mod transactions;

@@ -3,7 +3,8 @@
 //! - **monotonic tags**: a replica never returns to an older tag than it has shown to others, even across crashes.
 //! - **unique tags**: no two values share a tag.
 //! - **one tag per write**: a write has one tag, however often its client sends it.
-//! - **write quorum**: a majority has what a client is told, or newer values.
+//! - **write quorum**: when a client gets its reply, a write quorum has the value that was read or written, or a newer
+//!   one.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -17,30 +18,37 @@ use super::{Abd, Message, Options, Register, RegisterList, Round, Tag};
 
 #[derive(Clone, Default)]
 pub(super) struct AbdInvariants {
-    /// By replica: the newest tags that it has shown to others.
-    shown: SortedMap<NodeId, SortedMap<Key, Tag>>,
+    /// The newest tag of each key that each replica has reported or acknowledged to a coordinator.
+    reported: SortedMap<NodeId, SortedMap<Key, Tag>>,
     /// The value of each tag. None is a deletion.
     values: SortedMap<(Key, Tag), Option<Value>>,
     /// The tag of each write.
     tags: SortedMap<RequestId, Tag>,
-    /// By coordinator and round: what it has asked others to store.
+    /// The content of each `Update`, by coordinator and round. An `UpdateAck` names only the round.
     updates: SortedMap<(NodeId, Round), RegisterList>,
     /// The number of replicas that must have a value before a client gets it.
     quorum: usize,
-    /// The replies of the present step, with the replicas that gave them.
-    replies: Vec<(NodeId, KVSOperation, Arc<Response>)>,
+    /// The replies to clients in the current step.
+    replies: Vec<CoordinatorReply>,
+}
+
+#[derive(Clone)]
+struct CoordinatorReply {
+    server: NodeId,
+    op: KVSOperation,
+    response: Arc<Response>,
 }
 
 impl Invariant for AbdInvariants {
     fn on_event(&mut self, event: &WorldEvent<'_>, facts: &Facts) -> Checked {
-        // A message that the network loses was sent, too.
+        // A message reveals its sender's state even if the network loses it.
         let (WorldEvent::Sent { from, to, message, .. } | WorldEvent::Lost { from, to, message, .. }) = event else {
             return Ok(());
         };
         let Some(message) = message.get() else { return Ok(()) };
         match message {
             Message::Query { .. } => {}
-            Message::QueryReply { entries, .. } => self.record_shown(*from, entries),
+            Message::QueryReply { entries, .. } => self.record_reported(*from, entries),
             Message::Update { round, id, entries } => {
                 self.updates.insert((*from, *round), entries.clone());
                 entries.iter().try_for_each(|entry| self.check_value(entry))?;
@@ -50,7 +58,7 @@ impl Invariant for AbdInvariants {
             }
             Message::UpdateAck { round } => {
                 if let Some(entries) = self.updates.get(&(*to, *round)).cloned() {
-                    self.record_shown(*from, &entries);
+                    self.record_reported(*from, &entries);
                 }
             }
         }
@@ -58,22 +66,22 @@ impl Invariant for AbdInvariants {
     }
 
     fn on_reply(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> Checked {
-        self.replies.push((server, request.op.clone(), response.clone()));
+        self.replies.push(CoordinatorReply { server, op: request.op.clone(), response: response.clone() });
         Ok(())
     }
 
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
-        for (server, op, response) in core::mem::take(&mut self.replies) {
-            self.check_reply(server, &op, &response, cluster).map_err(|violated| violated.at(server))?;
+        for reply in core::mem::take(&mut self.replies) {
+            self.check_reply(&reply, cluster).map_err(|violated| violated.at(reply.server))?;
         }
         Ok(())
     }
 
-    /// Checks that a replica has all that it has shown to others, or newer values.
+    /// Checks that none of a replica's tags is older than a tag that the replica has reported before.
     fn on_step(&mut self, step: &Step<'_>) -> Checked {
         let Some(abd) = step.server().and_then(Server::get::<Abd>) else { return Ok(()) };
-        let mut shown = self.shown.get(&step.node).into_iter().flatten();
-        match shown.find(|(key, tag)| abd.tags().get(*key) < Some(*tag)) {
+        let mut reported = self.reported.get(&step.node).into_iter().flatten();
+        match reported.find(|(key, tag)| abd.tags().get(*key) < Some(*tag)) {
             None => Ok(()),
             Some((key, tag)) => {
                 let now = abd.tags().get(key).map_or_else(|| "none".into(), |tag| format!("{tag}"));
@@ -85,49 +93,47 @@ impl Invariant for AbdInvariants {
 
 impl AbdInvariants {
     pub(super) fn new(options: &Options, replicas: u32) -> Self {
-        let (_, quorum) = options.quorums(replicas);
-        Self { quorum: quorum as usize, ..Self::default() }
+        Self { quorum: options.quorum_sizes(replicas).write as usize, ..Self::default() }
     }
 
-    fn record_shown(&mut self, replica: NodeId, entries: &[Register]) {
-        let shown = self.shown.entry(replica).or_default();
+    fn record_reported(&mut self, replica: NodeId, entries: &[Register]) {
+        let reported = self.reported.entry(replica).or_default();
         for Register { key, tag, .. } in entries {
-            let newest = shown.entry(key.clone()).or_insert(*tag);
+            let newest = reported.entry(key.clone()).or_insert(*tag);
             *newest = (*newest).max(*tag);
         }
     }
 
-    /// Checks that a write quorum has what a reply confirms or returns, or newer values. A deletion has no value
-    /// by which its tag could be found.
-    fn check_reply(
-        &self,
-        server: NodeId,
-        op: &KVSOperation,
-        response: &Response,
-        cluster: &dyn ClusterView,
-    ) -> Checked {
-        let (Some(key), Some(own)) = (op.key(), cluster.server(server).and_then(Server::get::<Abd>)) else {
-            return Ok(());
-        };
-        let tag = match response.result.values().and_then(<[Value]>::first) {
-            Some(read) => {
-                let of_key = self
-                    .values
-                    .range((key.clone(), Tag { number: 0, replica: NodeId(0) })..)
-                    .take_while(|((of, _), _)| of == key);
-                of_key.filter(|(_, value)| value.as_ref() == Some(read)).map(|((_, tag), _)| *tag).next()
-            }
-            None => self.tags.get(&response.id).copied(),
-        };
-        let Some(tag) = tag else { return Ok(()) };
-        let has_shown = |(replica, shown): &(&NodeId, &SortedMap<Key, Tag>)| {
-            **replica != server && shown.get(key).is_some_and(|newest| *newest >= tag)
-        };
-        let others = self.shown.iter().filter(has_shown).count();
-        let has_it = usize::from(own.tags().get(key).is_some_and(|newest| *newest >= tag));
-        check(others + has_it >= self.quorum, "write quorum", || {
-            format!("{op} was answered, but only {} replicas have {key} v{tag}", others + has_it)
+    /// Checks that a write quorum has the value that a reply confirms or returns, or a newer value.
+    fn check_reply(&self, reply: &CoordinatorReply, cluster: &dyn ClusterView) -> Checked {
+        let Some(key) = reply.op.key() else { return Ok(()) };
+        let Some(coordinator) = cluster.server(reply.server).and_then(Server::get::<Abd>) else { return Ok(()) };
+        let Some(tag) = self.tag_of_response(key, &reply.response) else { return Ok(()) };
+
+        // The coordinator sends no messages to itself, so its tags come straight from its state.
+        let copies = self
+            .reported
+            .iter()
+            .filter(|(replica, _)| **replica != reply.server)
+            .map(|(_, tags)| tags)
+            .chain([coordinator.tags()])
+            .filter(|tags| tags.get(key).is_some_and(|newest| *newest >= tag))
+            .count();
+        check(copies >= self.quorum, "write quorum", || {
+            format!("{} was answered, but only {copies} replicas have {key} v{tag}", reply.op)
         })
+    }
+
+    /// Returns the tag of a confirmed write, or the oldest tag of the value that a read returned. A read that found
+    /// nothing has no value to look up, and gives `None`.
+    fn tag_of_response(&self, key: &Key, response: &Response) -> Option<Tag> {
+        let Some([read, ..]) = response.result.values() else { return self.tags.get(&response.id).copied() };
+        let lowest = Tag { number: 0, replica: NodeId(0) };
+        self.values
+            .range((key.clone(), lowest)..)
+            .take_while(|((other, _), _)| other == key)
+            .find(|(_, value)| value.as_ref() == Some(read))
+            .map(|((_, tag), _)| *tag)
     }
 
     /// Checks that no two values share a tag.

@@ -1,3 +1,8 @@
+//! The messages and timers of ABD replicas, and how the simulator displays them.
+//!
+//! An operation has up to two phases: its coordinator queries the replicas for their [`Register`]s, and then updates
+//! them. Each phase is a [`Round`].
+
 use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
@@ -12,7 +17,7 @@ use strum::{IntoStaticStr, VariantNames};
 /// replica ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Tag {
-    /// The number.
+    /// One more than the highest number that the coordinator had seen for the key.
     pub number: u64,
     /// The replica that coordinated the write.
     pub replica: NodeId,
@@ -45,7 +50,7 @@ impl fmt::Display for Register {
     }
 }
 
-/// Registers in the order of their keys. Those that were never written are left out.
+/// Registers sorted by key. Keys that were never written are left out.
 pub type RegisterList = Arc<[Register]>;
 
 /// Identifies one phase of an operation at its coordinator, so that late replies to an earlier phase don't count.
@@ -53,7 +58,7 @@ pub type RegisterList = Arc<[Register]>;
 pub struct Round {
     /// How often the coordinator had crashed.
     pub incarnation: u32,
-    /// The number of the round since then.
+    /// Counts the coordinator's rounds since its last crash, from 1.
     pub number: u32,
 }
 
@@ -62,7 +67,7 @@ pub struct Round {
 pub enum Message {
     /// Coordinator to replica: asks for the registers of these keys, or of all.
     Query {
-        /// The round.
+        /// The coordinator's current round, which the reply repeats.
         round: Round,
         /// The keys. None stands for all keys.
         keys: Option<Arc<[Key]>>,
@@ -71,16 +76,16 @@ pub enum Message {
     QueryReply {
         /// The round of the query.
         round: Round,
-        /// The registers.
+        /// The replica's registers for the requested keys.
         entries: RegisterList,
     },
     /// Coordinator to replica: store these values, unless there are newer ones.
     Update {
-        /// The round.
+        /// The coordinator's current round, which the reply repeats.
         round: Round,
         /// The client's request.
         id: RequestId,
-        /// The values.
+        /// The values to store, with their tags.
         entries: RegisterList,
     },
     /// The reply to `Update`: the replica has these values or newer ones.

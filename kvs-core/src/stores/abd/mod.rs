@@ -8,11 +8,13 @@
 //! request gets its reply as long as its coordinator reaches a majority. Registers can only be read and written:
 //! compare-and-set needs consensus.
 //!
+//! Each value has a [`Tag`], a version number that orders the writes of its key.
+//!
 //! # State
 //!
 //! | | |
 //! |---|---|
-//! | `registers` | on disk: the newest value of each key with its tag, and the tag that each client's last write got here |
+//! | `registers` | on disk: each key's newest value and tag, and the tag that each client's last write got here |
 //! | `operations` | in memory: the requests that this replica coordinates |
 //!
 //! # Rules
@@ -70,6 +72,7 @@ use kvs_process::model::{KVSOperation, KVSResponse, Key, KeyEntry, Request, Send
 use kvs_process::process::{Context, Inspect, Mark, NodeId, Process, StoreContext};
 use kvs_process::status::{ServerStatus, ServerValues, StorageRef};
 pub use message::{Message, Register, RegisterList, Round, Tag, Timer};
+use options::QuorumSizes;
 pub use options::{Options, Rule};
 use registers::{Record, Registers};
 use serde::Serialize;
@@ -87,6 +90,14 @@ pub const HAS_NEWER: Mark = Mark("keeps its newer value");
 /// After how many records the journal is usually replaced with a checkpoint.
 const CHECKPOINT_AFTER_RECORDS: u32 = 64;
 
+/// The configuration with which a replica boots.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AbdConfig {
+    options: Arc<Options>,
+    /// Whether a repeated write keeps its tag.
+    dedupe: bool,
+}
+
 /// A replica, which is also the coordinator of its clients' requests.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Abd {
@@ -103,7 +114,7 @@ pub struct Abd {
     #[serde(skip)]
     journal: Journal<Registers, Record>,
     // In memory:
-    /// By client: the request that this replica coordinates.
+    /// The request that this replica is coordinating for each client.
     operations: SortedMap<Sender, QuorumOperation>,
     /// The number of rounds since the last crash.
     rounds: u32,
@@ -118,20 +129,19 @@ struct QuorumOperation {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 enum QuorumPhase {
-    /// Asks a majority for tags and values. These replicas have replied.
+    /// Collecting tags and values from a read quorum. Holds the replies so far.
     Query(SortedMap<NodeId, RegisterList>),
-    /// Stores these values at a majority. These replicas have acknowledged them.
+    /// Storing values at a write quorum. Holds the values, and the replicas that have acknowledged them.
     Update(RegisterList, SortedSet<NodeId>),
 }
 
 impl Process for Abd {
     type Message = Message;
     type Timer = Timer;
-    /// The options, and whether a repeated write keeps its tag.
-    type Options = (Arc<Options>, bool);
+    type Options = AbdConfig;
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
-        let (options, dedupe) = cx.options().clone();
+        let AbdConfig { options, dedupe } = cx.options().clone();
         let mut replica = Self {
             options,
             servers: cx.servers().into(),
@@ -149,32 +159,35 @@ impl Process for Abd {
     /// Begins to coordinate a request. A retry of the request in progress changes nothing.
     fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
         let request = &Arc::new(request);
-        let (id, subject) = (request.id, u64::from(request.id.sequence));
-        let (given, newest) = if self.dedupe {
-            let running = self.operations.get(&id.client.sender());
-            (self.registers.last_tag_of(id.client), running.map(|running| running.request.id))
-        } else {
-            (None, None)
-        };
-        if newest == Some(id) {
-            return;
+        let id = request.id;
+        let subject = u64::from(id.sequence);
+
+        let mut earlier_tag = None;
+        if self.dedupe {
+            let running = self.operations.get(&id.client.sender()).map(|operation| operation.request.id);
+            if running == Some(id) {
+                return;
+            }
+            let last_write = self.registers.last_tag_of(id.client);
+            if running > Some(id) || last_write.is_some_and(|(sequence, _)| sequence > id.sequence) {
+                return cx.mark(OUTDATED, subject);
+            }
+            earlier_tag = last_write.filter(|(sequence, _)| *sequence == id.sequence).map(|(_, tag)| tag);
         }
-        if newest > Some(id) || given.is_some_and(|(sequence, _)| sequence > id.sequence) {
-            return cx.mark(OUTDATED, subject);
-        }
-        let Some(write) = written(&request.op) else {
+
+        let Some(write) = as_write(&request.op) else {
             return match &request.op {
                 KVSOperation::Get(_) | KVSOperation::MGet(_) | KVSOperation::GetAll => self.query(request, cx),
                 _ => self.reply(request, KVSResponse::UNSUPPORTED, cx),
             };
         };
-        match given {
-            Some((sequence, tag)) if sequence == id.sequence => {
-                cx.mark(KEEPS_TAG, subject);
-                self.update(request, [write.tagged(tag)].into(), cx);
-            }
-            _ if cx.rule(Rule::WriteAsksFirst, true) => self.query(request, cx),
-            _ => self.choose_tag(request, write, None, cx),
+        if let Some(tag) = earlier_tag {
+            cx.mark(KEEPS_TAG, subject);
+            self.update(request, [write.tagged(tag)].into(), cx);
+        } else if cx.rule(Rule::WriteAsksFirst, true) {
+            self.query(request, cx);
+        } else {
+            self.choose_tag(request, write, None, cx);
         }
     }
 
@@ -231,22 +244,25 @@ impl Abd {
     }
 
     fn recover(&mut self, cx: &mut Context<'_, Self>) {
-        // A replica that has forgotten a tag could give it to another value, and a client's retry a second tag. So it
-        // stays out.
+        // A replica with a damaged journal must not start. It may have forgotten a tag, and could then reuse that tag
+        // for another value, or give a retried write a second tag.
         let recovered = match self.journal.recover(cx.disk()) {
             Ok(recovered) => recovered,
             Err(damaged) => return cx.refuse_to_start(damaged.fault),
         };
         if let Some((registers, records)) = recovered {
-            self.registers = records.iter().fold(registers, Registers::after);
+            self.registers = registers;
+            for record in &records {
+                self.registers.apply(record);
+            }
             cx.mark(RECOVERED, self.tags().len() as u64);
         }
         self.journal.checkpoint(cx.disk(), &self.registers);
     }
 
-    /// Changes the registers, here and on disk.
+    /// Changes the registers, in memory and on disk.
     fn write(&mut self, record: &Record, cx: &mut Context<'_, Self>) {
-        self.registers = core::mem::take(&mut self.registers).after(record);
+        self.registers.apply(record);
         self.journal.append(cx.disk(), record);
         if self.journal.is_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk()) {
             self.journal.checkpoint(cx.disk(), &self.registers);
@@ -266,30 +282,36 @@ impl Abd {
 
     /// Starts the first phase: asks for the newest tags and values.
     fn query(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Self>) {
-        let round = self.start(request, QuorumPhase::Query(SortedMap::new()), cx);
-        self.on_query_reply(self.me, round, self.registers.entries(requested_keys(&request.op).as_deref()), cx);
+        let round = self.start_phase(request, QuorumPhase::Query(SortedMap::new()), cx);
+        let own_entries = self.registers.entries(requested_keys(&request.op).as_deref());
+        self.on_query_reply(self.me, round, own_entries, cx);
     }
 
     fn on_query_reply(&mut self, from: NodeId, round: Round, entries: RegisterList, cx: &mut Context<'_, Self>) {
-        let Some(QuorumOperation { request, phase: QuorumPhase::Query(replies), .. }) = self.in_round(round) else {
+        let Some(QuorumOperation { request, phase: QuorumPhase::Query(replies), .. }) = self.operation_in_round(round)
+        else {
             return;
         };
         replies.insert(from, entries);
-        let (to_read, to_write) = quorums(cx);
-        if replies.len() < to_read {
+        let quorums = quorums(cx);
+        if replies.len() < quorums.read as usize {
             return;
         }
-        let (request, replies) = (request.clone(), core::mem::take(replies));
-        let newest = newest(&replies);
-        if let Some(write) = written(&request.op) {
+
+        let request = request.clone();
+        let replies = core::mem::take(replies);
+        let newest = newest_entries(&replies);
+        if let Some(write) = as_write(&request.op) {
             return self.choose_tag(&request, write, newest.first().map(|entry| entry.tag), cx);
         }
-        let have_it = replies.values().filter(|entries| **entries == newest).count();
-        if cx.rule(Rule::ReadWritesBack, have_it < to_write) {
+
+        // A read may only return a value that a write quorum has. Otherwise a later read could return an older value.
+        let up_to_date = replies.values().filter(|entries| **entries == newest).count();
+        if cx.rule(Rule::ReadWritesBack, up_to_date < quorums.write as usize) {
             cx.mark(WRITES_BACK, u64::from(request.id.sequence));
             self.update(&request, newest, cx);
         } else {
-            self.reply(&request, result(&request.op, &newest), cx);
+            self.reply(&request, response_for(&request.op, &newest), cx);
         }
     }
 
@@ -298,7 +320,7 @@ impl Abd {
     fn choose_tag(
         &mut self,
         request: &Arc<Request>,
-        write: Written<'_>,
+        write: UntaggedWrite<'_>,
         newest: Option<Tag>,
         cx: &mut Context<'_, Self>,
     ) {
@@ -312,25 +334,27 @@ impl Abd {
     /// Starts the second phase: stores values at a majority.
     fn update(&mut self, request: &Arc<Request>, entries: RegisterList, cx: &mut Context<'_, Self>) {
         self.store(&entries, cx);
-        let round = self.start(request, QuorumPhase::Update(entries, SortedSet::new()), cx);
+        let round = self.start_phase(request, QuorumPhase::Update(entries, SortedSet::new()), cx);
         self.on_update_ack(self.me, round, cx);
     }
 
     fn on_update_ack(&mut self, from: NodeId, round: Round, cx: &mut Context<'_, Self>) {
-        let Some(QuorumOperation { request, phase: QuorumPhase::Update(entries, stored), .. }) = self.in_round(round)
+        let Some(QuorumOperation { request, phase: QuorumPhase::Update(entries, stored), .. }) =
+            self.operation_in_round(round)
         else {
             return;
         };
         stored.insert(from);
-        let (_, to_write) = quorums(cx);
-        if stored.len() >= to_write {
-            let (request, entries) = (request.clone(), entries.clone());
-            self.reply(&request, result(&request.op, &entries), cx);
+        let quorums = quorums(cx);
+        if stored.len() >= quorums.write as usize {
+            let request = request.clone();
+            let entries = entries.clone();
+            self.reply(&request, response_for(&request.op, &entries), cx);
         }
     }
 
     /// Starts a phase of a request and sends its message to the other replicas. Returns its round.
-    fn start(&mut self, request: &Arc<Request>, phase: QuorumPhase, cx: &mut Context<'_, Self>) -> Round {
+    fn start_phase(&mut self, request: &Arc<Request>, phase: QuorumPhase, cx: &mut Context<'_, Self>) -> Round {
         self.rounds += 1;
         let round = Round { incarnation: cx.incarnation(), number: self.rounds };
         let operation = QuorumOperation { request: request.clone(), round, phase };
@@ -344,7 +368,7 @@ impl Abd {
         round
     }
 
-    fn in_round(&mut self, round: Round) -> Option<&mut QuorumOperation> {
+    fn operation_in_round(&mut self, round: Round) -> Option<&mut QuorumOperation> {
         self.operations.values_mut().find(|operation| operation.round == round)
     }
 
@@ -365,8 +389,7 @@ impl QuorumOperation {
                     cx.durably().send(server, Message::Query { round, keys: requested_keys(&self.request.op) });
                 }
                 QuorumPhase::Update(entries, stored) if !stored.contains(&server) => {
-                    let (id, entries) = (self.request.id, entries.clone());
-                    cx.durably().send(server, Message::Update { round, id, entries });
+                    cx.durably().send(server, Message::Update { round, id: self.request.id, entries: entries.clone() });
                 }
                 QuorumPhase::Query(_) | QuorumPhase::Update(..) => {}
             }
@@ -374,31 +397,33 @@ impl QuorumOperation {
     }
 }
 
-/// Returns how many replicas must answer a query, and how many must store a value, this one included.
+/// Returns the quorum sizes in effect. If [`Rule::AskMajority`] is off, the coordinator is a quorum by itself.
 #[expect(clippy::cast_possible_truncation, reason = "nodes are numbered by u32")]
-fn quorums(cx: &mut Context<'_, Abd>) -> (usize, usize) {
-    let (read, write) = cx.options().0.quorums(cx.servers().len() as u32);
-    if cx.rule(Rule::AskMajority, read > 1 || write > 1) { (read as usize, write as usize) } else { (1, 1) }
+fn quorums(cx: &mut Context<'_, Abd>) -> QuorumSizes {
+    let sizes = cx.options().options.quorum_sizes(cx.servers().len() as u32);
+    let needs_others = sizes.read > 1 || sizes.write > 1;
+    if cx.rule(Rule::AskMajority, needs_others) { sizes } else { QuorumSizes { read: 1, write: 1 } }
 }
 
-/// What a write stores. None is a deletion.
+/// A put or a delete that has no tag yet.
 #[derive(Clone, Copy)]
-struct Written<'a> {
+struct UntaggedWrite<'a> {
     key: &'a Key,
+    /// `None` for a delete.
     value: Option<&'a Value>,
 }
 
-impl Written<'_> {
+impl UntaggedWrite<'_> {
     fn tagged(self, tag: Tag) -> Register {
         Register { key: self.key.clone(), tag, value: self.value.cloned() }
     }
 }
 
 /// Returns the key and the value that an operation writes; None unless it is a put or a delete.
-fn written(op: &KVSOperation) -> Option<Written<'_>> {
+fn as_write(op: &KVSOperation) -> Option<UntaggedWrite<'_>> {
     match op {
-        KVSOperation::Put(key, value) => Some(Written { key, value: Some(value) }),
-        KVSOperation::Delete(key) => Some(Written { key, value: None }),
+        KVSOperation::Put(key, value) => Some(UntaggedWrite { key, value: Some(value) }),
+        KVSOperation::Delete(key) => Some(UntaggedWrite { key, value: None }),
         _ => None,
     }
 }
@@ -409,7 +434,7 @@ fn requested_keys(op: &KVSOperation) -> Option<Arc<[Key]>> {
 }
 
 /// Returns the newest entry of each key.
-fn newest(replies: &SortedMap<NodeId, RegisterList>) -> RegisterList {
+fn newest_entries(replies: &SortedMap<NodeId, RegisterList>) -> RegisterList {
     let mut newest: SortedMap<&Key, &Register> = SortedMap::new();
     for entry in replies.values().flat_map(|entries| entries.iter()) {
         let known = newest.entry(&entry.key).or_insert(entry);
@@ -421,19 +446,20 @@ fn newest(replies: &SortedMap<NodeId, RegisterList>) -> RegisterList {
 }
 
 /// Returns the response to an operation that has read or written these entries.
-fn result(op: &KVSOperation, entries: &[Register]) -> KVSResponse {
+fn response_for(op: &KVSOperation, entries: &[Register]) -> KVSResponse {
     let values = |key: &Key| -> Vec<Value> {
         entries.iter().filter(|entry| entry.key == *key).filter_map(|entry| entry.value.clone()).collect()
     };
-    let kept =
+    let key_entry =
         |key: &Key| KeyEntry { key: key.clone(), values: values(key), context: Default::default(), version: None };
     match op {
         KVSOperation::Put(..) => KVSResponse::PutOk,
         KVSOperation::Delete(_) => KVSResponse::DeleteOk,
         KVSOperation::Get(key) => KVSResponse::GetResult { values: values(key), context: Default::default() },
-        KVSOperation::MGet(keys) => KVSResponse::Items(keys.iter().map(kept).collect()),
+        KVSOperation::MGet(keys) => KVSResponse::Items(keys.iter().map(key_entry).collect()),
         _ => {
-            let items = entries.iter().filter(|entry| entry.value.is_some()).map(|entry| kept(&entry.key)).collect();
+            let items =
+                entries.iter().filter(|entry| entry.value.is_some()).map(|entry| key_entry(&entry.key)).collect();
             KVSResponse::All { shard: "all".into(), epoch: 1, items }
         }
     }

@@ -1,3 +1,5 @@
+//! The options and safety rules of ABD registers.
+
 use kvs_process::options::{LIMITS, Limits, ORDER, RuleSet, SAFETY, options, rules};
 use kvs_process::replication::majority;
 use kvs_process::time::Span;
@@ -48,9 +50,17 @@ rules! {
 }
 
 impl Options {
-    /// Returns how many of `replicas` a coordinator asks for their newest value, and how many must store one.
-    pub fn quorums(&self, replicas: u32) -> (u32, u32) {
+    /// Returns the quorum sizes for a group of `replicas`, with a majority in place of each size that is set to 0.
+    pub(super) fn quorum_sizes(&self, replicas: u32) -> QuorumSizes {
         let size = |quorum| if quorum == 0 { majority(replicas) } else { quorum };
-        (size(self.read_quorum), size(self.write_quorum))
+        QuorumSizes { read: size(self.read_quorum), write: size(self.write_quorum) }
     }
+}
+
+/// How many replicas take part in each phase of an operation, including the coordinator.
+pub(super) struct QuorumSizes {
+    /// How many replicas must answer a query.
+    pub(super) read: u32,
+    /// How many replicas must acknowledge an update.
+    pub(super) write: u32,
 }

@@ -1,4 +1,5 @@
-//! The state of a replica that is on disk.
+//! The durable state of an ABD replica. Every change is a [`Record`], which the replica both applies to its
+//! [`Registers`] and appends to its journal.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -10,12 +11,12 @@ use serde::{Deserialize, Serialize};
 use super::{Register, RegisterList, Tag};
 use crate::storage::KVSCore;
 
-/// A value with a newer tag.
+/// A journal record that replaces the value and the tag of one key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Record {
     pub(super) entry: Register,
-    /// The write to which this replica has given the tag. In the same record as the value: if a crash could lose the
-    /// value alone, another write would get the same tag.
+    /// The client's write for which this replica chose the tag, if it was the coordinator. This shares a record with
+    /// the value, because if a crash lost only the value, another write could get the same tag.
     pub(super) given_to: Option<RequestId>,
 }
 
@@ -23,25 +24,24 @@ pub(super) struct Record {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Registers {
     values: KVSCore,
-    /// Deleted keys keep their tags. Otherwise a late copy could bring their values back.
+    /// The tag of each key. Deleted keys keep their tags, so that a delayed update can't bring an old value back.
     tags: SortedMap<Key, Tag>,
     /// For each client, the sequence number and the tag of its last write that this replica coordinated.
     given: SortedMap<ClientId, (u32, Tag)>,
 }
 
 impl Registers {
-    /// Returns the registers after a change.
-    pub(super) fn after(mut self, record: &Record) -> Self {
+    pub(super) fn apply(&mut self, record: &Record) {
         let Record { entry: Register { key, tag, value }, given_to } = record;
-        self.values.apply_command(&match value {
+        let command = match value {
             Some(value) => KVSOperation::Put(key.clone(), value.clone()),
             None => KVSOperation::Delete(key.clone()),
-        });
+        };
+        self.values.apply_command(&command);
         self.tags.insert(key.clone(), *tag);
         if let Some(id) = given_to {
             self.given.insert(id.client, (id.sequence, *tag));
         }
-        self
     }
 
     pub(super) fn values(&self) -> &KVSCore {
@@ -57,12 +57,13 @@ impl Registers {
         self.given.get(&client).copied()
     }
 
-    /// Returns the content of these registers, or of all.
+    /// Returns the registers of `keys`, or all registers if `keys` is `None`.
     pub(super) fn entries(&self, keys: Option<&[Key]>) -> RegisterList {
-        let is_asked = |key: &Key| keys.is_none_or(|keys| keys.contains(key));
-        let entry =
-            |(key, tag): (&Key, &Tag)| Register { key: key.clone(), tag: *tag, value: self.values.get(key).cloned() };
-        self.tags.iter().filter(|(key, _)| is_asked(key)).map(entry).collect()
+        self.tags
+            .iter()
+            .filter(|(key, _)| keys.is_none_or(|keys| keys.contains(key)))
+            .map(|(key, tag)| Register { key: key.clone(), tag: *tag, value: self.values.get(key).cloned() })
+            .collect()
     }
 
     /// Returns the stored values as text, such as `x = 1 v3.2`.

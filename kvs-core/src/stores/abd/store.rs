@@ -1,3 +1,6 @@
+//! Describes the ABD store to the catalog and the simulator: how to build its servers, what they guarantee, and which
+//! options are valid.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -12,7 +15,12 @@ use kvs_process::store::{
 use strum::VariantNames;
 
 use super::invariants::AbdInvariants;
-use super::{Abd, Options, Timer};
+use super::options::QuorumSizes;
+use super::{Abd, AbdConfig, Options, Timer};
+
+/// The smallest group that still has a majority when one replica fails.
+const REPLICAS_MIN: u32 = 3;
+const REPLICAS_MAX: u32 = 9;
 
 const INFO: StoreInfo = StoreInfo {
     title: "ABD registers",
@@ -41,12 +49,13 @@ impl StoreProtocol for Options {
     }
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
-        let options = Arc::new((Arc::new(self.clone()), config.server.dedupe));
+        let options = Arc::new(AbdConfig { options: Arc::new(self.clone()), dedupe: config.server.dedupe });
         vec![Server::new::<Abd, _>(options, servers.clone()); servers.len()]
     }
 
     fn claims(&self, config: &ClusterConfig) -> Vec<Claim> {
-        let (read, write) = self.quorums(config.group_size());
+        let QuorumSizes { read, write } = self.quorum_sizes(config.group_size());
+        // If a read quorum and a write quorum need not overlap, a read can miss an acknowledged write.
         if read + write <= config.group_size() {
             return Vec::new();
         }
@@ -60,7 +69,7 @@ impl StoreProtocol for Options {
     }
 
     fn survives(&self, config: &ClusterConfig) -> Option<Survives> {
-        let (read, write) = Self::quorums(self, config.group_size());
+        let QuorumSizes { read, write } = self.quorum_sizes(config.group_size());
         Some(Survives::AllBut(read.max(write)))
     }
 
@@ -86,7 +95,8 @@ impl StoreProtocol for Options {
     }
 
     fn quorums(&self, voters: u32) -> (u32, u32) {
-        Self::quorums(self, voters)
+        let QuorumSizes { read, write } = self.quorum_sizes(voters);
+        (read, write)
     }
 
     fn role(&self, _index: u32, _servers: u32) -> Role {
@@ -95,7 +105,9 @@ impl StoreProtocol for Options {
 
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
         let servers = config.group_size();
-        check((3..=9).contains(&servers), || format!("ABD registers need 3 to 9 replicas, not {servers}"))?;
+        check((REPLICAS_MIN..=REPLICAS_MAX).contains(&servers), || {
+            format!("ABD registers need {REPLICAS_MIN} to {REPLICAS_MAX} replicas, not {servers}")
+        })?;
         let largest = self.read_quorum.max(self.write_quorum);
         check(largest <= servers, || format!("a quorum of {largest} needs {largest} replicas, and there are {servers}"))
     }

@@ -19,17 +19,18 @@ use kvs_process::store::invariant::{Checked, Facts, Invariant, Step, WorldEvent,
 
 use crate::server::DirectServer;
 use crate::storage::{KVSCore, Sessions};
-use crate::stores::shared_invariants::shown;
+use crate::stores::shared_invariants::format_entries;
 
 type ReferenceMap = SortedMap<Key, Value>;
 
+/// The reply that the reference map gives to a client's latest request.
 #[derive(Clone)]
 struct ExpectedAnswer {
     sequence: u32,
     values: Vec<Value>,
     /// The number of writes that the answer depends on: for a read, those before it; for a write, also the write
     /// itself.
-    rests_on: usize,
+    required_writes: usize,
 }
 
 #[derive(Clone, Default)]
@@ -44,13 +45,14 @@ pub(super) struct LocalInvariants {
     writes: Vec<(RequestId, KVSOperation)>,
     /// The number of these writes that a crash must not erase, because an answer that left the server depends on them.
     required: usize,
+    /// Whether the server has crashed, and its recovered state has yet to be checked.
     has_crashed: bool,
 }
 
 impl Invariant for LocalInvariants {
     fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
         match event {
-            WorldEvent::Delivered { message: Message::Request(request), .. } => self.arrived(request),
+            WorldEvent::Delivered { message: Message::Request(request), .. } => self.on_request(request),
             WorldEvent::Crashed { .. } => self.has_crashed = true,
             _ => {}
         }
@@ -64,7 +66,7 @@ impl Invariant for LocalInvariants {
     fn on_step(&mut self, step: &Step<'_>) -> Checked {
         let disk = step.cluster.disk(step.node);
         let Some(server) = step.server() else { return Ok(()) };
-        self.compare(server, disk)
+        self.check_state(server, disk)
     }
 }
 
@@ -73,103 +75,84 @@ impl LocalInvariants {
         Self { has_journal: options.journal, has_dedupe: options.dedupe, ..Self::default() }
     }
 
-    /// A request arrives: applies it to the reference map, unless that was done before.
-    fn arrived(&mut self, request: &Request) {
+    /// Applies a request that has reached the server to the reference map, unless it is a duplicate or outdated.
+    fn on_request(&mut self, request: &Request) {
         let last = self.expected.get(&request.id.client).map_or(0, |expected| expected.sequence);
         if request.id.sequence <= last {
             return;
         }
         apply(&mut self.map, &request.op);
-        // A read of several keys is always executed anew, and not remembered.
+
+        // The server doesn't remember its replies to reads of several keys, so these have no single expected answer.
         let Some(key) = request.op.key() else { return };
-        let values = self.map.get(key).filter(|_| !request.op.is_write()).cloned().into_iter().collect();
+        let mut values = Vec::new();
         if request.op.is_write() {
             self.writes.push((request.id, request.op.clone()));
+        } else if let Some(value) = self.map.get(key) {
+            values.push(value.clone());
         }
-        let expected = ExpectedAnswer { sequence: request.id.sequence, values, rests_on: self.writes.len() };
+        let expected = ExpectedAnswer { sequence: request.id.sequence, values, required_writes: self.writes.len() };
         self.expected.insert(request.id.client, expected);
     }
 
-    /// An answer leaves the server. From now on, a crash must not erase the writes that it depends on.
+    /// Checks a reply as it leaves the server. From then on, a crash must not erase the writes that it depends on.
     fn check_answer(&mut self, response: &Response) -> Checked {
         let newest = self.expected.get(&response.id.client);
-        let Some(ExpectedAnswer { values: expected, rests_on, .. }) =
-            newest.filter(|newest| newest.sequence == response.id.sequence)
-        else {
+        let Some(expected) = newest.filter(|newest| newest.sequence == response.id.sequence) else {
             // The client has moved on to another request and ignores this answer.
             return Ok(());
         };
         if let KVSResponse::GetResult { values, .. } = &response.result
-            && values != expected
+            && *values != expected.values
         {
-            let expected = KVSResponse::GetResult { values: expected.clone(), context: VectorClock::default() };
+            let expected = KVSResponse::GetResult { values: expected.values.clone(), context: VectorClock::default() };
             return violated(
                 "reference map",
                 format!("{} was answered {}, but the reference map says {expected}", response.id, response.result),
             );
         }
-        self.required = self.required.max(*rests_on);
+        self.required = self.required.max(expected.required_writes);
         Ok(())
     }
 
-    fn compare(&mut self, server: &Server, disk: &Disk) -> Checked {
+    /// Checks that the server's data equals both the reference map and the result of replaying its journal.
+    fn check_state(&mut self, server: &Server, disk: &Disk) -> Checked {
         let Some(core) = server.storage().machine::<KVSCore>() else { return Ok(()) };
         let Some(server) = server.get::<DirectServer>() else { return Ok(()) };
-        let held: ReferenceMap = core.iter().map(|(key, value)| (key.clone(), value.clone())).collect();
+        let stored: ReferenceMap = core.iter().map(|(key, value)| (key.clone(), value.clone())).collect();
+
         if self.has_crashed {
             self.has_crashed = false;
-            self.check_recovery(server.sessions(), &held)?;
+            self.check_recovery(server.sessions(), &stored)?;
         }
-        if held != self.map {
+        if stored != self.map {
             return violated(
                 "reference map",
-                format!("the server stores {}, but the reference map has {}", shown(&held), shown(&self.map)),
+                format!(
+                    "the server stores {}, but the reference map has {}",
+                    format_entries(&stored),
+                    format_entries(&self.map)
+                ),
             );
         }
-        // The server will notice damage, and not start.
+
+        // A damaged journal is never replayed: the server would detect the damage and refuse to start.
         let is_intact = self.has_journal && !disk.has_rotted();
         check(!is_intact || server.replay(disk) == *core, "journal replay", || {
-            format!("replaying the journal doesn't lead to {}", shown(&held))
+            format!("replaying the journal doesn't lead to {}", format_entries(&stored))
         })
     }
 
     /// Checks the state after a crash. With a journal, it must be the result of a prefix of the writes that
     /// includes all acknowledged ones.
-    fn check_recovery(&mut self, sessions: &Sessions, held: &ReferenceMap) -> Checked {
-        let kept = if self.has_journal {
-            let mut map = ReferenceMap::new();
-            let mut prefixes = Vec::from([map.clone()]);
-            for (_, op) in &self.writes {
-                apply(&mut map, op);
-                prefixes.push(map.clone());
-            }
-            // Several prefixes can lead to equal states. Where the prefix ends, and whether a retry would count as a
-            // new request, follows from the server's table of clients.
-            let is_forgotten = |(id, _): &(RequestId, KVSOperation)| sessions.last_sequence(id.client) < id.sequence;
-            let forgotten = self.writes.iter().position(is_forgotten).filter(|_| self.has_dedupe);
-            let remembered = forgotten.unwrap_or(self.writes.len());
-            let matching = prefixes[..=remembered].iter().rposition(|prefix| prefix == held);
-            let Some(kept) = matching.filter(|kept| *kept >= self.required) else {
-                let last = match self.required.checked_sub(1).map(|last| &self.writes[last]) {
-                    Some((id, op)) => format!(" (the last acknowledged one is {op}, {id})"),
-                    None => String::new(),
-                };
-                let (held, required) = (shown(held), self.required);
-                return violated(
-                    "durable prefix",
-                    format!(
-                        "after a crash, the server holds {held}, not the result of its first {required} or more \
-                         writes{last}"
-                    ),
-                );
-            };
-            kept
-        } else {
-            0
-        };
+    fn check_recovery(&mut self, sessions: &Sessions, stored: &ReferenceMap) -> Checked {
+        let kept = if self.has_journal { self.surviving_writes(sessions, stored) } else { Some(0) };
+        let Some(kept) = kept else { return violated("durable prefix", self.describe_loss(stored)) };
+
         self.writes.truncate(kept);
         self.required = self.required.min(kept);
-        self.map.clone_from(held);
+        self.map.clone_from(stored);
+
         // The server's table of clients says which request of each client it has executed last.
         self.expected.clear();
         for served in sessions.iter() {
@@ -177,10 +160,39 @@ impl LocalInvariants {
                 KVSResponse::GetResult { values, .. } => values.clone(),
                 _ => Vec::new(),
             };
-            let expected = ExpectedAnswer { sequence: served.id.sequence, values: answer, rests_on: kept };
+            let expected = ExpectedAnswer { sequence: served.id.sequence, values: answer, required_writes: kept };
             self.expected.insert(served.id.client, expected);
         }
         Ok(())
+    }
+
+    /// Returns the length of the longest prefix of the writes that explains the recovered state. Returns `None` if
+    /// there is no such prefix, or if it lacks a required write.
+    fn surviving_writes(&self, sessions: &Sessions, stored: &ReferenceMap) -> Option<usize> {
+        let mut map = ReferenceMap::new();
+        let mut longest = stored.is_empty().then_some(0);
+        for (length, (id, op)) in (1..).zip(&self.writes) {
+            // Several prefixes can lead to the same data, but a write that is missing from the client table is
+            // certainly lost.
+            if self.has_dedupe && sessions.last_sequence(id.client) < id.sequence {
+                break;
+            }
+            apply(&mut map, op);
+            if map == *stored {
+                longest = Some(length);
+            }
+        }
+        longest.filter(|length| *length >= self.required)
+    }
+
+    fn describe_loss(&self, stored: &ReferenceMap) -> String {
+        let last = match self.writes[..self.required].last() {
+            Some((id, op)) => format!(" (the last acknowledged one is {op}, {id})"),
+            None => String::new(),
+        };
+        let stored = format_entries(stored);
+        let required = self.required;
+        format!("after a crash, the server holds {stored}, not the result of its first {required} or more writes{last}")
     }
 }
 

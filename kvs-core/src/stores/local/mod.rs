@@ -1,4 +1,5 @@
-//! A single server.
+//! The simplest store: a single [`DirectServer`] that executes requests as they arrive. Its protocol, [`Unreplicated`],
+//! also runs each shard of the [sharded store](super::sharded).
 
 mod invariants;
 
@@ -14,8 +15,7 @@ use kvs_process::store::{
 };
 
 use self::invariants::LocalInvariants;
-use super::sharded::invariants::ShardingInvariants;
-use super::shared_invariants::ClientTableInvariants;
+use super::shared_invariants::{ClientTableInvariants, ShardingInvariants};
 use crate::server::{DirectServer, direct_servers};
 
 const INFO: StoreInfo = StoreInfo {

@@ -28,7 +28,7 @@ use kvs_process::time::Instant;
 use super::leader::Leader;
 use super::{Acceptor, AllRoles, Ballot, Message, P2a, PaxosConfig, Proposer, Replica};
 use crate::server::{ReplicatedLog, first_group};
-use crate::stores::shared_invariants::{LogProtocol, Reference, after_power_loss, agreement};
+use crate::stores::shared_invariants::{LogProtocol, ReferenceMachine, after_power_loss, agreement};
 
 /// What the checks remember about one Paxos group over the course of a run.
 #[derive(Clone, Default)]
@@ -53,7 +53,7 @@ pub(super) struct PaxosInvariants {
     /// The command that replicas were told to execute in each slot.
     decided: SortedMap<u64, LogCommand>,
     /// A state machine that executes all decided commands. Each replica's data is compared with it.
-    reference: Reference,
+    reference: ReferenceMachine,
     /// The leader of each ballot.
     leaders: SortedMap<Ballot, NodeId>,
     /// Whether reads use leases and all clocks have always run at nearly the same speed.
@@ -125,7 +125,7 @@ impl PaxosInvariants {
             f: options.f,
             nodes: nodes.clone(),
             replicas,
-            reference: Reference::new(first_group(config, NodeId(nodes.start))),
+            reference: ReferenceMachine::new(first_group(config, NodeId(nodes.start))),
             trusts_clocks: options.reads == ReadMode::Lease,
             ..Self::default()
         }

@@ -1,4 +1,8 @@
-//! The backup: installs the primary's state, and applies the primary's operations in order.
+//! The backup's side of the protocol.
+//!
+//! At the start of each view, a backup replaces its state with the primary's. It then applies the primary's operations
+//! in the order of their numbers (`opn`), and acknowledges each one. It doesn't buffer operations that arrive early,
+//! but asks the primary to resend from the gap.
 
 use alloc::sync::Arc;
 
@@ -12,14 +16,16 @@ use crate::storage::MachineSnapshot;
 impl PrimaryBackup {
     /// Handles the next operation from the primary. Acknowledges duplicates again, and asks for missing operations.
     pub(super) fn on_replicate(&mut self, from: NodeId, view: u32, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
-        if !self.is_current(from, view, cx) {
+        if !self.check_view(from, view, cx) {
             return;
         }
         if !self.follows() || self.complete_in != self.view.number {
             return;
         }
+
         let view = self.view.number;
-        if self.asks_for_gap(from, opn, cx) {
+        if opn > self.last_op + 1 {
+            self.request_missing(from, cx);
             return;
         }
         if opn == self.last_op + 1 {
@@ -36,17 +42,13 @@ impl PrimaryBackup {
         }
     }
 
-    /// Asks the sender for the operations missing before `opn`, once. Returns false if none are missing.
-    pub(super) fn asks_for_gap(&mut self, from: NodeId, opn: u64, cx: &mut Cx<'_>) -> bool {
-        if opn <= self.last_op + 1 {
-            return false;
-        }
+    /// Asks `from` to resend the operations after `last_op`, unless this server has already asked for them.
+    pub(super) fn request_missing(&mut self, from: NodeId, cx: &mut Cx<'_>) {
         if self.asked_after != Some(self.last_op) {
             self.asked_after = Some(self.last_op);
             cx.mark(GAP, self.last_op + 1);
             cx.durably().send(from, Message::GetOperations { view: self.view.number, opn: self.last_op });
         }
-        true
     }
 
     /// Installs the state with which a view starts. Ignores duplicates: a late one would undo operations applied since.
@@ -58,17 +60,19 @@ impl PrimaryBackup {
         state: Option<&MachineSnapshot>,
         cx: &mut Cx<'_>,
     ) {
-        if !self.is_current(from, view, cx) || view != self.view.number {
+        if !self.check_view(from, view, cx) || view != self.view.number {
             return;
         }
+
         if self.leads() && self.complete_in < view && !self.is_in_place {
-            // This primary has asked for it: see `ask_for_state`.
+            // This server is a new primary that lacked the state, and has requested it in `ask_for_state`.
             if !self.has_state_for(&self.view) && self.install(opn, self.view.from, state, cx) {
                 self.take_over(cx);
-                self.enter_views(false, cx);
+                self.enter_known_views(cx);
             }
             return;
         }
+
         if !self.follows() {
             return;
         }
@@ -78,7 +82,8 @@ impl PrimaryBackup {
         cx.durably().send(from, Message::StateTransferAck { view });
     }
 
-    /// Replaces the state. Returns false, and changes nothing, if it can't be decoded.
+    /// Replaces this server's state with a snapshot taken after operation `opn`. `state` is `None` if state transfer is
+    /// switched off. Returns false, and changes nothing, if the snapshot can't be decoded.
     pub(super) fn install(
         &mut self,
         opn: u64,
@@ -94,26 +99,30 @@ impl PrimaryBackup {
         } else if self.view.number > 1 {
             cx.mark(JOINED_WITHOUT_STATE, u64::from(self.view.number));
         }
-        (self.complete_in, self.last_op, self.asked_after) = (complete_in, opn, None);
+
+        self.complete_in = complete_in;
+        self.last_op = opn;
+        self.asked_after = None;
         self.recent.clear();
         self.checkpoint(cx);
         self.ping(cx);
         true
     }
 
-    /// Handles the request of a primary that lacks the state with which its view starts. Replies with the state if this
-    /// server has everything done before that view. This server has entered that view or a later one, so no earlier
-    /// view can still change its state. If it already has the state of that view or a later one, the sender's view is
-    /// over, and this server rejects the request.
+    /// Handles a request from the primary of `view`, which lacks the state that its view starts with.
     pub(super) fn on_get_view_state(&mut self, from: NodeId, view: u32, cx: &mut Cx<'_>) {
+        // Until this server has entered `view`, an earlier primary could still change its state.
         if view > self.view.number {
             self.ask_for_views(from, cx);
             return;
         }
+
         if self.complete_in < view && view <= self.has_all_until() + 1 {
+            // This server has all operations that were completed before `view`.
             let state = Some(Arc::new(cx.machine.snapshot()));
             cx.durably().send(from, Message::StateTransfer { view, opn: self.last_op, state });
         } else if self.complete_in >= view {
+            // `view` or a later view has already started, so the sender is out of date.
             self.refuse(from, view, cx);
         }
     }

@@ -15,8 +15,8 @@
 //! the operations of the tail. When a server fails (3.1 to 3.3), the next view is without it: its successor becomes
 //! head, its predecessor becomes tail, or its two neighbors are linked. A new server is added at the end (3.4). Then
 //! each server transfers its state to the next one, from the head down; this includes the operations in Sent, which the
-//! paper sends separately. When the tail has the state, an acknowledgment goes back to the head, and the view is in
-//! place.
+//! paper sends separately. When the tail has the state, an acknowledgment goes back to the head, and the view is *in
+//! place*, that is, ready to serve clients.
 //!
 //! The paper's servers are *fail-stop*: a removed server has stopped, so the tail can answer queries from its own
 //! memory. Here a server can be removed because its pings got lost, and keep running. So queries go down the chain like
@@ -61,7 +61,7 @@ impl PrimaryBackup {
     }
 
     /// Returns the last operation that the tail is known to have.
-    pub(super) fn finished(&self) -> u64 {
+    pub(super) fn last_op_at_tail(&self) -> u64 {
         self.pending.first_key_value().map_or(self.last_op, |(opn, _)| opn.saturating_sub(1))
     }
 
@@ -75,8 +75,9 @@ impl PrimaryBackup {
         if self.pending.values().any(|sent| sent.id == request.id) {
             return;
         }
-        // Keys that have arrived from another shard are not safe before the tail has them, and neither are the
-        // responses that came with them.
+
+        // A move from another shard brings that shard's cached responses along. A crash can undo the move until it
+        // reaches the tail, so don't repeat any response while a move is pending.
         let is_moving = || self.pending.values().any(|sent| matches!(sent.op, KVSOperation::Move(_)));
         match cx.machine.known(request) {
             Known::Repeated(response) if self.is_in_place && !is_moving() => {
@@ -84,12 +85,12 @@ impl PrimaryBackup {
                 cx.answer(response);
             }
             Known::Repeated(_) | Known::Outdated => {}
-            Known::New => self.take(self.last_op + 1, request, cx),
+            Known::New => self.apply_and_forward(self.last_op + 1, request, cx),
         }
     }
 
     /// Applies the next operation and sends it to the next server.
-    fn take(&mut self, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
+    fn apply_and_forward(&mut self, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
         self.apply(opn, request, cx);
         if self.is_tail() {
             return;
@@ -98,13 +99,13 @@ impl PrimaryBackup {
         for next in self.receivers().filter(|next| self.has.contains_key(next)) {
             self.forward(next, opn - 1, cx);
         }
-        self.wait(cx);
+        self.arm_resend_timer(cx);
     }
 
-    /// Handles the messages that mean something else in a chain. Returns all other messages unhandled.
-    pub(super) fn on_chain_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) -> Option<Message> {
+    /// Handles a message in a chain. Messages that mean the same as with a primary and backups go to `on_message`.
+    pub(super) fn on_chain_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) {
         match message {
-            Message::Replicate { view, opn, request } => self.on_chain_fwd(from, view, opn, &request, cx),
+            Message::Replicate { view, opn, request } => self.on_chain_replicate(from, view, opn, &request, cx),
             Message::ReplicateAck { view, opn } => self.on_chain_ack(from, view, opn, cx),
             Message::GetOperations { view, opn } => {
                 if self.has.contains_key(&from) && self.is_of_this_view(view, cx) {
@@ -115,25 +116,26 @@ impl PrimaryBackup {
                 self.on_chain_transfer(from, view, opn, state.as_deref(), cx);
             }
             Message::StateTransferAck { view } => self.on_chain_transfer_ack(from, view, cx),
-            other => return Some(other),
+            other => self.on_message(from, other, cx),
         }
-        None
     }
 
     /// Handles the next operation from the predecessor.
-    fn on_chain_fwd(&mut self, from: NodeId, view: u32, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
-        if !self.is_current(from, view, cx) || !self.follows() || self.complete_in != self.view.number {
+    fn on_chain_replicate(&mut self, from: NodeId, view: u32, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
+        if !self.check_view(from, view, cx) || !self.follows() || self.complete_in != self.view.number {
             return;
         }
+
         let view = self.view.number;
-        if self.asks_for_gap(from, opn, cx) {
+        if opn > self.last_op + 1 {
+            self.request_missing(from, cx);
             return;
         }
         if opn == self.last_op + 1 {
-            self.take(opn, request, cx);
+            self.apply_and_forward(opn, request, cx);
         }
-        if self.finished() >= opn {
-            cx.durably().send(from, Message::ReplicateAck { view, opn: self.finished() });
+        if self.last_op_at_tail() >= opn {
+            cx.durably().send(from, Message::ReplicateAck { view, opn: self.last_op_at_tail() });
         }
     }
 
@@ -145,14 +147,16 @@ impl PrimaryBackup {
         }
         let Some(has) = self.has.get_mut(&from) else { return };
         *has = opn.max(*has);
-        let before = self.finished();
+
+        let before = self.last_op_at_tail();
         self.pending = self.pending.split_off(&opn.saturating_add(1));
-        if self.finished() == before {
+        if self.last_op_at_tail() == before {
             return;
         }
+
         cx.mark(FINISHED, opn);
-        if let Some(before) = self.predecessor() {
-            cx.durably().send(before, Message::ReplicateAck { view: self.view.number, opn });
+        if let Some(predecessor) = self.predecessor() {
+            cx.durably().send(predecessor, Message::ReplicateAck { view: self.view.number, opn });
         }
     }
 
@@ -165,16 +169,17 @@ impl PrimaryBackup {
         state: Option<&MachineSnapshot>,
         cx: &mut Cx<'_>,
     ) {
-        if !self.is_current(from, view, cx) || view != self.view.number || !self.follows() {
+        if !self.check_view(from, view, cx) || view != self.view.number || !self.follows() {
             return;
         }
+
         if self.complete_in < view {
             if !self.install(opn, view, state, cx) {
                 return;
             }
-            self.transfer(cx);
-            self.begin(cx);
-            self.wait(cx);
+            self.transfer_state(cx);
+            self.try_activate(cx);
+            self.arm_resend_timer(cx);
         } else if self.is_in_place {
             cx.durably().send(from, Message::StateTransferAck { view });
         }
@@ -185,16 +190,16 @@ impl PrimaryBackup {
         let is_next = self.receivers().any(|next| next == from);
         if view == self.view.number && self.complete_in == view && is_next && !self.is_in_place {
             self.has.insert(from, 0);
-            self.begin(cx);
+            self.try_activate(cx);
         }
     }
 
     /// Runs when all later servers have the state. Tells the predecessor, and sends the next server the operations
     /// applied since. If this server is the only one left, the pending operations have reached the end of the chain,
     /// and it replies to them.
-    pub(super) fn begin_chain(&mut self, cx: &mut Cx<'_>) {
-        if let Some(before) = self.predecessor() {
-            cx.durably().send(before, Message::StateTransferAck { view: self.view.number });
+    pub(super) fn activate_chain(&mut self, cx: &mut Cx<'_>) {
+        if let Some(predecessor) = self.predecessor() {
+            cx.durably().send(predecessor, Message::StateTransferAck { view: self.view.number });
         }
         for next in self.receivers() {
             self.forward(next, 0, cx);

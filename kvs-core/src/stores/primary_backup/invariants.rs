@@ -1,13 +1,16 @@
 //! Invariants of primary-backup and chain replication.
 //!
-//! - **equal replies**: all servers give the same reply to a request, also to a read.
+//! A view is *active*, or *in place*, once its primary has transferred the state to all backups. An operation is
+//! *complete* once the last server has applied it: the primary, or the tail of a chain.
+//!
+//! - **equal replies**: all servers give the same reply to a request, even to a read.
 //! - **one primary per view**: one server completes the operations of a view, and every later primary knows them.
 //! - **complete backups**: every backup has applied all completed operations.
 //! - **equal backups**: servers that have applied a view up to the same operation have equal states.
 //! - **primary completeness**: a primary that takes over knows every request that an earlier view has answered.
 //! - **operations in order**: a server applies the operations of a view in order and without gaps.
 //! - **primary lease** (with leases): as long as a server has a lease, every new view includes it, and none is active
-//!   without it, if clocks run alike.
+//!   without it, provided that clock drift is bounded.
 //! - **state transfer**: a view becomes active only when all its members have the state with which it starts.
 //! - **complete tail** (in a chain): the tail has every operation that another server treats as complete.
 //! - **acknowledged views**: the view service counts a view as acknowledged only if its primary was active.
@@ -27,72 +30,74 @@ use kvs_process::store::invariant::{
 use super::{Form, Member, Options, PrimaryBackup, Reads, ViewService};
 use crate::server::ReplicatedLog;
 use crate::storage::{Machine, MachineSnapshot};
-use crate::stores::shared_invariants::{Decided, LogProtocol, agreement};
+use crate::stores::shared_invariants::{DecidedPosition, LogProtocol, agreement};
 
 /// The number of the view in which the store starts.
 const FIRST_VIEW: u32 = 1;
 
-/// A server after a step.
+/// The part of a replica's state that is compared from one step to the next.
 #[derive(Clone, Copy)]
-struct ServerState {
+struct ReplicaProgress {
     view: u32,
-    /// The last operation that it has applied: the view and the number.
-    applied: (u32, u64),
+    complete_in: u32,
+    last_op: u64,
     is_in_place: bool,
-    completes: bool,
+    applies_last: bool,
 }
 
-impl ServerState {
-    fn of(part: &PrimaryBackup) -> Self {
+impl ReplicaProgress {
+    fn new(replica: &PrimaryBackup) -> Self {
         Self {
-            view: part.view().number,
-            applied: (part.complete_in(), part.last_op()),
-            is_in_place: part.is_in_place(),
-            completes: part.completes(),
+            view: replica.view.number,
+            complete_in: replica.complete_in,
+            last_op: replica.last_op,
+            is_in_place: replica.is_in_place(),
+            applies_last: replica.applies_last(),
         }
     }
 }
 
 #[derive(Clone, Default)]
 pub(super) struct PrimaryBackupInvariants {
-    /// The nodes of the group, and whether there are other groups.
+    /// The node IDs of the group.
     servers: Range<u32>,
+    /// Whether the group is one shard of a larger store.
     is_shard: bool,
-    past: PreviousStates<ServerState>,
-    /// Whether servers remember requests.
+    previous: PreviousStates<ReplicaProgress>,
+    /// Whether servers recognize retries by their client table.
     dedupe: bool,
     /// Whether operations go along a chain.
     is_chain: bool,
-    /// Whether one server can answer reads without the others, and whether reads use leases and all clocks have always
-    /// run at nearly the same speed.
-    reads_alone: bool,
+    /// Whether a server can answer reads without asking the others.
+    has_local_reads: bool,
+    /// Whether reads use leases, and clock drift has been bounded so far.
     trusts_clocks: bool,
     /// The server that completed operations in each view.
     primaries: SortedMap<u32, NodeId>,
-    /// The views whose primary was active, that is, had brought all backups up to date; and the view service, if there
-    /// is one.
+    /// The views that have been active.
     in_place: SortedSet<u32>,
+    /// The view service, if there is one.
     service: Option<NodeId>,
     /// By view and operation: the state after that operation on the first server that had applied it.
     states: SortedMap<(u32, u64), (NodeId, Arc<MachineSnapshot>)>,
-    /// The last answered request of each client, for each view that has completed one. A crash may erase writes that
-    /// were not answered.
+    /// The sequence number of each client's last answered request, by the view that completed it.
     complete: SortedMap<(u32, ClientId), u32>,
-    /// All answers so far, and those of the present step.
+    /// The first reply to each request.
     answers: SortedMap<RequestId, Arc<Response>>,
-    new: Vec<(NodeId, Arc<Response>)>,
+    /// The replies of the current step, each with its server.
+    new_answers: Vec<(NodeId, Arc<Response>)>,
 }
 
 impl Invariant for PrimaryBackupInvariants {
     /// Checks that all answers to one request are equal. Skips reads that a server may answer without asking the
     /// others.
     fn on_reply(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> Checked {
-        // A shard executes these requests anew each time.
+        // A shard executes these requests again on each retry, so their replies may differ.
         let is_repeatable = request.op.is_asked_in_parts() || matches!(request.op, KVSOperation::Transaction(_));
-        if (!request.op.is_write() && self.reads_alone) || (self.is_shard && is_repeatable) {
+        if (!request.op.is_write() && self.has_local_reads) || (self.is_shard && is_repeatable) {
             return Ok(());
         }
-        self.new.push((server, response.clone()));
+        self.new_answers.push((server, response.clone()));
         let known = self.answers.entry(response.id).or_insert_with(|| response.clone());
         check(known.result == response.result || !self.dedupe, "equal replies", || {
             format!("{} was answered {} and then {}", response.id, known.result, response.result)
@@ -101,26 +106,36 @@ impl Invariant for PrimaryBackupInvariants {
 
     fn on_step(&mut self, step: &Step<'_>) -> Checked {
         let Some(log) = step.state.get::<ReplicatedLog<PrimaryBackup>>() else { return Ok(()) };
-        let (machine, part) = (log.machine(), log.agreement());
-        let now = ServerState::of(part);
-        let before = self.past.replace(step, now);
-        if let Some(was) = before.filter(|was| was.applied != now.applied) {
-            check_order(was.applied, part)?;
+        let machine = log.machine();
+        let replica = log.agreement();
+        let now = ReplicaProgress::new(replica);
+        let before = self.previous.replace(step, now);
+
+        if let Some(before) = before
+            && (before.complete_in != now.complete_in || before.last_op != now.last_op)
+        {
+            check_order(before, replica)?;
         }
-        self.check_state(step.node, machine, part)?;
-        let in_this_view = before.filter(|was| was.view == now.view);
-        if now.is_in_place && !in_this_view.is_some_and(|was| was.is_in_place) {
-            self.in_place.insert(part.view().number);
-            self.check_new_primary(machine, part)?;
-            check_members(part, step.cluster, &self.servers)?;
+        self.check_state(step.node, machine, replica)?;
+
+        let in_this_view = before.filter(|before| before.view == now.view);
+        if now.is_in_place && !in_this_view.is_some_and(|before| before.is_in_place) {
+            self.in_place.insert(replica.view.number);
+            self.check_new_primary(machine, replica)?;
+            check_members(replica, step.cluster, &self.servers)?;
         }
-        if now.completes && in_this_view.is_some_and(|was| was.completes && part.last_op() > was.applied.1) {
-            self.check_completed(step.node, part, step.cluster)?;
+        if now.applies_last
+            && in_this_view.is_some_and(|before| before.applies_last && replica.last_op > before.last_op)
+        {
+            self.check_completed(step.node, replica, step.cluster)?;
         }
         Ok(())
     }
 
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+        // Leases guarantee nothing once clocks have drifted too far.
+        self.trusts_clocks = self.trusts_clocks && cluster.has_bounded_drift();
+
         self.check_answers(cluster)?;
         self.check_leases(cluster)?;
         self.check_tail(cluster)?;
@@ -139,8 +154,8 @@ impl PrimaryBackupInvariants {
             is_shard: config.has_groups(),
             dedupe: config.server.dedupe,
             is_chain: options.form == Form::Chain,
-            reads_alone: options.reads == Reads::Lease
-                || options.form == Form::Chain && options.reads != Reads::InOrder,
+            has_local_reads: options.reads == Reads::Lease
+                || (options.form == Form::Chain && options.reads != Reads::InOrder),
             trusts_clocks: options.reads == Reads::Lease,
             // The first view has no earlier state to take over.
             in_place: [FIRST_VIEW].into(),
@@ -153,17 +168,18 @@ impl PrimaryBackupInvariants {
     /// is older than the one in which the operation was completed. The answering server may have waited for its disk
     /// and moved on to a view that isn't active yet.
     fn check_answers(&mut self, cluster: &dyn ClusterView) -> Checked {
-        self.check_clocks(cluster);
-        for (node, response) in core::mem::take(&mut self.new) {
+        for (node, response) in core::mem::take(&mut self.new_answers) {
             let completing_view = completed_in(cluster, node, response.id);
             let last = self.complete.entry((completing_view, response.id.client)).or_insert(0);
             *last = response.id.sequence.max(*last);
-            let Some((newest, machine, part)) = newest_primary(cluster, &self.servers).filter(|_| self.dedupe) else {
+
+            if !self.dedupe {
                 continue;
-            };
-            let view = part.view().number;
-            let is_unknown = machine.served.last_sequence(response.id.client) < response.id.sequence;
-            if newest != node && is_unknown && view >= completing_view {
+            }
+            let Some(primary) = newest_primary(cluster, &self.servers) else { continue };
+            let view = primary.replica.view.number;
+            let is_unknown = primary.machine.served.last_sequence(response.id.client) < response.id.sequence;
+            if primary.node != node && is_unknown && view >= completing_view {
                 let what = format!("{} is answered, but the primary of view {view} doesn't know it", response.id);
                 return violated_at("one primary per view", node, what);
             }
@@ -173,22 +189,25 @@ impl PrimaryBackupInvariants {
 
     /// In a chain: checks that the tail has every operation that a server before it no longer waits for.
     fn check_tail(&self, cluster: &dyn ClusterView) -> Checked {
+        if !self.is_chain {
+            return Ok(());
+        }
+
         // A server that has restarted may have the state of the view on its disk, but is not a member any more.
-        let is_complete = |part: &PrimaryBackup| part.is_member() && part.complete_in() == part.view().number;
-        for (node, _, part) in parts(cluster, &self.servers).filter(|(_, _, part)| self.is_chain && is_complete(part)) {
-            let last = part.view().members().last();
-            let tail = parts(cluster, &self.servers)
-                .find(|(other, ..)| last.is_some_and(|last| last.node == *other && last.node != node));
-            let Some((tail, _, has)) = tail.filter(|(.., tail)| is_complete(tail) && tail.view() == part.view()) else {
+        let is_complete = |replica: &PrimaryBackup| replica.is_member() && replica.complete_in == replica.view.number;
+        for LiveReplica { node, replica, .. } in live_replicas(cluster, &self.servers) {
+            let Some(Member { node: tail, .. }) = replica.view.members().last() else { continue };
+            if tail == node || !is_complete(replica) {
                 continue;
-            };
-            if has.last_op() < part.finished() {
-                let (finished, has) = (part.finished(), has.last_op());
-                return violated_at(
-                    "complete tail",
-                    node,
-                    format!("it treats operation {finished} as complete, but the tail {tail} has only {has}"),
-                );
+            }
+            let Some(tail_state) = find_replica(cluster, &self.servers, tail) else { continue };
+
+            let finished = replica.last_op_at_tail();
+            let applied = tail_state.last_op;
+            if is_complete(tail_state) && tail_state.view == replica.view && applied < finished {
+                let what =
+                    format!("it treats operation {finished} as complete, but the tail {tail} has only {applied}");
+                return violated_at("complete tail", node, what);
             }
         }
         Ok(())
@@ -199,34 +218,22 @@ impl PrimaryBackupInvariants {
     /// not count.
     fn check_service(&self, cluster: &dyn ClusterView) -> Checked {
         let Some(node) = self.service.filter(|node| cluster.is_up(*node)) else { return Ok(()) };
-        let view = cluster
-            .node(node)
-            .get::<ViewService>()
-            .filter(|service| service.acked())
-            .map(|service| service.view().number);
-        match view.filter(|view| !self.in_place.contains(view)) {
-            None => Ok(()),
-            Some(view) => violated_at(
-                "acknowledged views",
-                node,
-                format!("it counts view {view} as acknowledged, but the primary was never active"),
-            ),
+        let Some(service) = cluster.node(node).get::<ViewService>() else { return Ok(()) };
+        let view = service.view().number;
+        if service.acked() && !self.in_place.contains(&view) {
+            let what = format!("it counts view {view} as acknowledged, but the primary was never active");
+            return violated_at("acknowledged views", node, what);
         }
-    }
-
-    /// Stops checking leases once clocks run at different speeds, since leases rely on clocks.
-    fn check_clocks(&mut self, cluster: &dyn ClusterView) {
-        if self.trusts_clocks {
-            self.trusts_clocks = cluster.has_bounded_drift();
-        }
+        Ok(())
     }
 
     /// Checks that servers that have applied the same operation of the same view have equal states.
-    fn check_state(&mut self, node: NodeId, machine: &Machine, part: &PrimaryBackup) -> Checked {
-        if part.complete_in() == 0 {
+    fn check_state(&mut self, node: NodeId, machine: &Machine, replica: &PrimaryBackup) -> Checked {
+        if replica.complete_in == 0 {
             return Ok(());
         }
-        let (view, opn) = (part.complete_in(), part.last_op());
+        let view = replica.complete_in;
+        let opn = replica.last_op;
         let machine = machine.snapshot();
         let (other, known) = self.states.entry((view, opn)).or_insert_with(|| (node, Arc::new(machine.clone())));
         check(**known == machine, "equal backups", || {
@@ -236,8 +243,8 @@ impl PrimaryBackupInvariants {
 
     /// Checks that a primary that becomes active knows every request that its view or an earlier one has answered. If a
     /// late acknowledgment makes it active after a later view has begun, it can't complete anything any more.
-    fn check_new_primary(&self, machine: &Machine, part: &PrimaryBackup) -> Checked {
-        let view = part.view().number;
+    fn check_new_primary(&self, machine: &Machine, replica: &PrimaryBackup) -> Checked {
+        let view = replica.view.number;
         for ((completing_view, client), sequence) in &self.complete {
             if self.dedupe && *completing_view <= view && machine.served.last_sequence(*client) < *sequence {
                 let what = format!("it leads view {view} without request {sequence} of {}", client.node);
@@ -256,10 +263,12 @@ impl PrimaryBackupInvariants {
         let newest = self.in_place.last().copied().unwrap_or(FIRST_VIEW);
         let service =
             self.service.filter(|node| cluster.is_up(*node)).and_then(|node| cluster.node(node).get::<ViewService>());
-        for (node, _, part) in
-            parts(cluster, &self.servers).filter(|(node, _, part)| part.has_lease(cluster.stopwatch(*node)))
-        {
-            let view = part.view().number;
+
+        for LiveReplica { node, replica, .. } in live_replicas(cluster, &self.servers) {
+            if !replica.has_lease(cluster.stopwatch(node)) {
+                continue;
+            }
+            let view = replica.view.number;
             if view < newest {
                 return violated_at(
                     "primary lease",
@@ -267,9 +276,9 @@ impl PrimaryBackupInvariants {
                     format!("it has a lease in view {view}, but view {newest} is active"),
                 );
             }
-            let is_me = |member: &Member| member.node == node && member.incarnation == cluster.incarnation(node);
-            if let Some(next) =
-                service.map(ViewService::view).filter(|next| !next.members().any(|member| is_me(&member)))
+            let holder = Member { node, incarnation: cluster.incarnation(node) };
+            if let Some(next) = service.map(ViewService::view)
+                && !next.members().any(|member| member == holder)
             {
                 return violated_at(
                     "primary lease",
@@ -282,16 +291,17 @@ impl PrimaryBackupInvariants {
     }
 
     /// Checks that only one server completes operations in a view, and that all its backups have applied them.
-    fn check_completed(&mut self, node: NodeId, part: &PrimaryBackup, cluster: &dyn ClusterView) -> Checked {
-        let view = part.view().number;
+    fn check_completed(&mut self, node: NodeId, replica: &PrimaryBackup, cluster: &dyn ClusterView) -> Checked {
+        let view = replica.view.number;
         let primary = *self.primaries.entry(view).or_insert(node);
         check(primary == node, "one primary per view", || {
             format!("it completes operations in view {view}, and so did {primary}")
         })?;
-        for (other, _, backup) in parts(cluster, &self.servers).filter(|(_, _, part)| part.is_member()) {
-            let is_of_view = backup.view().number == view && backup.complete_in() == view;
-            if is_of_view && backup.last_op() < part.last_op() {
-                let opn = part.last_op();
+
+        for LiveReplica { node: other, replica: backup, .. } in live_replicas(cluster, &self.servers) {
+            let is_of_view = backup.is_member() && backup.view.number == view && backup.complete_in == view;
+            if is_of_view && backup.last_op < replica.last_op {
+                let opn = replica.last_op;
                 return violated(
                     "complete backups",
                     format!("operation {view}.{opn} is complete, but {other} lacks it"),
@@ -303,15 +313,16 @@ impl PrimaryBackupInvariants {
 
     /// Checks that all backups have the same operations as their primary.
     fn check_backups(&self, cluster: &dyn ClusterView) -> Checked {
-        let Some((primary, _, leads)) = newest_primary(cluster, &self.servers) else { return Ok(()) };
-        for (node, _, part) in parts(cluster, &self.servers).filter(|(_, _, part)| part.follows()) {
-            if part.view().number == leads.view().number && part.last_op() != leads.last_op() {
-                let (has, all) = (part.last_op(), leads.last_op());
-                return violated_at(
-                    "complete backups",
-                    node,
-                    format!("it has applied {has} operations, but its primary {primary} has applied {all}"),
+        let Some(primary) = newest_primary(cluster, &self.servers) else { return Ok(()) };
+        let expected = primary.replica.last_op;
+        for LiveReplica { node, replica, .. } in live_replicas(cluster, &self.servers) {
+            let applied = replica.last_op;
+            if replica.follows() && replica.view.number == primary.replica.view.number && applied != expected {
+                let what = format!(
+                    "it has applied {applied} operations, but its primary {} has applied {expected}",
+                    primary.node
                 );
+                return violated_at("complete backups", node, what);
             }
         }
         Ok(())
@@ -320,64 +331,72 @@ impl PrimaryBackupInvariants {
 
 /// Checks that a server applies the operations of a view in order and without gaps, and never returns to the state of
 /// an older view.
-fn check_order((complete_in, last_op): (u32, u64), now: &PrimaryBackup) -> Checked {
-    let (view, has) = (now.complete_in(), now.last_op());
+fn check_order(before: ReplicaProgress, now: &PrimaryBackup) -> Checked {
+    let ReplicaProgress { complete_in, last_op, .. } = before;
+    let view = now.complete_in;
+    let opn = now.last_op;
     check(view >= complete_in, "operations in order", || {
         format!("its state went back from view {complete_in} to view {view}")
     })?;
-    check(view > complete_in || has >= last_op, "operations in order", || {
-        format!("its state went back from operation {view}.{last_op} to {view}.{has}")
+    check(view > complete_in || opn >= last_op, "operations in order", || {
+        format!("its state went back from operation {view}.{last_op} to {view}.{opn}")
     })?;
-    let gap = now.recent().windows(2).find(|pair| pair[0].0 + 1 != pair[1].0);
-    match gap {
-        None => Ok(()),
-        Some(pair) => violated(
-            "operations in order",
-            format!("it has applied operation {} after operation {}", pair[1].0, pair[0].0),
-        ),
+
+    for ((earlier, ..), (later, ..)) in now.recent.iter().zip(now.recent.iter().skip(1)) {
+        check(earlier + 1 == *later, "operations in order", || {
+            format!("it has applied operation {later} after operation {earlier}")
+        })?;
     }
+    Ok(())
 }
 
 /// Checks that the members of a view that becomes active have the state with which it starts.
 fn check_members(primary: &PrimaryBackup, cluster: &dyn ClusterView, servers: &Range<u32>) -> Checked {
-    let view = primary.view();
-    let lacks_state = |part: &PrimaryBackup| part.follows() && part.view() == view && part.complete_in() < view.number;
-    match parts(cluster, servers).find(|(_, _, part)| lacks_state(part)) {
-        None => Ok(()),
-        Some((node, ..)) => {
-            violated("state transfer", format!("it leads view {}, whose state {node} lacks", view.number))
+    let view = &primary.view;
+    for LiveReplica { node, replica, .. } in live_replicas(cluster, servers) {
+        if replica.follows() && replica.view == *view && replica.complete_in < view.number {
+            return violated("state transfer", format!("it leads view {}, whose state {node} lacks", view.number));
         }
     }
+    Ok(())
 }
 
-/// Returns those of the servers that are up.
-fn parts<'a>(
+/// A replica that is up.
+struct LiveReplica<'a> {
+    node: NodeId,
+    machine: &'a Machine,
+    replica: &'a PrimaryBackup,
+}
+
+fn live_replicas<'a>(
     cluster: &'a dyn ClusterView,
     servers: &Range<u32>,
-) -> impl Iterator<Item = (NodeId, &'a Machine, &'a PrimaryBackup)> + use<'a> {
+) -> impl Iterator<Item = LiveReplica<'a>> + use<'a> {
     let up = servers.clone().map(NodeId).filter(|node| cluster.is_up(*node));
     up.filter_map(|node| {
         let log = cluster.node(node).get::<ReplicatedLog<PrimaryBackup>>()?;
-        Some((node, log.machine(), log.agreement()))
+        Some(LiveReplica { node, machine: log.machine(), replica: log.agreement() })
     })
+}
+
+/// Returns the state of `node`, if it is one of `servers` and is up.
+fn find_replica<'a>(cluster: &'a dyn ClusterView, servers: &Range<u32>, node: NodeId) -> Option<&'a PrimaryBackup> {
+    live_replicas(cluster, servers).find(|live| live.node == node).map(|live| live.replica)
 }
 
 /// Returns the view in which a server has applied a request. If that was too long ago to be recorded, returns the
-/// server's present view.
+/// server's current view.
 fn completed_in(cluster: &dyn ClusterView, node: NodeId, id: RequestId) -> u32 {
-    let part = cluster.server(node).and_then(agreement::<PrimaryBackup>);
-    part.map_or(0, |part| {
-        let applied = part.recent().iter().rev().find(|(_, _, request)| request.id == id);
-        applied.map_or(part.view().number, |(_, view, _)| *view)
-    })
+    let Some(replica) = cluster.server(node).and_then(agreement::<PrimaryBackup>) else { return 0 };
+    let applied = replica.recent.iter().rev().find(|(_, _, request)| request.id == id);
+    applied.map_or(replica.view.number, |(_, view, _)| *view)
 }
 
 /// Returns the active primary with the newest view.
-fn newest_primary<'a>(
-    cluster: &'a dyn ClusterView,
-    servers: &Range<u32>,
-) -> Option<(NodeId, &'a Machine, &'a PrimaryBackup)> {
-    parts(cluster, servers).filter(|(_, _, part)| part.is_in_place()).max_by_key(|(_, _, part)| part.view().number)
+fn newest_primary<'a>(cluster: &'a dyn ClusterView, servers: &Range<u32>) -> Option<LiveReplica<'a>> {
+    live_replicas(cluster, servers)
+        .filter(|live| live.replica.is_in_place())
+        .max_by_key(|live| live.replica.view.number)
 }
 
 /// Whether a group of servers has stopped by design, because crashes have erased the state on all servers that may
@@ -386,28 +405,44 @@ fn newest_primary<'a>(
 /// This doesn't rely on what the view service or the servers claim: it looks for the state in the servers themselves.
 /// Only a server that has crashed may lack it. A member that has been up since it was named must have it.
 pub(super) fn is_stuck(config: &ClusterConfig, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
-    let part = |node: NodeId| parts(cluster, servers).find(|(other, ..)| *other == node).map(|(.., part)| part);
-    if let Some(service) =
-        config.view_service(NodeId(servers.start)).and_then(|node| cluster.node(node).get::<ViewService>())
-    {
-        let view = service.view();
-        let (needed, candidates) = if service.acked() { (view.number, usize::MAX) } else { (view.from, 1) };
-        // With a journal, a later incarnation may also have the state.
-        return view.members().take(candidates).all(|member| {
-            let has_crashed = cluster.incarnation(member.node) > member.incarnation;
-            has_crashed && part(member.node).is_none_or(|part| part.complete_in() < needed)
-        });
+    let service = config.view_service(NodeId(servers.start)).and_then(|node| cluster.node(node).get::<ViewService>());
+    match service {
+        Some(service) => is_stuck_with_service(service, servers, cluster),
+        None => is_stuck_with_external_views(servers, cluster),
     }
-    // If views are set from outside, servers go through them one by one. Here they are stuck at a view whose primary
-    // has crashed since.
-    let newest = parts(cluster, servers).map(|(_, _, part)| part.view().number).max().unwrap_or(0);
-    let complete_in = parts(cluster, servers).map(|(_, _, part)| part.has_all_until()).max().unwrap_or(0);
-    let next = parts(cluster, servers).find_map(|(_, _, part)| part.known(complete_in + 1).cloned());
-    complete_in < newest
-        && next.and_then(|view| view.primary).is_none_or(|primary| {
-            let was_there = part(primary.node).is_some_and(|part| part.was_there_before(complete_in + 1));
-            !was_there && cluster.incarnation(primary.node) > 0
-        })
+}
+
+fn is_stuck_with_service(service: &ViewService, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
+    // A crash isn't enough, because a server with a journal recovers its state.
+    let has_lost_state = |member: Member, view: u32| {
+        let has_crashed = cluster.incarnation(member.node) > member.incarnation;
+        has_crashed && find_replica(cluster, servers, member.node).is_none_or(|replica| replica.complete_in < view)
+    };
+
+    let view = service.view();
+    if service.acked() {
+        view.members().all(|member| has_lost_state(member, view.number))
+    } else {
+        // Until a view is acknowledged, only its primary may lead the next view.
+        view.members().next().is_none_or(|primary| has_lost_state(primary, view.from))
+    }
+}
+
+/// Servers go through an administrator's views one by one. So they are stuck if the primary of the first view that has
+/// not started has crashed since that view was announced.
+fn is_stuck_with_external_views(servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
+    let replicas = || live_replicas(cluster, servers).map(|live| live.replica);
+    let newest = replicas().map(|replica| replica.view.number).max().unwrap_or(0);
+    let complete_in = replicas().map(PrimaryBackup::has_all_until).max().unwrap_or(0);
+    if complete_in >= newest {
+        return false;
+    }
+
+    let next = complete_in + 1;
+    let next_view = replicas().find_map(|replica| replica.known_view(next));
+    let Some(primary) = next_view.and_then(|view| view.primary) else { return true };
+    let has_stayed_up = find_replica(cluster, servers, primary.node).is_some_and(|replica| replica.was_up_before(next));
+    !has_stayed_up && cluster.incarnation(primary.node) > 0
 }
 
 impl LogProtocol for Options {
@@ -420,11 +455,11 @@ impl LogProtocol for Options {
     }
 
     fn view(&self, server: &Server) -> u32 {
-        agreement(server).map_or(0, PrimaryBackup::complete_in)
+        agreement(server).map_or(0, |replica: &PrimaryBackup| replica.complete_in)
     }
 
-    fn decided(&self, server: &Server) -> Option<Decided> {
-        let part = agreement::<PrimaryBackup>(server).filter(|part| part.completes())?;
-        Some(Decided { view: part.view().number, slots: part.last_op() })
+    fn decided(&self, server: &Server) -> Option<DecidedPosition> {
+        let replica = agreement::<PrimaryBackup>(server).filter(|replica| replica.applies_last())?;
+        Some(DecidedPosition { view: replica.view.number, slots: replica.last_op })
     }
 }

@@ -3,7 +3,7 @@
 //! A lease is a promise of the view service. After a ping from the server that answers reads, the service creates no
 //! view without that server for the time of the lease. The server counts from the moment at which it *sent* the ping,
 //! and trusts the lease for 10 % less time. Gray and Cheriton, *Leases*, SOSP 1989. The guarantee does not hold if
-//! clocks run at speeds that differ by more.
+//! clocks run at speeds that differ by more than this margin.
 
 use alloc::sync::Arc;
 
@@ -22,14 +22,14 @@ impl PrimaryBackup {
     /// and the server answers reads there, its lease now counts from `asked_at`, when it sent the ping.
     pub(super) fn on_view_reply(&mut self, views: &[Arc<PrimaryView>], asked_at: Option<Instant>, cx: &mut Cx<'_>) {
         self.on_views(views, cx);
-        let is_now = views.last().is_some_and(|view| view.number == self.view.number);
-        if is_now && self.is_reader() {
+        let is_current_view = views.last().is_some_and(|view| view.number == self.view.number);
+        if is_current_view && self.serves_reads() {
             self.leased_at = self.leased_at.max(asked_at);
         }
     }
 
     /// Whether this server may answer reads on its own in its view: the primary or, in a chain, the tail.
-    fn is_reader(&self) -> bool {
+    fn serves_reads(&self) -> bool {
         match self.options.form {
             Form::PrimaryBackup => self.leads(),
             Form::Chain => self.is_tail(),
@@ -39,16 +39,16 @@ impl PrimaryBackup {
     /// Whether the server holds a lease, so that no newer view exists in which another server answers reads. `now` is
     /// this server's monotonic clock.
     pub(super) fn has_lease(&self, now: Instant) -> bool {
-        let is_held = |at: Instant| now < at + self.options.held_lease();
-        self.options.reads == Reads::Lease && self.is_reader() && self.leased_at.is_some_and(is_held)
+        let is_held = |at: Instant| now < at + self.options.trusted_lease();
+        self.options.reads == Reads::Lease && self.serves_reads() && self.leased_at.is_some_and(is_held)
     }
 
     /// Whether this server may answer a read from its own state.
     pub(super) fn may_read(&self, cx: &mut Cx<'_>) -> bool {
         match self.options.reads {
             Reads::InOrder => false,
-            Reads::Local => self.completes(),
-            Reads::Lease if !self.completes() => false,
+            Reads::Local => self.applies_last(),
+            Reads::Lease if !self.applies_last() => false,
             Reads::Lease => {
                 let has_lease = self.has_lease(cx.now());
                 if !has_lease {

@@ -1,3 +1,8 @@
+//! The messages and timers of primary-backup replication, and how the simulator displays them.
+//!
+//! A *view* names the primary and its backups. Views come from the view service, or, as *external* views, from an
+//! administrator. A chain uses the same messages between each server and its successor.
+
 use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
@@ -11,7 +16,7 @@ use strum::{IntoStaticStr, VariantNames};
 use super::view::PrimaryView;
 use crate::storage::MachineSnapshot;
 
-/// A message between servers and the view service. Each message names the view it belongs to.
+/// A message between servers and the view service.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames)]
 pub enum Message {
     /// Server to view service: a heartbeat.
@@ -35,41 +40,41 @@ pub enum Message {
     },
     /// With external views: asks for all views after this one.
     GetView {
-        /// The view.
+        /// The newest view that the sender knows.
         view: u32,
     },
     /// Primary to backup: the next operation.
     Replicate {
-        /// The view.
+        /// The number of the view that the message belongs to.
         view: u32,
         /// The number of the operation.
         opn: u64,
         /// The client's request.
         request: Arc<Request>,
     },
-    /// Backup to primary: it has applied everything up to this operation. With subscriptions, also from the primary to
-    /// its backups: all of them have.
+    /// Backup to primary: the backup has applied all operations up to `opn`. If clients can subscribe to changes, the
+    /// primary also sends this to its backups, to report that all members have applied these operations.
     ReplicateAck {
-        /// The view.
+        /// The number of the view that the message belongs to.
         view: u32,
         /// The number of the last operation.
         opn: u64,
     },
     /// Backup to primary: asks for the operations after this one.
     GetOperations {
-        /// The view.
+        /// The number of the view that the message belongs to.
         view: u32,
         /// The number of the last operation that the backup has.
         opn: u64,
     },
     /// Rejects a message from an older view, and names the views after it.
     OldView {
-        /// The views.
+        /// The newer views, in order.
         views: Arc<[Arc<PrimaryView>]>,
     },
     /// The state with which a view starts.
     StateTransfer {
-        /// The view.
+        /// The number of the view that the message belongs to.
         view: u32,
         /// The number of the last operation that the state includes.
         opn: u64,
@@ -78,12 +83,12 @@ pub enum Message {
     },
     /// Backup to primary: it has the state with which the view starts.
     StateTransferAck {
-        /// The view.
+        /// The number of the view that the message belongs to.
         view: u32,
     },
     /// With external views, from a primary that lacks the state: asks for the state before this view.
     GetViewState {
-        /// The view.
+        /// The number of the view that the message belongs to.
         view: u32,
     },
 }

@@ -3,7 +3,7 @@
 //! Alsberg and Day, *A Principle for Resilient Sharing of Distributed Resources*, ICSE 1976: the primary replies when a
 //! second host has the update, and a failed host is replaced. Numbered views name the primary and its backups, as in
 //! van Renesse and Guerraoui's *Replication Techniques for Availability* (2010) and many courses since. Views come
-//! either from a [`ViewService`] that receives pings, or from an administrator, who numbers them by epochs.
+//! either from a [`ViewService`] that receives pings, or from an administrator, whose views are called *external*.
 //!
 //! **Guarantee**: linearizable, whatever messages are lost, late or repeated, whichever links are cut, and whichever
 //! servers crash. A crash of the primary or of a backup costs one view change. The store stops if all servers with the
@@ -14,7 +14,7 @@
 //!
 //! The rules behind the guarantee:
 //! - A primary leads its view only if it has every operation done in earlier views. It transfers its state to every
-//!   backup before it replies to any request in the new view.
+//!   backup before it replies to any request in the new view. The view is then *in place*.
 //! - A backup only acknowledges operations from the primary of its own view. A replaced primary gets no
 //!   acknowledgments.
 //! - Every backup applies an operation before the primary applies it and replies. Reads take the same path.
@@ -37,12 +37,12 @@ mod lease;
 mod message;
 mod options;
 mod primary;
+mod status;
 mod store;
 mod view;
+mod view_change;
 mod view_service;
-mod views;
 
-use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -52,9 +52,8 @@ use kvs_process::disk::journal::Journal;
 use kvs_process::message::Label;
 use kvs_process::model::{KVStoreError, Request, Response};
 use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
-use kvs_process::replication::LogCommand;
 use kvs_process::routing::view::ShardView;
-use kvs_process::status::{EntryState, LogEntry, ServerRole, ServerStatus, StatusSnapshot, Term};
+use kvs_process::status::StatusSnapshot;
 use kvs_process::time::Instant;
 pub use lease::{LEASED, NO_LEASE};
 pub use message::{Message, Timer};
@@ -64,7 +63,7 @@ pub use view::{Member, PrimaryView};
 pub use view_service::{STUCK, VIEW_CHANGED, ViewService};
 
 pub use self::store::store;
-use crate::consensus::{Agreement, AgreementProgress, ReplicaContext, ReplyRoute};
+use crate::consensus::{Agreement, ReplicaContext};
 use crate::storage::MachineSnapshot;
 
 /// The server enters a new view.
@@ -88,7 +87,7 @@ pub const REPEATED: Mark = Mark("repeated request: sends the known reply");
 /// The journal is damaged.
 pub const LOST_STATE: Mark = Mark("its disk is damaged: begins without its state");
 /// The primary gave up an operation. Its number stays unused.
-pub const BURNT: Mark = Mark("gave up an operation that a backup had not acknowledged");
+pub const ABANDONED: Mark = Mark("gave up an operation that a backup had not acknowledged");
 
 /// A journal record between checkpoints.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -97,6 +96,7 @@ struct Record {
     request: Arc<Request>,
 }
 
+/// A checkpoint in the journal.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Durable {
     complete_in: u32,
@@ -104,6 +104,7 @@ struct Durable {
     state: MachineSnapshot,
 }
 
+/// After how many records the journal is usually replaced with a checkpoint.
 const CHECKPOINT_AFTER_RECORDS: u32 = 64;
 
 type Cx<'a> = ReplicaContext<'a, PrimaryBackup>;
@@ -146,15 +147,18 @@ pub struct PrimaryBackup {
     /// At the primary: requests that are not applied here yet. In a chain: operations applied here that are not known
     /// to have reached the tail; the paper's *Sent*.
     pending: SortedMap<u64, Arc<Request>>,
-    /// At the primary: the last operation that each backup has applied. Backups without the state are missing. In a
-    /// chain: the last operation that the tail is known to have, under the next server's ID. At a backup, with
-    /// subscriptions: the last operation that the primary is known to have applied.
+    /// The last operation that other servers are known to have applied.
+    ///
+    /// - A primary has an entry for each backup that has confirmed the state transfer.
+    /// - A server in a chain stores the tail's progress under its successor's ID.
+    /// - A backup stores the primary's progress, if clients can subscribe to changes.
     has: SortedMap<NodeId, u64>,
     /// With leases: when this server sent the ping that last renewed its lease. None without a lease in this view.
     leased_at: Option<Instant>,
     /// At a backup: the last operation it had when it asked for missing ones, so that it asks for them only once.
     asked_after: Option<u64>,
-    /// The last operations applied: number, view, request.
+    /// The most recently applied operations, for display and for the invariants: operation number, view number,
+    /// request.
     recent: Vec<(u64, u32, Arc<Request>)>,
     journal: Journal<Durable, Record>,
 }
@@ -170,12 +174,10 @@ impl Agreement for PrimaryBackup {
             Event::Boot => self.on_boot(cx),
             Event::Timer(Timer::Ping) => self.on_ping_timer(cx),
             Event::Timer(Timer::Resend) => self.on_resend(cx),
-            // For the view service.
+            // Only the view service sets this timer.
             Event::Timer(Timer::PingCheck) => {}
             Event::Receive { from, message } if self.options.form == Form::Chain => {
-                if let Some(message) = self.on_chain_message(from, message, cx) {
-                    self.on_message(from, message, cx);
-                }
+                self.on_chain_message(from, message, cx);
             }
             Event::Receive { from, message } => self.on_message(from, message, cx),
         }
@@ -195,75 +197,6 @@ impl Agreement for PrimaryBackup {
 
     fn describe_timer(timer: &Timer) -> Label<'_> {
         timer.label()
-    }
-}
-
-impl AgreementProgress for PrimaryBackup {
-    fn status(&self) -> ServerStatus<'_> {
-        let role = if self.options.form == Form::Chain {
-            self.role_in_chain()
-        } else if self.leads() {
-            ServerRole::Primary
-        } else if self.follows() {
-            ServerRole::Backup
-        } else {
-            ServerRole::Idle
-        };
-        let open_state = match self.options.form {
-            Form::PrimaryBackup => EntryState::Proposed,
-            // Applied here, but not known to be applied at all servers.
-            Form::Chain => EntryState::Accepted,
-        };
-        let entry = |index: u64, view: u32, request: &Arc<Request>, state| {
-            LogEntry::new(index, &LogCommand::Op(request.clone()), Some(Term::View(view)), state)
-        };
-        let is_done = |index: u64| self.options.form == Form::PrimaryBackup || !self.pending.contains_key(&index);
-        let done = self.recent.iter().filter(move |(index, ..)| is_done(*index));
-        let done = done.map(move |(index, view, request)| entry(*index, *view, request, EntryState::Applied));
-        let open = self.pending.iter();
-        let open = open.map(move |(index, request)| entry(*index, self.view.number, request, open_state));
-        let term = (self.view.number > 0).then_some(Term::View(self.view.number));
-        ServerStatus {
-            leads: self.is_in_place(),
-            term,
-            log: Some(Box::new(done.chain(open))),
-            next_to_apply: self.last_op + 1,
-            ..ServerStatus::new(role)
-        }
-    }
-
-    fn applied(&self) -> Option<u64> {
-        None
-    }
-
-    fn undecided(&self) -> Option<u64> {
-        if self.is_in_place {
-            // A primary applies an operation after its backups. In a chain, the tail may still lack the pending ones.
-            return Some(if self.options.form == Form::Chain { self.pending.len() as u64 } else { 0 });
-        }
-        let done = self.has.get(&self.view.primary?.node)?;
-        Some(self.last_op.saturating_sub(*done))
-    }
-
-    fn orders_requests(&self) -> bool {
-        self.is_in_place()
-    }
-
-    /// In a chain, the tail hands keys over, because the head executes requests that a crash can still undo.
-    fn hands_over(&self) -> bool {
-        self.completes()
-    }
-
-    fn head(&self) -> Option<NodeId> {
-        if self.leads() { None } else { Some(self.view.primary?.node) }
-    }
-
-    fn is_idle(&self) -> bool {
-        !self.is_member()
-    }
-
-    fn unasked(&self) -> ReplyRoute<'_> {
-        if self.answers_for_others() { ReplyRoute::Client } else { ReplyRoute::Discarded }
     }
 }
 
@@ -308,7 +241,7 @@ impl PrimaryBackup {
             }
             Message::StateTransferAck { view } => self.on_state_transfer_ack(from, view, cx),
             Message::GetViewState { view } => self.on_get_view_state(from, view, cx),
-            // For the view service.
+            // Only the view service receives pings.
             Message::Ping { .. } => {}
         }
     }
@@ -321,26 +254,30 @@ impl PrimaryBackup {
             return;
         }
         if self.incarnation == 0 {
-            let members = match self.options.views {
-                Views::Service => self.servers.get(..=self.options.backups as usize).unwrap_or(&self.servers),
-                Views::External => &self.servers,
-            };
-            self.view = Arc::new(PrimaryView::first(members));
-            self.known = [self.view.clone()].into();
-            self.born_in = Some(0);
-            self.is_in_place = self.leads();
-            self.complete_in = u32::from(self.is_in_place || self.follows());
-            if self.options.form == Form::Chain {
-                self.is_in_place |= self.follows();
-            }
-            if self.is_in_place {
-                self.has = self.receivers().map(|receiver| (receiver, 0)).collect();
-            }
+            self.enter_first_view();
         }
-        if self.options.journal {
-            self.checkpoint(cx);
-        }
+        self.checkpoint(cx);
         self.on_ping_timer(cx);
+    }
+
+    /// Enters the first view. It needs no state transfer, because all its members start with the same empty state.
+    fn enter_first_view(&mut self) {
+        let members = match self.options.views {
+            Views::Service => self.servers.get(..=self.options.backups as usize).unwrap_or(&self.servers),
+            Views::External => &self.servers,
+        };
+        self.view = Arc::new(PrimaryView::first(members));
+        self.known = [self.view.clone()].into();
+        self.born_in = Some(0);
+
+        self.complete_in = if self.is_member() { self.view.number } else { 0 };
+        self.is_in_place = match self.options.form {
+            Form::PrimaryBackup => self.leads(),
+            Form::Chain => self.is_member(),
+        };
+        if self.is_in_place {
+            self.has = self.receivers().map(|receiver| (receiver, 0)).collect();
+        }
     }
 
     /// Reads the state from the journal. Returns false if the server refuses to start.
@@ -352,7 +289,9 @@ impl PrimaryBackup {
             None
         });
         let Some((Durable { complete_in, last_op, state }, records)) = recovered else { return true };
-        (self.complete_in, self.last_op) = (complete_in, last_op);
+
+        self.complete_in = complete_in;
+        self.last_op = last_op;
         if !cx.restore(&state) {
             return false;
         }
@@ -364,6 +303,7 @@ impl PrimaryBackup {
         true
     }
 
+    /// Writes the whole state to disk, if the journal is on.
     fn checkpoint(&mut self, cx: &mut Cx<'_>) {
         if self.options.journal {
             let Self { complete_in, last_op, .. } = *self;
@@ -377,10 +317,11 @@ impl PrimaryBackup {
         self.last_op = opn;
         cx.begin_slot(core::slice::from_ref(request));
         if let Some(response) = cx.machine.execute(request)
-            && self.answers(&response)
+            && self.should_reply(&response)
         {
             cx.answer(response);
         }
+
         if self.recent.len() >= StatusSnapshot::LOG_MAX {
             self.recent.remove(0);
         }
@@ -391,27 +332,6 @@ impl PrimaryBackup {
                 self.checkpoint(cx);
             }
         }
-    }
-
-    // ---- status
-
-    fn view(&self) -> &PrimaryView {
-        &self.view
-    }
-
-    /// Returns the newest view for which the server has the complete state; 0 if it has lost its state.
-    fn complete_in(&self) -> u32 {
-        self.complete_in
-    }
-
-    /// Returns the number of the last operation applied here.
-    fn last_op(&self) -> u64 {
-        self.last_op
-    }
-
-    /// Returns the last operations applied: number, view, request.
-    fn recent(&self) -> &[(u64, u32, Arc<Request>)] {
-        &self.recent
     }
 
     /// Whether this incarnation of the server is the primary of its view.
@@ -438,19 +358,22 @@ impl PrimaryBackup {
     /// server.
     fn receivers(&self) -> impl Iterator<Item = NodeId> + use<> {
         let view = self.view.clone();
-        let (from, upto) = match self.options.form {
-            Form::Chain => self.position().map_or((0, 0), |index| (index, (index + 1).min(view.backups.len()))),
-            Form::PrimaryBackup if self.leads() => (0, view.backups.len()),
-            Form::PrimaryBackup => (0, 0),
+        let indices = match self.options.form {
+            // The head is not among the backups, so `backups[position]` is this server's successor.
+            Form::Chain => self.position().map_or(0..0, |position| position..(position + 1).min(view.backups.len())),
+            Form::PrimaryBackup if self.leads() => 0..view.backups.len(),
+            Form::PrimaryBackup => 0..0,
         };
-        (from..upto).map(move |index| view.backups[index].node)
+        indices.map(move |index| view.backups[index].node)
     }
 
     /// Whether the server sends the response to a request that it applies.
-    fn answers(&self, response: &Response) -> bool {
+    fn should_reply(&self, response: &Response) -> bool {
+        // A client accepts `WrongShard` only from the server that it asked, so even in a chain the head must send it.
+        if response.result.refusal() == Some(KVStoreError::WrongShard) {
+            return self.leads();
+        }
         match (self.options.form, self.options.answered_by) {
-            // A client goes to another shard only if the server that it has asked says so.
-            _ if response.result.refusal() == Some(KVStoreError::WrongShard) => self.leads(),
             (Form::PrimaryBackup, _) | (Form::Chain, AnsweredBy::Head) => self.leads(),
             (Form::Chain, AnsweredBy::Tail) => self.is_tail(),
         }
@@ -458,19 +381,14 @@ impl PrimaryBackup {
 
     /// Whether all members have applied every operation that this server has applied. True for a primary in place and
     /// for the tail of a chain, because they apply last.
-    fn completes(&self) -> bool {
+    fn applies_last(&self) -> bool {
         match self.options.form {
             Form::PrimaryBackup => self.is_in_place(),
             Form::Chain => self.is_tail() && self.complete_in == self.view.number,
         }
     }
 
-    /// Whether the server replies to clients that sent their request to another server.
-    fn answers_for_others(&self) -> bool {
-        self.options.form == Form::Chain
-    }
-
-    /// Returns the last view whose operations this server has completely.
+    /// Returns the newest view up to which this server has all completed operations.
     fn has_all_until(&self) -> u32 {
         self.complete_in.max(self.idle_until)
     }
@@ -481,12 +399,12 @@ impl PrimaryBackup {
     }
 
     /// Returns the external view with this number, if the server knows it.
-    fn known(&self, number: u32) -> Option<&PrimaryView> {
+    fn known_view(&self, number: u32) -> Option<&PrimaryView> {
         self.known.iter().find(|view| view.number == number).map(|view| &**view)
     }
 
     /// Whether this incarnation of the server was running when an external view was announced.
-    fn was_there_before(&self, number: u32) -> bool {
+    fn was_up_before(&self, number: u32) -> bool {
         self.born_in.is_some_and(|born_in| born_in < number)
     }
 
@@ -494,11 +412,11 @@ impl PrimaryBackup {
         member.node == self.me
             && match self.options.views {
                 Views::Service => member.incarnation == self.incarnation,
-                Views::External => self.was_there_before(self.view.number),
+                Views::External => self.was_up_before(self.view.number),
             }
     }
 
-    /// Whether to accept a message from this view.
+    /// Whether to treat a message from `view` as current. Always true if [`Rule::ViewFencing`] is off.
     fn is_of_this_view(&self, view: u32, cx: &mut Cx<'_>) -> bool {
         !cx.rule(Rule::ViewFencing, view != self.view.number)
     }

@@ -6,15 +6,17 @@ use kvs_process::time::Span;
 
 /// How often a server sends a ping to the view service, and a primary resends unacknowledged operations.
 pub(super) const PING_INTERVAL: Span = Span::from_ms(100);
-/// How often the view service checks for pings. It considers a server dead after two checks without one.
-pub(super) const PING_CHECK: Span = Span::from_ms(300);
+/// How often the view service checks for pings.
+pub(super) const PING_CHECK_INTERVAL: Span = Span::from_ms(300);
+/// The view service considers a server dead after this many checks in a row without a ping from it.
+pub(super) const DEAD_AFTER_CHECKS: u32 = 2;
 
 const VIEW_SERVICE: &[Condition] = &[Condition::Is("views", "service")];
 const JOURNAL: &[Condition] = &[Condition::Is("journal", "on")];
 const LEASES: &[Condition] = &[Condition::Is("primary-reads", "lease")];
 const CHAIN: &[Condition] = &[Condition::Is("form", "chain")];
 
-// The marks of options with unsafe values.
+// A server leaves these marks in the trace when it takes a shortcut that an option allows.
 pub(super) const READ_FROM_MEMORY: Mark = Mark("answered a read from its own memory");
 pub(super) const JOINED_WITHOUT_STATE: Mark = Mark("became a backup without getting the primary's state");
 
@@ -52,7 +54,7 @@ options! {
         pub reads: Reads = Reads::InOrder,
         /// Whether the primary resends an operation until all backups acknowledge it, or sends it only once. Without
         /// resending, a lost or late message leaves a gap in a backup's sequence of operations.
-        #[option(SAFETY.named("resend", "Send operations").marked(super::BURNT))]
+        #[option(SAFETY.named("resend", "Send operations").marked(super::ABANDONED))]
         pub resends: Resends = Resends::UntilAcknowledged,
         /// How long a lease lasts after each ping. Until it expires, the server that answers reads can't be replaced.
         #[option(SAFETY.named("lease", "Lease duration").between(10, 60_000).only_with(LEASES))]
@@ -134,23 +136,24 @@ choices! {
 }
 
 impl Options {
-    /// Returns the longest time between a server's last message and the view without it.
-    pub fn patience(&self) -> Span {
-        let unheard = PING_CHECK.saturating_mul(3) + PING_INTERVAL;
+    /// Returns the longest time from a server's last message until the view service announces a view without it.
+    pub fn failover_time(&self) -> Span {
+        // The first check after the server's last ping still counts it as alive.
+        let detection = PING_CHECK_INTERVAL.saturating_mul((DEAD_AFTER_CHECKS + 1).into()) + PING_INTERVAL;
         match self.reads {
-            Reads::Lease => unheard + self.lease,
-            Reads::InOrder | Reads::Local | Reads::Anywhere => unheard,
+            Reads::Lease => detection + self.lease,
+            Reads::InOrder | Reads::Local | Reads::Anywhere => detection,
         }
     }
 
     /// Whether all requests, reads included, go to the head of a chain and are answered by the tail.
-    pub fn passes_reads_on(&self) -> bool {
+    pub fn reads_through_chain(&self) -> bool {
         self.form == Form::Chain && self.reads == Reads::InOrder
     }
 
     /// Returns how long a server trusts its lease. It is 10 % shorter than the lease at the view service, because
     /// clocks may run at different speeds.
-    pub fn held_lease(&self) -> Span {
+    pub fn trusted_lease(&self) -> Span {
         Span::from_us(self.lease.as_us() / 10 * 9)
     }
 }

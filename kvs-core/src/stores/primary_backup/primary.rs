@@ -1,4 +1,8 @@
-//! The primary: transfers its state, forwards operations, and replies once all its backups have them.
+//! The primary's side of the protocol.
+//!
+//! A new primary first transfers its state to all backups. Once they have confirmed it, the view is *in place*. From
+//! then on, the primary gives each request an operation number (`opn`) and forwards it to the backups. When all of them
+//! have acknowledged the operation, the primary applies it and replies to the client.
 
 use alloc::sync::Arc;
 
@@ -7,7 +11,8 @@ use kvs_process::process::{NodeId, StoreContext};
 
 use super::options::{PING_INTERVAL, READ_FROM_MEMORY};
 use super::{
-    BURNT, Cx, DEPOSED, Form, IN_PLACE, Message, PrimaryBackup, REFUSED, REPEATED, Resends, Timer, Views, WITHOUT_STATE,
+    ABANDONED, Cx, DEPOSED, Form, IN_PLACE, Message, PrimaryBackup, PrimaryView, REFUSED, REPEATED, Resends, Timer,
+    Views, WITHOUT_STATE,
 };
 use crate::storage::Known;
 
@@ -31,6 +36,7 @@ impl PrimaryBackup {
             self.redirect(request.id, cx);
             return;
         }
+
         if self.is_in_place {
             match cx.machine.known(request) {
                 Known::Repeated(response) => {
@@ -42,17 +48,20 @@ impl PrimaryBackup {
                 Known::New => {}
             }
         }
-        if self.pending.values().all(|pending| pending.id != request.id) {
-            let opn = self.next_op;
-            self.next_op += 1;
-            self.pending.insert(opn, request.clone());
-            if self.is_in_place {
-                for backup in self.receivers() {
-                    self.forward(backup, opn - 1, cx);
-                }
-                self.complete(cx);
-                self.wait(cx);
+        if self.pending.values().any(|pending| pending.id == request.id) {
+            return;
+        }
+
+        let opn = self.next_op;
+        self.next_op += 1;
+        self.pending.insert(opn, request.clone());
+        if self.is_in_place {
+            for backup in self.receivers() {
+                self.forward(backup, opn - 1, cx);
             }
+            // A primary without backups has no acknowledgments to wait for.
+            self.apply_acknowledged(cx);
+            self.arm_resend_timer(cx);
         }
     }
 
@@ -68,6 +77,7 @@ impl PrimaryBackup {
             }
             return;
         }
+
         self.complete_in = self.view.number;
         self.checkpoint(cx);
         if self.options.form == Form::PrimaryBackup {
@@ -75,9 +85,10 @@ impl PrimaryBackup {
             self.pending = (self.last_op + 1..).zip(pending.into_values()).collect();
             self.next_op = self.last_op + 1 + self.pending.len() as u64;
         }
-        self.transfer(cx);
-        self.begin(cx);
-        self.wait(cx);
+
+        self.transfer_state(cx);
+        self.try_activate(cx);
+        self.arm_resend_timer(cx);
     }
 
     /// Whether the server has the state with which its view starts.
@@ -87,7 +98,7 @@ impl PrimaryBackup {
 
     /// Sends the state to the backups that lack it. No request is answered in this view until all have it, so it is the
     /// state with which the view starts.
-    pub(super) fn transfer(&self, cx: &mut Cx<'_>) {
+    pub(super) fn transfer_state(&self, cx: &mut Cx<'_>) {
         let state = self.options.transfers_state.then(|| Arc::new(cx.machine.snapshot()));
         for receiver in self.receivers().filter(|receiver| !self.has.contains_key(receiver)) {
             let transfer = Message::StateTransfer { view: self.view.number, opn: self.last_op, state: state.clone() };
@@ -99,30 +110,31 @@ impl PrimaryBackup {
     pub(super) fn on_state_transfer_ack(&mut self, from: NodeId, view: u32, cx: &mut Cx<'_>) {
         if view == self.view.number && self.leads() && self.view.is_backup(from) && !self.is_in_place {
             self.has.insert(from, self.last_op);
-            self.begin(cx);
+            self.try_activate(cx);
         }
     }
 
     /// Puts the view in place once all backups have the state: forwards the waiting operations and tells the view
     /// service.
-    pub(super) fn begin(&mut self, cx: &mut Cx<'_>) {
+    pub(super) fn try_activate(&mut self, cx: &mut Cx<'_>) {
         if self.is_in_place || self.has.len() < self.receivers().count() {
             return;
         }
+
         self.is_in_place = true;
         if self.leads() {
             cx.mark(IN_PLACE, u64::from(self.view.number));
         }
         self.ping(cx);
         if self.options.form == Form::Chain {
-            self.begin_chain(cx);
+            self.activate_chain(cx);
             return;
         }
         for receiver in self.receivers() {
             self.forward(receiver, self.last_op, cx);
         }
         self.report_done(cx);
-        self.complete(cx);
+        self.apply_acknowledged(cx);
     }
 
     /// Sends a server all pending operations after `after`.
@@ -140,7 +152,7 @@ impl PrimaryBackup {
         }
         if let Some(has) = self.has.get_mut(&from) {
             *has = opn.max(*has);
-            self.complete(cx);
+            self.apply_acknowledged(cx);
         }
     }
 
@@ -152,9 +164,9 @@ impl PrimaryBackup {
     }
 
     /// Applies the operations that all backups have applied, and replies to the clients.
-    fn complete(&mut self, cx: &mut Cx<'_>) {
-        let all_have = self.has.values().min().copied().unwrap_or(u64::MAX);
-        while self.pending.first_key_value().is_some_and(|(opn, _)| *opn <= all_have)
+    fn apply_acknowledged(&mut self, cx: &mut Cx<'_>) {
+        let acknowledged_by_all = self.has.values().min().copied().unwrap_or(u64::MAX);
+        while self.pending.first_key_value().is_some_and(|(opn, _)| *opn <= acknowledged_by_all)
             && let Some((opn, request)) = self.pending.pop_first()
         {
             self.apply(opn, &request, cx);
@@ -162,8 +174,8 @@ impl PrimaryBackup {
         }
     }
 
-    /// Tells the backups which operations are done, for their subscribers. If a report is lost, the next one replaces
-    /// it.
+    /// Tells the backups which operations all members have applied, so that they can notify their subscribers. A lost
+    /// report isn't resent, because the next report covers it.
     fn report_done(&self, cx: &mut Cx<'_>) {
         if self.has_subscriptions {
             for backup in self.receivers() {
@@ -173,39 +185,42 @@ impl PrimaryBackup {
     }
 
     /// Handles a rejection: another server is in a newer view, so this server's view is over.
-    pub(super) fn on_old_view(&mut self, views: &[Arc<super::PrimaryView>], cx: &mut Cx<'_>) {
+    pub(super) fn on_old_view(&mut self, views: &[Arc<PrimaryView>], cx: &mut Cx<'_>) {
         self.on_views(views, cx);
         if self.options.views == Views::External
             && views.first().is_some_and(|next| next.number == self.view.number + 1)
         {
-            self.enter_views(true, cx);
+            self.abandon_view(cx);
         }
         self.ping(cx);
     }
 
     /// Resends what has not been acknowledged. With [`Resends::Never`], gives up the pending operations instead.
     pub(super) fn on_resend(&mut self, cx: &mut Cx<'_>) {
-        if !self.leads() && (self.options.form == Form::PrimaryBackup || self.complete_in < self.view.number) {
+        // In a chain, every server that has the state resends to its successor.
+        let forwards_in_chain = self.options.form == Form::Chain && self.complete_in >= self.view.number;
+        if !self.leads() && !forwards_in_chain {
             return;
         }
+
         if self.leads() && !self.may_lead() {
             self.ask_for_state(cx);
         } else if !self.is_in_place {
-            self.transfer(cx);
+            self.transfer_state(cx);
         } else if self.options.resends == Resends::Never {
             for opn in core::mem::take(&mut self.pending).into_keys() {
-                cx.mark(BURNT, opn);
+                cx.mark(ABANDONED, opn);
             }
         } else {
             for (backup, has) in self.has.clone() {
                 self.forward(backup, has, cx);
             }
         }
-        self.wait(cx);
+        self.arm_resend_timer(cx);
     }
 
     /// Sets the resend timer if a backup may lack the state or an operation.
-    pub(super) fn wait(&self, cx: &mut Cx<'_>) {
+    pub(super) fn arm_resend_timer(&self, cx: &mut Cx<'_>) {
         if !self.is_in_place || !self.pending.is_empty() {
             cx.set_timer(Timer::Resend, PING_INTERVAL);
         }
@@ -217,8 +232,8 @@ impl PrimaryBackup {
         self.redirect_pending(cx);
     }
 
-    /// Redirects the clients of all pending requests. Not in a chain, where the tail may already have replied; these
-    /// clients find out when they retry.
+    /// Redirects the clients of all pending requests. Does nothing in a chain, where the tail may already have replied.
+    /// There, clients learn of the new head when they retry.
     fn redirect_pending(&mut self, cx: &mut Cx<'_>) {
         if self.options.form == Form::Chain {
             return;

@@ -1,3 +1,6 @@
+//! Describes primary-backup replication to the catalog and the simulator: how to build its servers, what they
+//! guarantee, and which options are valid.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -17,6 +20,10 @@ use super::invariants::{PrimaryBackupInvariants, is_stuck};
 use super::{Form, Options, PrimaryBackup, Reads, Timer, ViewService, Views};
 use crate::server::replicated_log;
 use crate::stores::shared_invariants::add_log_invariants;
+
+// The limits on the number of replicas, not counting the view service.
+const REPLICAS_MIN: u32 = 2;
+const REPLICAS_MAX: u32 = 5;
 
 const INFO: StoreInfo = StoreInfo {
     title: "Primary-backup",
@@ -48,13 +55,17 @@ impl StoreProtocol for Options {
         let options = Arc::new(self.clone());
         let service = if self.views == Views::Service { servers.last().copied() } else { None };
         let replicas: Arc<[NodeId]> = servers.iter().copied().filter(|server| Some(*server) != service).collect();
-        let replica = |me: &NodeId| {
-            let mut replica = PrimaryBackup::new(options.clone(), replicas.clone(), service, *me);
+
+        let mut nodes = Vec::with_capacity(servers.len());
+        for me in replicas.iter().copied() {
+            let mut replica = PrimaryBackup::new(options.clone(), replicas.clone(), service, me);
             replica.has_subscriptions = config.takes(OperationKind::Subscribe);
-            replicated_log(config, *me, servers, replica)
-        };
-        let service = service.map(|_| Server::new::<ViewService, _>(options.clone(), servers.clone()).without_values());
-        replicas.iter().map(replica).chain(service).collect()
+            nodes.push(replicated_log(config, me, servers, replica));
+        }
+        if service.is_some() {
+            nodes.push(Server::new::<ViewService, _>(options, servers.clone()).without_values());
+        }
+        nodes
     }
 
     fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
@@ -80,12 +91,15 @@ impl StoreProtocol for Options {
     }
 
     fn replication(&self) -> Replication {
-        Replication::Log { reacts_within: self.patience(), commit: Commit::All, reads: None }
+        Replication::Log { reacts_within: self.failover_time(), commit: Commit::All, reads: None }
     }
 
     fn membership(&self) -> Membership {
         Membership {
-            nodes_without_copies: u32::from(self.views == Views::Service),
+            nodes_without_copies: match self.views {
+                Views::Service => 1,
+                Views::External => 0,
+            },
             takes_views: self.views == Views::External,
             resharding: Resharding::Handoff,
             ..Membership::default()
@@ -103,7 +117,7 @@ impl StoreProtocol for Options {
     }
 
     fn client(&self, _config: &ClusterConfig, _index: u32, plain: ClientNode) -> ClientNode {
-        if self.passes_reads_on() { plain.answered_by_others() } else { plain }
+        if self.reads_through_chain() { plain.answered_by_others() } else { plain }
     }
 
     fn has_server_options(&self) -> bool {
@@ -119,9 +133,12 @@ impl StoreProtocol for Options {
         check(self.reads != Reads::Lease || has_service, || {
             "primary-reads=lease needs views=service: only the view service grants leases".into()
         })?;
-        let servers = config.group_size() - u32::from(has_service);
-        check((2..=5).contains(&servers), || {
-            format!("a primary-backup store needs 2 to 5 replicas besides the view service, not {servers}")
+        let servers = config.group_size() - self.membership().nodes_without_copies;
+        check((REPLICAS_MIN..=REPLICAS_MAX).contains(&servers), || {
+            format!(
+                "a primary-backup store needs {REPLICAS_MIN} to {REPLICAS_MAX} replicas besides the view service, \
+                 not {servers}"
+            )
         })
     }
 }

@@ -1,3 +1,6 @@
+//! Views, which say which server is the primary and which servers are its backups. Every change of these roles creates
+//! a view with the next number.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -10,7 +13,8 @@ use serde::{Deserialize, Serialize};
 pub struct Member {
     /// The server.
     pub node: NodeId,
-    /// How often the server had crashed before; always 0 with external views, which don't know this.
+    /// How often the server had crashed when it became a member. Always 0 in views from an administrator, who doesn't
+    /// track crashes.
     pub incarnation: u32,
 }
 
@@ -23,8 +27,8 @@ pub struct PrimaryView {
     pub primary: Option<Member>,
     /// The servers that must apply an operation before the client gets a reply.
     pub backups: Arc<[Member]>,
-    /// The number of an earlier view. A server with the complete state of that view has all operations done before this
-    /// view, so it can be primary.
+    /// The number of the earlier view whose state this view starts from. The primary needs the complete state of that
+    /// view before it can lead.
     pub from: u32,
 }
 
@@ -36,17 +40,17 @@ impl PrimaryView {
 
     /// Returns the first view: the first of these servers is primary, the others are backups.
     pub(super) fn first(servers: &[NodeId]) -> Self {
-        Self::of(1, 0, servers)
+        Self::new(1, 0, servers)
     }
 
     /// Makes a view from one that an administrator has announced. The server with the lowest number is primary.
     pub(super) fn announced(members: &ShardView) -> Self {
         let mut nodes: Vec<NodeId> = members.nodes().collect();
         nodes.sort_unstable();
-        Self::of(members.epoch, members.epoch.saturating_sub(1), &nodes)
+        Self::new(members.epoch, members.epoch.saturating_sub(1), &nodes)
     }
 
-    fn of(number: u32, from: u32, nodes: &[NodeId]) -> Self {
+    fn new(number: u32, from: u32, nodes: &[NodeId]) -> Self {
         let mut members = nodes.iter().map(|&node| Member { node, incarnation: 0 });
         let primary = members.next();
         Self { number, primary, backups: members.collect(), from }

@@ -1,4 +1,8 @@
-//! The view service: a single node that receives pings, decides on views, and stores the current one on disk.
+//! The view service: a single node that decides which server is the primary, and which servers are its backups.
+//!
+//! Servers ping the service regularly, and get the current view in reply. On a timer, the service looks for members
+//! that have gone silent or restarted, and replaces them in a new view. A view is on disk before any server hears of
+//! it.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -12,7 +16,7 @@ use kvs_process::status::{Activity, ServerRole, ServerStatus};
 use kvs_process::time::Instant;
 use serde::{Deserialize, Serialize};
 
-use super::options::{PING_CHECK, Rule};
+use super::options::{DEAD_AFTER_CHECKS, PING_CHECK_INTERVAL, Rule};
 use super::{Form, Member, Message, Options, PrimaryView, Reads, Timer};
 
 /// The view service has announced a new view.
@@ -42,6 +46,14 @@ struct Durable {
     acked: bool,
 }
 
+/// The result of checking whether the view needs to change.
+enum ViewDecision {
+    Keep,
+    Change(PrimaryView),
+    /// The primary is dead, but no server can replace it.
+    Stuck,
+}
+
 /// The view service. It names a new primary only after the current one has confirmed that all members have the state.
 /// So the next primary always has every operation done before. An unconfirmed view changes in two cases only: a backup
 /// that died during the state transfer is removed, and a primary that has restarted with its state is named again.
@@ -53,6 +65,7 @@ pub struct ViewService {
     servers: Arc<[NodeId]>,
     // On disk:
     view: Arc<PrimaryView>,
+    /// Whether the primary has confirmed that all members of `view` have the state.
     acked: bool,
     journal: Journal<Durable, ()>,
     // In memory:
@@ -89,7 +102,7 @@ impl Process for ViewService {
     fn status(&self) -> ServerStatus<'_> {
         ServerStatus {
             activity: Some(Activity { name: "view", number: self.view.number.into(), is_tentative: !self.acked }),
-            timer: Some((Timer::PingCheck.into(), PING_CHECK)),
+            timer: Some((Timer::PingCheck.into(), PING_CHECK_INTERVAL)),
             ..ServerStatus::new(ServerRole::ViewService)
         }
     }
@@ -127,19 +140,21 @@ impl ViewService {
 
     /// Starts the service. All members of the view count as alive at first, so that they have time to ping.
     fn on_boot(&mut self, cx: &mut Context<'_, Self>) {
-        // Another view service could name a second primary, so nothing can replace its view.
+        // Refuse to start with a damaged journal: a service that has forgotten its view could name a second primary.
         let recovered = match self.journal.recover(cx.disk()) {
             Ok(recovered) => recovered,
             Err(damaged) => return cx.refuse_to_start(damaged.fault),
         };
         if let Some((Durable { view, acked }, _)) = recovered {
-            (self.view, self.acked) = (view, acked);
+            self.view = view;
+            self.acked = acked;
         }
         self.persist(cx);
+
         let heard_at = cx.now();
         let heard = |incarnation| LastPing { incarnation, complete_in: 0, missed: 0, has_pinged: true, heard_at };
         self.heard = self.view.members().map(|member| (member.node, heard(member.incarnation))).collect();
-        cx.set_timer(Timer::PingCheck, PING_CHECK);
+        cx.set_timer(Timer::PingCheck, PING_CHECK_INTERVAL);
     }
 
     fn persist(&mut self, cx: &mut Context<'_, Self>) {
@@ -158,10 +173,13 @@ impl ViewService {
         }
         let complete_in = if incarnation == heard.incarnation { heard.complete_in.max(view) } else { view };
         *heard = LastPing { complete_in, ..new };
-        if !self.acked && view == self.view.number && self.view.primary == Some(Member { node: from, incarnation }) {
+
+        let is_from_primary = self.view.primary == Some(Member { node: from, incarnation });
+        if !self.acked && view == self.view.number && is_from_primary {
             self.acked = true;
             self.persist(cx);
         }
+
         let reply = Message::ViewReply { views: Arc::new([self.view.clone()]), acked: self.acked, asked_at: Some(at) };
         cx.durably().send(from, reply);
     }
@@ -173,22 +191,25 @@ impl ViewService {
             heard.missed = if heard.has_pinged { 0 } else { heard.missed.saturating_add(1) };
             heard.has_pinged = false;
         }
+
         let now = cx.now();
         if cx.rule(Rule::LeasesBind, self.waits_for_lease(now)) {
             cx.mark(super::LEASED, u64::from(self.view.number));
-            cx.set_timer(Timer::PingCheck, PING_CHECK);
+            cx.set_timer(Timer::PingCheck, PING_CHECK_INTERVAL);
             return;
         }
+
         match self.next_view() {
-            Ok(Some(view)) => {
+            ViewDecision::Change(view) => {
                 cx.mark(VIEW_CHANGED, u64::from(view.number));
-                (self.view, self.acked) = (Arc::new(view), false);
+                self.view = Arc::new(view);
+                self.acked = false;
                 self.persist(cx);
             }
-            Ok(None) => {}
-            Err(()) => cx.mark(STUCK, u64::from(self.view.number)),
+            ViewDecision::Keep => {}
+            ViewDecision::Stuck => cx.mark(STUCK, u64::from(self.view.number)),
         }
-        cx.set_timer(Timer::PingCheck, PING_CHECK);
+        cx.set_timer(Timer::PingCheck, PING_CHECK_INTERVAL);
     }
 
     /// Whether a member that no longer pings may still hold a lease to answer reads. There is no new view until the
@@ -197,7 +218,8 @@ impl ViewService {
         if self.options.reads != Reads::Lease {
             return false;
         }
-        // In a chain, a server that was the tail of an earlier view may not know yet that this has changed.
+        // Normally only the primary holds a lease. In a chain, any member may still hold one from an earlier view in
+        // which it was the tail.
         let holders = match self.options.form {
             Form::PrimaryBackup => 1,
             Form::Chain => usize::MAX,
@@ -208,19 +230,21 @@ impl ViewService {
         })
     }
 
-    /// Returns the next view, or None if the current one can stay. Fails if the view has to change but no server can
-    /// become primary.
-    fn next_view(&self) -> Result<Option<PrimaryView>, ()> {
-        let Some(primary) = self.view.primary else { return Ok(None) };
+    /// Decides on the next view: drops dead members, and, if the current view is confirmed, fills up the backups with
+    /// idle servers.
+    fn next_view(&self) -> ViewDecision {
+        let Some(primary) = self.view.primary else { return ViewDecision::Keep };
         let alive: Vec<Member> = self.view.backups.iter().copied().filter(|backup| self.is_alive(*backup)).collect();
         let primary = if self.is_alive(primary) {
             if !self.acked && alive.len() == self.view.backups.len() {
-                return Ok(None);
+                return ViewDecision::Keep;
             }
             primary
         } else {
-            self.successor(&alive).ok_or(())?
+            let Some(successor) = self.successor(&alive) else { return ViewDecision::Stuck };
+            successor
         };
+
         let mut backups: Vec<Member> = alive.into_iter().filter(|backup| *backup != primary).collect();
         if self.acked {
             let is_new = |member: &Member| *member != primary && !backups.contains(member);
@@ -229,11 +253,17 @@ impl ViewService {
                 self.servers.iter().filter_map(|node| self.live_incarnation(*node)).filter(is_new).collect();
             backups.extend(idle.into_iter().take(room));
         }
+
         if self.view.primary == Some(primary) && *self.view.backups == *backups {
-            return Ok(None);
+            return ViewDecision::Keep;
         }
         let from = if self.acked { self.view.number } else { self.view.from };
-        Ok(Some(PrimaryView { number: self.view.number + 1, primary: Some(primary), backups: backups.into(), from }))
+        ViewDecision::Change(PrimaryView {
+            number: self.view.number + 1,
+            primary: Some(primary),
+            backups: backups.into(),
+            from,
+        })
     }
 
     /// Returns the server that replaces a dead primary. If the view was confirmed, all its members had the complete
@@ -245,12 +275,14 @@ impl ViewService {
         {
             return Some(*backup);
         }
-        let (needed, others) =
-            if self.acked { (self.view.number, &*self.view.backups) } else { (self.view.from, &[][..]) };
-        for member in self.view.primary.iter().chain(others) {
-            let has_kept = needed > 0 && self.heard.get(&member.node).is_some_and(|heard| heard.complete_in >= needed);
-            if has_kept && let Some(now) = self.live_incarnation(member.node) {
-                return Some(now);
+
+        let needed = if self.acked { self.view.number } else { self.view.from };
+        let backups: &[Member] = if self.acked { &self.view.backups } else { &[] };
+        for member in self.view.primary.iter().chain(backups) {
+            let has_kept_state =
+                needed > 0 && self.heard.get(&member.node).is_some_and(|heard| heard.complete_in >= needed);
+            if has_kept_state && let Some(restarted) = self.live_incarnation(member.node) {
+                return Some(restarted);
             }
         }
         None
@@ -258,7 +290,7 @@ impl ViewService {
 
     /// Returns the current incarnation of a server, if it has pinged recently.
     fn live_incarnation(&self, node: NodeId) -> Option<Member> {
-        let heard = self.heard.get(&node).filter(|heard| heard.missed < 2)?;
+        let heard = self.heard.get(&node).filter(|heard| heard.missed < DEAD_AFTER_CHECKS)?;
         Some(Member { node, incarnation: heard.incarnation })
     }
 

@@ -37,7 +37,7 @@ use super::log::Entry;
 use super::{Log, Message, Raft, RaftOptions};
 use crate::consensus::AgreementProgress;
 use crate::server::{ReplicatedLog, first_group};
-use crate::stores::shared_invariants::{LogProtocol, Reference, agreement};
+use crate::stores::shared_invariants::{LogProtocol, ReferenceMachine, agreement};
 
 /// The state of a server after a step, kept for comparison with the state after its next step.
 #[derive(Clone)]
@@ -77,9 +77,9 @@ pub(super) struct RaftInvariants {
     /// Whether reads use leases and all clocks have always run at nearly the same speed.
     trusts_clocks: bool,
     /// A copy of `reference` from before it executed anything.
-    initial_reference: Reference,
+    initial_reference: ReferenceMachine,
     /// A state machine that executes all committed entries. Each server's data is compared with it.
-    reference: Reference,
+    reference: ReferenceMachine,
     /// The node IDs of the group's servers.
     servers: Range<u32>,
     /// The members at the start: all servers except the spares.
@@ -147,7 +147,7 @@ impl Invariant for RaftInvariants {
 
 impl RaftInvariants {
     pub(super) fn new(options: &RaftOptions, config: &ClusterConfig, servers: &Range<u32>) -> Self {
-        let reference = Reference::new(first_group(config, NodeId(servers.start)));
+        let reference = ReferenceMachine::new(first_group(config, NodeId(servers.start)));
         Self {
             servers: servers.clone(),
             first_members: Members::new(0, (servers.start..servers.end - options.spares).map(NodeId)),

@@ -1,4 +1,7 @@
-//! Replicas that gossip.
+//! The replicated store: every replica answers requests on its own, and [`gossip`](crate::gossip) spreads the writes.
+//!
+//! This module describes the store to the simulator. Most of it works out which guarantees hold, which depends on the
+//! type of the values, the order of delivery, and how clients choose their replica.
 
 mod invariants;
 mod site_invariants;
@@ -19,8 +22,7 @@ use strum::VariantNames;
 
 use self::invariants::GossipInvariants;
 use self::site_invariants::SiteInvariants;
-use super::sharded::invariants::ShardingInvariants;
-use super::shared_invariants::ClientTableInvariants;
+use super::shared_invariants::{ClientTableInvariants, ShardingInvariants};
 use crate::crdt::CrdtType;
 use crate::gossip::{Delivery, GossipConfig, Timer};
 use crate::server::{checks_dependencies, direct_servers};
@@ -57,18 +59,20 @@ impl StoreProtocol for GossipConfig {
     fn claims(&self, config: &ClusterConfig) -> Vec<Claim> {
         // Without a journal, a crash loses the writes that only the crashed replica had.
         let crashes: &[Fault] = if config.server.journal { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
-        // A write with the timestamp of a slow clock loses to older writes, and one with an equal timestamp can.
-        let clocks: &[Fault] = if trusts_clocks(config) { &[Fault::Skew, Fault::Tie] } else { &[] };
-        // A replica with a damaged disk stays down, with the writes that only it has.
-        let lost_by = [crashes, clocks, &[Fault::DamagedDisk]].concat();
-        // If a write is lost, sites that never had it hold back the writes that depend on it.
-        let parted_by = if checks_dependencies(config) { crashes } else { &[] };
-        let mut claims =
-            vec![Claim::new(Guarantee::Convergence, parted_by), Claim::new(Guarantee::Durability, &lost_by)];
         if config.workload().model().is_some() {
             // The other guarantees are about keys, and a set or a counter has none.
             return vec![Claim::new(Guarantee::Replies, &[crashes, &[Fault::DamagedDisk]].concat())];
         }
+
+        // A write can lose against an older write if its server's clock is behind, or if their timestamps are equal.
+        let clocks: &[Fault] = if trusts_clocks(config) { &[Fault::Skew, Fault::Tie] } else { &[] };
+        // A replica with a damaged disk never restarts, so the writes that it hasn't passed on are lost.
+        let lost_by = [crashes, clocks, &[Fault::DamagedDisk]].concat();
+        // If a write is lost, sites that never had it hold back the writes that depend on it.
+        let diverges_after = if checks_dependencies(config) { crashes } else { &[] };
+        let mut claims =
+            vec![Claim::new(Guarantee::Convergence, diverges_after), Claim::new(Guarantee::Durability, &lost_by)];
+
         if let Some(guarantee) = causal_guarantee(config) {
             claims.push(Claim::new(guarantee, crashes));
         } else if config.routing != RoutingOptions::RoundRobin && config.custom.router.is_none() {
@@ -92,14 +96,17 @@ impl StoreProtocol for GossipConfig {
     }
 
     fn survives(&self, config: &ClusterConfig) -> Option<Survives> {
-        // A request can wait for a cause that only one replica has, or for keys that one has yet to hand over.
+        // A request may have to wait for one particular replica: either for a write that the request depends on, or for
+        // keys that this replica has yet to hand over.
         let may_wait = self.delivery == Delivery::Causal || checks_dependencies(config) || config.sharding.is_some();
         let clients_stay = config.routing == RoutingOptions::Sticky && config.custom.router.is_none();
-        Some(match (may_wait, clients_stay) {
-            (false, _) => Survives::AllBut(1),
-            (true, true) => Survives::AllButOwnSite,
-            (true, false) => Survives::TransientFaults,
-        })
+        if !may_wait {
+            Some(Survives::AllBut(1))
+        } else if clients_stay {
+            Some(Survives::AllButOwnSite)
+        } else {
+            Some(Survives::TransientFaults)
+        }
     }
 
     fn replication(&self) -> Replication {
@@ -137,13 +144,15 @@ impl StoreProtocol for GossipConfig {
         check(!config.server.journal || !is_causal, || {
             "delivery=causal needs journal=off: the journal doesn't include updates from other replicas".into()
         })?;
+
         let others = config.sites().saturating_sub(1);
         let fanout = self.gossip_fanout;
         check(!self.rumor_mongering || fanout <= others.max(1), || {
-            let first = Names::new(config);
-            let first = first.name(NodeId(0));
+            let names = Names::new(config);
+            let first = names.name(NodeId(0));
             format!("fanout ({fanout}) must not exceed the number of other replicas: {first} has {others}")
         })?;
+
         if !self.certificates.is_limited() {
             return Ok(());
         }
@@ -153,7 +162,8 @@ impl StoreProtocol for GossipConfig {
         check(has_timestamps(config), || {
             "certificates=limited needs values=lww: tombstones are compared by timestamp".into()
         })?;
-        let (age, round) = (self.certificates.age, self.slowest_round());
+        let age = self.certificates.age;
+        let round = self.slowest_round();
         check(age >= round, || {
             format!("certificate-age ({age}) must be at least as long as one round of gossip ({round})")
         })
@@ -161,7 +171,7 @@ impl StoreProtocol for GossipConfig {
 }
 
 impl GossipConfig {
-    /// Returns the longest interval of the kinds of gossip that are on; zero if only direct mail is.
+    /// Returns the longest interval among the enabled kinds of periodic gossip, or zero if none is enabled.
     fn slowest_round(&self) -> Span {
         let rumors = if self.rumor_mongering { self.gossip_interval } else { Span::ZERO };
         if self.anti_entropy { rumors.max(self.anti_entropy_interval) } else { rumors }
@@ -173,7 +183,7 @@ fn has_timestamps(config: &ClusterConfig) -> bool {
     config.conflict_resolution() == Some(ConflictResolution::Timestamp)
 }
 
-/// Whether wall clocks alone decide which of two values is newer.
+/// Whether only wall clocks decide which of two values is newer.
 fn trusts_clocks(config: &ClusterConfig) -> bool {
     let has_wall_clock_stamps = has_timestamps(config) && config.server.timestamps == Timestamps::WallClock;
     // With causal delivery, a replica has seen everything that its client has seen, and assigns a later timestamp.
@@ -187,8 +197,8 @@ fn causal_guarantee(config: &ClusterConfig) -> Option<Guarantee> {
     match config.causality_tracking() {
         Some(CausalityTracking::Dependencies) => Some(Guarantee::CausalConvergence),
         None if delivers_all && has_timestamps(config) => Some(Guarantee::CausalConvergence),
-        // Siblings converge without an order of concurrent writes. A put survives each concurrent delete, and if two
-        // clients each put one key and then delete the other's, no order explains that.
+        // Causal convergence needs one order of all writes, and siblings don't have one. For example, two clients each
+        // put a key and then delete the other's key. Both puts survive the concurrent deletes, which no order explains.
         Some(CausalityTracking::Dots) if delivers_all => Some(Guarantee::CausalConsistency),
         _ => None,
     }

@@ -1,4 +1,7 @@
-//! Invariants of dependency checks.
+//! Invariants of causal consistency across shards.
+//!
+//! A *site* has one replica of every shard. A replica holds a version back from readers until the versions that it
+//! depends on have reached the replica's site.
 //!
 //! - **dependencies at the site**: a replica shows a version only if its site stores all that the version depends on.
 //!   This holds until a server of the site crashes, or the shard map changes.
@@ -18,17 +21,21 @@ use crate::storage::LatticeKVSCore;
 
 #[derive(Clone)]
 pub(super) struct SiteInvariants {
+    /// The number of sites.
     sites: u32,
     /// The sites at which a server has crashed.
     crashed: SortedSet<u32>,
     has_resharded: bool,
+    /// The versions that each replica showed to readers after its previous step.
     visible: PreviousStates<LatticeKVSCore>,
 }
 
 impl Invariant for SiteInvariants {
     fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
         match event {
-            WorldEvent::Crashed { node } => _ = self.crashed.insert(node.0 % self.sites),
+            WorldEvent::Crashed { node } => {
+                self.crashed.insert(self.site_of(*node));
+            }
             WorldEvent::Asked { message: Message::Sharding(sharding::Message::View { .. }), .. } => {
                 self.has_resharded = true;
             }
@@ -39,19 +46,22 @@ impl Invariant for SiteInvariants {
 
     fn on_step(&mut self, step: &Step<'_>) -> Checked {
         let Some(visibility) = step.state.get().and_then(DirectServer::visibility) else { return Ok(()) };
-        let site = step.node.0 % self.sites;
+        let site = self.site_of(step.node);
         if self.has_resharded || self.crashed.contains(&site) {
             return Ok(());
         }
+
         let before = self.visible.replace(step, visibility.visible().clone());
         for (key, stored) in visibility.visible().iter() {
             if before.as_ref().and_then(|before| before.get(key)).is_some_and(|old| old.is_same(stored)) {
                 continue;
             }
-            let mut causes = stored.dependencies().into_iter().flat_map(|causes| &causes.0);
-            if let Some((cause, _)) = causes.find(|(cause, version)| !self.has(site, cause, **version, step.cluster)) {
-                let what = format!("it shows {key}, which depends on a version of {cause} that its site lacks");
-                return violated("dependencies at the site", what);
+            let Some(dependencies) = stored.dependencies() else { continue };
+            for (cause, version) in &dependencies.0 {
+                if !self.site_stores(site, cause, *version, step.cluster) {
+                    let what = format!("it shows {key}, which depends on a version of {cause} that its site lacks");
+                    return violated("dependencies at the site", what);
+                }
             }
         }
         Ok(())
@@ -81,9 +91,13 @@ impl SiteInvariants {
         }
     }
 
+    fn site_of(&self, node: NodeId) -> u32 {
+        node.0 % self.sites
+    }
+
     /// Whether a server of a site stores this version of a key, or a greater one.
-    fn has(&self, site: u32, key: &Key, version: CausalVersion, cluster: &dyn ClusterView) -> bool {
+    fn site_stores(&self, site: u32, key: &Key, version: CausalVersion, cluster: &dyn ClusterView) -> bool {
         let stored_at = |node: NodeId| cluster.server(node)?.storage().kept(key).version;
-        cluster.node_ids().any(|node| node.0 % self.sites == site && stored_at(node) >= Some(version))
+        cluster.node_ids().any(|node| self.site_of(node) == site && stored_at(node) >= Some(version))
     }
 }

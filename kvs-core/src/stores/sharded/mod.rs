@@ -1,6 +1,6 @@
-//! Servers that each store a part of the keys.
-
-pub(super) mod invariants;
+//! The sharded store: each key lives on exactly one of several servers.
+//!
+//! Each shard is a [single server](super::local). [`sharding`](crate::sharding) moves keys when servers join or leave.
 
 use kvs_process::store::{Shards, Store, StoreInfo};
 

@@ -1,4 +1,7 @@
-//! Shards of replicas that gossip, with values that carry their dependencies.
+//! A sharded store that is causally consistent across shards.
+//!
+//! A *site* has one replica of every shard. Each value carries the versions that it depends on, and a replica hides the
+//! value until its site has received all of them.
 
 use kvs_process::store::component::sharding::{Misrouted, ShardingOptions};
 use kvs_process::store::{ClusterConfig, Figure, Shards, Store, StoreInfo};

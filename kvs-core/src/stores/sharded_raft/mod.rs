@@ -1,6 +1,5 @@
-//! Shards whose servers each agree on an order.
-
-pub(super) mod invariants;
+//! A sharded store in which the servers of each shard keep a replicated log. They use Raft by default, and the option
+//! `ordering` selects another protocol.
 
 use kvs_process::options::{Setting, choices, option};
 use kvs_process::store::{AnyProtocol, ProtocolChoice, Shards, Store, StoreInfo};
@@ -46,10 +45,12 @@ choices! {
     }
 }
 
+/// Returns the protocol for a value of the option `ordering`, or `None` if the name is unknown.
 fn protocol(name: &str) -> Option<AnyProtocol> {
-    Some(match Ordering::from_value(Ordering::KIND.parse(name)?)? {
+    let ordering = Ordering::from_value(Ordering::KIND.parse(name)?)?;
+    Some(match ordering {
         Ordering::Raft => AnyProtocol::new(RaftOptions::default()),
-        // Two proposers are enough, and leave room in the picture.
+        // Use only two proposers per shard, so that the drawing of the cluster is less crowded.
         Ordering::MultiPaxos => AnyProtocol::new(PaxosConfig { proposers: 2, ..Default::default() }),
         Ordering::Rabia => AnyProtocol::new(RabiaOptions::default()),
         Ordering::PrimaryBackup => AnyProtocol::new(primary_backup::Options::default()),

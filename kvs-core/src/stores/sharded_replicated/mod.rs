@@ -1,4 +1,5 @@
-//! Shards, each stored by replicas that gossip.
+//! A sharded store in which each shard is a [replicated store](super::replicated). Replicas gossip only with the other
+//! replicas of their shard.
 
 use kvs_process::store::{Shards, Store, StoreInfo};
 

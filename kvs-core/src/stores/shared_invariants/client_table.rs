@@ -1,6 +1,7 @@
-//! Invariants of the table of last replies.
+//! Invariants of the client table, in which a server keeps its last reply to each client so that it can recognize
+//! retries.
 //!
-//! - **client table**: a server never forgets a request that it has executed, within one incarnation.
+//! - **client table**: a server never forgets a request that it has executed, unless it crashes.
 
 use alloc::sync::Arc;
 
@@ -11,10 +12,10 @@ use crate::storage::Sessions;
 
 #[derive(Clone, Default)]
 pub(in crate::stores) struct ClientTableInvariants {
-    /// None if servers execute requests as they arrive.
+    /// The protocol of the replicated log, or `None` if servers execute requests as they arrive.
     protocol: Option<Arc<dyn LogProtocol>>,
-    /// The last replies of each server, with the view whose state it has.
-    served: PreviousStates<(u32, Sessions)>,
+    /// Each server's [view number](LogProtocol::view) and client table after its previous step.
+    previous: PreviousStates<(u32, Sessions)>,
 }
 
 impl ClientTableInvariants {
@@ -31,14 +32,21 @@ impl Invariant for ClientTableInvariants {
             None => sessions(server).map(|sessions| (0, sessions)),
         };
         let Some((view, sessions)) = table else { return Ok(()) };
-        if self.served.get(step.node).is_some_and(|(known, served)| *known == view && served == sessions) {
+
+        if self.previous.get(step.node).is_some_and(|(old_view, old)| *old_view == view && old == sessions) {
             return Ok(());
         }
-        // A backup may have applied operations that its next primary doesn't know. No client got an answer to these.
-        let before = self.served.replace(step, (view, sessions.clone())).filter(|(known, _)| *known == view);
-        let Some((_, before)) = before else { return Ok(()) };
-        let mut served = before.iter().map(|served| served.id);
-        match served.find(|id| sessions.last_sequence(id.client) < id.sequence) {
+        let Some((old_view, old_sessions)) = self.previous.replace(step, (view, sessions.clone())) else {
+            return Ok(());
+        };
+        // In a view change, a backup forgets the requests that the new primary never received. That is safe, because
+        // none of them was acknowledged to a client.
+        if old_view != view {
+            return Ok(());
+        }
+
+        let mut executed = old_sessions.iter().map(|response| response.id);
+        match executed.find(|id| sessions.last_sequence(id.client) < id.sequence) {
             None => Ok(()),
             Some(id) => violated("client table", format!("the last request of {} was forgotten", id.client.node)),
         }

@@ -1,9 +1,18 @@
-//! The invariants that several stores share, and what they need to know about a protocol.
+//! Invariants that several stores share.
+//!
+//! - `log` and `reference` check replicated logs. [`LogProtocol`] hides the differences between the protocols.
+//! - `shards` checks sharded servers that execute requests directly, and `groups` checks shards that each have a log.
+//! - `client_table`, `notices` and `transactions` check features that work on top of several protocols.
+//!
+//! A store with a log gets the invariants that fit its configuration from [`add_log_invariants`].
 
 mod client_table;
+mod groups;
 mod log;
 mod notices;
 mod reference;
+mod shards;
+mod transactions;
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -11,7 +20,6 @@ use alloc::vec::Vec;
 use core::fmt::Display;
 use core::ops::Range;
 
-pub(super) use client_table::ClientTableInvariants;
 use kvs_process::data::SortedMap;
 use kvs_process::disk::{CrashFate, Disk};
 use kvs_process::model::{Key, OperationKind};
@@ -19,19 +27,21 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::random::Odometer;
 use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{ClusterView, Invariant, InvariantList};
-use log::LogInvariants;
-use notices::NoticeInvariants;
-pub(super) use reference::Reference;
 
-use super::sharded::invariants::ShardingInvariants;
-use super::sharded_raft::invariants::GroupInvariants;
-use super::transactions::invariants::TransactionInvariants;
+pub(super) use self::client_table::ClientTableInvariants;
+use self::groups::GroupInvariants;
+use self::log::LogInvariants;
+use self::notices::NoticeInvariants;
+pub(super) use self::reference::ReferenceMachine;
+pub(super) use self::shards::ShardingInvariants;
+use self::transactions::TransactionInvariants;
 use crate::server::{DirectServer, ReplicatedLog};
 use crate::sharding::Sharding;
 use crate::storage::Sessions;
-use crate::stores::transactions::TransactionOptions;
+use crate::transactions::TransactionOptions;
 
-/// The facts about a protocol that the invariants of all replicated logs need. Its options implement this trait.
+/// What the shared invariants need to know about a log replication protocol. Each protocol implements this trait on its
+/// options type.
 pub(super) trait LogProtocol: Send + Sync + 'static {
     /// Returns a server's state, if it is up and runs this protocol.
     fn log<'a>(&self, server: &'a Server) -> Option<&'a ReplicatedLog>;
@@ -41,20 +51,22 @@ pub(super) trait LogProtocol: Send + Sync + 'static {
         false
     }
 
-    /// Whether one server can go on without all others.
+    /// Whether a single server can keep serving requests after all other servers of its group have failed.
     fn needs_no_majority(&self) -> bool {
         false
     }
 
-    /// Returns the view whose state a server has, if each view begins with a transfer of the whole state. That can undo
-    /// operations for which no client has a reply.
+    /// Returns the number of the view that a server's state belongs to, or 0 if the protocol has no views.
+    ///
+    /// In primary-backup replication, each view begins with a state transfer, which can undo operations that were never
+    /// acknowledged. So invariants only compare states of the same view.
     fn view(&self, _server: &Server) -> u32 {
         0
     }
 
-    /// Returns how far a server has got. None if it may also have executed requests that are not decided.
-    fn decided(&self, server: &Server) -> Option<Decided> {
-        Some(Decided { view: 0, slots: self.log(server)?.agreement().applied()? })
+    /// Returns how many decided slots a server has executed, or `None` if its state may include undecided requests.
+    fn decided(&self, server: &Server) -> Option<DecidedPosition> {
+        Some(DecidedPosition { view: 0, slots: self.log(server)?.agreement().applied()? })
     }
 
     /// Whether a server that is alone in its group has executed its whole log again after a crash.
@@ -72,27 +84,27 @@ pub(super) trait LogProtocol: Send + Sync + 'static {
         u64::MAX
     }
 
-    /// Whether one of these servers must catch up with the others once the run is quiet.
+    /// Whether a member of the group `servers` is expected to catch up with the others once the faults have ended.
     fn must_catch_up(&self, _node: NodeId, _servers: &Range<u32>, _cluster: &dyn ClusterView) -> bool {
         true
     }
 }
 
-/// The decided slots that a server has executed.
+/// A server's progress through the decided slots, ordered by view first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Decided {
+pub(super) struct DecidedPosition {
     /// See [`LogProtocol::view`].
     pub(super) view: u32,
     pub(super) slots: u64,
 }
 
-/// Adds all invariants of a store whose servers agree on an order. `own` creates those of the protocol, for one group
-/// of servers.
+/// Adds all invariants of a store with a replicated log. `protocol_invariants` creates the protocol's own invariants,
+/// and is called once for each group of servers.
 pub(super) fn add_log_invariants<P: LogProtocol + Clone, I: Invariant + 'static>(
     protocol: &P,
     config: &ClusterConfig,
     list: &mut InvariantList,
-    own: impl Fn(&P, &ClusterConfig, &Range<u32>) -> I,
+    protocol_invariants: impl Fn(&P, &ClusterConfig, &Range<u32>) -> I,
 ) {
     let shared = || -> Arc<dyn LogProtocol> { Arc::new(protocol.clone()) };
     list.add(ClientTableInvariants::new(Some(shared())));
@@ -106,8 +118,9 @@ pub(super) fn add_log_invariants<P: LogProtocol + Clone, I: Invariant + 'static>
     if let Some(options) = config.values.downcast_ref::<TransactionOptions>() {
         list.add(TransactionInvariants::new(shared(), options.isolation));
     }
+
     for servers in config.groups() {
-        list.add_for(servers.clone(), own(protocol, config, &servers));
+        list.add_for(servers.clone(), protocol_invariants(protocol, config, &servers));
         list.add_for(servers.clone(), LogInvariants::new(shared(), config, &servers));
     }
 }
@@ -127,8 +140,8 @@ pub(super) fn sharding(server: &Server) -> Option<&Sharding> {
     server.get().and_then(DirectServer::sharding)
 }
 
-/// Formats the data of a server.
-pub(super) fn shown(map: &SortedMap<Key, impl Display>) -> String {
+/// Formats a server's data for the description of a violation, such as `x = 1, y = 2`.
+pub(super) fn format_entries(map: &SortedMap<Key, impl Display>) -> String {
     let entries: Vec<String> = map.iter().map(|(key, value)| format!("{key} = {value}")).collect();
     if entries.is_empty() { "nothing".into() } else { entries.join(", ") }
 }
@@ -136,7 +149,7 @@ pub(super) fn shown(map: &SortedMap<Key, impl Display>) -> String {
 /// Returns what a disk would contain after a power loss now.
 pub(super) fn after_power_loss(disk: &Disk) -> Disk {
     let mut disk = disk.clone();
-    // If all pending writes are lost, nothing is left to choose.
+    // Dropping all pending writes involves no random choices, so any source of choices will do.
     disk.crash(CrashFate::Dropped, &mut Odometer::default());
     disk
 }

@@ -1,4 +1,4 @@
-//! Invariants of notifications.
+//! Invariants of the notifications that a client gets after it subscribes to a key prefix.
 //!
 //! - **ordered notifications**: all subscribers get the same changes, in order, each once, and are told of gaps.
 
@@ -15,15 +15,17 @@ use kvs_process::store::invariant::{Checked, ClusterView, Facts, Invariant, Worl
 pub(super) struct NoticeInvariants {
     /// Every change that some subscriber was notified of.
     known: SortedMap<ChangePosition, Arc<PublishedChange>>,
-    heard: SortedMap<(NodeId, u32), ReceivedNotices>,
+    /// What each subscription has received, by client and subscription ID.
+    subscriptions: SortedMap<(NodeId, u32), ReceivedNotices>,
 }
 
 #[derive(Clone)]
 struct ReceivedNotices {
     prefix: Key,
+    /// The position of the last change received.
     latest: Option<ChangePosition>,
-    /// The last change, unless notifications may be missing after it.
-    before: Option<ChangePosition>,
+    /// Like `latest`, but reset by a notice that is not a change, such as a warning that changes were dropped.
+    previous: Option<ChangePosition>,
     /// Pairs of successive notifications. There must be no other change between them that the subscription covers.
     pairs: Vec<(ChangePosition, ChangePosition)>,
 }
@@ -31,31 +33,39 @@ struct ReceivedNotices {
 impl Invariant for NoticeInvariants {
     fn on_event(&mut self, event: &WorldEvent<'_>, _facts: &Facts) -> Checked {
         match event {
-            WorldEvent::Told { node, message: Message::Noticed(noticed) } => self.told(*node, noticed),
+            WorldEvent::Told { node, message: Message::Noticed(noticed) } => self.on_notice(*node, noticed),
             _ => Ok(()),
         }
     }
 
-    fn when_quiet(&self, _world: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn when_quiet(&self, _cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
         self.check_none_missed()
     }
 }
 
 impl NoticeInvariants {
-    fn told(&mut self, client: NodeId, noticed: &Noticed) -> Checked {
-        let new = || ReceivedNotices { prefix: noticed.prefix.clone(), latest: None, before: None, pairs: Vec::new() };
-        let heard = self.heard.entry((client, noticed.id)).or_insert_with(new);
+    fn on_notice(&mut self, client: NodeId, noticed: &Noticed) -> Checked {
+        let received = self.subscriptions.entry((client, noticed.id)).or_insert_with(|| ReceivedNotices {
+            prefix: noticed.prefix.clone(),
+            latest: None,
+            previous: None,
+            pairs: Vec::new(),
+        });
         let Notice::Queued(Queued::Change(published)) = &noticed.notice else {
-            heard.before = None;
+            received.previous = None;
             return Ok(());
         };
+
         let position = published.position;
-        check(heard.latest < Some(position), "ordered notifications", || {
+        check(received.latest < Some(position), "ordered notifications", || {
             format!("it got notification {}.{} after a later one", position.slot, position.i)
         })?;
-        heard.latest = Some(position);
-        heard.pairs.extend(heard.before.map(|before| (before, position)));
-        heard.before = Some(position);
+        received.latest = Some(position);
+        if let Some(previous) = received.previous {
+            received.pairs.push((previous, position));
+        }
+        received.previous = Some(position);
+
         let known = self.known.entry(position).or_insert_with(|| published.clone());
         check(known == published, "ordered notifications", || {
             format!("its notification {}.{} differs from that of another client", position.slot, position.i)
@@ -64,11 +74,10 @@ impl NoticeInvariants {
 
     /// Checks that no subscription missed a change that another one was notified of.
     fn check_none_missed(&self) -> Checked {
-        for ((client, _), ReceivedNotices { prefix, pairs, .. }) in &self.heard {
-            for (one, next) in pairs {
-                let between = self.known.range(*one..*next).skip(1);
-                let missed = between.map(|(_, published)| published).find(|it| it.change.is_about(prefix.as_str()));
-                if let Some(PublishedChange { position, .. }) = missed.map(|published| &**published) {
+        for ((client, _), ReceivedNotices { prefix, pairs, .. }) in &self.subscriptions {
+            for (first, next) in pairs {
+                let mut between = self.known.range(*first..*next).skip(1);
+                if let Some((position, _)) = between.find(|(_, published)| published.change.is_about(prefix.as_str())) {
                     let what = format!("it never got notification {}.{}", position.slot, position.i);
                     return violated_at("ordered notifications", *client, what);
                 }
@@ -85,7 +94,8 @@ mod tests {
     use super::*;
 
     fn notification(slot: u64, value: &str) -> Noticed {
-        let (key, value) = (Key::new("k").expect("short"), Value::new(value).expect("short"));
+        let key = Key::new("k").expect("short");
+        let value = Value::new(value).expect("short");
         let change = ChangeNotification::KeySet { key: key.clone(), value, old_value: None };
         let published = PublishedChange { position: ChangePosition { slot, i: 0 }, cause: Cause::Client, change };
         let notice = Notice::Queued(Queued::Change(published.into()));
@@ -100,10 +110,10 @@ mod tests {
         for (client, wrong) in
             [(ONE, notification(2, "b")), (ONE, notification(1, "a")), (OTHER, notification(1, "other"))]
         {
-            let mut watch = NoticeInvariants::default();
-            assert_eq!(watch.told(ONE, &notification(1, "a")), Ok(()));
-            assert_eq!(watch.told(ONE, &notification(2, "b")), Ok(()));
-            assert!(watch.told(client, &wrong).is_err(), "{wrong:?}");
+            let mut invariants = NoticeInvariants::default();
+            assert_eq!(invariants.on_notice(ONE, &notification(1, "a")), Ok(()));
+            assert_eq!(invariants.on_notice(ONE, &notification(2, "b")), Ok(()));
+            assert!(invariants.on_notice(client, &wrong).is_err(), "{wrong:?}");
         }
     }
 
@@ -111,18 +121,20 @@ mod tests {
     fn detects_unreported_gaps_in_notifications() {
         let lagged = Noticed { notice: Notice::Queued(Queued::Lagged { n: 1 }), ..notification(0, "") };
         for (loss, is_valid) in [(None, false), (Some(lagged), true)] {
-            let mut watch = NoticeInvariants::default();
+            let mut invariants = NoticeInvariants::default();
             for (client, noticed) in [
                 (OTHER, notification(1, "a")),
                 (OTHER, notification(2, "b")),
                 (OTHER, notification(3, "c")),
                 (ONE, notification(1, "a")),
             ] {
-                assert_eq!(watch.told(client, &noticed), Ok(()));
+                assert_eq!(invariants.on_notice(client, &noticed), Ok(()));
             }
-            assert_eq!(loss.map_or(Ok(()), |loss| watch.told(ONE, &loss)), Ok(()));
-            assert_eq!(watch.told(ONE, &notification(3, "c")), Ok(()));
-            assert_eq!(watch.check_none_missed().is_ok(), is_valid);
+            if let Some(loss) = loss {
+                assert_eq!(invariants.on_notice(ONE, &loss), Ok(()));
+            }
+            assert_eq!(invariants.on_notice(ONE, &notification(3, "c")), Ok(()));
+            assert_eq!(invariants.check_none_missed().is_ok(), is_valid);
         }
     }
 }

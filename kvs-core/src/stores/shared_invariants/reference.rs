@@ -11,29 +11,29 @@ use kvs_process::store::invariant::{Checked, check};
 
 use crate::storage::{Group, KVSCore, Machine};
 
+/// A state machine that executes the decided commands outside of any server, to show what the replicas should contain.
 #[derive(Clone)]
-pub(in crate::stores) struct Reference {
+pub(in crate::stores) struct ReferenceMachine {
     machine: Machine,
-    /// Its data after each number of slots.
+    /// `states[n]` is the machine's data after `n` slots.
     states: Vec<KVSCore>,
 }
 
-impl Default for Reference {
+impl Default for ReferenceMachine {
     /// Creates a machine whose servers own all keys.
     fn default() -> Self {
         Self::new(None)
     }
 }
 
-impl Reference {
-    /// Creates a machine that has executed nothing. `group`: the keys that the servers own, if the keys are divided
-    /// into shards.
+impl ReferenceMachine {
+    /// Creates a machine that has executed nothing. In a sharded store, `group` says which keys the machine owns.
     pub(in crate::stores) fn new(group: Option<Group>) -> Self {
         let machine = Machine::new(MachineState::new(KVSCore::default()), true, group);
         Self { machine, states: [KVSCore::default()].into() }
     }
 
-    /// Returns the number of slots that it has executed.
+    /// Returns the number of slots executed so far.
     pub(in crate::stores) fn executed(&self) -> u64 {
         self.states.len() as u64 - 1
     }
@@ -43,14 +43,15 @@ impl Reference {
         for request in command.requests() {
             self.machine.execute(request);
         }
-        self.states.extend(self.machine.state.get().cloned());
+        if let Some(core) = self.machine.state.get::<KVSCore>() {
+            self.states.push(core.clone());
+        }
     }
 
     /// Checks that a server's data equals that of the reference after the same number of slots.
     pub(in crate::stores) fn check(&self, server: &Server, applied: Option<u64>) -> Checked {
-        let (Some(applied), Some(core)) = (applied, server.storage().machine::<KVSCore>()) else {
-            return Ok(());
-        };
+        let Some(applied) = applied else { return Ok(()) };
+        let Some(core) = server.storage().machine::<KVSCore>() else { return Ok(()) };
         let expected = usize::try_from(applied).ok().and_then(|applied| self.states.get(applied));
         check(expected.is_none_or(|expected| expected == core), "exactly-once execution", || {
             format!("after {applied} slots, its state differs from executing each request once and in order")

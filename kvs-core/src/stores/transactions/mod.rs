@@ -1,28 +1,9 @@
-//! Transactions over several shards. Clients run the protocol.
-//!
-//! Each shard keeps [`records`] of versions and locks in a replicated log. The `client` asks the `coordinator` what to
-//! send next, and gets its timestamps from the [`TimestampServer`]. Random traffic moves money at a `bank`.
+//! A sharded store with [transactions](crate::transactions) across shards. By default, each shard is a Raft group with
+//! a single server.
 
-mod bank;
-mod client;
-mod coordinator;
-pub(super) mod invariants;
-mod options;
-pub mod records;
-mod timestamps;
+use kvs_process::store::{Shards, Store, StoreInfo};
 
-use alloc::sync::Arc;
-use alloc::vec::Vec;
-
-use kvs_process::client::ClientNode;
-use kvs_process::model::{MachineState, OperationKind, OperationKinds};
-use kvs_process::process::{NodeId, Server};
-use kvs_process::store::{Claim, ClusterConfig, Guarantee, InitialState, Shards, Store, StoreInfo, ValueType};
-
-use self::client::TransactionClient;
-pub use self::options::{Isolation, Rule, TimestampSource, TransactionOptions};
-use self::records::Records;
-pub use self::timestamps::{RESERVED, TimestampServer};
+use crate::transactions::TransactionOptions;
 
 const INFO: StoreInfo = StoreInfo {
     protocols: Some(&super::sharded_raft::ORDERING),
@@ -41,38 +22,4 @@ const INFO: StoreInfo = StoreInfo {
 pub fn store() -> Store {
     let raft = super::raft::store().config().with_values(TransactionOptions::default());
     Store::new(INFO, raft.sharded(Shards { spares: 0, replicas: 1, ..Shards::default() }))
-}
-
-impl ValueType for TransactionOptions {
-    fn initial_state(&self) -> InitialState {
-        InitialState::Machine(MachineState::new(Records::new(*self)))
-    }
-
-    fn operations(&self, of_protocol: OperationKinds) -> OperationKinds {
-        of_protocol.with(OperationKind::Transaction)
-    }
-
-    fn claims(&self, mut claims: Vec<Claim>) -> Vec<Claim> {
-        // Transactions are isolated as long as the shards are linearizable. A stale read may miss a lock.
-        claims.retain(|claim| claim.guarantee == Guarantee::Linearizability);
-        for claim in &mut claims {
-            claim.guarantee = match self.isolation {
-                Isolation::ReadCommitted => Guarantee::ReadCommitted,
-                Isolation::Snapshot => Guarantee::SnapshotIsolation,
-                Isolation::Serializable => Guarantee::StrictSerializability,
-            };
-        }
-        claims
-    }
-
-    fn client(&self, config: &ClusterConfig, plain: ClientNode) -> ClientNode {
-        match config.timestamp_server() {
-            Some(server) => plain.with_library(TransactionClient::new(*self, server)),
-            None => plain,
-        }
-    }
-
-    fn timestamp_server(&self) -> Option<fn(NodeId) -> Server> {
-        Some(|me| Server::new::<TimestampServer, _>(Arc::default(), [me].into()).without_values())
-    }
 }

@@ -6,12 +6,14 @@
 //! | response | condition | conclusion |
 //! |---|---|---|
 //! | ok | | the write happened |
-//! | version conflict, or the key exists | only one copy was sent, and the server has not restarted | the write did not happen |
-//! | version conflict, or the key exists | an earlier copy may have been executed | unknown, but final: no late copy can succeed |
-//! | the key's version is older than expected | another copy may still arrive | unknown: the key may reach that version first |
+//! | conflict | only one copy was sent, and the server has not restarted | the write did not happen |
+//! | conflict | an earlier copy may have been executed | unknown, but final: no late copy can succeed |
+//! | conflict with an older version | another copy may still arrive | unknown: the key may reach the version first |
 //! | no such key | only one copy was sent, and the server has not restarted | the write did not happen |
 //! | no such key | another copy may still arrive | unknown: the key may be created and reach that version first |
 //! | none, after all retries | | unknown: a late copy can still succeed |
+//!
+//! A *conflict* means that the key has another version, or that it exists although the put was meant to create it.
 //!
 //! A request that the client itself drops was never sent. The server executes each copy at most once: it ignores
 //! duplicates made by the network, except after a restart.
@@ -126,22 +128,24 @@ pub(super) struct Clerk {
     incarnation_before: u32,
 }
 
+/// What a response means for the operation in progress.
 enum Conclusion {
     /// The operation has ended.
-    Over(Outcome),
+    Finished(Outcome),
     /// Another request is needed first.
-    Ask(KVSOperation),
-    /// Nothing: the clerk keeps waiting.
-    Nothing,
+    FollowUp(KVSOperation),
+    /// The response proves nothing.
+    KeepWaiting,
 }
 
 impl ClientLibrary for Clerk {
-    /// A put without a version gets the version that this client last read or wrote.
+    /// Starts the user's next operation. A put without a version gets the version that this client last read or wrote.
     fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
         let Some(call) = connection.waiting().pop_front() else { return };
         self.attempt = 0;
         self.copies = 0;
         self.incarnation_before = self.incarnation;
+
         let op = match call.op.clone() {
             KVSOperation::Put(key, value) => {
                 let version = self.seen.get(&key).copied().unwrap_or(Version::ABSENT);
@@ -191,7 +195,7 @@ impl Clerk {
         Self { options, incarnation: 0, seen: SortedMap::new(), attempt: 0, copies: 0, incarnation_before: 0 }
     }
 
-    /// Handles a server's response, with which it names its incarnation.
+    /// Handles a response from a server that has crashed `incarnation` times.
     fn on_answer(
         &mut self,
         from: NodeId,
@@ -202,13 +206,15 @@ impl Clerk {
     ) {
         self.incarnation = self.incarnation.max(incarnation);
         let Some(pending) = connection.pending_for(response.id) else { return };
-        let Some((asked, _)) = pending.sent() else { return };
+        let Some((sent, _)) = pending.sent() else { return };
+
         let subject = u64::from(response.id.sequence);
-        match self.conclude(&pending.request.op, &asked.op, &response.result, cx, subject) {
-            Conclusion::Nothing => {}
-            Conclusion::Ask(op) => connection.follow_up(from, op, self, cx),
-            Conclusion::Over(outcome) => {
+        match self.conclude(&pending.request.op, &sent.op, &response.result, subject, cx) {
+            Conclusion::KeepWaiting => {}
+            Conclusion::FollowUp(op) => connection.follow_up(from, op, self, cx),
+            Conclusion::Finished(outcome) => {
                 connection.take_pending(cx);
+                // The put may still take effect at any time, so later operations must not count as following it.
                 if outcome == Outcome::Maybe {
                     connection.start_session();
                 }
@@ -217,59 +223,54 @@ impl Clerk {
         }
     }
 
-    /// Decides what follows from a response. `asked` is the last operation sent for `op`.
+    /// Decides what follows from a response. `op` is the user's operation, and `sent` is the last request sent on its
+    /// behalf. `subject` identifies the request in the marks that explain the decision.
     fn conclude(
         &mut self,
         op: &KVSOperation,
-        asked: &KVSOperation,
+        sent: &KVSOperation,
         result: &KVSResponse,
-        cx: &mut Context<'_, ClientNode>,
         subject: u64,
+        cx: &mut Context<'_, ClientNode>,
     ) -> Conclusion {
-        let is_certain = self.incarnation == self.incarnation_before;
-        match (op, asked, result) {
+        match (op, sent, result) {
             (KVSOperation::PutIf(key, ..), KVSOperation::PutIf(..), KVSResponse::PutAt(version)) => {
                 self.seen.insert(key.clone(), *version);
-                Conclusion::Over(Outcome::Ok(result.clone()))
+                Conclusion::Finished(Outcome::Ok(result.clone()))
             }
             (KVSOperation::Get(key), ..) => {
                 match result {
-                    KVSResponse::GetAt(Versioned { version, .. }) => self.seen.insert(key.clone(), *version),
-                    KVSResponse::GetResult { values, .. } if values.is_empty() => self.seen.remove(key),
-                    _ => None,
-                };
-                Conclusion::Over(Outcome::Ok(result.clone()))
+                    KVSResponse::GetAt(Versioned { version, .. }) => {
+                        self.seen.insert(key.clone(), *version);
+                    }
+                    KVSResponse::GetResult { values, .. } if values.is_empty() => {
+                        self.seen.remove(key);
+                    }
+                    _ => {}
+                }
+                Conclusion::Finished(Outcome::Ok(result.clone()))
             }
-            // The version was read in order to overwrite it.
+            // With `Create::Overwrites`, the clerk has read the current version, and now overwrites it.
             (
                 KVSOperation::PutIf(key, value, _),
                 KVSOperation::Get(_),
                 KVSResponse::GetAt(Versioned { version, .. }),
-            ) => Conclusion::Ask(KVSOperation::PutIf(key.clone(), value.clone(), *version)),
+            ) => Conclusion::FollowUp(KVSOperation::PutIf(key.clone(), value.clone(), *version)),
             (KVSOperation::PutIf(..), KVSOperation::PutIf(..), KVSResponse::Refused(KVStoreError::KeyNotFound)) => {
-                let (mark, outcome) = if !self.is_only_copy() {
-                    // The key may be created and reach that version before another copy arrives.
-                    (MAY_STILL_ARRIVE, Outcome::Maybe)
-                } else if !is_certain {
-                    (BEFORE_RESTART, Outcome::MaybeClosed)
-                } else {
-                    (NEVER_THERE, Outcome::Ok(result.clone()))
-                };
-                cx.mark(mark, subject);
-                Conclusion::Over(outcome)
+                self.on_missing_key(subject, cx)
             }
             (
                 KVSOperation::PutIf(_, _, version),
                 KVSOperation::PutIf(..),
                 KVSResponse::Refused(error @ (KVStoreError::KeyAlreadyExists | KVStoreError::VersionMismatch { .. })),
-            ) => self.on_version_conflict(op, *version, *error, is_certain, cx, subject),
+            ) => self.on_version_conflict(op, *version, *error, subject, cx),
             // An earlier copy may have succeeded or may still succeed, so this error proves nothing.
             (KVSOperation::PutIf(..), _, KVSResponse::Refused(KVStoreError::StorageError)) if self.copies > 1 => {
-                Conclusion::Nothing
+                Conclusion::KeepWaiting
             }
-            (.., KVSResponse::Refused(_)) => Conclusion::Over(Outcome::Ok(result.clone())),
+            (.., KVSResponse::Refused(_)) => Conclusion::Finished(Outcome::Ok(result.clone())),
             // A late response to an earlier request.
-            _ => Conclusion::Nothing,
+            _ => Conclusion::KeepWaiting,
         }
     }
 
@@ -278,48 +279,72 @@ impl Clerk {
         self.copies == 1 && self.options.assumes_no_copies
     }
 
+    /// Whether the server may have restarted during this operation, and so may have executed a duplicate.
+    fn has_server_restarted(&self) -> bool {
+        self.incarnation != self.incarnation_before
+    }
+
+    /// Decides what follows when a put is refused because its key doesn't exist.
+    fn on_missing_key(&self, subject: u64, cx: &mut Context<'_, ClientNode>) -> Conclusion {
+        let (mark, outcome) = if !self.is_only_copy() {
+            // The key may be created and reach the expected version before another copy arrives.
+            (MAY_STILL_ARRIVE, Outcome::Maybe)
+        } else if self.has_server_restarted() {
+            (BEFORE_RESTART, Outcome::MaybeClosed)
+        } else {
+            (NEVER_THERE, Outcome::Ok(KVSResponse::Refused(KVStoreError::KeyNotFound)))
+        };
+        cx.mark(mark, subject);
+        Conclusion::Finished(outcome)
+    }
+
     /// Decides what follows from a version conflict.
     fn on_version_conflict(
         &self,
         op: &KVSOperation,
-        named: Version,
+        expected: Version,
         error: KVStoreError,
-        is_certain: bool,
-        cx: &mut Context<'_, ClientNode>,
         subject: u64,
+        cx: &mut Context<'_, ClientNode>,
     ) -> Conclusion {
-        if let (KVSOperation::PutIf(key, value, _), OnMismatch::Blind, KVStoreError::VersionMismatch { actual, .. }) =
-            (op, self.options.on_mismatch, error)
+        // The first three cases are deliberate mistakes that options can switch on.
+        if self.options.on_mismatch == OnMismatch::Blind
+            && let KVSOperation::PutIf(key, value, _) = op
+            && let KVStoreError::VersionMismatch { actual, .. } = error
         {
             cx.mark(PUT_ON_TOP, subject);
-            return Conclusion::Ask(KVSOperation::PutIf(key.clone(), value.clone(), actual));
+            return Conclusion::FollowUp(KVSOperation::PutIf(key.clone(), value.clone(), actual));
         }
-        if let (KVSOperation::PutIf(key, ..), Create::Overwrites, KVStoreError::KeyAlreadyExists) =
-            (op, self.options.create, error)
+        if self.options.create == Create::Overwrites
+            && error == KVStoreError::KeyAlreadyExists
+            && let KVSOperation::PutIf(key, ..) = op
         {
             cx.mark(OVERWRITES, subject);
-            return Conclusion::Ask(KVSOperation::Get(key.clone()));
+            return Conclusion::FollowUp(KVSOperation::Get(key.clone()));
         }
         if self.options.recovery == Recovery::TakenForSuccess && self.attempt > 1 {
             cx.mark(TAKEN_FOR_SUCCESS, subject);
-            return Conclusion::Over(Outcome::Ok(KVSResponse::PutAt(named.next())));
+            return Conclusion::Finished(Outcome::Ok(KVSResponse::PutAt(expected.next())));
         }
+
         // If the client guessed a version, the key may still reach it before another copy arrives.
-        let is_yet_to_come = matches!(error, KVStoreError::VersionMismatch { actual, .. } if actual < named);
+        let is_yet_to_come = matches!(error, KVStoreError::VersionMismatch { actual, .. } if actual < expected);
         if is_yet_to_come && !self.is_only_copy() {
             cx.mark(MAY_STILL_ARRIVE, subject);
-            return Conclusion::Over(Outcome::Maybe);
+            return Conclusion::Finished(Outcome::Maybe);
         }
+
+        // No copy can succeed from now on. What remains open is whether an earlier copy did.
         let (mark, outcome) = if !self.options.assumes_no_copies {
             (COPIES_POSSIBLE, Outcome::MaybeClosed)
         } else if self.copies > 1 {
             (MAY_HAVE_ARRIVED, Outcome::MaybeClosed)
-        } else if !is_certain {
+        } else if self.has_server_restarted() {
             (BEFORE_RESTART, Outcome::MaybeClosed)
         } else {
             (FIRST_COPY, Outcome::Ok(KVSResponse::Refused(error)))
         };
         cx.mark(mark, subject);
-        Conclusion::Over(outcome)
+        Conclusion::Finished(outcome)
     }
 }

@@ -1,14 +1,14 @@
 //! Invariants of versioned values.
 //!
-//! - **consecutive versions**: the versions of a key go 1, 2, 3, … without gaps within one incarnation, and no key
+//! - **consecutive versions**: the versions of a key go 1, 2, 3, … without gaps between two crashes, and no key
 //!   disappears.
 //! - **one put per version**: of the puts that name one version of a key, at most one is confirmed, by the server and
 //!   to clients.
 //! - **versions count puts** (when quiet): a version counts all confirmed puts, and otherwise only puts with an unknown
 //!   outcome.
-//! - **confirmed puts on disk** (if it survives crashes): a confirmed put is on disk.
-//! - **durable versions** (if it survives crashes): after a crash, a prefix of the writes is left that includes all
-//!   that clients have seen.
+//! - **confirmed puts on disk** (with an engine on disk): a confirmed put is on disk.
+//! - **durable versions** (with an engine on disk): after a crash, a prefix of the writes is left that includes all
+//!   writes that clients have seen.
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -23,7 +23,7 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::status::StorageRef;
 use kvs_process::store::invariant::{Checked, ClusterView, Facts, Invariant, WorldEvent, check, violated, violated_at};
 
-use crate::stores::shared_invariants::{after_power_loss, shown};
+use crate::stores::shared_invariants::{after_power_loss, format_entries};
 use crate::stores::versioned::VersionedOptions;
 use crate::stores::versioned::storage::KeyValueServer;
 
@@ -35,23 +35,41 @@ pub(super) struct VersionedInvariants {
     server: NodeId,
     options: VersionedOptions,
     /// The server's data after the last step.
-    held: VersionMap,
+    stored: VersionMap,
     /// Every write that took effect and was not lost since, oldest first.
     writes: Vec<(Key, Versioned)>,
     /// The number of these writes that a crash must not erase, because answers depend on them.
     required: usize,
     /// The number of crashes so far.
     crashes: u32,
+    /// Whether the server has crashed, and its recovered state has yet to be checked.
     has_crashed: bool,
-    /// From each answer of the present step: the key, its version, and whether the answer confirms a put.
-    answers: Vec<(Key, Version, bool)>,
-    /// The number of confirmed puts by the version that they replace: as confirmed by the server, and as received by
-    /// clients.
-    confirmed: SortedMap<(u32, Key, Version), u32>,
-    told: SortedMap<(Key, Version), u32>,
-    /// By key, the number of puts that clients know to have succeeded, and the number of puts with an unknown outcome.
-    done: SortedMap<Key, u64>,
+    /// The versions that replies have revealed in the current step.
+    answers: Vec<RevealedVersion>,
+    /// How many puts the server has confirmed for each replaced version.
+    confirmed: SortedMap<ReplacedVersion, u32>,
+    /// How many puts clients have reported as successful for each replaced version.
+    confirmed_to_clients: SortedMap<(Key, Version), u32>,
+    /// The number of puts of each key that clients know to have succeeded.
+    succeeded: SortedMap<Key, u64>,
+    /// The number of puts of each key whose outcome is unknown to their clients.
     unknown: SortedMap<Key, u64>,
+}
+
+#[derive(Clone)]
+struct RevealedVersion {
+    key: Key,
+    version: Version,
+    /// Whether the reply confirms the put that created this version.
+    confirms_put: bool,
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct ReplacedVersion {
+    /// How many crashes had wiped the store before. Versions start over after each of them.
+    resets: u32,
+    key: Key,
+    version: Version,
 }
 
 impl Invariant for VersionedInvariants {
@@ -64,7 +82,7 @@ impl Invariant for VersionedInvariants {
                 Ok(())
             }
             WorldEvent::Told { message: Message::Returned(returned), .. } => match facts.requests.get(&returned.id) {
-                Some(request) => self.returned(request, &returned.outcome),
+                Some(request) => self.check_outcome(request, &returned.outcome),
                 None => Ok(()),
             },
             _ => Ok(()),
@@ -79,7 +97,7 @@ impl Invariant for VersionedInvariants {
         self.check_store(cluster).map_err(|violated| violated.at(self.server))
     }
 
-    fn when_quiet(&self, _world: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn when_quiet(&self, _cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
         self.check_put_counts()
     }
 }
@@ -89,21 +107,21 @@ impl VersionedInvariants {
         Self {
             server,
             options,
-            held: VersionMap::new(),
+            stored: VersionMap::new(),
             writes: Vec::new(),
             required: 0,
             crashes: 0,
             has_crashed: false,
             answers: Vec::new(),
             confirmed: SortedMap::new(),
-            told: SortedMap::new(),
-            done: SortedMap::new(),
+            confirmed_to_clients: SortedMap::new(),
+            succeeded: SortedMap::new(),
             unknown: SortedMap::new(),
         }
     }
 
     fn is_durable(&self) -> bool {
-        self.options.is_to_survive()
+        self.options.is_persistent()
     }
 
     /// Whether a crash has reset the versions, so that they no longer count all puts.
@@ -111,14 +129,15 @@ impl VersionedInvariants {
         self.crashes > 0 && !self.is_durable()
     }
 
-    /// An answer leaves the server.
+    /// Records the version that a reply reveals, and checks that the server confirms only one put per version.
     fn check_answer(&mut self, request: &Request, result: &KVSResponse) -> Checked {
         let Some(key) = request.op.key() else { return Ok(()) };
         match (&request.op, result) {
             (KVSOperation::PutIf(_, _, named), KVSResponse::PutAt(version)) => {
-                self.answers.push((key.clone(), *version, true));
-                let crashes = if self.is_durable() { 0 } else { self.crashes };
-                let puts = self.confirmed.entry((crashes, key.clone(), *named)).or_default();
+                self.answers.push(RevealedVersion { key: key.clone(), version: *version, confirms_put: true });
+                let resets = if self.is_durable() { 0 } else { self.crashes };
+                let replaced = ReplacedVersion { resets, key: key.clone(), version: *named };
+                let puts = self.confirmed.entry(replaced).or_default();
                 *puts += 1;
                 if *puts > 1 {
                     return violated(
@@ -127,24 +146,26 @@ impl VersionedInvariants {
                     );
                 }
             }
-            (_, KVSResponse::GetAt(Versioned { version, .. })) => self.answers.push((key.clone(), *version, false)),
+            (_, KVSResponse::GetAt(Versioned { version, .. })) => {
+                self.answers.push(RevealedVersion { key: key.clone(), version: *version, confirms_put: false });
+            }
             (_, KVSResponse::Refused(KVStoreError::VersionMismatch { actual, .. })) => {
-                self.answers.push((key.clone(), *actual, false));
+                self.answers.push(RevealedVersion { key: key.clone(), version: *actual, confirms_put: false });
             }
             _ => {}
         }
         Ok(())
     }
 
-    /// A client reports the outcome of its operation.
-    fn returned(&mut self, request: &Request, outcome: &Outcome) -> Checked {
+    /// Counts the outcome that a client reports, and checks that only one put per version is reported as successful.
+    fn check_outcome(&mut self, request: &Request, outcome: &Outcome) -> Checked {
         let KVSOperation::PutIf(key, _, named) = &request.op else { return Ok(()) };
         match outcome {
-            // The key belongs to another shard.
-            Outcome::Ok(_) if !self.confirmed.keys().any(|(_, confirmed, _)| confirmed == key) => {}
+            // Skip keys for which this server has never confirmed a put: they may belong to another shard.
+            Outcome::Ok(_) if !self.confirmed.keys().any(|replaced| replaced.key == *key) => {}
             Outcome::Ok(KVSResponse::PutAt(_)) => {
-                *self.done.entry(key.clone()).or_default() += 1;
-                let puts = self.told.entry((key.clone(), *named)).or_default();
+                *self.succeeded.entry(key.clone()).or_default() += 1;
+                let puts = self.confirmed_to_clients.entry((key.clone(), *named)).or_default();
                 *puts += 1;
                 check(*puts <= 1 || self.has_forgotten(), "one put per version", || {
                     format!(
@@ -160,24 +181,25 @@ impl VersionedInvariants {
     }
 
     fn check_store(&mut self, cluster: &dyn ClusterView) -> Checked {
-        let server = cluster.server(self.server).filter(|_| cluster.is_up(self.server));
-        if let Some(StorageRef::Versioned(store)) = server.map(Server::storage) {
+        if cluster.is_up(self.server)
+            && let Some(StorageRef::Versioned(store)) = cluster.server(self.server).map(Server::storage)
+        {
             if self.has_crashed {
                 self.has_crashed = false;
                 self.check_recovery(store)?;
             }
             self.check_versions(store)?;
         }
-        for (key, version, confirms) in core::mem::take(&mut self.answers) {
-            let is_it = |(k, versioned): &(Key, Versioned)| *k == key && versioned.version == version;
-            if let Some(index) = self.writes.iter().rposition(is_it) {
+
+        for RevealedVersion { key, version, confirms_put } in core::mem::take(&mut self.answers) {
+            // Once a client may have seen a version, that write and all earlier ones must survive a crash.
+            let index = self.writes.iter().rposition(|(written, value)| *written == key && value.version == version);
+            if let Some(index) = index {
                 self.required = self.required.max(index + 1);
             }
-            check(
-                !confirms || !self.is_durable() || self.is_on_disk(cluster, &key, version),
-                "confirmed puts on disk",
-                || format!("{key} v{version} is confirmed, but not on disk"),
-            )?;
+            if confirms_put && self.is_durable() && !self.is_on_disk(cluster, &key, version) {
+                return violated("confirmed puts on disk", format!("{key} v{version} is confirmed, but not on disk"));
+            }
         }
         Ok(())
     }
@@ -187,18 +209,19 @@ impl VersionedInvariants {
         let mut disk = after_power_loss(cluster.disk(self.server));
         match KeyValueServer::open(&self.options, &mut disk, self.crashes + 1) {
             Ok(store) => store.values().get(key).is_some_and(|versioned| versioned.version >= version),
-            // The server will notice the damage, and not start.
+            // Failing to open is only acceptable if the simulator has damaged the disk.
             Err(_) => disk.has_rotted(),
         }
     }
 
     /// Checks that the versions of each key count 1, 2, 3, ….
     fn check_versions(&mut self, store: &VersionMap) -> Checked {
-        if *store == self.held {
+        if *store == self.stored {
             return Ok(());
         }
+
         for (key, now) in store {
-            let before = self.held.get(key);
+            let before = self.stored.get(key);
             if before == Some(now) {
                 continue;
             }
@@ -212,57 +235,62 @@ impl VersionedInvariants {
             }
             self.writes.push((key.clone(), now.clone()));
         }
-        if let Some(gone) = self.held.keys().find(|key| !store.contains_key(*key)) {
+
+        if let Some(gone) = self.stored.keys().find(|key| !store.contains_key(*key)) {
             return violated("consecutive versions", format!("{gone} is gone, although no client can delete keys"));
         }
-        self.held = store.clone();
+        self.stored = store.clone();
         Ok(())
     }
 
     /// Checks that the state after a crash is the result of a prefix of the writes, which includes all that answers
     /// depend on.
     fn check_recovery(&mut self, store: &VersionMap) -> Checked {
-        let found = store.clone();
-        let kept = if self.is_durable() {
-            let mut map = VersionMap::new();
-            let mut kept = (map == found).then_some(0);
-            for (index, (key, versioned)) in (1..).zip(&self.writes) {
-                map.insert(key.clone(), versioned.clone());
-                if map == found {
-                    kept = Some(index);
-                }
-            }
-            let Some(kept) = kept.filter(|kept| *kept >= self.required) else {
-                let what = format!(
-                    "after a crash, the server holds {}, not the result of its first {} to {} writes",
-                    shown(&found),
-                    self.required,
-                    self.writes.len()
-                );
-                return violated("durable versions", what);
-            };
-            kept
-        } else {
-            0
+        let kept = if self.is_durable() { self.surviving_writes(store) } else { Some(0) };
+        let Some(kept) = kept else {
+            let what = format!(
+                "after a crash, the server holds {}, not the result of its first {} to {} writes",
+                format_entries(store),
+                self.required,
+                self.writes.len()
+            );
+            return violated("durable versions", what);
         };
+
         self.writes.truncate(kept);
         self.required = self.required.min(kept);
-        self.held = found;
+        self.stored = store.clone();
         Ok(())
     }
 
-    /// Checks that each version counts all confirmed puts, and at most those with an unknown outcome besides.
+    /// Returns the length of the longest prefix of the writes that results in `store`. Returns `None` if there is no
+    /// such prefix, or if it lacks a required write.
+    fn surviving_writes(&self, store: &VersionMap) -> Option<usize> {
+        let mut map = VersionMap::new();
+        let mut longest = store.is_empty().then_some(0);
+        for (length, (key, versioned)) in (1..).zip(&self.writes) {
+            map.insert(key.clone(), versioned.clone());
+            if map == *store {
+                longest = Some(length);
+            }
+        }
+        longest.filter(|length| *length >= self.required)
+    }
+
+    /// Checks that each key's version lies between the number of puts that certainly succeeded and the number that may
+    /// have succeeded.
     fn check_put_counts(&self) -> Checked {
         if self.has_forgotten() {
             return Ok(());
         }
         let count = |counts: &SortedMap<Key, u64>, key: &Key| counts.get(key).copied().unwrap_or(0);
-        for key in self.held.keys().chain(self.done.keys()) {
-            let version = self.held.get(key).map_or(0, |versioned| versioned.version.number);
-            let (done, unknown) = (count(&self.done, key), count(&self.unknown, key));
-            if version < done || version > done + unknown {
+        for key in self.stored.keys().chain(self.succeeded.keys()) {
+            let version = self.stored.get(key).map_or(0, |versioned| versioned.version.number);
+            let succeeded = count(&self.succeeded, key);
+            let unknown = count(&self.unknown, key);
+            if version < succeeded || version > succeeded + unknown {
                 let what = format!(
-                    "{key} is v{version}, after {done} puts that succeeded and {unknown} that may have succeeded"
+                    "{key} is v{version}, after {succeeded} puts that succeeded and {unknown} that may have succeeded"
                 );
                 return violated_at("versions count puts", self.server, what);
             }

@@ -1,3 +1,6 @@
+//! The messages between the versioned server and its clerks (client libraries). They wrap the usual requests and
+//! responses, and add what each side needs to reason about duplicates.
+
 use alloc::sync::Arc;
 use core::{fmt, slice};
 
@@ -9,20 +12,20 @@ use strum::IntoStaticStr;
 /// The messages between clerks and servers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
 pub enum ClerkMessage {
-    /// A request.
+    /// Clerk to server: one attempt at a request.
     #[strum(serialize = "Request")]
     Ask {
         /// The request.
         request: Arc<Request>,
-        /// The number of this attempt, from 1.
+        /// The number of this attempt, from 1. It lets the server distinguish a retry from a network duplicate.
         attempt: u32,
     },
-    /// A response.
+    /// Server to clerk: the result of one attempt.
     #[strum(serialize = "Response")]
     Answer {
         /// The response.
         response: Arc<Response>,
-        /// The server's incarnation: how often it has crashed.
+        /// How often the server has crashed. After a crash, it no longer recognizes duplicates of earlier attempts.
         incarnation: u32,
     },
 }

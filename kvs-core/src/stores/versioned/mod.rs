@@ -1,4 +1,9 @@
-//! A single server of versioned values, with conditional puts. Its clients have a library of their own, the [`clerk`].
+//! The versioned store: a single server whose puts name the version that they replace.
+//!
+//! [`VersionedServer`] handles the messages, and keeps its values in a storage engine behind [`KeyValueServer`]. It
+//! doesn't remember its replies, so a retried put can conflict with its own first attempt. The client library, the
+//! [`clerk`], works out what a client can conclude in that case. Both sides can drop messages on purpose to provoke
+//! such retries.
 
 pub mod clerk;
 mod invariants;
@@ -57,9 +62,9 @@ pub struct ConditionalPuts {
     pub server: VersionedOptions,
     /// The options of the clerks.
     pub clerk: ClerkOptions,
-    /// How likely individual clerks drop a request, from the first one on. The others follow `clerk`.
+    /// Overrides the request loss in `clerk` for the first clients, by client index.
     pub own_request_loss: Vec<Probability>,
-    /// A user's engine, in place of the one that the options name.
+    /// A user-defined storage engine, which replaces the engine selected in `server`.
     pub engine: Option<data::CustomPart<dyn CustomEngine>>,
 }
 
@@ -96,7 +101,7 @@ impl StoreProtocol for ConditionalPuts {
 
     fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
         let ended_by: &[Fault] =
-            if self.server.is_to_survive() { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
+            if self.server.is_persistent() { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
         let lost_by = [ended_by, &[Fault::DamagedDisk]].concat();
         vec![Claim::new(Guarantee::Linearizability, ended_by), Claim::new(Guarantee::Durability, &lost_by)]
     }
@@ -124,7 +129,7 @@ impl StoreProtocol for ConditionalPuts {
     }
 
     fn recovers_values(&self, _config: &ClusterConfig) -> bool {
-        self.server.is_to_survive()
+        self.server.is_persistent()
     }
 
     fn packet_loss(&self) -> Option<PacketLoss> {

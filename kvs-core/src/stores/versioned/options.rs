@@ -40,8 +40,8 @@ rules! {
 }
 
 impl VersionedOptions {
-    /// Whether acknowledged writes are meant to survive a crash. Some file modes fail to achieve that.
-    pub fn is_to_survive(&self) -> bool {
+    /// Whether the engine stores its data on disk, so that acknowledged writes are expected to survive a crash.
+    pub fn is_persistent(&self) -> bool {
         self.engine != EngineOptions::Memory
     }
 }

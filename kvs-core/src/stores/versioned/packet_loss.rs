@@ -16,14 +16,14 @@ impl PacketLossWrapper {
         Self { rate }
     }
 
-    /// Whether the next message is dropped.
+    /// Decides at random whether to drop the next message.
     pub fn drops<R: Protocol>(self, cx: &mut Context<'_, R>) -> bool {
-        const WHOLE: u32 = 1_000_000;
-        // Certain outcomes draw no random number.
+        const MILLION: u32 = 1_000_000;
+        // At a rate of 0% or 100%, don't consume a random number.
         match self.rate.as_ppm() {
             0 => false,
-            WHOLE => true,
-            ppm => cx.random_below(WHOLE) < ppm,
+            MILLION => true,
+            ppm => cx.random_below(MILLION) < ppm,
         }
     }
 }

@@ -1,4 +1,7 @@
-//! The server of versioned values. It handles requests from clerks: an engine checks the version and stores the value.
+//! The server of versioned values.
+//!
+//! It ignores duplicates that the network has made, but executes every retry that a clerk (the client library) sends.
+//! That is safe because a put names the version that it replaces, and so can succeed only once.
 
 use alloc::collections::VecDeque;
 use alloc::sync::Arc;
@@ -24,7 +27,7 @@ pub const COPY_DROPPED: Mark = Mark("duplicate request: ignored");
 pub const CHECKED: Mark = Mark("version checked: stores the value later");
 
 /// The delay between checking the version and storing the value, if these are two steps.
-const INSERTED_AFTER: Span = Span::from_ms(5);
+const INSERT_DELAY: Span = Span::from_ms(5);
 
 /// A server of versioned values. A crash loses everything but the engine's files.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -41,11 +44,12 @@ pub struct VersionedServer {
 impl Process for VersionedServer {
     type Message = ();
     type Timer = ();
-    /// The options, and a user's engine in place of the one that they name.
+    /// The options, and a user-defined storage engine that replaces the built-in one.
     type Options = (VersionedOptions, Option<CustomPart<dyn CustomEngine>>);
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
-        let ((options, custom), incarnation) = (cx.options(), cx.incarnation());
+        let (options, custom) = cx.options();
+        let incarnation = cx.incarnation();
         let store = KeyValueServer::open_with(custom.as_deref(), options, cx.disk(), incarnation);
         let store = store.unwrap_or_else(|fault| {
             cx.refuse_to_start(fault);
@@ -57,7 +61,7 @@ impl Process for VersionedServer {
         Self { options: *options, store, heard: SortedMap::new(), checked: VecDeque::new() }
     }
 
-    /// Takes the request of a client without a clerk as a first attempt.
+    /// Handles a plain request, which has no attempt number, as a first attempt.
     fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
         self.serve(request.id.client.node, &Arc::new(request), 1, cx);
     }
@@ -93,18 +97,20 @@ impl VersionedServer {
     /// Handles a request from a clerk.
     fn serve(&mut self, from: NodeId, request: &Arc<Request>, attempt: u32, cx: &mut Context<'_, Self>) {
         let sender = request.id.client.sender();
-        let heard = (request.id.client.session, request.id.sequence, attempt);
-        if cx.rule(Rule::DropCopies, self.heard.get(&sender).is_some_and(|newest| heard <= *newest)) {
+        let received = (request.id.client.session, request.id.sequence, attempt);
+        let is_stale = self.heard.get(&sender).is_some_and(|newest| received <= *newest);
+        if cx.rule(Rule::DropCopies, is_stale) {
             cx.mark(COPY_DROPPED, u64::from(request.id.sequence));
             return;
         }
-        self.heard.insert(sender, heard);
+        self.heard.insert(sender, received);
+
         let result = match &request.op {
             KVSOperation::PutIf(key, _, version) if self.options.insert == Insert::AfterCheck => {
                 let Some(refused) = self.store.check(cx.disk(), key, *version) else {
                     cx.mark(CHECKED, u64::from(request.id.sequence));
                     self.checked.push_back((from, request.clone()));
-                    cx.set_timer((), INSERTED_AFTER);
+                    cx.set_timer((), INSERT_DELAY);
                     return;
                 };
                 refused
@@ -133,8 +139,9 @@ impl VersionedServer {
             cx.mark(ANSWER_DROPPED, u64::from(request.id.sequence));
             return;
         }
-        let (id, incarnation) = (request.id, cx.incarnation());
-        let response = Arc::new(Response { id, result, seen: Seen::default() });
+
+        let incarnation = cx.incarnation();
+        let response = Arc::new(Response { id: request.id, result, seen: Seen::default() });
         // Waits only for what the engine has synced. An engine that forgets to sync can lose acknowledged writes.
         cx.when_synced().send_common(to, ClerkMessage::Answer { response, incarnation });
     }

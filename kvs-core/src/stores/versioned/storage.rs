@@ -10,12 +10,12 @@ use crate::storage::engine::{
 };
 use crate::stores::versioned::VersionedOptions;
 
-/// The server of versioned values, on top of any engine.
+/// Executes gets and conditional puts on any storage engine.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct KeyValueServer {
-    /// None before the store is opened.
+    /// `None` until the store has been opened successfully.
     engine: Option<AnyEngine>,
-    /// A copy of the values, for readers that have no access to the engine's files.
+    /// A copy of all values for the simulator, which displays and checks them without access to the engine's files.
     shown: SortedMap<Key, Versioned>,
 }
 
@@ -72,7 +72,8 @@ impl KeyValueServer {
             KVSResponse::Refused(error) => return Some(KVSResponse::Refused(error)),
             _ => None,
         };
-        admit_put(current, version.into(), version.generation).err().as_ref().map(refusal)
+        let error = admit_put(current, version.into(), version.generation).err()?;
+        Some(refusal(&error))
     }
 
     /// Stores a value without a version check.

@@ -1,4 +1,7 @@
-//! The timestamp server of a store with transactions: gives out ever larger numbers, each once.
+//! The timestamp server, which issues strictly increasing timestamps to transactions.
+//!
+//! To avoid a disk write for each timestamp, it reserves a range of them by storing only the upper bound. After a
+//! crash, it skips the rest of that range.
 
 use kvs_process::disk::journal::Journal;
 use kvs_process::model::transaction::{Timestamp, TransactionOp, TransactionReply};
@@ -7,19 +10,20 @@ use kvs_process::process::{Context, Inspect, Mark, NodeId, Process, StoreContext
 use kvs_process::status::{Activity, ServerRole, ServerStatus};
 use serde::Serialize;
 
-use crate::stores::transactions::Rule;
+use super::Rule;
 
 /// The timestamp server has written a higher bound to disk.
 pub const RESERVED: Mark = Mark("reserves the next timestamps on disk");
 
 /// How many timestamps one write to the disk reserves.
-const AT_ONCE: Timestamp = 100;
+const RESERVATION_SIZE: Timestamp = 100;
 
 /// The timestamp server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct TimestampServer {
+    /// The last timestamp issued.
     last: Timestamp,
-    /// On disk: no timestamp so far is greater. After a crash, the server continues above it.
+    /// The end of the reserved range, which is also on disk. No timestamp issued so far is greater.
     bound: Timestamp,
     journal: Journal<Timestamp, ()>,
 }
@@ -44,9 +48,10 @@ impl Process for TimestampServer {
         if request.op != KVSOperation::Transaction(TransactionOp::Timestamp) {
             return;
         }
+
         self.last += 1;
         if self.last > self.bound {
-            self.bound = self.last + AT_ONCE - 1;
+            self.bound = self.last + RESERVATION_SIZE - 1;
             self.journal.checkpoint(cx.disk(), &self.bound);
             cx.mark(RESERVED, self.bound);
         }
@@ -79,29 +84,42 @@ mod tests {
 
     use super::*;
 
-    /// Random runs are too short to use up what one write reserves.
+    /// Crashes the server at every position in a reserved range. Random runs are too short to reach the end of a range.
     #[test]
     fn no_timestamp_is_given_out_twice_whenever_the_server_crashes() {
         let mut disk = Arc::new(Disk::new(Honesty::Honest));
         let mut random = Stream::new(1, Purpose::Workload);
         let clocks = ClockReadings { now: Instant::START, wall: Time::ZERO };
         let mut last = 0;
-        for between_crashes in 0..=2 * AT_ONCE + 1 {
+        for between_crashes in 0..=2 * RESERVATION_SIZE + 1 {
             let mut server = Server::new::<TimestampServer, _>(Arc::default(), [NodeId(0)].into());
             let mut step = |event| {
-                let (effects, disk, choices) = (&mut Vec::new(), &mut disk, &mut random);
-                server.step(event, Host { me: NodeId(0), incarnation: 0, clocks, effects, disk, choices });
-                // The reply waits for the disk.
+                let host = Host {
+                    me: NodeId(0),
+                    incarnation: 0,
+                    clocks,
+                    effects: &mut Vec::new(),
+                    disk: &mut disk,
+                    choices: &mut random,
+                };
+                server.step(event, host);
+                // Flush the disk, because a client would only get its reply after that.
                 let write = disk.last_write();
-                Arc::make_mut(disk).reach_medium(write);
+                Arc::make_mut(&mut disk).reach_medium(write);
                 server.get::<TimestampServer>().unwrap().last
             };
             step(Event::Boot);
             for _ in 0..between_crashes {
                 let id = RequestId { client: ClientId { node: NodeId(3), session: 0 }, sequence: 1 };
                 let op = KVSOperation::Transaction(TransactionOp::Timestamp);
-                let (called, context, seen) = Default::default();
-                let request = Arc::new(Request { id, op, called, context, seen, epoch: 1 });
+                let request = Arc::new(Request {
+                    id,
+                    op,
+                    called: Default::default(),
+                    context: Default::default(),
+                    seen: Default::default(),
+                    epoch: 1,
+                });
                 let next = step(Event::Receive { from: request.id.client.node, message: Message::Request(request) });
                 assert!(next > last, "{next} after {last}, {between_crashes} timestamps after a crash");
                 last = next;

@@ -1,4 +1,5 @@
-//! Invariants of shards whose servers agree on an order.
+//! Invariants of sharded stores in which the servers of each shard form a *group* with its own replicated log. When the
+//! shard map changes, keys move from one group's log to another's.
 //!
 //! - **one group per key**: at most one group of servers answers for a key.
 //! - **one group per write**: a client's write takes effect in one group only.
@@ -18,28 +19,36 @@ use kvs_process::store::invariant::{
     Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
 };
 
+use super::{DecidedPosition, LogProtocol};
 use crate::server::ReplicatedLog;
 use crate::storage::{Group, Sessions};
-use crate::stores::shared_invariants::{Decided, LogProtocol};
-use crate::stores::transactions::records::Records;
+use crate::transactions::records::Records;
 
 #[derive(Clone)]
-pub(in crate::stores) struct GroupInvariants {
+pub(super) struct GroupInvariants {
     protocol: Arc<dyn LogProtocol>,
-    /// How far each group has got, with the keys that it owns then.
-    groups: SortedMap<ShardName, (Decided, Group)>,
-    /// Whether a group has only one server. A crash can then undo what it has executed.
-    are_single: bool,
-    /// The servers that were alone in their group and have crashed. Such a server executes its log again, and its state
-    /// doesn't show that it answers for no key meanwhile.
-    restarted: SortedSet<NodeId>,
-    /// The keys that each server's group owned, how far it had got, and its last responses.
-    past: PreviousStates<(Group, Decided, Sessions)>,
+    /// The furthest position that each group has reached in its log, and which keys it owned at that position.
+    groups: SortedMap<ShardName, (DecidedPosition, Group)>,
+    /// Whether some group has only one server, so that a crash can undo what the group has executed.
+    has_single_server_groups: bool,
+    /// The servers of single-server groups that have crashed and are executing their log again. They pass through old
+    /// states without serving any keys, so these states must not be checked for overlapping ownership.
+    replaying: SortedSet<NodeId>,
+    previous: PreviousStates<GroupMemberState>,
     /// The writes that clients have requested, and the group that has executed each.
     writes: SortedMap<RequestId, Option<ShardName>>,
+    /// All keys that clients have used.
     keys: SortedSet<Key>,
     /// The epoch of the newest shard map.
-    newest: u32,
+    newest_epoch: u32,
+}
+
+/// The part of a server's state that is compared from one step to the next.
+#[derive(Clone)]
+struct GroupMemberState {
+    group: Group,
+    position: DecidedPosition,
+    sessions: Sessions,
 }
 
 impl Invariant for GroupInvariants {
@@ -52,16 +61,17 @@ impl Invariant for GroupInvariants {
                 }
             }
             WorldEvent::Asked { message: Message::Sharding(sharding::Message::View { views }), .. } => {
-                self.newest = views.last().map_or(0, |view| view.epoch).max(self.newest);
+                self.newest_epoch = views.last().map_or(0, |view| view.epoch).max(self.newest_epoch);
             }
-            WorldEvent::Crashed { node } if self.are_single || self.protocol.needs_no_majority() => {
-                if self.are_single {
-                    self.restarted.insert(*node);
+            WorldEvent::Crashed { node } if self.has_single_server_groups || self.protocol.needs_no_majority() => {
+                if self.has_single_server_groups {
+                    self.replaying.insert(*node);
                     self.groups.retain(|name, (_, group)| !group.servers_of(name).contains(node));
                 }
-                // Other nodes have not seen what its disk has lost.
-                if let Some((.., served)) = self.past.get(*node) {
-                    for response in served.iter() {
+                // The crash may undo writes that no other node has seen. Another group may then execute them, so stop
+                // tracking this server's latest writes.
+                if let Some(before) = self.previous.get(*node) {
+                    for response in before.sessions.iter() {
                         self.writes.remove(&response.id);
                     }
                 }
@@ -74,30 +84,38 @@ impl Invariant for GroupInvariants {
     fn on_step(&mut self, step: &Step<'_>) -> Checked {
         let Some(server) = step.server() else { return Ok(()) };
         let Some(machine) = self.protocol.log(server).map(ReplicatedLog::machine) else { return Ok(()) };
-        let (Some(group), Some(applied)) = (machine.group(), self.protocol.decided(server)) else { return Ok(()) };
-        let now = (group.clone(), applied, machine.served.clone());
-        if let Some((before, executed, served)) = self.past.replace(step, now)
-            && (before.epoch(), executed.view) == (group.epoch(), applied.view)
+        let Some(group) = machine.group() else { return Ok(()) };
+        let Some(position) = self.protocol.decided(server) else { return Ok(()) };
+
+        let now = GroupMemberState { group: group.clone(), position, sessions: machine.served.clone() };
+        let before = self.previous.replace(step, now);
+        if let Some(before) = before
+            && before.group.epoch() == group.epoch()
+            && before.position.view == position.view
         {
-            self.check_deletion(&before, group)?;
-            if before.waiting_for() == group.waiting_for() {
-                self.check_writes(&served, &machine.served, group)?;
-            } else if executed.slots + 1 == applied.slots && !self.protocol.has_batches() {
-                // In a batch, keys may change in the slot in which they arrive.
-                self.check_arrival(&before, server, group, step.cluster)?;
+            self.check_deletion(&before.group, group)?;
+            if before.group.waiting_for() == group.waiting_for() {
+                self.check_writes(&before.sessions, &machine.served, group)?;
+            } else if before.position.slots + 1 == position.slots && !self.protocol.has_batches() {
+                // Only compare after a step that executed a single request. Any further request could already have
+                // changed the keys that arrived.
+                self.check_arrival(&before.group, server, group, step.cluster)?;
             }
         }
-        if self.restarted.contains(&step.node) {
+
+        if self.replaying.contains(&step.node) {
             if !self.protocol.has_replayed_log(server) {
                 return Ok(());
             }
-            self.restarted.remove(&step.node);
+            self.replaying.remove(&step.node);
         }
-        if self.groups.get(group.name()).is_some_and(|(known, _)| *known >= applied) {
+
+        // Only the most advanced server of a group shows which keys the group currently owns.
+        if self.groups.get(group.name()).is_some_and(|(known, _)| *known >= position) {
             return Ok(());
         }
         let has_changed = self.groups.get(group.name()).is_none_or(|(_, known)| known != group);
-        self.groups.insert(group.name().clone(), (applied, group.clone()));
+        self.groups.insert(group.name().clone(), (position, group.clone()));
         if has_changed { self.check_owners(group) } else { Ok(()) }
     }
 
@@ -107,9 +125,14 @@ impl Invariant for GroupInvariants {
             let Some(server) = cluster.server(node) else { continue };
             let Some(log) = self.protocol.log(server).filter(|log| !log.agreement().is_idle()) else { continue };
             let Some(group) = log.machine().group() else { continue };
+
             let fail = |what| violated_at("groups settle", node, what);
-            if group.epoch() < self.newest {
-                return fail(format!("its group uses shard map {}, but the newest is {}", group.epoch(), self.newest));
+            if group.epoch() < self.newest_epoch {
+                return fail(format!(
+                    "its group uses shard map {}, but the newest is {}",
+                    group.epoch(),
+                    self.newest_epoch
+                ));
             }
             if !group.is_settled() {
                 return fail(format!("keys of shard map {} are still moving", group.epoch()));
@@ -123,20 +146,20 @@ impl Invariant for GroupInvariants {
 }
 
 impl GroupInvariants {
-    pub(in crate::stores) fn new(protocol: Arc<dyn LogProtocol>, config: &ClusterConfig) -> Self {
+    pub(super) fn new(protocol: Arc<dyn LogProtocol>, config: &ClusterConfig) -> Self {
         Self {
             protocol,
             groups: SortedMap::new(),
-            are_single: config.groups().any(|servers| servers.len() == 1),
-            restarted: SortedSet::new(),
-            past: PreviousStates::default(),
+            has_single_server_groups: config.groups().any(|servers| servers.len() == 1),
+            replaying: SortedSet::new(),
+            previous: PreviousStates::default(),
             writes: SortedMap::new(),
             keys: SortedSet::new(),
-            newest: 1,
+            newest_epoch: 1,
         }
     }
 
-    /// Checks that no other group answers for a key of this one.
+    /// Checks that no other group serves a key that `group` serves.
     fn check_owners(&self, group: &Group) -> Checked {
         let others = || self.groups.values().map(|(_, other)| other).filter(|other| other.name() != group.name());
         for key in self.keys.iter().filter(|key| group.serves(key)) {
@@ -150,8 +173,8 @@ impl GroupInvariants {
         Ok(())
     }
 
-    /// Checks that only one group executes a client's write. `before`: its last responses, to which no other group
-    /// has added any.
+    /// Checks that only one group executes each write. No keys may have arrived between `before` and `now`, because a
+    /// move also brings entries from the other group's client table.
     fn check_writes(&mut self, before: &Sessions, now: &Sessions, group: &Group) -> Checked {
         let is_new = |id: &RequestId| before.last_sequence(id.client) != id.sequence;
         for id in now.iter().map(|response| response.id).filter(is_new) {
@@ -182,30 +205,38 @@ impl GroupInvariants {
         }
     }
 
-    /// The group has just stored keys that another one handed over. Checks that it got all that the other one has about
-    /// them.
+    /// Checks that the keys that `server` has just received from other groups have arrived with all their data.
     fn check_arrival(&self, before: &Group, server: &Server, group: &Group, cluster: &dyn ClusterView) -> Checked {
-        for giver in before.waiting_for().iter().filter(|giver| !group.waiting_for().contains(*giver)) {
-            let hands_over = |other: &&Server| {
-                let log = self.protocol.log(other).filter(|_| self.protocol.decided(other).is_some());
-                log.and_then(|log| log.machine().group()).is_some_and(|it| {
-                    it.name() == giver && it.epoch() == group.epoch() && it.leaving().contains(group.name())
-                })
-            };
+        for source in before.waiting_for().iter().filter(|source| !group.waiting_for().contains(*source)) {
             let mut servers = cluster.node_ids().filter_map(|node| cluster.server(node));
-            let Some(other) = servers.find(hands_over) else { continue };
-            let (mine, theirs) = (server.storage(), other.storage());
-            let is_whole = |key: &Key| match (mine.machine::<Records>(), theirs.machine::<Records>()) {
-                (Some(mine), Some(theirs)) => theirs.get(key).is_none_or(|record| mine.get(key) == Some(record)),
-                _ => !theirs.holds(key) || mine.kept(key) == theirs.kept(key),
-            };
-            if let Some(key) = self.keys.iter().find(|key| group.owns(key) && !is_whole(key)) {
+            let Some(sender) = servers.find(|other| self.is_handing_over(other, source, group)) else { continue };
+            if let Some(key) = self.keys.iter().find(|key| group.owns(key) && !has_arrived_intact(key, sender, server))
+            {
                 return violated(
                     "complete moves",
-                    format!("it got {key} from shard {giver}, but not all that was stored there"),
+                    format!("it got {key} from shard {source}, but not all that was stored there"),
                 );
             }
         }
         Ok(())
+    }
+
+    /// Whether `server` belongs to the shard `source`, and still stores the keys that are moving to `receiver`.
+    fn is_handing_over(&self, server: &Server, source: &ShardName, receiver: &Group) -> bool {
+        let Some(group) = self.protocol.log(server).and_then(|log| log.machine().group()) else { return false };
+        self.protocol.decided(server).is_some()
+            && group.name() == source
+            && group.epoch() == receiver.epoch()
+            && group.leaving().contains(receiver.name())
+    }
+}
+
+/// Whether `receiver` has everything that `sender` stores under `key`, including the locks of transactions.
+fn has_arrived_intact(key: &Key, sender: &Server, receiver: &Server) -> bool {
+    let sent = sender.storage();
+    let received = receiver.storage();
+    match (sent.machine::<Records>(), received.machine::<Records>()) {
+        (Some(sent), Some(received)) => sent.get(key).is_none_or(|record| received.get(key) == Some(record)),
+        _ => !sent.holds(key) || received.kept(key) == sent.kept(key),
     }
 }

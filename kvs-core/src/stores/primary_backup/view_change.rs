@@ -1,4 +1,8 @@
-//! How a server learns of views, from the view service or an administrator, and moves from one to the next.
+//! How a server learns of new views, and moves from one view to the next.
+//!
+//! With a view service, the reply to each ping names the current view, and the server jumps straight to it. *External*
+//! views are announced by an administrator, who doesn't know which servers have the state. A server goes through those
+//! views one by one, so that the state is handed from each primary to the next.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -18,8 +22,8 @@ impl PrimaryBackup {
         }
     }
 
-    /// Sends a heartbeat to the view service. A primary that is not in place names the previous view, because the
-    /// service takes the current view's number as confirmation.
+    /// Sends a heartbeat to the view service. A primary reports the previous view until all its backups have the state,
+    /// because the service takes the current view's number as confirmation of that.
     pub(super) fn ping(&self, cx: &mut Cx<'_>) {
         let is_waiting = self.leads() && !self.is_in_place;
         let view = if is_waiting { self.complete_in.min(self.view.from) } else { self.complete_in };
@@ -33,13 +37,14 @@ impl PrimaryBackup {
     /// which views existed before it restarted.
     pub(super) fn on_announced(&mut self, views: &[Arc<ShardView>], cx: &mut Cx<'_>) {
         let views: Vec<Arc<PrimaryView>> = views.iter().map(|view| Arc::new(PrimaryView::announced(view))).collect();
-        match (self.born_in, views.last()) {
-            (None, Some(newest)) => {
-                self.born_in = Some(newest.number);
-                self.view = newest.clone();
-                self.known = views;
-            }
-            _ => self.on_views(&views, cx),
+        if self.born_in.is_none()
+            && let Some(newest) = views.last()
+        {
+            self.born_in = Some(newest.number);
+            self.view = newest.clone();
+            self.known = views;
+        } else {
+            self.on_views(&views, cx);
         }
     }
 
@@ -48,7 +53,7 @@ impl PrimaryBackup {
         match self.options.views {
             Views::Service => {
                 if let Some(newest) = views.last().filter(|newest| newest.number > self.view.number) {
-                    self.enter(newest.clone(), cx);
+                    self.enter_view(newest.clone(), cx);
                 }
             }
             Views::External if self.born_in.is_some() => {
@@ -57,52 +62,70 @@ impl PrimaryBackup {
                         self.known.push(view.clone());
                     }
                 }
-                self.enter_views(false, cx);
+                self.enter_known_views(cx);
             }
             Views::External => {}
         }
     }
 
-    /// Enters the external views one by one. A primary without the state stays in its view until it gets the state,
-    /// because the next primary may need it from there. It moves on if `is_over`: another server has the complete state
-    /// of this view or a later one.
-    pub(super) fn enter_views(&mut self, mut is_over: bool, cx: &mut Cx<'_>) {
-        loop {
-            let is_waiting = self.leads() && self.complete_in < self.view.number && !core::mem::take(&mut is_over);
-            let next = self.known.iter().find(|view| view.number == self.view.number + 1).cloned();
-            match next {
-                Some(next) if !is_waiting => self.enter(next, cx),
-                _ => return,
-            }
+    /// Enters the known external views one by one. A primary that lacks the state stays in its view until the state
+    /// arrives, because the next primary may need to get it from this server.
+    pub(super) fn enter_known_views(&mut self, cx: &mut Cx<'_>) {
+        while !self.awaits_state()
+            && let Some(next) = self.next_known_view()
+        {
+            self.enter_view(next, cx);
         }
     }
 
-    fn enter(&mut self, view: Arc<PrimaryView>, cx: &mut Cx<'_>) {
+    /// Like [`Self::enter_known_views`], but skips one view in which this server would wait for the state. Called when
+    /// another server has shown that this view is over.
+    pub(super) fn abandon_view(&mut self, cx: &mut Cx<'_>) {
+        self.enter_known_views(cx);
+        if let Some(next) = self.next_known_view() {
+            self.enter_view(next, cx);
+            self.enter_known_views(cx);
+        }
+    }
+
+    /// Whether this server is the primary of its view, but doesn't have the view's state yet.
+    fn awaits_state(&self) -> bool {
+        self.leads() && self.complete_in < self.view.number
+    }
+
+    fn next_known_view(&self) -> Option<Arc<PrimaryView>> {
+        self.known.iter().find(|view| view.number == self.view.number + 1).cloned()
+    }
+
+    fn enter_view(&mut self, view: Arc<PrimaryView>, cx: &mut Cx<'_>) {
         cx.mark(ENTERED, u64::from(view.number));
-        let has_led = self.leads();
+        let was_primary = self.leads();
+        // If a member leaves a view without ever getting its state, no operation can have completed in that view.
         if self.options.views == Views::External && self.is_member() && self.has_all_until() + 1 == self.view.number {
             self.idle_until = self.view.number;
         }
+
         self.view = view;
         self.is_in_place = false;
         self.leased_at = None;
         self.has.clear();
         self.asked_after = None;
         cx.cancel_timer(Timer::Resend);
+
         if self.leads() {
             self.take_over(cx);
-        } else if has_led {
+        } else if was_primary {
             self.step_down(cx);
         }
         if self.options.form == Form::Chain && !self.leads() {
-            // The state that the predecessor will transfer includes these operations, unless it never had them.
+            // The predecessor is about to replace this server's state, which makes the pending operations obsolete.
             self.pending.clear();
         }
     }
 
-    /// Whether a message is from the current view. If it is from a newer view, asks for that view. If it is from an
-    /// older one, rejects it and tells the sender.
-    pub(super) fn is_current(&mut self, from: NodeId, view: u32, cx: &mut Cx<'_>) -> bool {
+    /// Returns whether a message belongs to the current view. If its view is newer, asks for that view. If its view is
+    /// older, sends a rejection.
+    pub(super) fn check_view(&mut self, from: NodeId, view: u32, cx: &mut Cx<'_>) -> bool {
         if self.is_of_this_view(view, cx) {
             return true;
         }

@@ -1,4 +1,7 @@
-//! Invariants of shard maps and handoffs.
+//! Invariants of sharded stores whose servers execute requests directly, without a replicated log.
+//!
+//! A shard map assigns each key to a shard, and is numbered by its epoch. When the map changes, the former owner of a
+//! key sends it to the new owner in a *handoff*.
 //!
 //! - **one owner per key**: a server stores only keys of its own shard, and no two shards answer for one key.
 //! - **shard map agreement**: all nodes with the same shard map agree on the owner of every key, and an epoch has one
@@ -20,7 +23,7 @@ use kvs_process::client::ClientNode;
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::message::Message;
 use kvs_process::message::sharding::Message as ShardingMessage;
-use kvs_process::model::{ClientId, Key, RequestId};
+use kvs_process::model::{ClientId, Key, Request, RequestId};
 use kvs_process::process::NodeId;
 use kvs_process::routing::map::{Placement, ShardMap};
 use kvs_process::routing::view::{ShardName, ShardView};
@@ -29,43 +32,57 @@ use kvs_process::store::invariant::{
 };
 use kvs_process::store::{ClusterConfig, Shards};
 
+use super::{sessions, sharding};
 use crate::gossip;
 use crate::sharding::{Ownership, Sharding, digest};
 use crate::storage::Sessions;
-use crate::stores::shared_invariants::{sessions, sharding};
 
 #[derive(Clone)]
 pub(in crate::stores) struct ShardingInvariants {
-    first: ShardMap,
+    first_map: ShardMap,
     /// Whether a new shard map should move as few keys as possible.
     is_ring: bool,
     /// Whether there is only one copy of each key.
-    is_single: bool,
+    is_unreplicated: bool,
+    /// All keys that clients have used.
     keys: SortedSet<Key>,
-    /// The views that servers use, by epoch.
+    /// The shards and their servers in each epoch.
     views: SortedMap<u32, Arc<ShardView>>,
-    /// The shard maps of these views, by epoch. Computed here, so that they don't depend on the servers that are
-    /// checked.
+    /// The shard map of each epoch. It is computed here from `views`, independently of the nodes being checked.
     maps: SortedMap<u32, Arc<ShardMap>>,
-    /// By server and request: the newest epoch among the copies that have arrived, and the epoch up to which the server
-    /// has refused all copies.
+    /// For each server and request, the highest epoch among the copies of the request that have reached the server.
     arrived: SortedMap<(NodeId, RequestId), u32>,
+    /// For each server and request, the epoch up to which the server has promised not to apply the request.
     refused: SortedMap<(NodeId, RequestId), u32>,
-    /// With a journal: the last write of each client that a server has forwarded, unless it was refused.
+    /// The last write of each client that each server has forwarded, unless the receiver refused it. `None` if servers
+    /// have no journal, and so can't remember these writes after a crash.
     forwarded: Option<SortedMap<(NodeId, ClientId), RequestId>>,
     /// The servers that have crashed and not started again, each with whether it has lost its disk.
     down: SortedMap<NodeId, bool>,
-    /// The keys in each handoff that has arrived, by sender, receiver, epoch and digest; and those that the receiver
-    /// has acknowledged.
-    handoffs: SortedMap<(NodeId, NodeId, u32, u64), Vec<Key>>,
-    handed_over: SortedSet<(NodeId, NodeId, u32, Key)>,
-    /// The last answers of each server.
-    served: PreviousStates<Sessions>,
-    /// The shard map of each server with the state of its handoffs, and the keys that it stores.
-    placed: PreviousStates<(Sharding, Vec<Key>)>,
-    /// The clients that sent a request in the present step, and the senders and receivers of gossip.
+    /// The keys of each handoff that has arrived but is not yet acknowledged, by route and digest of its content.
+    handoffs: SortedMap<(HandoffRoute, u64), Vec<Key>>,
+    /// The keys whose handoff the receiver has acknowledged.
+    handed_over: SortedSet<(HandoffRoute, Key)>,
+    previous_sessions: PreviousStates<Sessions>,
+    previous_placement: PreviousStates<PlacedKeys>,
+    /// The clients that started a request in the current step.
     routed: Vec<NodeId>,
+    /// The sender and the receiver of each gossip message of the current step.
     gossiped: Vec<(NodeId, NodeId)>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct HandoffRoute {
+    sender: NodeId,
+    receiver: NodeId,
+    epoch: u32,
+}
+
+/// The keys that a server stores, together with its shard map and the state of its handoffs.
+#[derive(Clone)]
+struct PlacedKeys {
+    sharding: Sharding,
+    keys: Vec<Key>,
 }
 
 impl Invariant for ShardingInvariants {
@@ -81,63 +98,16 @@ impl Invariant for ShardingInvariants {
             WorldEvent::Sent { from, to, message, .. } if message.get::<gossip::Message>().is_some() => {
                 self.gossiped.push((*from, *to));
             }
-            WorldEvent::Sent { from, message: Message::Sharding(ShardingMessage::Proxy(request)), .. } => {
-                if request.op.is_write()
-                    && let Some(forwarded) = &mut self.forwarded
-                {
-                    let last = forwarded.entry((*from, request.id.client)).or_insert(request.id);
-                    *last = request.id.max(*last);
-                }
+            WorldEvent::Sent { from, to, message: Message::Sharding(message), .. } => self.on_sent(*from, *to, message),
+            WorldEvent::Delivered { from, to, message: Message::Sharding(message), .. } => {
+                self.on_delivered(*from, *to, message);
             }
-            WorldEvent::Delivered {
-                to, message: Message::Sharding(ShardingMessage::WrongShard { id, .. }), ..
-            } => {
-                self.forwarded
-                    .iter_mut()
-                    .for_each(|forwarded| forwarded.retain(|(server, _), last| server != to || last != id));
-            }
-            WorldEvent::Delivered {
-                from,
-                to,
-                message: Message::Sharding(ShardingMessage::Handoff { epoch, parcels, .. }),
-                ..
-            } => {
-                let keys = parcels.iter().map(|(key, _)| key.clone()).collect();
-                self.handoffs.insert((*from, *to, *epoch, digest(parcels)), keys);
-            }
-            WorldEvent::Sent {
-                from,
-                to,
-                message: Message::Sharding(ShardingMessage::HandoffAck { epoch, digest }),
-                ..
-            } => {
-                let keys = self.handoffs.remove(&(*to, *from, *epoch, *digest)).unwrap_or_default();
-                self.handed_over.extend(keys.into_iter().map(|key| (*to, *from, *epoch, key)));
-            }
-            // A copy of a request reaches a server.
-            WorldEvent::Delivered {
-                to,
-                message: Message::Request(request) | Message::Sharding(ShardingMessage::Proxy(request)),
-                ..
-            } => {
-                let newest = self.arrived.entry((*to, request.id)).or_default();
-                *newest = request.epoch.max(*newest);
-            }
-            // A server refuses a request: it has not applied it, and will never apply a copy from this epoch or an
-            // earlier one.
-            WorldEvent::Sent {
+            WorldEvent::Delivered { to, message: Message::Request(request), .. } => self.record_arrival(*to, request),
+            WorldEvent::Lost {
                 from,
                 message: Message::Sharding(ShardingMessage::WrongShard { id, epoch, .. }),
                 ..
-            }
-            | WorldEvent::Lost {
-                from,
-                message: Message::Sharding(ShardingMessage::WrongShard { id, epoch, .. }),
-                ..
-            } => {
-                let newest = self.refused.entry((*from, *id)).or_default();
-                *newest = (*epoch).max(*newest);
-            }
+            } => self.record_refusal(*from, *id, *epoch),
             _ => {}
         }
         Ok(())
@@ -145,31 +115,32 @@ impl Invariant for ShardingInvariants {
 
     fn on_step(&mut self, step: &Step<'_>) -> Checked {
         let Some(server) = step.server() else { return Ok(()) };
-        let (Some(sharding), Some(sessions)) = (sharding(server), sessions(server)) else { return Ok(()) };
-        let served = self.served.replace(step, sessions.clone()).unwrap_or_default();
-        self.check_refusals(step.node, &served, sessions)?;
+        let Some(sharding) = sharding(server) else { return Ok(()) };
+        let Some(sessions) = sessions(server) else { return Ok(()) };
+
+        let old_sessions = self.previous_sessions.replace(step, sessions.clone()).unwrap_or_default();
+        self.check_refusals(step.node, &old_sessions, sessions)?;
+
+        let keys = server.storage().keys();
         if step.has_started {
-            // Copies of its messages can still be sent after it has lost its disk.
-            if self.down.remove(&step.node) == Some(true)
-                && let Some(forwarded) = &mut self.forwarded
-            {
+            // A server that has lost its disk can't know what it forwarded. Its entries are only dropped now, because
+            // duplicates of its messages could add them again while it is down.
+            let has_lost_disk = self.down.remove(&step.node) == Some(true);
+            if has_lost_disk && let Some(forwarded) = &mut self.forwarded {
                 forwarded.retain(|(server, _), _| *server != step.node);
             }
             self.check_forwarded(step.node, sharding)?;
+        } else if let Some(before) = self.previous_placement.get(step.node) {
+            // An unchanged server needs no check: any server that did change was compared with it at that time.
+            if before.sharding == *sharding && before.keys == keys {
+                return Ok(());
+            }
+            self.check_handed_over(step.node, &before.sharding, sharding)?;
         }
-        let keys = server.storage().keys();
-        // If another server has changed since, it was checked against this one.
-        let is_same = |(known, stored): &(Sharding, Vec<Key>)| known == sharding && *stored == keys;
-        if !step.has_started && self.placed.get(step.node).is_some_and(is_same) {
-            return Ok(());
-        }
-        if !step.has_started
-            && let Some((before, _)) = self.placed.get(step.node)
-        {
-            self.check_handed_over(step.node, before, sharding)?;
-        }
+
+        self.check_map(sharding.map())?;
         self.check_keys(step.node, &keys, sharding, step.cluster)?;
-        self.placed.replace(step, (sharding.clone(), keys));
+        self.previous_placement.replace(step, PlacedKeys { sharding: sharding.clone(), keys });
         Ok(())
     }
 
@@ -179,17 +150,19 @@ impl Invariant for ShardingInvariants {
         for (node, has_lost_disk) in self.down.iter_mut().filter(|(_, has_lost_disk)| !**has_lost_disk) {
             if cluster.disk(*node).files().next().is_none() {
                 *has_lost_disk = true;
-                // The server can't know what it has refused.
+                // Without its disk, the server can't be expected to remember its refusals.
                 self.refused.retain(|(server, _), _| server != node);
             }
         }
+
         for client in core::mem::take(&mut self.routed) {
             if let Some(sender) = cluster.node(client).as_client() {
                 self.check_routing(sender).map_err(|violated| violated.at(client))?;
             }
         }
+
         for (from, to) in core::mem::take(&mut self.gossiped) {
-            if !self.have_met(from, to) {
+            if !self.have_shared_shard(from, to) {
                 return violated_at(
                     "gossip within shards",
                     from,
@@ -207,14 +180,14 @@ impl Invariant for ShardingInvariants {
 
 impl ShardingInvariants {
     pub(in crate::stores) fn new(config: &ClusterConfig, shards: &Shards) -> Self {
-        let first = config.first_map();
-        let views = SortedMap::from([(1, first.view().clone())]);
+        let first_map = config.first_map();
+        let views = SortedMap::from([(1, first_map.view().clone())]);
         let is_ring = matches!(shards.options.placement, Placement::Ring(_));
-        let is_single = config.protocol.downcast_ref::<gossip::GossipConfig>().is_none();
+        let is_unreplicated = config.protocol.downcast_ref::<gossip::GossipConfig>().is_none();
         Self {
-            first,
+            first_map,
             is_ring,
-            is_single,
+            is_unreplicated,
             keys: SortedSet::new(),
             views,
             maps: SortedMap::new(),
@@ -224,32 +197,77 @@ impl ShardingInvariants {
             down: SortedMap::new(),
             handoffs: SortedMap::new(),
             handed_over: SortedSet::new(),
-            served: PreviousStates::default(),
-            placed: PreviousStates::default(),
+            previous_sessions: PreviousStates::default(),
+            previous_placement: PreviousStates::default(),
             routed: Vec::new(),
             gossiped: Vec::new(),
         }
     }
 
-    fn map_of(&mut self, view: &Arc<ShardView>) -> Arc<ShardMap> {
-        self.maps.entry(view.epoch).or_insert_with(|| self.first.of(view.clone()).into()).clone()
+    fn on_sent(&mut self, from: NodeId, to: NodeId, message: &ShardingMessage) {
+        match message {
+            ShardingMessage::Proxy(request) if request.op.is_write() => {
+                if let Some(forwarded) = &mut self.forwarded {
+                    let last = forwarded.entry((from, request.id.client)).or_insert(request.id);
+                    *last = request.id.max(*last);
+                }
+            }
+            ShardingMessage::HandoffAck { epoch, digest } => {
+                let route = HandoffRoute { sender: to, receiver: from, epoch: *epoch };
+                let keys = self.handoffs.remove(&(route, *digest)).unwrap_or_default();
+                self.handed_over.extend(keys.into_iter().map(|key| (route, key)));
+            }
+            ShardingMessage::WrongShard { id, epoch, .. } => self.record_refusal(from, *id, *epoch),
+            _ => {}
+        }
     }
 
-    /// A client sends a request. Checks that it agrees with the servers on the owner of every key.
+    fn on_delivered(&mut self, from: NodeId, to: NodeId, message: &ShardingMessage) {
+        match message {
+            ShardingMessage::Proxy(request) => self.record_arrival(to, request),
+            ShardingMessage::Handoff { epoch, parcels, .. } => {
+                let route = HandoffRoute { sender: from, receiver: to, epoch: *epoch };
+                let keys = parcels.iter().map(|(key, _)| key.clone()).collect();
+                self.handoffs.insert((route, digest(parcels)), keys);
+            }
+            ShardingMessage::WrongShard { id, .. } => {
+                if let Some(forwarded) = &mut self.forwarded {
+                    forwarded.retain(|(server, _), last| *server != to || last != id);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn record_arrival(&mut self, server: NodeId, request: &Request) {
+        let newest = self.arrived.entry((server, request.id)).or_default();
+        *newest = request.epoch.max(*newest);
+    }
+
+    /// Records a server's promise that it has not applied a request, and will never apply a copy from `epoch` or an
+    /// earlier epoch.
+    fn record_refusal(&mut self, server: NodeId, id: RequestId, epoch: u32) {
+        let newest = self.refused.entry((server, id)).or_default();
+        *newest = epoch.max(*newest);
+    }
+
+    fn map_for(&mut self, view: &Arc<ShardView>) -> Arc<ShardMap> {
+        self.maps.entry(view.epoch).or_insert_with(|| self.first_map.of(view.clone()).into()).clone()
+    }
+
+    /// Checks that a client agrees with the servers on the owner of every key.
     fn check_routing(&mut self, client: &ClientNode) -> Checked {
         let router = client.router();
-        let map = self.map_of(router.map().view());
-        match self.keys.iter().find(|key| router.shard(key) != map.owner(key)) {
-            Some(key) => {
-                let names = &map.view().shards;
-                let (theirs, ours) = (&names[router.shard(key)].name, &names[map.owner(key)].name);
-                violated(
-                    "shard map agreement",
-                    format!("clients assign {key} to shard {theirs}, but servers to shard {ours}"),
-                )
-            }
-            None => Ok(()),
-        }
+        let map = self.map_for(router.map().view());
+        let Some(key) = self.keys.iter().find(|key| router.shard(key) != map.owner(key)) else { return Ok(()) };
+
+        let shards = &map.view().shards;
+        let routed_to = &shards[router.shard(key)].name;
+        let owner = &shards[map.owner(key)].name;
+        violated(
+            "shard map agreement",
+            format!("clients assign {key} to shard {routed_to}, but servers to shard {owner}"),
+        )
     }
 
     /// Checks that a server applies no request that it has refused. The client may have sent the request to
@@ -257,8 +275,8 @@ impl ShardingInvariants {
     fn check_refusals(&self, node: NodeId, before: &Sessions, now: &Sessions) -> Checked {
         let is_new = |id: &RequestId| before.last_sequence(id.client) != id.sequence;
         for id in now.iter().map(|served| served.id).filter(is_new) {
-            let (refused, arrived) = (self.refused.get(&(node, id)), self.arrived.get(&(node, id)));
-            if let (Some(refused), Some(arrived)) = (refused, arrived)
+            if let Some(refused) = self.refused.get(&(node, id))
+                && let Some(arrived) = self.arrived.get(&(node, id))
                 && arrived <= refused
             {
                 return violated("refusals are final", format!("it applies {id}, which it had refused"));
@@ -270,26 +288,30 @@ impl ShardingInvariants {
     /// Checks that a server still knows after a crash which writes it has forwarded. Otherwise a retry could go to
     /// another server.
     fn check_forwarded(&self, node: NodeId, sharding: &Sharding) -> Checked {
-        let of_server = self.forwarded.iter().flatten().filter(|((server, _), _)| *server == node);
-        let is_known =
-            |id: RequestId| sharding.has_passed_on_after(RequestId { sequence: id.sequence.saturating_sub(1), ..id });
-        match of_server.map(|(_, id)| *id).find(|id| !is_known(*id)) {
-            None => Ok(()),
-            Some(id) => {
-                violated("durable forwarding", format!("it has forwarded {id}, and has forgotten that in a crash"))
+        let Some(forwarded) = &self.forwarded else { return Ok(()) };
+        for (_, &id) in forwarded.iter().filter(|((server, _), _)| *server == node) {
+            let preceding = RequestId { sequence: id.sequence.saturating_sub(1), ..id };
+            if !sharding.has_passed_on_after(preceding) {
+                return violated(
+                    "durable forwarding",
+                    format!("it has forwarded {id}, and has forgotten that in a crash"),
+                );
             }
         }
+        Ok(())
     }
 
     /// Checks that a server deletes a key that it does not own only after all owners have acknowledged it.
     fn check_handed_over(&self, node: NodeId, before: &Sharding, now: &Sharding) -> Checked {
-        let (map, left) = (before.map(), now.leaving());
-        let is_deleted = |key: &Key| !left.holds(key) && now.ownership(key) == Ownership::Elsewhere;
+        let map = before.map();
+        let still_leaving = now.leaving();
+        let is_deleted = |key: &Key| !still_leaving.holds(key) && now.ownership(key) == Ownership::Elsewhere;
         for key in before.leaving().keys().into_iter().filter(is_deleted) {
-            let has_it = |owner: &NodeId| {
-                *owner == node || self.handed_over.contains(&(node, *owner, map.view().epoch, key.clone()))
+            let has_acknowledged = |owner: &NodeId| {
+                let route = HandoffRoute { sender: node, receiver: *owner, epoch: map.view().epoch };
+                *owner == node || self.handed_over.contains(&(route, key.clone()))
             };
-            if let Some(owner) = map.shard_of(&key).nodes.iter().find(|owner| !has_it(owner)) {
+            if let Some(owner) = map.shard_of(&key).nodes.iter().find(|owner| !has_acknowledged(owner)) {
                 return violated(
                     "handoff before deletion",
                     format!("it has deleted {key}, which {owner} has not acknowledged"),
@@ -301,13 +323,13 @@ impl ShardingInvariants {
 
     /// Whether two servers were in one shard in any view so far. Their messages may arrive, or be resent, in a later
     /// view.
-    fn have_met(&self, one: NodeId, other: NodeId) -> bool {
-        let mut views = self.views.values();
-        views.any(|view| view.shard_of(one).is_some_and(|shard| shard.nodes.contains(&other)))
+    fn have_shared_shard(&self, one: NodeId, other: NodeId) -> bool {
+        self.views.values().any(|view| view.shard_of(one).is_some_and(|shard| shard.nodes.contains(&other)))
     }
 
-    fn check_keys(&mut self, node: NodeId, keys: &[Key], sharding: &Sharding, cluster: &dyn ClusterView) -> Checked {
-        let map = sharding.map();
+    /// Checks a server's shard map against the other maps of the same epoch, or, if it is the first of its epoch,
+    /// against the previous map.
+    fn check_map(&mut self, map: &ShardMap) -> Checked {
         let view = map.view();
         match self.views.get(&view.epoch) {
             Some(known) if known != view => {
@@ -317,11 +339,18 @@ impl ShardingInvariants {
             None => {
                 self.views.insert(view.epoch, view.clone());
                 if let Some(before) = self.views.get(&(view.epoch - 1)).cloned() {
-                    let before = self.map_of(&before);
+                    let before = self.map_for(&before);
                     self.check_moved_keys(&before, map)?;
                 }
             }
         }
+        Ok(())
+    }
+
+    /// Checks that a server owns the keys that it stores, and that no other shard serves them.
+    fn check_keys(&self, node: NodeId, keys: &[Key], sharding: &Sharding, cluster: &dyn ClusterView) -> Checked {
+        let map = sharding.map();
+        let view = map.view();
         for key in keys {
             if sharding.ownership(key) == Ownership::Elsewhere {
                 let owner = &map.shard_of(key).name;
@@ -331,7 +360,7 @@ impl ShardingInvariants {
                 );
             }
             if sharding.ownership(key) == Ownership::Here
-                && let Some(other) = self.other_home(node, key, map, cluster)
+                && let Some(other) = self.other_owner(node, key, map, cluster)
             {
                 return violated(
                     "one owner per key",
@@ -342,21 +371,21 @@ impl ShardingInvariants {
         Ok(())
     }
 
-    /// Returns a server of another shard that also answers for a key. If values can be merged, only servers with the
-    /// same view count, because some may use an older one for a while.
-    fn other_home(&self, node: NodeId, key: &Key, map: &ShardMap, cluster: &dyn ClusterView) -> Option<NodeId> {
-        let mine = &map.shard_of(key).name;
-        let answers = |other: &NodeId| {
+    /// Returns a server of another shard that also serves `key`. With gossip, only servers in the same epoch count,
+    /// because a replica may keep using an older shard map for a while.
+    fn other_owner(&self, node: NodeId, key: &Key, map: &ShardMap, cluster: &dyn ClusterView) -> Option<NodeId> {
+        let own_shard = &map.shard_of(key).name;
+        let serves_key = |other: &NodeId| {
             let Some(server) = cluster.server(*other) else { return false };
             let Some(sharding) = sharding(server) else { return false };
-            let is_comparable = self.is_single || sharding.map().view().epoch == map.view().epoch;
+            let is_comparable = self.is_unreplicated || sharding.map().view().epoch == map.view().epoch;
             is_comparable
                 && cluster.is_up(*other)
-                && sharding.map().shard_of(key).name != *mine
+                && sharding.map().shard_of(key).name != *own_shard
                 && sharding.ownership(key) == Ownership::Here
                 && server.storage().holds(key)
         };
-        cluster.node_ids().filter(|other| *other != node).find(answers)
+        cluster.node_ids().filter(|other| *other != node).find(serves_key)
     }
 
     /// Checks that keys move only to shards that join and from shards that leave.
@@ -366,9 +395,12 @@ impl ShardingInvariants {
         }
         let names =
             |map: &ShardMap| map.view().shards.iter().map(|shard| shard.name.clone()).collect::<SortedSet<ShardName>>();
-        let (old, new) = (names(before), names(after));
+        let old = names(before);
+        let new = names(after);
+
         for key in &self.keys {
-            let (from, to) = (&before.shard_of(key).name, &after.shard_of(key).name);
+            let from = &before.shard_of(key).name;
+            let to = &after.shard_of(key).name;
             if from != to && old.contains(to) && new.contains(from) {
                 return violated(
                     "minimal movement",

@@ -1,4 +1,4 @@
-//! Invariants of transactions.
+//! Invariants of [transactions](crate::transactions).
 //!
 //! - **atomic commit**: no transaction is committed at one key and rolled back at another.
 //! - **one commit timestamp**: all writes of a transaction have one commit timestamp.
@@ -10,8 +10,8 @@
 //! - **lock ownership**: a lock ends only by a command that commits or rolls back its own transaction.
 //! - **rollbacks stay**: a key never forgets that a transaction was rolled back.
 //!
-//! They follow from what servers answer and store. A client tells the other keys of a transaction only what the primary
-//! key has answered.
+//! The checks reconstruct each transaction from the commands that clients send and the replies that servers give. A
+//! transaction is identified by its start timestamp.
 
 use alloc::sync::Arc;
 
@@ -26,42 +26,44 @@ use kvs_process::store::invariant::{
     Checked, ClusterView, Facts, Invariant, PreviousStates, Step, WorldEvent, check, violated, violated_at,
 };
 
-use crate::stores::shared_invariants::LogProtocol;
-use crate::stores::transactions::Isolation;
-use crate::stores::transactions::records::Records;
+use super::LogProtocol;
+use crate::transactions::Isolation;
+use crate::transactions::records::Records;
 
+/// What the messages so far have revealed about a transaction.
 #[derive(Clone, Default)]
 struct TransactionState {
     client: Option<NodeId>,
     primary: Option<Key>,
-    /// The keys that it was to step.
+    /// The keys for which the client has sent a new value or a deletion.
     written: SortedSet<Key>,
+    /// The keys whose lock a server has confirmed.
     locked: SortedSet<Key>,
-    /// The keys of which a server has said that it is committed there.
+    /// The keys whose commit a server has confirmed.
     committed: SortedSet<Key>,
     /// The keys for which a client has sent a command that may end its lock.
     released: SortedSet<Key>,
-    /// Whether its client has begun to commit it. Later messages are copies.
+    /// Whether the client has sent the commit of the primary key, so that retries of it aren't checked again.
     is_committing: bool,
-    at: Option<Timestamp>,
+    committed_at: Option<Timestamp>,
     is_rolled_back: bool,
 }
 
 #[derive(Clone)]
-pub(in crate::stores) struct TransactionInvariants {
+pub(super) struct TransactionInvariants {
     protocol: Arc<dyn LogProtocol>,
-    /// By start timestamp.
+    /// All transactions, by start timestamp.
     transactions: SortedMap<Timestamp, TransactionState>,
     /// The request that got each timestamp.
-    given: SortedMap<Timestamp, RequestId>,
+    issued: SortedMap<Timestamp, RequestId>,
     /// Whether transactions also lock the keys that they have only read.
     is_serializable: bool,
-    /// The last operation of each client, and the keys that it has read in the transaction that it has begun.
-    called: SortedMap<NodeId, KVSOperation>,
+    /// The operation that each client started last.
+    last_operation: SortedMap<NodeId, KVSOperation>,
+    /// The keys that each client has read in its open transaction.
     read: SortedMap<NodeId, SortedSet<Key>>,
-    /// The keys of each server. With a primary and backups, also the view of this state: in a new view, a backup
-    /// returns to an older state if the next primary doesn't know its last operations.
-    past: PreviousStates<(u32, Records)>,
+    /// Each server's [view number](LogProtocol::view) and records after its previous step.
+    previous: PreviousStates<(u32, Records)>,
 }
 
 impl Invariant for TransactionInvariants {
@@ -69,12 +71,12 @@ impl Invariant for TransactionInvariants {
         match event {
             WorldEvent::Told { node, message: Message::Called(request) } => {
                 if request.op == KVSOperation::Transaction(TransactionOp::Begin) {
-                    // A second begin is refused, and the transaction continues.
+                    // Keep any earlier reads: a second `Begin` is refused, and the open transaction continues.
                     self.read.entry(*node).or_default();
                 }
-                self.called.insert(*node, request.op.clone());
+                self.last_operation.insert(*node, request.op.clone());
             }
-            WorldEvent::Told { node, message: Message::Returned(returned) } => match self.called.get(node) {
+            WorldEvent::Told { node, message: Message::Returned(returned) } => match self.last_operation.get(node) {
                 Some(KVSOperation::Get(key)) if returned.outcome.is_success() => {
                     if let Some(keys) = self.read.get_mut(node) {
                         keys.insert(key.clone());
@@ -88,7 +90,7 @@ impl Invariant for TransactionInvariants {
             WorldEvent::Sent { from, message: Message::Request(request), .. }
             | WorldEvent::Lost { from, message: Message::Request(request), .. } => {
                 if let KVSOperation::Transaction(TransactionOp::Command(command)) = &request.op {
-                    return self.sent(*from, command);
+                    return self.on_command(*from, command);
                 }
             }
             _ => {}
@@ -97,12 +99,12 @@ impl Invariant for TransactionInvariants {
     }
 
     fn on_reply(&mut self, _server: NodeId, request: &Request, response: &Arc<Response>) -> Checked {
-        let (KVSOperation::Transaction(op), KVSResponse::Transaction(answer)) = (&request.op, &response.result) else {
-            return Ok(());
-        };
-        match (op, answer) {
+        let KVSOperation::Transaction(op) = &request.op else { return Ok(()) };
+        let KVSResponse::Transaction(reply) = &response.result else { return Ok(()) };
+
+        match (op, reply) {
             (_, TransactionReply::Timestamp(timestamp)) => {
-                let first = *self.given.entry(*timestamp).or_insert(request.id);
+                let first = *self.issued.entry(*timestamp).or_insert(request.id);
                 check(first == request.id, "unique timestamps", || {
                     format!("{first} and {} got the timestamp {timestamp}", request.id)
                 })?;
@@ -111,32 +113,18 @@ impl Invariant for TransactionInvariants {
                 self.transactions.entry(command.start).or_default().locked.insert(command.key.clone());
             }
             (TransactionOp::Command(command), TransactionReply::Committed(at)) => {
-                let known = self.transactions.entry(command.start).or_default();
-                if let Some(other) = known.at.filter(|other| other != at) {
-                    return violated(
-                        "one commit timestamp",
-                        format!("transaction {} is committed at {other} and at {at}", command.start),
-                    );
-                }
-                known.at = Some(*at);
-                known.committed.insert(command.key.clone());
-                check(
-                    known.primary.as_ref().is_none_or(|primary| known.committed.contains(primary)),
-                    "primary commits first",
-                    || {
-                        format!(
-                            "transaction {} is committed at {}, but not yet at its primary key",
-                            command.start, command.key
-                        )
-                    },
-                )?;
-                return known.check(command.start);
+                let transaction = self.transactions.entry(command.start).or_default();
+                transaction.record_commit(command, *at)?;
+                return transaction.check_atomicity(command.start);
             }
-            // A key that was only read keeps no trace of the transaction.
             (TransactionOp::Command(command), TransactionReply::RolledBack) => {
-                let known = self.transactions.entry(command.start).or_default();
-                known.is_rolled_back |= known.written.contains(&command.key);
-                return known.check(command.start);
+                let transaction = self.transactions.entry(command.start).or_default();
+                // A key that was only read keeps no record of the commit, and answers a repeated commit with
+                // `RolledBack`. So only written keys count.
+                if transaction.written.contains(&command.key) {
+                    transaction.is_rolled_back = true;
+                }
+                return transaction.check_atomicity(command.start);
             }
             _ => {}
         }
@@ -149,15 +137,21 @@ impl Invariant for TransactionInvariants {
         let Some(records) = server.storage().machine::<Records>() else { return Ok(()) };
         let view = self.protocol.view(server);
         // This comparison is quick if nothing has changed, because then both share their entries.
-        if self.past.get(step.node).is_some_and(|before| before.0 == view && before.1 == *records) {
+        if self.previous.get(step.node).is_some_and(|(old_view, old)| *old_view == view && old == records) {
             return Ok(());
         }
-        let before = self.past.replace(step, (view, records.clone()));
-        let Some((_, before)) = before.filter(|before| before.0 == view) else { return Ok(()) };
-        // A key without a record has moved to another shard.
-        for (key, old, new) in before.iter().filter_map(|(key, old)| Some((key, old, records.get(key)?))) {
+        let Some((old_view, before)) = self.previous.replace(step, (view, records.clone())) else { return Ok(()) };
+        // A view change may take a backup back to an older state.
+        if old_view != view {
+            return Ok(());
+        }
+
+        for (key, old) in before.iter() {
+            // A key without a record has moved to another shard.
+            let Some(new) = records.get(key) else { continue };
             if let Some(lock) = old.lock.as_ref().filter(|lock| new.lock.as_ref() != Some(lock)) {
-                let is_released = self.transactions.get(&lock.start).is_some_and(|known| known.released.contains(key));
+                let is_released =
+                    self.transactions.get(&lock.start).is_some_and(|transaction| transaction.released.contains(key));
                 check(is_released, "lock ownership", || {
                     format!("transaction {} has lost its lock of {key}, without a commit or a rollback", lock.start)
                 })?;
@@ -174,13 +168,15 @@ impl Invariant for TransactionInvariants {
 
     /// Checks that no write of a committed transaction is missing.
     fn when_quiet(&self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
-        for (start, known) in self.transactions.iter().filter(|(_, known)| known.at.is_some()) {
+        for (start, transaction) in
+            self.transactions.iter().filter(|(_, transaction)| transaction.committed_at.is_some())
+        {
             let is_kept = |key: &Key| {
                 let servers = cluster.node_ids().filter_map(|node| cluster.server(node));
                 let mut records = servers.filter_map(|server| server.storage().machine::<Records>()?.get(key));
-                records.any(|record| record.has(*start))
+                records.any(|record| record.is_committed_or_locked_by(*start))
             };
-            if let Some(key) = known.written.iter().find(|key| !is_kept(key)) {
+            if let Some(key) = transaction.written.iter().find(|key| !is_kept(key)) {
                 let what = format!("transaction {start} is committed, but its write of {key} is missing");
                 return violated_at("committed writes stay", NodeId(0), what);
             }
@@ -190,52 +186,74 @@ impl Invariant for TransactionInvariants {
 }
 
 impl TransactionState {
-    fn check(&self, start: Timestamp) -> Checked {
-        check(!self.is_rolled_back || self.at.is_none(), "atomic commit", || {
+    /// Records that a server has confirmed the commit of a key, and checks its timestamp and its order.
+    fn record_commit(&mut self, command: &ShardCommand, at: Timestamp) -> Checked {
+        let ShardCommand { key, start, .. } = command;
+        if let Some(other) = self.committed_at
+            && other != at
+        {
+            return violated(
+                "one commit timestamp",
+                format!("transaction {start} is committed at {other} and at {at}"),
+            );
+        }
+        self.committed_at = Some(at);
+        self.committed.insert(key.clone());
+
+        let is_primary_committed = self.primary.as_ref().is_none_or(|primary| self.committed.contains(primary));
+        check(is_primary_committed, "primary commits first", || {
+            format!("transaction {start} is committed at {key}, but not yet at its primary key")
+        })
+    }
+
+    fn check_atomicity(&self, start: Timestamp) -> Checked {
+        check(!self.is_rolled_back || self.committed_at.is_none(), "atomic commit", || {
             format!("transaction {start} is committed at one key and rolled back at another")
         })
     }
 }
 
 impl TransactionInvariants {
-    pub(in crate::stores) fn new(protocol: Arc<dyn LogProtocol>, isolation: Isolation) -> Self {
+    pub(super) fn new(protocol: Arc<dyn LogProtocol>, isolation: Isolation) -> Self {
         Self {
             protocol,
             transactions: SortedMap::new(),
-            given: SortedMap::new(),
+            issued: SortedMap::new(),
             is_serializable: isolation == Isolation::Serializable,
-            called: SortedMap::new(),
+            last_operation: SortedMap::new(),
             read: SortedMap::new(),
-            past: PreviousStates::default(),
+            previous: PreviousStates::default(),
         }
     }
 
-    /// A client sends a command. Checks that it has locked what it has read.
-    fn sent(&mut self, client: NodeId, command: &ShardCommand) -> Checked {
-        let known = self.transactions.entry(command.start).or_default();
+    /// Records a command that a client sends. When a serializable transaction commits, checks that it has locked all
+    /// keys that it has read.
+    fn on_command(&mut self, client: NodeId, command: &ShardCommand) -> Checked {
+        let transaction = self.transactions.entry(command.start).or_default();
         if matches!(
             command.action,
             ShardAction::Commit { .. } | ShardAction::RollBack | ShardAction::Decide { has_expired: true }
         ) {
-            known.released.insert(command.key.clone());
+            transaction.released.insert(command.key.clone());
         }
+
         match &command.action {
             ShardAction::Prewrite { primary, change } => {
-                known.client = Some(client);
-                known.primary = Some(primary.clone());
+                transaction.client = Some(client);
+                transaction.primary = Some(primary.clone());
                 if *change != Mutation::None {
-                    known.written.insert(command.key.clone());
+                    transaction.written.insert(command.key.clone());
                 }
             }
-            ShardAction::Commit { .. }
-                if self.is_serializable
-                    && !known.is_committing
-                    && known.client == Some(client)
-                    && known.primary.as_ref() == Some(&command.key) =>
-            {
-                known.is_committing = true;
-                let read = self.read.get(&client).into_iter().flatten();
-                if let Some(key) = read.into_iter().find(|key| !known.locked.contains(*key)) {
+            ShardAction::Commit { .. } if self.is_serializable && !transaction.is_committing => {
+                let commits_own_primary =
+                    transaction.client == Some(client) && transaction.primary.as_ref() == Some(&command.key);
+                if !commits_own_primary {
+                    return Ok(());
+                }
+                transaction.is_committing = true;
+                let mut read = self.read.get(&client).into_iter().flatten();
+                if let Some(key) = read.find(|key| !transaction.locked.contains(*key)) {
                     return violated(
                         "read locks",
                         format!("transaction {} commits, and has not locked {key}, which it has read", command.start),

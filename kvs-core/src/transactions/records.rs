@@ -1,7 +1,7 @@
 //! The keys of a shard with transactions: their versions and locks, and the commands that change them.
 //!
 //! Each command is atomic, because the shard's log orders them. Servers read no clock here, so all replicas stay equal.
-//! The client (`client/transaction.rs` in `kvs-process`) has the other half of the protocol.
+//! A transaction is identified by its start timestamp. The client's half of the protocol is in `coordinator.rs`.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -14,18 +14,18 @@ use kvs_process::model::{KVSOperation, KVSResponse, Key, Snapshot, StateMachine,
 use kvs_process::random::Random;
 use serde::{Deserialize, Serialize};
 
-use crate::stores::transactions::{Isolation, TransactionOptions};
+use super::{Isolation, TransactionOptions};
 
 /// The versions of a key, and its lock.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyRecord {
     /// The values by the start timestamps of their transactions. None is a deletion.
     pub values: SortedMap<Timestamp, Option<Value>>,
-    /// The committed versions: the start timestamp of each commit timestamp.
+    /// Maps the commit timestamp of each version to its start timestamp, under which `values` has the value.
     pub writes: SortedMap<Timestamp, Timestamp>,
     /// The start timestamps of transactions that were rolled back.
     pub rollbacks: SortedSet<Timestamp>,
-    /// The lock.
+    /// The lock of the transaction that is currently committing this key, if any.
     pub lock: Option<Lock>,
 }
 
@@ -112,13 +112,19 @@ impl Records {
 
     fn read(&self, key: &Key, at: Timestamp) -> KVSResponse {
         let Some(record) = self.keys.get(key) else { return KVSResponse::nothing() };
-        match &record.lock {
-            Some(lock) if lock.is_write && lock.start <= at && self.options.heeds_locks => {
-                KVSResponse::Transaction(TransactionReply::Locked(lock.clone()))
-            }
-            _ => record.version(at).map_or_else(KVSResponse::nothing, |(committed, value)| {
+        // A writer that started before `at` may still commit before `at`, so the reader must learn its outcome first.
+        if let Some(lock) = &record.lock
+            && lock.is_write
+            && lock.start <= at
+            && self.options.heeds_locks
+        {
+            return KVSResponse::Transaction(TransactionReply::Locked(lock.clone()));
+        }
+        match record.version(at) {
+            Some((committed, value)) => {
                 KVSResponse::GetAt(Versioned { value: value.clone(), version: Version::new(committed) })
-            }),
+            }
+            None => KVSResponse::nothing(),
         }
     }
 
@@ -128,12 +134,14 @@ impl Records {
         if *action == ShardAction::Read {
             return self.read(key, *start);
         }
+
         if self.keys.get(key).is_none() {
             self.keys.insert(key.clone(), KeyRecord::default());
         }
         let record = self.keys.get_mut(key);
         debug_assert!(record.is_some(), "the key has a record by now");
         let Some(record) = record else { return KVSResponse::nothing() };
+
         KVSResponse::Transaction(match action {
             ShardAction::Prewrite { primary, change } => record.prewrite(*start, primary, change, options),
             ShardAction::Commit { at } => record.commit(*start, *at),
@@ -144,27 +152,28 @@ impl Records {
 }
 
 impl KeyRecord {
-    /// Returns the newest value that was committed at or before a timestamp, with its own timestamp. None also if that
-    /// was a deletion.
+    /// Returns the newest value committed at or before `at`, with its commit timestamp. Returns `None` if the key
+    /// didn't exist or was deleted at that time.
     pub fn version(&self, at: Timestamp) -> Option<(Timestamp, &Value)> {
         let (committed, start) = self.writes.range(..=at).next_back()?;
         Some((*committed, self.values.get(start)?.as_ref()?))
     }
 
     /// Whether a transaction is committed here or has the lock.
-    pub fn has(&self, start: Timestamp) -> bool {
-        self.committed(start).is_some() || self.is_locked_by(start)
+    pub fn is_committed_or_locked_by(&self, start: Timestamp) -> bool {
+        self.commit_timestamp(start).is_some() || self.is_locked_by(start)
     }
 
-    /// Returns when a transaction was committed here. That is always later than its start.
-    fn committed(&self, start: Timestamp) -> Option<Timestamp> {
-        self.writes.range(start..).find(|(_, of)| **of == start).map(|(at, _)| *at)
+    /// Returns the commit timestamp of the transaction that began at `start`, if it has committed a write to this key.
+    fn commit_timestamp(&self, start: Timestamp) -> Option<Timestamp> {
+        self.writes.range(start..).find(|(_, writer)| **writer == start).map(|(at, _)| *at)
     }
 
     fn is_locked_by(&self, start: Timestamp) -> bool {
         self.lock.as_ref().is_some_and(|lock| lock.start == start)
     }
 
+    /// The first phase of a commit: locks the key, and stores the new value without making it visible.
     fn prewrite(
         &mut self,
         start: Timestamp,
@@ -172,25 +181,30 @@ impl KeyRecord {
         change: &Mutation,
         options: TransactionOptions,
     ) -> TransactionReply {
-        let checks = options.checks_conflicts && options.isolation != Isolation::ReadCommitted;
-        let has_newer = checks && self.writes.range(start..).next().is_some();
+        let checks_conflicts = options.checks_conflicts && options.isolation != Isolation::ReadCommitted;
+        let has_newer = checks_conflicts && self.writes.range(start..).next().is_some();
         // A late copy of a command of a committed transaction must not lock the key again.
-        if has_newer || self.rollbacks.contains(&start) || self.committed(start).is_some() {
+        if has_newer || self.rollbacks.contains(&start) || self.commit_timestamp(start).is_some() {
             return TransactionReply::Conflict;
         }
         if let Some(lock) = self.lock.as_ref().filter(|lock| lock.start != start) {
             return TransactionReply::Locked(lock.clone());
         }
-        let value = match change {
-            Mutation::Put(value) => Some(Some(value.clone())),
-            Mutation::Delete => Some(None),
-            Mutation::None => None,
-        };
-        self.lock = Some(Lock { start, primary: primary.clone(), is_write: value.is_some() });
-        self.values.extend(value.map(|value| (start, value)));
+
+        self.lock = Some(Lock { start, primary: primary.clone(), is_write: *change != Mutation::None });
+        match change {
+            Mutation::Put(value) => {
+                self.values.insert(start, Some(value.clone()));
+            }
+            Mutation::Delete => {
+                self.values.insert(start, None);
+            }
+            Mutation::None => {}
+        }
         TransactionReply::Prewritten
     }
 
+    /// The second phase of a commit: makes the value visible as of `at`, and releases the lock.
     fn commit(&mut self, start: Timestamp, at: Timestamp) -> TransactionReply {
         match self.lock.take_if(|lock| lock.start == start) {
             Some(lock) => {
@@ -199,12 +213,14 @@ impl KeyRecord {
                 }
                 TransactionReply::Committed(at)
             }
-            None => self.committed(start).map_or(TransactionReply::RolledBack, TransactionReply::Committed),
+            None => self.commit_timestamp(start).map_or(TransactionReply::RolledBack, TransactionReply::Committed),
         }
     }
 
+    /// Reports the outcome of the transaction whose primary key this is. An uncommitted transaction is rolled back if
+    /// its lock is missing or has expired.
     fn decide(&mut self, start: Timestamp, has_expired: bool, options: TransactionOptions) -> TransactionReply {
-        match self.committed(start) {
+        match self.commit_timestamp(start) {
             Some(at) => TransactionReply::Committed(at),
             None if self.is_locked_by(start) && !has_expired => TransactionReply::Running,
             None => self.roll_back(start, options),
@@ -212,10 +228,11 @@ impl KeyRecord {
     }
 
     fn roll_back(&mut self, start: Timestamp, options: TransactionOptions) -> TransactionReply {
-        if self.lock.take_if(|lock| lock.start == start).is_some() {
+        if self.is_locked_by(start) {
+            self.lock = None;
             self.values.remove(&start);
         }
-        // Also if the key isn't locked: the command that locks it may still arrive.
+        // Remember the rollback even if the key isn't locked, because a delayed prewrite may still arrive.
         if options.notes_rollbacks {
             self.rollbacks.insert(start);
         }

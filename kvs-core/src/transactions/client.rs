@@ -1,4 +1,7 @@
-//! The client library of the store: it sends what the coordinator asks for, and tells the user what that concludes.
+//! The client library for transactions.
+//!
+//! The [`Coordinator`] makes all decisions of the protocol. This module carries them out: it sends the coordinator's
+//! requests, feeds responses and timeouts back to it, and reports outcomes to the user.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -13,7 +16,12 @@ use serde::Serialize;
 
 use super::TransactionOptions;
 use super::bank::{self, Bank};
-use super::coordinator::{Coordinator, Next};
+use super::coordinator::{Coordinator, NextAction};
+
+/// The shortest pause before a client checks again whether another transaction has released its lock.
+const LOCK_POLL_MIN_MS: u64 = 50;
+/// The upper bound of the random time that is added to each such pause.
+const LOCK_POLL_JITTER_MS: u32 = 100;
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub(super) struct TransactionClient {
@@ -26,39 +34,40 @@ impl TransactionClient {
         Self { coordinator: Coordinator::new(options, timestamp_server), bank: Bank::default() }
     }
 
-    /// Takes the next steps of a transaction, until one needs a response. `call` is the user's latest one.
-    fn go_on(
+    /// Carries out the coordinator's actions, beginning with `next`, until a request is in flight or the user's queue
+    /// is empty. `call` is the user's most recent call.
+    fn drive(
         &mut self,
-        mut next: Next,
+        mut next: NextAction,
         mut call: Arc<Call>,
         connection: &mut Connection,
         cx: &mut Context<'_, ClientNode>,
     ) {
         loop {
             next = match next {
-                Next::Ask(op @ TransactionOp::Timestamp) if self.coordinator.has_own_timestamps() => {
+                NextAction::Send(op @ TransactionOp::Timestamp) if self.coordinator.has_own_timestamps() => {
                     let timestamp = TransactionReply::Timestamp(cx.wall_clock().as_us());
-                    self.coordinator.answered(&op, &KVSResponse::Transaction(timestamp), cx.now())
+                    self.coordinator.on_response(&op, &KVSResponse::Transaction(timestamp), cx.now())
                 }
-                Next::Ask(op) => {
+                NextAction::Send(op) => {
                     let server = if op.key().is_some() { call.to } else { Some(self.coordinator.timestamp_server()) };
                     let request = connection.new_request(KVSOperation::Transaction(op), cx);
                     connection.send(request, server, call, self, cx);
                     return;
                 }
-                Next::End(id, outcome) => {
-                    let next = self.coordinator.next(cx.now());
+                NextAction::Report(id, outcome) => {
+                    let next = self.coordinator.next_action(cx.now());
                     self.bank.continue_transfer(&outcome, connection.waiting());
                     connection.report(id, outcome, cx);
                     next
                 }
-                Next::Idle => {
+                NextAction::Idle => {
                     let refuses_begin = self.coordinator.refuses_begin();
                     let Some(next_call) = self.bank.next_call(connection.waiting(), refuses_begin) else { return };
                     call = next_call;
                     let request = connection.announce(call.op.clone(), cx);
-                    self.coordinator.begin(request.id, request.op.clone());
-                    self.coordinator.next(cx.now())
+                    self.coordinator.start_operation(request.id, request.op.clone());
+                    self.coordinator.next_action(cx.now())
                 }
             };
         }
@@ -68,7 +77,7 @@ impl TransactionClient {
 impl ClientLibrary for TransactionClient {
     fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
         if let Some(call) = connection.waiting().front().cloned() {
-            self.go_on(Next::Idle, call, connection, cx);
+            self.drive(NextAction::Idle, call, connection, cx);
         }
     }
 
@@ -82,32 +91,30 @@ impl ClientLibrary for TransactionClient {
         if !connection.accept(from, response) {
             return;
         }
-        let Some(KVSOperation::Transaction(asked)) =
-            connection.pending_for(response.id).map(|pending| &pending.request.op)
-        else {
-            return;
-        };
-        let next = self.coordinator.answered(asked, &response.result, cx.now());
+        let Some(pending) = connection.pending_for(response.id) else { return };
+        let KVSOperation::Transaction(sent) = &pending.request.op else { return };
+
+        let next = self.coordinator.on_response(sent, &response.result, cx.now());
         if self.coordinator.is_waiting() {
-            // Another transaction has the lock. The retry timer asks again.
-            let pause = Span::from_ms(50 + u64::from(cx.random_below(100)));
+            // Another transaction has the lock. Check again after a pause.
+            let pause = Span::from_ms(LOCK_POLL_MIN_MS + u64::from(cx.random_below(LOCK_POLL_JITTER_MS)));
             cx.set_timer(ClientTimer::Retry, pause);
         } else if let Some(pending) = connection.take_pending(cx) {
-            self.go_on(next, pending.call, connection, cx);
+            self.drive(next, pending.call, connection, cx);
         }
     }
 
     fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
         if self.coordinator.is_waiting() {
-            let next = self.coordinator.next(cx.now());
+            let next = self.coordinator.next_action(cx.now());
             if let Some(pending) = connection.take_pending(cx) {
-                self.go_on(next, pending.call, connection, cx);
+                self.drive(next, pending.call, connection, cx);
             }
         } else if let Some(pending) = connection.retry(self, cx)
-            && let KVSOperation::Transaction(asked) = &pending.request.op
+            && let KVSOperation::Transaction(sent) = &pending.request.op
         {
-            let next = self.coordinator.gave_up(asked, cx.now());
-            self.go_on(next, pending.call, connection, cx);
+            let next = self.coordinator.on_give_up(sent, cx.now());
+            self.drive(next, pending.call, connection, cx);
         }
     }
 
@@ -121,7 +128,8 @@ impl ClientLibrary for TransactionClient {
     }
 
     fn call(&self, connection: &Connection) -> Option<Call> {
-        // After the user has its outcome, the client still commits the other keys.
+        // The client commits the remaining keys after it has reported the outcome. Those requests don't count as a call
+        // in progress.
         if self.coordinator.has_operation() { connection.call() } else { None }
     }
 

@@ -1,0 +1,95 @@
+//! Reports a server's role and progress, both to the replicated log that runs the protocol and for display.
+
+use alloc::boxed::Box;
+use alloc::sync::Arc;
+
+use kvs_process::model::Request;
+use kvs_process::process::NodeId;
+use kvs_process::replication::LogCommand;
+use kvs_process::status::{EntryState, LogEntry, ServerRole, ServerStatus, Term};
+
+use super::{Form, PrimaryBackup};
+use crate::consensus::{AgreementProgress, ReplyRoute};
+
+impl AgreementProgress for PrimaryBackup {
+    fn status(&self) -> ServerStatus<'_> {
+        let term = (self.view.number > 0).then_some(Term::View(self.view.number));
+        ServerStatus {
+            leads: self.is_in_place(),
+            term,
+            log: Some(Box::new(self.log_entries())),
+            next_to_apply: self.last_op + 1,
+            ..ServerStatus::new(self.role())
+        }
+    }
+
+    fn applied(&self) -> Option<u64> {
+        None
+    }
+
+    fn undecided(&self) -> Option<u64> {
+        if self.is_in_place {
+            // A primary applies an operation after its backups. In a chain, the tail may still lack the pending ones.
+            return Some(if self.options.form == Form::Chain { self.pending.len() as u64 } else { 0 });
+        }
+        let done = self.has.get(&self.view.primary?.node)?;
+        Some(self.last_op.saturating_sub(*done))
+    }
+
+    fn orders_requests(&self) -> bool {
+        self.is_in_place()
+    }
+
+    /// In a chain, the tail hands keys over, because the head executes requests that a crash can still undo.
+    fn hands_over(&self) -> bool {
+        self.applies_last()
+    }
+
+    fn head(&self) -> Option<NodeId> {
+        if self.leads() { None } else { Some(self.view.primary?.node) }
+    }
+
+    fn is_idle(&self) -> bool {
+        !self.is_member()
+    }
+
+    fn unasked(&self) -> ReplyRoute<'_> {
+        // The tail of a chain replies to clients that sent their requests to the head.
+        if self.options.form == Form::Chain { ReplyRoute::Client } else { ReplyRoute::Discarded }
+    }
+}
+
+impl PrimaryBackup {
+    fn role(&self) -> ServerRole {
+        if self.options.form == Form::Chain {
+            self.role_in_chain()
+        } else if self.leads() {
+            ServerRole::Primary
+        } else if self.follows() {
+            ServerRole::Backup
+        } else {
+            ServerRole::Idle
+        }
+    }
+
+    /// Presents the recent and the pending operations as a log.
+    fn log_entries(&self) -> impl DoubleEndedIterator<Item = LogEntry> {
+        // A server in a chain applies an operation before the tail has it, so it can be both recent and pending.
+        let completed = self
+            .recent
+            .iter()
+            .filter(|(opn, ..)| self.options.form == Form::PrimaryBackup || !self.pending.contains_key(opn))
+            .map(|(opn, view, request)| log_entry(*opn, *view, request, EntryState::Applied));
+
+        let state = match self.options.form {
+            Form::PrimaryBackup => EntryState::Proposed,
+            Form::Chain => EntryState::Accepted,
+        };
+        let pending = self.pending.iter().map(move |(opn, request)| log_entry(*opn, self.view.number, request, state));
+        completed.chain(pending)
+    }
+}
+
+fn log_entry(opn: u64, view: u32, request: &Arc<Request>, state: EntryState) -> LogEntry {
+    LogEntry::new(opn, &LogCommand::Op(request.clone()), Some(Term::View(view)), state)
+}

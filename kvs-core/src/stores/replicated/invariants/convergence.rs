@@ -1,0 +1,143 @@
+//! Checks that the replicas of each shard end up with equal data, which reflects all acknowledged writes.
+//!
+//! A replica acknowledges a write before it gossips about it, so a crash may lose the write. At each crash, the writes
+//! that no running server has seen are therefore exempted from the check.
+
+use alloc::string::ToString;
+use alloc::vec::Vec;
+
+use kvs_process::model::{KVSOperation, Key, Request, Stored, Value};
+use kvs_process::process::{NodeId, Server};
+use kvs_process::routing::view::Shard;
+use kvs_process::status::MergedValues as _;
+use kvs_process::store::invariant::{Checked, ClusterView, Facts, violated_at};
+
+use super::GossipInvariants;
+use super::replica::lattice_of;
+use super::versions::VersionId;
+use crate::crdt::{LastWriteWins, Siblings};
+use crate::lattice::SetUnion;
+use crate::sharding::Ownership;
+use crate::storage::LatticeKVSCore;
+use crate::stores::shared_invariants::sharding;
+
+impl GossipInvariants {
+    /// Marks the writes as lost that have reached a server, but none of the `survivors` of a crash.
+    pub(super) fn record_lost_writes(&mut self, survivors: &[(NodeId, &Server)], facts: &Facts) {
+        for request in facts.requests.values().filter(|request| request.op.is_write()) {
+            if self.reached.contains(&request.id) && !survivors.iter().any(|(_, server)| self.has_seen(request, server))
+            {
+                self.lost.insert(request.id);
+            }
+        }
+    }
+
+    pub(super) fn check_convergence(&self, cluster: &dyn ClusterView, facts: &Facts) -> Checked {
+        for replicas in replicas_by_shard(cluster) {
+            self.check_shard(&replicas, cluster, facts)?;
+        }
+        Ok(())
+    }
+
+    fn check_shard(&self, replicas: &[NodeId], cluster: &dyn ClusterView, facts: &Facts) -> Checked {
+        let stores: Vec<(NodeId, &LatticeKVSCore)> =
+            replicas.iter().filter_map(|node| Some((*node, lattice_of(cluster.server(*node)?)?))).collect();
+        let Some(&(first_node, first_store)) = stores.first() else { return Ok(()) };
+        self.certificates.check_no_resurrection(first_store, cluster.now())?;
+
+        for (node, store) in &stores {
+            if !first_store.visible().eq(store.visible()) {
+                let what = "its data differs from the first replica's, and no update is in flight".to_string();
+                return violated_at("replica convergence", *node, what);
+            }
+        }
+
+        let sharding = cluster.server(first_node).and_then(sharding);
+        for request in facts.acknowledged.iter().filter_map(|id| facts.requests.get(id)) {
+            let Some(key) = request.op.written() else { continue };
+            let is_in_other_shard = sharding.is_some_and(|sharding| sharding.ownership(key) == Ownership::Elsewhere);
+            if is_in_other_shard || self.lost.contains(&request.id) {
+                continue;
+            }
+
+            if let Some(register) = first_store.get(key).and_then(Stored::get::<Siblings>)
+                && let Some((_, value)) = register.versions().find(|(dot, _)| request.context.covers(*dot))
+            {
+                let what = format!("{} was acknowledged, but has not replaced {value}, which it had seen", request.op);
+                return violated_at("replica convergence", NodeId(0), what);
+            }
+            // Look at all replicas: even if they agree that a key is deleted, their death certificates can come from
+            // different deletions.
+            if let KVSOperation::Put(key, value) = &request.op
+                && !stores.iter().any(|(_, store)| self.is_reflected(key, value, store))
+            {
+                let what = format!("put {key}={value} was acknowledged, but no replica has received it");
+                return violated_at("replica convergence", NodeId(0), what);
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a server has the result of a write, or a value that replaced it causally.
+    fn has_seen(&self, request: &Request, server: &Server) -> bool {
+        let Some(store) = lattice_of(server) else { return false };
+        if let Some((_, argument)) = request.op.as_update() {
+            let stored = store.only_key().and_then(|key| store.get(&key));
+            // Only a grow-only set reveals whether it includes a given update. For other types, assume that it does.
+            return stored.is_some_and(|all| all.get::<SetUnion<Value>>().is_none_or(|set| set.0.contains(argument)));
+        }
+
+        let Some(stored) = request.op.written().and_then(|key| store.get(key)) else { return false };
+        if let Some(register) = stored.get::<Siblings>() {
+            // The write replaces all siblings that its client had read.
+            let has_replaced = register.context().has_seen(&request.context)
+                && !register.versions().any(|(dot, _)| request.context.covers(dot));
+            if !has_replaced {
+                return false;
+            }
+        }
+        match &request.op {
+            KVSOperation::Put(key, value) => self.is_reflected(key, value, store),
+            _ => true,
+        }
+    }
+
+    /// Whether a store contains the put of `value`, or a later write that has replaced it.
+    fn is_reflected(&self, key: &Key, value: &Value, store: &LatticeKVSCore) -> bool {
+        let Some(stored) = store.get(key) else {
+            // A missing key is fine if it was deleted, because its death certificate may have expired.
+            return self.certificates.latest_deletion(key).is_some();
+        };
+
+        let mut versions = self.versions.with_value(key, value).peekable();
+        let lww = stored.get::<LastWriteWins>();
+        // Versions are recorded after each step, so a write that was superseded within its step has none. That happens
+        // if its timestamp was too old, or if causal delivery released it together with a later write of the same key.
+        let may_lose_at_once = lww.is_some() || (self.has_causal_delivery && stored.version().is_some());
+        if may_lose_at_once && versions.peek().is_none() {
+            return true;
+        }
+
+        versions.any(|version| match version {
+            VersionId::Dot(dot) => stored.get::<Siblings>().is_some_and(|register| register.context().covers(*dot)),
+            // Once the certificate of a later deletion has expired, an even older value may come back.
+            VersionId::Stamp(time, replica) => {
+                let deletion = self.certificates.latest_deletion(key);
+                Some((*time, *replica)) <= lww.map(LastWriteWins::rank).max(deletion)
+            }
+            VersionId::Causal(version) => Some(*version) <= stored.version(),
+            // These types of values don't guarantee that a newer write wins.
+            VersionId::Value(_) => true,
+        })
+    }
+}
+
+/// Returns the replicas that are up, by their shard in the newest shard map.
+fn replicas_by_shard(cluster: &dyn ClusterView) -> Vec<Vec<NodeId>> {
+    let is_replica = |node: &NodeId| cluster.is_up(*node) && cluster.server(*node).is_some();
+    let views = cluster.node_ids().filter_map(|node| Some(sharding(cluster.server(node)?)?.map().view()));
+    let replicas: Vec<NodeId> = cluster.node_ids().filter(is_replica).collect();
+    let Some(view) = views.max_by_key(|view| view.epoch) else { return vec![replicas] };
+    let members = |shard: &Shard| replicas.iter().copied().filter(|node| shard.nodes.contains(node)).collect();
+    view.shards.iter().map(members).collect()
+}
