@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kvs_core::storage::smr::{
-    Batches, ENTRY_OVERHEAD, Eviction, Expiry, KVStoreConfig, KVStoreSMR, SnapshotError, Touch, room,
+    Batches, ENTRY_OVERHEAD, Eviction, Expiry, KVStoreConfig, KVStoreSMR, SnapshotError, Touch, entry_size,
 };
 use kvs_process::model::{
     BatchData, BatchOperation, BatchResult, Cause, ChangeNotification, ChangePosition, KVStoreError, Key,
@@ -87,7 +87,7 @@ fn slots_execute_once_and_log_time_never_decreases() {
 
 #[test]
 fn size_limits_are_enforced() {
-    let two = room(&key("a"), &value("1")) + room(&key("bb"), &value("22"));
+    let two = entry_size(&key("a"), &value("1")) + entry_size(&key("bb"), &value("22"));
     assert_eq!(two, 2 + 4 + 2 * ENTRY_OVERHEAD);
     let mut store =
         store(KVStoreConfig { max_entries: 3, max_memory_bytes: two, max_value_bytes: 3, ..KVStoreConfig::default() });
@@ -142,7 +142,7 @@ fn lru_eviction_counts_only_reads_in_the_log() {
 
 #[test]
 fn eviction_frees_enough_space_and_keeps_the_written_key() {
-    let small = room(&key("a"), &value(""));
+    let small = entry_size(&key("a"), &value(""));
     let mut store = store(KVStoreConfig {
         max_memory_bytes: 3 * small,
         eviction: Eviction::OldestWrite,
@@ -228,7 +228,7 @@ fn batches_are_atomic() {
     assert_eq!(taken(&mut store, all), []);
     assert_eq!((store.metrics().rolled_back, store.metrics().done), (1, 2));
     // The rollback also restored derived data: expiration times and used space.
-    assert_eq!(store.room(), room(&key("a"), &value("1")) + room(&key("b"), &value("1")));
+    assert_eq!(store.room(), entry_size(&key("a"), &value("1")) + entry_size(&key("b"), &value("1")));
     store.begin_slot(2, at(60), Time::ZERO);
     assert_eq!(names(&store), ["a"]);
     assert_eq!(taken(&mut store, all).len(), 1);
@@ -469,7 +469,7 @@ struct Plain {
 
 impl Plain {
     fn room(&self) -> u64 {
-        self.data.iter().map(|(key, (value, _))| room(key, value)).sum()
+        self.data.iter().map(|(key, (value, _))| entry_size(key, value)).sum()
     }
 
     fn batch(&mut self, commands: &[BatchOperation], config: &KVStoreConfig) -> Vec<BatchResult> {
@@ -567,7 +567,7 @@ proptest! {
                 late.deserialize_state(&bytes).unwrap();
             }
             prop_assert!(one.size() <= config.max_entries && one.room() <= config.max_memory_bytes);
-            let room_now: u64 = one.state().data.iter().map(|(key, entry)| room(key, &entry.value)).sum();
+            let room_now: u64 = one.state().data.iter().map(|(key, entry)| entry_size(key, &entry.value)).sum();
             prop_assert_eq!(one.room(), room_now);
         }
         prop_assert_eq!(taken(&mut one, watched), taken(&mut other, also_watched));

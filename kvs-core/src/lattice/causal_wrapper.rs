@@ -1,3 +1,5 @@
+//! The value of a key in a causally consistent store.
+
 use alloc::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -12,9 +14,9 @@ use super::{CausalVersion, Dependencies, Merge};
 /// "causal+".
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CausalWrapper<T> {
-    /// The version.
+    /// The version of the write, which decides whether it wins a merge.
     pub version: CausalVersion,
-    /// The value.
+    /// The value that was written.
     pub value: T,
     /// The versions that the writer had seen.
     pub dependencies: Arc<Dependencies>,

@@ -1,3 +1,7 @@
+//! Counters that replicas can update without coordination.
+//!
+//! Both are from Shapiro et al., *A comprehensive study of Convergent and Commutative Replicated Data Types*, 2011.
+
 use serde::{Deserialize, Serialize};
 
 use super::{Merge, ReplicaId, VectorClock};
@@ -48,14 +52,16 @@ impl UpDownCounter {
 
     /// Returns the additions minus the subtractions.
     pub fn sum(&self) -> i128 {
-        let of = |side: &GrowOnlyCounter| i128::try_from(side.sum()).unwrap_or(i128::MAX);
-        of(&self.up) - of(&self.down)
+        let added = i128::try_from(self.up.sum()).unwrap_or(i128::MAX);
+        let subtracted = i128::try_from(self.down.sum()).unwrap_or(i128::MAX);
+        added - subtracted
     }
 }
 
 impl Merge for UpDownCounter {
     fn merge(&mut self, other: &Self) -> bool {
         let went_up = self.up.merge(&other.up);
-        self.down.merge(&other.down) || went_up
+        let went_down = self.down.merge(&other.down);
+        went_up || went_down
     }
 }

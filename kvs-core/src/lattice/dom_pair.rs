@@ -1,3 +1,5 @@
+//! The dominating pair: a value that is guarded by a clock.
+
 use core::cmp::Ordering;
 
 use serde::{Deserialize, Serialize};
@@ -12,9 +14,9 @@ use super::Merge;
 /// {y, z}, with the same clock. Included to show this mistake; [`MvRegister`](super::MvRegister) does it correctly.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DomPair<K, V> {
-    /// The clock.
+    /// A partially ordered timestamp, typically a vector clock.
     pub clock: K,
-    /// The value.
+    /// The value, typically a set that collects concurrent writes.
     pub value: V,
 }
 
@@ -28,7 +30,8 @@ impl<K: Merge + PartialOrd + Clone, V: Merge + Clone> Merge for DomPair<K, V> {
             }
             Some(Ordering::Equal) | None => {
                 let clock_changed = self.clock.merge(&other.clock);
-                self.value.merge(&other.value) || clock_changed
+                let value_changed = self.value.merge(&other.value);
+                clock_changed || value_changed
             }
         }
     }

@@ -1,3 +1,5 @@
+//! A deliberately flawed way to resolve concurrent writes with vector clocks.
+
 use core::cmp::Ordering;
 
 use serde::{Deserialize, Serialize};
@@ -13,24 +15,26 @@ use super::{Merge, VectorClock};
 /// difference. Included to show this mistake; [`CausalWrapper`](super::CausalWrapper) keeps the winner's own version.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JoinedClock<T> {
-    /// The clock.
+    /// The join of the clocks of all merged writes, including the writes that lost.
     pub clock: VectorClock,
-    /// The value.
+    /// The value of the winning write.
     pub value: T,
 }
 
 impl<T: Clone> Merge for JoinedClock<T> {
     fn merge(&mut self, other: &Self) -> bool {
-        let wins = match self.clock.partial_cmp(&other.clock) {
+        let other_wins = match self.clock.partial_cmp(&other.clock) {
             // The clock claims that `other` is already included, which may be wrong.
             Some(Ordering::Greater | Ordering::Equal) => return false,
             Some(Ordering::Less) => true,
             None => self.clock.lexicographic_cmp(&other.clock) == Ordering::Less,
         };
-        if wins {
+        if other_wins {
             self.value = other.value.clone();
         }
-        self.clock.merge(&other.clock) || wins
+
+        let clock_changed = self.clock.merge(&other.clock);
+        clock_changed || other_wins
     }
 }
 
@@ -51,16 +55,21 @@ mod tests {
 
     #[test]
     fn merge_order_changes_the_value_but_not_the_clock() {
-        let [p, q, r] = [with_clock(&[1], "p"), with_clock(&[0, 5], "q"), with_clock(&[1, 3, 1], "r")];
+        let p = with_clock(&[1], "p");
+        let q = with_clock(&[0, 5], "q");
+        let r = with_clock(&[1, 3, 1], "r");
         let merged = |values: [&JoinedClock<&'static str>; 3]| {
             let mut state = values[0].clone();
-            values[1..].iter().for_each(|value| {
+            for value in &values[1..] {
                 state.merge(value);
-            });
+            }
             state
         };
-        let (one, other) = (merged([&p, &q, &r]), merged([&p, &r, &q]));
-        assert_eq!((one.value, other.value), ("p", "r"));
-        assert_eq!(one.clock, other.clock);
+
+        let q_before_r = merged([&p, &q, &r]);
+        let r_before_q = merged([&p, &r, &q]);
+        assert_eq!(q_before_r.value, "p");
+        assert_eq!(r_before_q.value, "r");
+        assert_eq!(q_before_r.clock, r_before_q.clock);
     }
 }

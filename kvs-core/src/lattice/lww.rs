@@ -1,3 +1,5 @@
+//! Two meanings of "last write wins": last by timestamp ([`Lww`]), and last to arrive ([`LwwWrapper`]).
+
 use core::cmp::Ordering;
 
 use serde::{Deserialize, Serialize};
@@ -14,9 +16,9 @@ use super::{HybridTimestamp, Merge, ReplicaId};
 pub struct Lww<T> {
     /// The timestamp of the write.
     pub time: HybridTimestamp,
-    /// The replica that wrote it.
+    /// The replica that made the write, which breaks ties between equal timestamps.
     pub replica: ReplicaId,
-    /// The value.
+    /// The value that was written.
     pub value: T,
 }
 
@@ -30,10 +32,11 @@ impl<T> Lww<T> {
 impl<T: Ord + Clone> Merge for Lww<T> {
     fn merge(&mut self, other: &Self) -> bool {
         let order = self.rank().cmp(&other.rank()).then_with(|| self.value.cmp(&other.value));
-        if order == Ordering::Less {
+        let other_wins = order == Ordering::Less;
+        if other_wins {
             self.clone_from(other);
         }
-        order == Ordering::Less
+        other_wins
     }
 }
 
@@ -48,10 +51,10 @@ pub struct LwwWrapper<T>(pub T);
 
 impl<T: Clone + PartialEq> Merge for LwwWrapper<T> {
     fn merge(&mut self, other: &Self) -> bool {
-        let changes = self != other;
-        if changes {
+        let is_different = self != other;
+        if is_different {
             self.clone_from(other);
         }
-        changes
+        is_different
     }
 }

@@ -1,3 +1,5 @@
+//! Maps whose values are lattices, with and without removal of keys.
+
 use kvs_process::data::{SortedMap, SortedSet};
 use serde::{Deserialize, Serialize};
 
@@ -20,7 +22,10 @@ impl<K: Ord + Clone, V: Merge + Clone> Merge for MapUnion<K, V> {
         for (key, value) in &other.0 {
             changed |= match self.0.get_mut(key) {
                 Some(mine) => mine.merge(value),
-                None => self.0.insert(key.clone(), value.clone()).is_none(),
+                None => {
+                    self.0.insert(key.clone(), value.clone());
+                    true
+                }
             };
         }
         changed
@@ -51,7 +56,10 @@ impl<K: Ord + Clone, V: Merge + Clone> MapUnionWithTombstones<K, V> {
         }
         match self.map.0.get_mut(&key) {
             Some(mine) => mine.merge(&value),
-            None => self.map.0.insert(key, value).is_none(),
+            None => {
+                self.map.0.insert(key, value);
+                true
+            }
         }
     }
 
@@ -99,9 +107,16 @@ mod tests {
     #[test]
     fn removed_keys_never_reappear() {
         let mut map = MapUnionWithTombstones::default();
-        assert!(map.insert('k', Max(1)) && map.insert('k', Max(2)) && !map.insert('k', Max(1)));
+        assert!(map.insert('k', Max(1)));
+        assert!(map.insert('k', Max(2)));
+        assert!(!map.insert('k', Max(1)));
+
         let before = map.clone();
-        assert!(map.remove('k') && !map.remove('k') && !map.insert('k', Max(9)));
-        assert!(!map.merge(&before) && map.map().is_empty());
+        assert!(map.remove('k'));
+        assert!(!map.remove('k'));
+
+        assert!(!map.insert('k', Max(9)));
+        assert!(!map.merge(&before));
+        assert!(map.map().is_empty());
     }
 }

@@ -15,7 +15,8 @@
 //! | [`JoinedClock`] | one of the values, with the join of both clocks | **no**: not associative |
 //!
 //! If `merge` is commutative, associative and idempotent, replicas that have received the same writes have the same
-//! value, regardless of the order and number of deliveries. `BrokenLaw` names the law that a type breaks.
+//! value, regardless of the order and number of deliveries. [`check_laws`](kvs_process::model::check_laws) tests a type
+//! against these three laws.
 
 mod causal_wrapper;
 mod counter;

@@ -1,3 +1,5 @@
+//! A register that keeps concurrent writes side by side, and leaves the choice between them to the client.
+
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
@@ -18,15 +20,19 @@ use super::{Dot, MapUnion, Max, Merge, ReplicaId, VectorClock};
 /// first one, which may be another client's. That is why the register also tracks request IDs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MvRegister<T> {
+    /// The current values, by the ID that the writing replica assigned.
     versions: SortedMap<Dot, Sibling<T>>,
+    /// All writes seen so far. A write that is covered here but is missing from `versions` has been replaced.
     context: VectorClock,
     /// For each sender, the first request whose write may still be valid. All its earlier writes have been replaced.
     standing: MapUnion<Sender, Max<RequestId>>,
 }
 
+/// One of the concurrent values of a register.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Sibling<T> {
     value: T,
+    /// The client request that wrote the value, if known.
     by: Option<RequestId>,
 }
 
@@ -43,10 +49,12 @@ impl<T: Clone> MvRegister<T> {
     /// A duplicate of a request writes nothing if the first copy's value is still here or has been replaced.
     pub fn put(&mut self, replica: ReplicaId, value: T, read: &VectorClock, by: Option<RequestId>) {
         self.delete(read, by);
-        let is_here = |id| self.versions.values().any(|version| version.by == Some(id));
-        if by.is_some_and(|id| self.has_replaced(id) || is_here(id)) {
+
+        let is_stored = |id| self.versions.values().any(|version| version.by == Some(id));
+        if by.is_some_and(|id| self.has_replaced(id) || is_stored(id)) {
             return;
         }
+
         let count = self.context.bump(replica);
         self.versions.insert(Dot { replica, count }, Sibling { value, by });
     }
@@ -54,12 +62,17 @@ impl<T: Clone> MvRegister<T> {
     /// Removes the values that the writer had read and, if `by` is given, all earlier values of the same client.
     pub fn delete(&mut self, read: &VectorClock, by: Option<RequestId>) {
         let removed: Vec<_> = self.versions.extract_if(|dot, _| read.covers(*dot)).collect();
-        // Another replica may have executed a duplicate of the same request under another ID, for example after a
-        // crash. Mark the request itself as replaced, so that this value is removed, too.
-        let after = |id: RequestId| RequestId { sequence: id.sequence.saturating_add(1), ..id };
-        for first in removed.iter().filter_map(|(_, version)| version.by).map(after).chain(by) {
-            self.standing.0.entry(first.client.sender()).or_insert(Max(first)).merge(&Max(first));
+        for (_, sibling) in &removed {
+            // Another replica may have executed a retry of the same request as a separate write, for example after a
+            // crash. Mark the request itself as replaced, so that the retry's value is removed, too.
+            if let Some(id) = sibling.by {
+                self.replace_writes_before(RequestId { sequence: id.sequence.saturating_add(1), ..id });
+            }
         }
+        if let Some(id) = by {
+            self.replace_writes_before(id);
+        }
+
         self.context.merge(read);
         self.drop_replaced();
     }
@@ -72,6 +85,12 @@ impl<T: Clone> MvRegister<T> {
     /// Returns the clock of all writes seen.
     pub fn context(&self) -> &VectorClock {
         &self.context
+    }
+
+    /// Marks all writes that the sender of a request made before that request as replaced.
+    fn replace_writes_before(&mut self, id: RequestId) {
+        let first_valid = self.standing.0.entry(id.client.sender()).or_insert(Max(id));
+        first_valid.merge(&Max(id));
     }
 
     fn has_replaced(&self, id: RequestId) -> bool {
@@ -87,18 +106,22 @@ impl<T: Clone> MvRegister<T> {
 
 impl<T: Clone + PartialEq> Merge for MvRegister<T> {
     fn merge(&mut self, other: &Self) -> bool {
-        let before = self.versions.len();
-        let has_replaced = |dot: Dot| other.context.covers(dot) && !other.versions.contains_key(&dot);
-        self.versions.retain(|dot, _| !has_replaced(*dot));
+        let old_len = self.versions.len();
+
+        let is_replaced_by_other = |dot: Dot| other.context.covers(dot) && !other.versions.contains_key(&dot);
+        self.versions.retain(|dot, _| !is_replaced_by_other(*dot));
         for (dot, version) in &other.versions {
             if !self.context.covers(*dot) {
                 self.versions.insert(*dot, version.clone());
             }
         }
-        // Every new version also changes one of these two, so they show whether anything was added.
-        let has_learnt = self.context.merge(&other.context) | self.standing.merge(&other.standing);
+
+        let context_changed = self.context.merge(&other.context);
+        let standing_changed = self.standing.merge(&other.standing);
         self.drop_replaced();
-        has_learnt || self.versions.len() != before
+
+        // Adding a value always changes the context, so the length only has to reveal removals.
+        context_changed || standing_changed || self.versions.len() != old_len
     }
 }
 
@@ -109,18 +132,26 @@ mod tests {
 
     use super::*;
 
+    fn replica(node: u32, incarnation: u32) -> ReplicaId {
+        ReplicaId { node: NodeId(node), incarnation, epoch: 0 }
+    }
+
     fn values<T: Clone>(register: &MvRegister<T>) -> Vec<T> {
         register.versions().map(|(_, value)| value.clone()).collect()
     }
 
     #[test]
     fn replaced_values_never_reappear_in_any_merge_order() {
-        let [a, b] = [0, 1].map(|node| ReplicaId { node: NodeId(node), incarnation: 0, epoch: 0 });
-        let (mut x, mut y) = (MvRegister::default(), MvRegister::default());
+        let a = replica(0, 0);
+        let b = replica(1, 0);
+        let mut x = MvRegister::default();
+        let mut y = MvRegister::default();
+
         x.put(a, 'x', &VectorClock::default(), None);
         y.put(b, 'y', &VectorClock::default(), None);
         let mut z = x.clone();
         z.put(a, 'z', x.context(), None);
+
         for order in [[&x, &y, &z], [&x, &z, &y], [&z, &x, &y]] {
             let mut register = MvRegister::default();
             for state in order {
@@ -132,7 +163,7 @@ mod tests {
 
     #[test]
     fn blind_writes_add_siblings_and_informed_writes_replace_them() {
-        let a = ReplicaId { node: NodeId(0), incarnation: 0, epoch: 0 };
+        let a = replica(0, 0);
         let mut register = MvRegister::default();
         register.put(a, 1, &VectorClock::default(), None);
         register.put(a, 2, &VectorClock::default(), None);
@@ -142,7 +173,8 @@ mod tests {
         assert_eq!(values(&register), [3]);
         let read = register.context().clone();
         register.delete(&read, None);
-        assert!(values(&register).is_empty() && !register.context().is_empty());
+        assert!(values(&register).is_empty());
+        assert!(!register.context().is_empty());
     }
 
     /// Returns the given request of a client. The client starts a new session after its second request.
@@ -161,35 +193,48 @@ mod tests {
 
     #[test]
     fn clients_replace_only_their_own_writes_at_any_replica() {
-        let [a, b] = [0, 1].map(|node| ReplicaId { node: NodeId(node), incarnation: 0, epoch: 0 });
+        let a = replica(0, 0);
+        let b = replica(1, 0);
         let nothing = VectorClock::default();
-        let (mut x, mut y) = (MvRegister::default(), MvRegister::default());
+        let mut x = MvRegister::default();
+        let mut y = MvRegister::default();
+
         // Another client writes first on the same replica, so a context that covers the second write would also cover
         // the first.
         x.put(a, "other", &nothing, request(8, 1));
         x.put(a, "first", &nothing, request(9, 1));
         y.put(b, "second", &nothing, request(9, 2));
-        assert_eq!((merged(&[&x, &y]), merged(&[&y, &x])), (vec!["other", "second"], vec!["other", "second"]));
+        assert_eq!(merged(&[&x, &y]), vec!["other", "second"]);
+        assert_eq!(merged(&[&y, &x]), vec!["other", "second"]);
+
         y.delete(&nothing, request(9, 3));
-        assert_eq!((merged(&[&x, &y]), merged(&[&y, &x])), (vec!["other"], vec!["other"]));
+        assert_eq!(merged(&[&x, &y]), vec!["other"]);
+        assert_eq!(merged(&[&y, &x]), vec!["other"]);
     }
 
     #[test]
     fn duplicate_requests_count_as_one_write() {
-        let names = [(0, 0), (0, 1), (1, 0)];
-        let [a, a_again, b] = names.map(|(node, incarnation)| ReplicaId { node: NodeId(node), incarnation, epoch: 0 });
+        let a = replica(0, 0);
+        let a_again = replica(0, 1);
+        let b = replica(1, 0);
         let nothing = VectorClock::default();
-        let (mut before, mut after) = (MvRegister::default(), MvRegister::default());
+        let mut before = MvRegister::default();
+        let mut after = MvRegister::default();
+
         before.put(a, 1, &nothing, request(9, 1));
         let mut copy = before.clone();
         copy.put(b, 1, &nothing, request(9, 1));
         assert_eq!(copy, before);
+
         // The replica crashes. Then the retry arrives.
         after.put(a_again, 1, &nothing, request(9, 1));
+
         // Another client reads and deletes the value. The first copy must not come back.
         let read = after.context().clone();
         after.delete(&read, request(8, 1));
-        assert_eq!((merged(&[&before, &after]), merged(&[&after, &before])), (Vec::new(), Vec::new()));
+        assert!(merged(&[&before, &after]).is_empty());
+        assert!(merged(&[&after, &before]).is_empty());
+
         after.put(b, 1, &nothing, request(9, 1));
         assert!(values(&after).is_empty());
     }

@@ -1,3 +1,5 @@
+//! The two lattices that every totally ordered type gives: its maximum and its minimum.
+
 use serde::{Deserialize, Serialize};
 
 use super::Merge;
@@ -9,11 +11,11 @@ pub struct Max<T>(pub T);
 
 impl<T: Ord + Clone> Merge for Max<T> {
     fn merge(&mut self, other: &Self) -> bool {
-        let changes = other.0 > self.0;
-        if changes {
+        let other_wins = other.0 > self.0;
+        if other_wins {
             self.clone_from(other);
         }
-        changes
+        other_wins
     }
 }
 
@@ -24,10 +26,10 @@ pub struct Min<T>(pub T);
 
 impl<T: Ord + Clone> Merge for Min<T> {
     fn merge(&mut self, other: &Self) -> bool {
-        let changes = other.0 < self.0;
-        if changes {
+        let other_wins = other.0 < self.0;
+        if other_wins {
             self.clone_from(other);
         }
-        changes
+        other_wins
     }
 }

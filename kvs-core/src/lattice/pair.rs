@@ -1,3 +1,5 @@
+//! The product of two lattices.
+
 use serde::{Deserialize, Serialize};
 
 use super::Merge;
@@ -9,6 +11,7 @@ pub struct Pair<A, B>(pub A, pub B);
 impl<A: Merge, B: Merge> Merge for Pair<A, B> {
     fn merge(&mut self, other: &Self) -> bool {
         let first_changed = self.0.merge(&other.0);
-        self.1.merge(&other.1) || first_changed
+        let second_changed = self.1.merge(&other.1);
+        first_changed || second_changed
     }
 }

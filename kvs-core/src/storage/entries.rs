@@ -1,3 +1,5 @@
+//! One interface to the two kinds of store that a server without a replicated log can have.
+
 use kvs_process::message::sharding::Parcel;
 use kvs_process::model::{KVSOperation, KVSResponse, Key, Replica, StateMachine};
 use kvs_process::status::StorageRef;
@@ -8,10 +10,19 @@ use super::{KVSCore, LatticeKVSCore};
 /// The keys and values of a server that executes requests as they arrive. They can move to another server, key by key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub enum Entries {
-    /// One value per key: each key has one server.
+    /// Plain values, for a store in which each key lives on a single server.
     Core(KVSCore),
     /// Values that replicas merge.
     Lattice(LatticeKVSCore),
+}
+
+/// The result of a client's write.
+#[derive(Debug)]
+pub struct WriteOutcome {
+    /// The response to send to the client.
+    pub response: KVSResponse,
+    /// False if the write was refused, or if merging it left the stored value as it was.
+    pub has_changed: bool,
 }
 
 impl Entries {
@@ -22,18 +33,23 @@ impl Entries {
         }
     }
 
-    /// Executes a write, and refuses those that this store doesn't support. Also returns whether the store has changed.
-    pub fn write(&mut self, op: &KVSOperation, replica: Replica<'_>) -> (KVSResponse, bool) {
+    /// Executes a write, or refuses it if this kind of store doesn't support the operation.
+    pub fn write(&mut self, op: &KVSOperation, replica: Replica<'_>) -> WriteOutcome {
         match self {
             Self::Core(core) => {
                 let response = core.apply_command(op);
                 let has_changed = response.refusal().is_none();
-                (response, has_changed)
+                WriteOutcome { response, has_changed }
             }
-            Self::Lattice(store) => match (store.write(op, replica), op) {
-                (Ok(has_changed), KVSOperation::Delete(_)) => (KVSResponse::DeleteOk, has_changed),
-                (Ok(has_changed), _) => (KVSResponse::PutOk, has_changed),
-                (Err(error), _) => (KVSResponse::Refused(error), false),
+            Self::Lattice(store) => match store.write(op, replica) {
+                Ok(has_changed) => {
+                    let response = match op {
+                        KVSOperation::Delete(_) => KVSResponse::DeleteOk,
+                        _ => KVSResponse::PutOk,
+                    };
+                    WriteOutcome { response, has_changed }
+                }
+                Err(error) => WriteOutcome { response: KVSResponse::Refused(error), has_changed: false },
             },
         }
     }
@@ -46,7 +62,8 @@ impl Entries {
         }
     }
 
-    /// Stores a packed state. Ignores one from another kind of store. Returns whether it changed the store.
+    /// Stores the state of a key that another server has packed, and returns whether the store has changed. A parcel
+    /// from the other kind of store is ignored.
     pub fn unpack(&mut self, key: &Key, parcel: &Parcel) -> bool {
         match (self, parcel) {
             (Self::Core(core), Parcel::Value(value)) => {

@@ -1,4 +1,8 @@
 //! The keys that a group of replicas owns.
+//!
+//! Each shard is replicated by one group of servers, and a shard map assigns each key to a shard. When a new map takes
+//! effect, some keys change owners. [`Group`] keeps both maps and tracks the unfinished transfers, from which it knows
+//! the keys that it may serve. The steps of a transfer are in `moves.rs`.
 
 use alloc::sync::Arc;
 
@@ -16,11 +20,12 @@ use serde::{Deserialize, Serialize};
 pub struct Group {
     #[serde(skip)]
     pub(super) rules: MoveRules,
-    /// The number of servers in all groups. They are the first nodes.
+    /// The number of servers in all groups. Servers have the node IDs below this number.
     #[serde(skip)]
     servers: u32,
     name: ShardName,
     map: Arc<ShardMap>,
+    /// The previous shard map, which says where incoming keys come from.
     before: Arc<ShardMap>,
     /// The groups that have not handed over their keys yet.
     pub(super) waiting_for: SortedSet<ShardName>,
@@ -38,11 +43,18 @@ pub struct GroupSnapshot {
 }
 
 impl Group {
-    /// Creates the group that keeps the shard `name`, in the first shard map. It may have no shard there. `servers`:
-    /// the number of servers in all groups.
+    /// Creates the group for the shard `name`. `map` is the initial shard map, which need not include that shard yet.
+    /// `servers` is the number of servers in all groups.
     pub fn new(rules: MoveRules, servers: u32, name: ShardName, map: Arc<ShardMap>) -> Self {
-        let (waiting_for, leaving) = (SortedSet::new(), SortedSet::new());
-        Self { rules, servers, name, before: map.clone(), map, waiting_for, leaving }
+        Self {
+            rules,
+            servers,
+            name,
+            before: map.clone(),
+            map,
+            waiting_for: SortedSet::new(),
+            leaving: SortedSet::new(),
+        }
     }
 
     /// Returns the name of the group's shard.
@@ -57,8 +69,8 @@ impl Group {
 
     /// Returns the servers that keep a shard now, or kept it in the previous shard map.
     pub fn servers_of(&self, shard: &ShardName) -> &[NodeId] {
-        let mut maps = [&self.map, &self.before].into_iter();
-        maps.find_map(|map| map.view().shard(shard)).map_or(&[], |shard| &shard.nodes)
+        let shard = self.map.view().shard(shard).or_else(|| self.before.view().shard(shard));
+        shard.map_or(&[], |shard| &shard.nodes)
     }
 
     pub(crate) fn is_server(&self, node: NodeId) -> bool {
@@ -92,13 +104,18 @@ impl Group {
 
     /// Whether the group answers requests for a key now.
     pub(crate) fn serves(&self, key: &Key) -> bool {
-        let (owner, giver) = (&self.map.shard_of(key).name, &self.before.shard_of(key).name);
+        let owner = &self.map.shard_of(key).name;
+        let previous_owner = &self.before.shard_of(key).name;
         if *owner == self.name {
-            return !self.waiting_for.contains(giver);
+            return !self.waiting_for.contains(previous_owner);
         }
-        !self.rules.fencing && *giver == self.name && self.leaving.contains(owner)
+
+        // Without fencing, the previous owner keeps serving a key until it has been handed over. This is unsafe on
+        // purpose: it shows how writes get lost during a move.
+        !self.rules.fencing && *previous_owner == self.name && self.leaving.contains(owner)
     }
 
+    /// Whether the group currently serves all keys of an operation.
     pub(super) fn accepts(&self, op: &KVSOperation) -> bool {
         match op {
             KVSOperation::GetAll => self.waiting_for.is_empty() && self.map.view().shard(&self.name).is_some(),
@@ -106,15 +123,27 @@ impl Group {
         }
     }
 
+    /// Switches to the next shard map, and works out which groups it must exchange keys with.
     pub(super) fn enter(&mut self, view: Arc<ShardView>) {
         let next = Arc::new(self.map.of(view));
         self.before = core::mem::replace(&mut self.map, next);
-        let sources =
-            |shard: &Shard| shard.nodes.first().map(|node| self.map.sources(&self.before, *node)).unwrap_or_default();
+
         let view = self.map.view();
-        self.waiting_for = view.shard(&self.name).map(sources).unwrap_or_default();
-        let receives = |shard: &&Shard| shard.name != self.name && sources(shard).contains(&self.name);
-        self.leaving = view.shards.iter().filter(receives).map(|shard| shard.name.clone()).collect();
+        self.waiting_for = view.shard(&self.name).map(|shard| self.sources_of(shard)).unwrap_or_default();
+        self.leaving = view
+            .shards
+            .iter()
+            .filter(|shard| shard.name != self.name && self.sources_of(shard).contains(&self.name))
+            .map(|shard| shard.name.clone())
+            .collect();
+    }
+
+    /// Returns the shards of the previous map from which `shard` receives keys.
+    fn sources_of(&self, shard: &Shard) -> SortedSet<ShardName> {
+        match shard.nodes.first() {
+            Some(node) => self.map.sources(&self.before, *node),
+            None => SortedSet::new(),
+        }
     }
 
     pub(super) fn snapshot(&self) -> GroupSnapshot {
@@ -124,7 +153,9 @@ impl Group {
 
     pub(super) fn install(&mut self, snapshot: &GroupSnapshot) {
         let GroupSnapshot { view, before, waiting_for, leaving } = snapshot.clone();
-        (self.map, self.before) = (self.map.of(view).into(), self.map.of(before).into());
-        (self.waiting_for, self.leaving) = (waiting_for, leaving);
+        self.before = self.map.of(before).into();
+        self.map = self.map.of(view).into();
+        self.waiting_for = waiting_for;
+        self.leaving = leaving;
     }
 }

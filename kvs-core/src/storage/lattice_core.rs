@@ -1,3 +1,11 @@
+//! The store of a replica that merges values instead of ordering writes.
+//!
+//! Each key has a mergeable state ([`Stored`]). A client's write produces a new state, which is then merged in just
+//! like a state from another replica. The store also maintains the logical clocks that new writes are stamped with.
+//!
+//! Most stores are maps. Some hold a single *object*, such as a counter or a set, whose requests name no key. The
+//! object is then stored under a fixed key.
+
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 use core::sync::atomic::AtomicU64;
@@ -13,52 +21,10 @@ use serde::Serialize;
 
 use crate::crdt;
 
-/// The state of a key with its digest, which is computed when it is first needed. In a store at rest, replicas compare
-/// digests far more often than a state changes; under load, states change more often.
-#[derive(Debug, Serialize)]
-#[serde(transparent)]
-struct Digested {
-    stored: Stored,
-    /// 0 if it has not been needed.
-    #[serde(skip)]
-    digest: AtomicU64,
-}
-
-impl Digested {
-    fn new(stored: Stored) -> Self {
-        Self { stored, digest: AtomicU64::new(0) }
-    }
-
-    fn digest(&self) -> u64 {
-        match self.digest.load(Relaxed) {
-            0 => {
-                let digest = self.stored.digest();
-                self.digest.store(digest, Relaxed);
-                digest
-            }
-            known => known,
-        }
-    }
-}
-
-impl Clone for Digested {
-    fn clone(&self) -> Self {
-        Self { stored: self.stored.clone(), digest: AtomicU64::new(self.digest.load(Relaxed)) }
-    }
-}
-
-impl PartialEq for Digested {
-    fn eq(&self, other: &Self) -> bool {
-        self.stored == other.stored
-    }
-}
-
-impl Eq for Digested {}
-
 /// A store for operations that arrive in any order: states are merged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct LatticeKVSCore {
-    /// The key of the object, if requests are about one and name no key.
+    /// The fixed key of the store's single object. None if the store is a map.
     #[serde(skip)]
     only_key: Option<Key>,
     /// The value of a key before its first write. All values have its type.
@@ -81,16 +47,18 @@ impl LatticeKVSCore {
         Self { only_key, initial, entries: SortedMap::new(), timestamps, clocks: Clocks::default(), changed: None }
     }
 
-    pub(crate) fn remembering_changes(mut self) -> Self {
+    /// Makes the store record which keys change, for [`take_changes`](Self::take_changes).
+    pub(crate) fn with_change_tracking(mut self) -> Self {
         self.changed = Some(SortedSet::new());
         self
     }
 
+    /// Returns the keys that have changed since the last call.
     pub(crate) fn take_changes(&mut self) -> SortedSet<Key> {
         self.changed.as_mut().map(core::mem::take).unwrap_or_default()
     }
 
-    fn note(&mut self, key: &Key) {
+    fn record_change(&mut self, key: &Key) {
         if let Some(changed) = &mut self.changed {
             changed.insert(key.clone());
         }
@@ -105,21 +73,23 @@ impl LatticeKVSCore {
         Ok(self.merge(&key, &new))
     }
 
+    /// Returns the key that an operation writes, or else the key of the store's single object.
     pub(crate) fn key_of(&self, op: &KVSOperation) -> Option<Key> {
         op.written().cloned().or_else(|| self.only_key())
     }
 
-    /// Returns the key of the object, if the store keeps one.
+    /// Returns the key of the store's single object. None if the store is a map.
     pub fn only_key(&self) -> Option<Key> {
         self.only_key.clone()
     }
 
     /// Returns the values of the object, such as the elements of a set. None if the store keeps a map.
-    pub fn total(&self) -> Option<Vec<Value>> {
+    pub fn object_values(&self) -> Option<Vec<Value>> {
         Some(self.get(&self.only_key()?).unwrap_or(&self.initial).values())
     }
 
-    /// Returns a state from a disk or a real network with the type of this store's values. None if it has another one.
+    /// Converts a state to this store's value type. States from a disk or a real network arrive as bytes, and are
+    /// decoded here. Returns None if the state has a different type.
     pub(crate) fn decoded(&self, stored: &Stored) -> Option<Stored> {
         self.initial.decoded(stored)
     }
@@ -136,14 +106,14 @@ impl LatticeKVSCore {
         self.clocks.latest
     }
 
-    /// Advances the clock after a crash, so that new writes get later timestamps than those that replicas have
-    /// forgotten since.
+    /// Advances the clock to at least `to`, so that new writes get later timestamps. Recovery uses this to restore the
+    /// clock, which can be ahead of all values that are still stored.
     pub(crate) fn advance_clock(&mut self, to: HybridTimestamp) {
         self.clocks.latest = self.clocks.latest.max(to);
     }
 
     /// Returns the timestamp that clients carry to the next replica. It is zero if timestamps come from wall clocks.
-    pub fn latest(&self) -> HybridTimestamp {
+    pub fn client_timestamp(&self) -> HybridTimestamp {
         match self.timestamps {
             Timestamps::Hybrid => self.clocks.latest,
             Timestamps::WallClock => HybridTimestamp::default(),
@@ -158,40 +128,44 @@ impl LatticeKVSCore {
         }
         let Some(other) = self.decoded(other) else { return false };
         let mine = mine.cloned();
+
         if let Some(version) = other.version() {
             self.clocks.lamport = self.clocks.lamport.max(version.lamport);
         }
         if self.timestamps == Timestamps::Hybrid {
             self.observe(&other);
         }
-        // Replicas with equal states share one allocation from now on, so the next rumor about the key costs one
-        // pointer comparison.
-        let (merged, has_changed) = match mine {
-            None => (other, true),
-            Some(mine) if mine == other => (other, false),
+
+        // If the result equals `other`, store `other` itself. Both replicas then share one allocation, and the next
+        // merge of this state ends at the pointer comparison in `is_same`.
+        let merged = match mine {
+            None => other,
+            Some(mine) if mine == other => {
+                self.entries.insert(key.clone(), Digested::new(other));
+                return false;
+            }
             Some(mut mine) => {
-                if !mine.merge(&other) {
+                let has_changed = mine.merge(&other);
+                if !has_changed {
                     return false;
                 }
-                (if mine == other { other } else { mine }, true)
+                if mine == other { other } else { mine }
             }
         };
         self.entries.insert(key.clone(), Digested::new(merged));
-        if has_changed {
-            self.note(key);
-        }
-        has_changed
+        self.record_change(key);
+        true
     }
 
     /// Removes a key without leaving a tombstone.
     pub(crate) fn forget(&mut self, key: &Key) -> Option<Stored> {
-        self.note(key);
-        self.entries.remove(key).map(|kept| kept.stored)
+        self.record_change(key);
+        self.entries.remove(key).map(|entry| entry.stored)
     }
 
     /// Returns the state of a key.
     pub fn get(&self, key: &Key) -> Option<&Stored> {
-        self.entries.get(key).map(|kept| &kept.stored)
+        self.entries.get(key).map(|entry| &entry.stored)
     }
 
     /// Returns the digest of a key's state.
@@ -200,12 +174,12 @@ impl LatticeKVSCore {
     }
 
     pub(crate) fn digests(&self) -> impl Iterator<Item = (&Key, u64)> {
-        self.entries.iter().map(|(key, kept)| (key, kept.digest()))
+        self.entries.iter().map(|(key, entry)| (key, entry.digest()))
     }
 
     /// Iterates over all entries in key order, deleted keys included.
     pub fn iter(&self) -> impl Iterator<Item = (&Key, &Stored)> {
-        self.entries.iter().map(|(key, kept)| (key, &kept.stored))
+        self.entries.iter().map(|(key, entry)| (key, &entry.stored))
     }
 }
 
@@ -223,3 +197,49 @@ impl MergedValues for LatticeKVSCore {
         Box::new(self.iter().filter(move |(_, stored)| !expires(stored)))
     }
 }
+
+/// The state of a key, with a cache for its digest.
+///
+/// The digest is cached because idle replicas compare the same digests again and again. It is computed lazily because
+/// under load, a state often changes before its digest is needed.
+#[derive(Debug, Serialize)]
+#[serde(transparent)]
+struct Digested {
+    stored: Stored,
+    /// [`Self::NOT_COMPUTED`] until the first use.
+    #[serde(skip)]
+    digest: AtomicU64,
+}
+
+impl Digested {
+    const NOT_COMPUTED: u64 = 0;
+
+    fn new(stored: Stored) -> Self {
+        Self { stored, digest: AtomicU64::new(Self::NOT_COMPUTED) }
+    }
+
+    fn digest(&self) -> u64 {
+        match self.digest.load(Relaxed) {
+            Self::NOT_COMPUTED => {
+                let digest = self.stored.digest();
+                self.digest.store(digest, Relaxed);
+                digest
+            }
+            cached => cached,
+        }
+    }
+}
+
+impl Clone for Digested {
+    fn clone(&self) -> Self {
+        Self { stored: self.stored.clone(), digest: AtomicU64::new(self.digest.load(Relaxed)) }
+    }
+}
+
+impl PartialEq for Digested {
+    fn eq(&self, other: &Self) -> bool {
+        self.stored == other.stored
+    }
+}
+
+impl Eq for Digested {}

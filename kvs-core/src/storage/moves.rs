@@ -1,12 +1,13 @@
 //! The steps by which keys move between groups of replicas.
 //!
-//! 1. A group enters the next shard map at one place of its log. From there on, it refuses keys that it doesn't own any
-//!    more.
-//! 2. It hands these keys over, with the last response to each client. The new owner stores them at one place of its
-//!    own log, and answers for them from there on. It ignores a repeated step.
-//! 3. Then the old owner deletes them.
+//! Each step is a command in the log of a group, so all its replicas execute the step at the same point:
 //!
-//! A group enters the next shard map when all its moves are done.
+//! 1. **Enter**: the group switches to the next shard map, and from then on refuses the keys that it no longer owns.
+//! 2. **Install**: the new owner stores these keys, along with the old owner's last response to each client, and
+//!    starts to serve them.
+//! 3. **Forget**: the old owner deletes its copy.
+//!
+//! Repeating a step has no effect. A group can only enter the next shard map when all its moves are done.
 //!
 //! **Guarantee**: at most one group answers for a key, and a client's request takes effect once, whichever group
 //! executes it.
@@ -20,59 +21,64 @@ use serde::de::DeserializeOwned;
 
 use super::{Machine, Sessions};
 
-/// Decodes the beginning of a step's content.
-fn decoded<T: DeserializeOwned>(step: &KeyMove) -> Option<T> {
-    postcard::take_from_bytes(&step.content).ok().map(|(content, _)| content)
-}
-
 impl Machine {
+    /// Returns the step that switches a group to the shard map of `view`.
     pub(crate) fn step_to_enter(view: &Arc<ShardView>) -> KVSOperation {
         KVSOperation::Move(KeyMove { step: MoveStep::Enter, epoch: view.epoch, content: to_bytes(view).into() })
     }
 
-    /// Returns the step with which the group of a shard stores the keys that it receives from this one.
+    /// Returns the step that hands `receiver` the keys that it takes over from this group. Returns None if the store
+    /// isn't sharded.
     pub fn step_to_install(&self, receiver: &ShardName) -> Option<KVSOperation> {
         let group = self.group.as_deref()?;
         let mut moved = self.state.clone();
         moved.to_mut().retain(&|key| group.map().shard_of(key).name == *receiver);
         let served = if group.rules.responses_move { self.served.clone() } else { Sessions::default() };
+
         let content = to_bytes(&(group.name(), moved.save(), served)).into();
         Some(KVSOperation::Move(KeyMove { step: MoveStep::Install, epoch: group.epoch(), content }))
     }
 
-    /// Returns the step with which this group deletes the keys that another one has stored.
+    /// Returns the step that deletes this group's copy of the keys that `receiver` has installed. Returns None if the
+    /// store isn't sharded.
     pub fn step_to_forget(&self, receiver: &ShardName) -> Option<KVSOperation> {
         let epoch = self.group.as_ref()?.epoch();
         Some(KVSOperation::Move(KeyMove { step: MoveStep::Forget, epoch, content: to_bytes(receiver).into() }))
     }
 
-    /// Whether this group has executed a step. Repeating it would change nothing.
-    pub(super) fn has_done(&self, step: &KeyMove) -> bool {
+    /// Whether this group has already executed a step.
+    pub(super) fn has_executed(&self, step: &KeyMove) -> bool {
         let Some(group) = &self.group else { return false };
-        let open = match step.step {
+        let pending_shards = match step.step {
             MoveStep::Enter => return step.epoch <= group.epoch(),
             MoveStep::Install => &group.waiting_for,
             MoveStep::Forget => &group.leaving,
         };
-        let is_open = || decoded::<ShardName>(step).is_some_and(|other| open.contains(&other));
-        step.epoch < group.epoch() || (step.epoch == group.epoch() && !is_open())
+        let is_pending = || decode_content::<ShardName>(step).is_some_and(|other| pending_shards.contains(&other));
+        step.epoch < group.epoch() || (step.epoch == group.epoch() && !is_pending())
     }
 
     /// Executes a step, unless it is done. Returns None if the group isn't ready for it.
-    pub(super) fn take_step(&mut self, step: &KeyMove) -> Option<KVSResponse> {
-        if self.has_done(step) {
+    pub(super) fn execute_step(&mut self, step: &KeyMove) -> Option<KVSResponse> {
+        if self.has_executed(step) {
             return Some(KVSResponse::PutOk);
         }
+
         let group = self.group.as_deref_mut()?;
         match step.step {
-            MoveStep::Enter if step.epoch == group.epoch() + 1 && group.is_settled() => group.enter(decoded(step)?),
+            MoveStep::Enter if step.epoch == group.epoch() + 1 && group.is_settled() => {
+                group.enter(decode_content(step)?);
+            }
             MoveStep::Enter => return None,
             // This group has not entered that shard map yet.
             MoveStep::Install | MoveStep::Forget if step.epoch > group.epoch() => return None,
             MoveStep::Install => {
-                let (giver, moved, served): (ShardName, Snapshot, Sessions) = decoded(step)?;
+                let (sender, moved, served): (ShardName, Snapshot, Sessions) = decode_content(step)?;
                 self.state.to_mut().extend(&moved)?;
-                group.waiting_for.remove(&giver);
+                group.waiting_for.remove(&sender);
+
+                // Keep the newer response for each client, so that a request that the old owner has served is not
+                // executed again here.
                 for response in served.iter() {
                     if self.served.last_sequence(response.id.client) < response.id.sequence {
                         self.served.remember(response.clone());
@@ -80,11 +86,17 @@ impl Machine {
                 }
             }
             MoveStep::Forget => {
-                let receiver: ShardName = decoded(step)?;
+                let receiver: ShardName = decode_content(step)?;
                 group.leaving.remove(&receiver);
                 self.state.to_mut().retain(&|key| group.map().shard_of(key).name != receiver);
             }
         }
         Some(KVSResponse::PutOk)
     }
+}
+
+/// Decodes the content of a step. Trailing bytes are ignored, so the sender of an `Install` can be read without
+/// decoding its keys.
+fn decode_content<T: DeserializeOwned>(step: &KeyMove) -> Option<T> {
+    postcard::take_from_bytes(&step.content).ok().map(|(content, _)| content)
 }

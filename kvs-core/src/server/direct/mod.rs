@@ -36,7 +36,7 @@ use super::{OUTDATED, REPEATED};
 use crate::gossip;
 use crate::gossip::EpidemicGossip;
 use crate::sharding::{Admission, Forwarded, HostState, Sharding};
-use crate::storage::{Entries, Known, LatticeKVSCore, Sessions};
+use crate::storage::{Entries, LatticeKVSCore, RequestStatus, Sessions, WriteOutcome};
 
 /// A request waits until the replica has the updates that the client's session has seen.
 pub const PARKED: Mark = Mark("request waits: its client has seen updates that this replica lacks");
@@ -202,7 +202,7 @@ impl DirectServer {
         sharding: Option<Sharding>,
     ) -> Self {
         let entries = match entries {
-            Entries::Lattice(store) if options.journal => Entries::Lattice(store.remembering_changes()),
+            Entries::Lattice(store) if options.journal => Entries::Lattice(store.with_change_tracking()),
             other => other,
         };
         let second_store = match (options.replicated_into, &entries) {
@@ -287,9 +287,9 @@ impl DirectServer {
     fn serve(&mut self, from: NodeId, request: &Arc<Request>, is_proxied: bool, cx: &mut Context<'_, Self>) {
         // The parts of a multi-key read have the same request ID, so they can't be told from retries.
         let remembers = self.options.dedupe && !request.op.is_asked_in_parts();
-        match self.served.recall(request.id) {
-            Known::Outdated if remembers => return cx.mark(OUTDATED, u64::from(request.id.sequence)),
-            Known::Repeated(response) if remembers => {
+        match self.served.status(request.id) {
+            RequestStatus::Outdated if remembers => return cx.mark(OUTDATED, u64::from(request.id.sequence)),
+            RequestStatus::Repeated(response) if remembers => {
                 cx.mark(REPEATED, u64::from(request.id.sequence));
                 return self.reply(from, response, cx);
             }
@@ -392,7 +392,7 @@ impl DirectServer {
             // The store has them.
             clocks: Clocks::default(),
         };
-        let (response, has_changed) = self.entries.write(&request.op, replica);
+        let WriteOutcome { response, has_changed } = self.entries.write(&request.op, replica);
         if let (true, Entries::Lattice(store), Some(gossip)) = (has_changed, &self.entries, &mut self.gossip)
             && let Some(key) = store.key_of(&request.op)
         {
@@ -408,7 +408,7 @@ impl DirectServer {
     /// Reads the set or the counter.
     fn total(&self) -> KVSResponse {
         let total = match self.snapshot.as_deref().unwrap_or(&self.entries) {
-            Entries::Lattice(store) => store.total(),
+            Entries::Lattice(store) => store.object_values(),
             Entries::Core(_) => None,
         };
         total.map_or(KVSResponse::Refused(KVStoreError::Unsupported), |values| KVSResponse::GetResult {

@@ -65,7 +65,7 @@ impl DirectServer {
     pub(super) fn seen_with(&self, request: &Request, cx: &mut Context<'_, Self>) -> Seen {
         let updates = self.updates().map(|updates| updates.applied().clone()).unwrap_or_default();
         let time = match &self.entries {
-            Entries::Lattice(store) => store.latest(),
+            Entries::Lattice(store) => store.client_timestamp(),
             Entries::Core(_) => HybridTimestamp::default(),
         };
         Seen { updates, versions: self.dependencies_of(request, cx), time }

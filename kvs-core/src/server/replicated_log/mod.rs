@@ -20,7 +20,7 @@ use super::{OUTDATED, REPEATED};
 use crate::consensus::{Agreement, AgreementProgress, ReplicaContext, Reply, ReplyRoute};
 use crate::sharding::WRONG_SHARD;
 use crate::storage::smr::subscriptions::Notifier;
-use crate::storage::{Known, Machine};
+use crate::storage::{Machine, RequestStatus};
 
 /// A server that executes requests in an agreed order. A crash loses everything but what the protocol keeps on disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -178,10 +178,10 @@ impl<A: Agreement> ReplicatedLog<A> {
         // The parts of a multi-key read have the same request ID, so they can't be told from retries. And if requests
         // are executed before they are decided, only the protocol knows which ones it may answer again.
         if !request.op.is_asked_in_parts() && self.agreement.applied().is_some() {
-            match self.machine.known(request) {
-                Known::New => {}
-                Known::Outdated => return cx.mark(OUTDATED, u64::from(request.id.sequence)),
-                Known::Repeated(response) => {
+            match self.machine.request_status(request) {
+                RequestStatus::New => {}
+                RequestStatus::Outdated => return cx.mark(OUTDATED, u64::from(request.id.sequence)),
+                RequestStatus::Repeated(response) => {
                     cx.mark(REPEATED, u64::from(request.id.sequence));
                     return cx.durably().send_common(from, Message::Response(response));
                 }

@@ -1,3 +1,5 @@
+//! An engine whose type is chosen at run time: one of the built-in engines, or one that a user has written.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -6,25 +8,24 @@ use kvs_process::model::Key;
 use serde::Serialize;
 
 use super::{
-    Batch, EmbeddedDbStorage, Files, FlatFileStorage, InMemoryStorage, Incarnation, KeyRange, Storage, StorageError,
-    StorageFault, Version, Versioned,
+    Batch, EmbeddedDbStorage, EngineOptions, Files, FlatFileStorage, InMemoryStorage, Incarnation, KeyRange, Storage,
+    StorageError, StorageFault, Version, Versioned,
 };
-use crate::storage::engine::EngineOptions;
 
-/// A user's type of storage engines.
+/// A factory for a user-defined storage engine.
 pub trait CustomEngine: Send + Sync {
-    /// Opens the store in these files, or an empty one.
+    /// Opens the store in `files`, or starts an empty store if there is none.
     fn open(&self, files: &mut dyn Files, incarnation: Incarnation)
     -> Result<CustomPart<dyn OpenEngine>, StorageFault>;
 }
 
-/// A user's engine that is open.
+/// An open instance of a user-defined storage engine.
 pub trait OpenEngine: Storage + Send + Sync {
-    /// Returns a copy, for a copy of the world.
+    /// Clones the engine. Copies of a simulation share an engine until one of them writes to it.
     fn duplicate(&self) -> Arc<dyn OpenEngine>;
 }
 
-/// Any of the engines.
+/// An open storage engine of any type.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub enum AnyEngine {
     /// In memory.
@@ -38,7 +39,7 @@ pub enum AnyEngine {
 }
 
 impl AnyEngine {
-    /// Opens the store in these files, or an empty one.
+    /// Opens the store in `files`, or starts an empty store if there is none.
     pub fn open(options: EngineOptions, files: &mut dyn Files, incarnation: Incarnation) -> Result<Self, StorageFault> {
         Ok(match options {
             EngineOptions::Memory => Self::Memory(InMemoryStorage::new(incarnation)),
@@ -47,7 +48,7 @@ impl AnyEngine {
         })
     }
 
-    fn part(&self) -> &dyn Storage {
+    fn as_storage(&self) -> &dyn Storage {
         match self {
             Self::Memory(store) => store,
             Self::FlatFile(store) => store,
@@ -59,11 +60,11 @@ impl AnyEngine {
 
 impl Storage for AnyEngine {
     fn get(&self, files: &dyn Files, key: &Key) -> Result<Option<Versioned>, StorageError> {
-        self.part().get(files, key)
+        self.as_storage().get(files, key)
     }
 
     fn scan(&self, files: &dyn Files, range: &KeyRange) -> Result<Vec<(Key, Versioned)>, StorageError> {
-        self.part().scan(files, range)
+        self.as_storage().scan(files, range)
     }
 
     fn batch(&mut self, files: &mut dyn Files, batch: &Batch) -> Result<Vec<Version>, StorageError> {

@@ -1,17 +1,8 @@
-//! A real directory, for programs that use an engine natively.
+//! [`Files`] in a real directory.
 //!
-//! ```no_run
-//! use kvs_process::model::{Key, Value};
-//! use kvs_core::storage::engine::{Database, EmbeddedDbOptions, EngineOptions, ExpectedVersion, StorageError};
-//!
-//! let options = EngineOptions::Embedded(EmbeddedDbOptions::default());
-//! let mut database = Database::open("data", options)?;
-//! let (key, value) = (Key::new("k").expect("short"), Value::new("x").expect("short"));
-//! // When this returns, the value survives a power failure.
-//! let version = database.put(&key, &value, ExpectedVersion::ABSENT)?;
-//! assert_eq!(database.get(&key)?.map(|kept| kept.version), Some(version));
-//! # Ok::<(), StorageError>(())
-//! ```
+//! Besides passing each operation on to the file system, a [`Directory`] detects the loss of synced data. After each
+//! sync, it records the file's length and a checksum of its last bytes in a separate file, the [`Ledger`]. When the
+//! directory is opened again, a file that doesn't match its record is reported as a *loss*.
 
 use alloc::borrow::{Cow, ToOwned};
 use alloc::collections::BTreeMap;
@@ -23,20 +14,18 @@ use std::io::{ErrorKind, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
 use kvs_process::disk::SyncedEnd;
-use kvs_process::model::{Key, Value};
 
-use super::folder::{Folder, LOCK};
-use super::ledger::{Entry, LEDGER, Ledger, NEW_LEDGER};
-use super::{
-    AnyEngine, Batch, EngineOptions, ExpectedVersion, Files, Incarnation, KeyRange, Storage, StorageError,
-    StorageFault, Version, Versioned,
-};
+use super::ledger::{LEDGER, Ledger, LedgerEntry, NEW_LEDGER};
+use super::lock::{DirectoryLock, LOCK};
+use super::{Files, StorageFault};
 
-/// A file with one byte per opening of this directory.
+/// A file that grows by one byte each time the directory is opened.
 const INCARNATIONS: &str = "incarnations";
+/// The directory's own bookkeeping files, which are not listed.
 const HIDDEN: [&str; 4] = [LOCK, INCARNATIONS, LEDGER, NEW_LEDGER];
-/// The least and the most bytes at the end of a file that the ledger has a checksum of. Between these, it covers what
-/// the last sync has added: only there, damage looks like a torn write.
+
+// The ledger's checksum covers the bytes that the last sync added to a file, because only there could damage be
+// mistaken for a torn write. The number of covered bytes is clamped to this range.
 const CHECKED_MIN: u64 = 64;
 const CHECKED_MAX: u64 = 1 << 20;
 
@@ -46,29 +35,37 @@ const CHECKED_MAX: u64 = 1 << 20;
 /// A sync fails if another program has removed, moved or replaced the file or the directory.
 #[derive(Debug)]
 pub struct Directory {
-    folder: Folder,
+    lock: DirectoryLock,
     incarnation: u32,
     /// Open file handles, for reading and appending.
-    open: RefCell<BTreeMap<String, File>>,
+    handles: RefCell<BTreeMap<String, File>>,
     ledger: Ledger,
     /// Synced files whose names may not be durable yet. They enter the ledger at the next sync of the directory.
-    unnamed: BTreeMap<String, Entry>,
+    pending_entries: BTreeMap<String, LedgerEntry>,
     losses: BTreeMap<String, SyncedEnd>,
     has_lost_ledger: bool,
+}
+
+/// What [`Directory::with_file`] does if the file doesn't exist.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum IfMissing {
+    Create,
+    Skip,
 }
 
 impl Directory {
     /// Opens a directory, and creates it if necessary. Fails while another process, or another `Directory` in this one,
     /// has it open.
     pub fn open(path: impl AsRef<Path>) -> Result<Self, StorageFault> {
-        let folder = Folder::lock(path.as_ref()).map_err(|error| io(&path.as_ref().to_string_lossy(), &error))?;
-        let ledger = Ledger::open(&folder).map_err(|error| io(LEDGER, &error))?;
+        let lock = DirectoryLock::acquire(path.as_ref())
+            .map_err(|error| io_fault(&path.as_ref().to_string_lossy(), &error))?;
+        let ledger = Ledger::open(&lock).map_err(|error| io_fault(LEDGER, &error))?;
         let mut directory = Self {
-            folder,
+            lock,
             incarnation: 0,
-            open: RefCell::default(),
+            handles: RefCell::default(),
             ledger,
-            unnamed: BTreeMap::new(),
+            pending_entries: BTreeMap::new(),
             losses: BTreeMap::new(),
             has_lost_ledger: false,
         };
@@ -82,14 +79,14 @@ impl Directory {
         self.incarnation
     }
 
-    /// Returns the files that are missing or no longer end as they did at their last sync, each with that end. A file
-    /// stays among them, also when the directory is opened again, until it is restored or removed.
+    /// Returns the files that have lost synced data, each with how it ended at its last sync. A file is reported until
+    /// it is restored or removed, even if the directory is reopened.
     pub fn losses(&self) -> &BTreeMap<String, SyncedEnd> {
         &self.losses
     }
 
-    /// Whether the directory was used, but had no readable record of its syncs when it was opened. Then
-    /// [`losses`](Self::losses) can't know of any.
+    /// Whether the directory had been used before, but had no readable ledger when it was opened. In that case,
+    /// [`losses`](Self::losses) is empty even if data was lost.
     pub fn has_lost_ledger(&self) -> bool {
         self.has_lost_ledger
     }
@@ -101,7 +98,8 @@ impl Directory {
 
     fn find_losses(&mut self) -> Result<(), StorageFault> {
         for (file, entry) in self.ledger.entries().iter().filter(|(file, _)| *file != INCARNATIONS) {
-            let found = self.with(file, false, |file| read_from(file, entry.from, entry.end.length - entry.from))?;
+            let found = self
+                .with_file(file, IfMissing::Skip, |file| read_from(file, entry.from, entry.end.length - entry.from))?;
             if !found.is_some_and(|bytes| entry.matches(&bytes)) {
                 self.losses.insert(file.clone(), entry.end.clone());
             }
@@ -110,93 +108,100 @@ impl Directory {
         Ok(())
     }
 
-    /// Counts this opening by appending one byte to a file. The ledger knows the count, too, so one of the two may be
-    /// lost.
+    /// Determines how often the directory was opened before, and adds one to the count on disk. The count is the length
+    /// of a file, which the ledger also records, so it survives the loss of either.
     fn count_incarnation(&mut self) -> Result<(), StorageFault> {
         let found = self.length(INCARNATIONS)?.unwrap_or(0);
         let count = found.max(self.synced_length(INCARNATIONS));
         self.incarnation = u32::try_from(count).unwrap_or(u32::MAX);
-        // The ledger comes first. Otherwise, a kill during the first opening would look as if it were lost.
+
+        // Write the ledger first. If the process were killed with only the counter file written, the next start would
+        // conclude that the ledger was lost.
         if self.ledger.entries().is_empty() {
-            self.enter(INCARNATIONS.into(), Entry::new(0, &[]))?;
+            self.add_to_ledger(INCARNATIONS.into(), LedgerEntry::new(0, &[]))?;
         }
+
         let dots: Vec<u8> = (found..=count).map(|_| b'.').collect();
-        self.with(INCARNATIONS, true, |file| file.write_all(&dots))?;
+        self.with_file(INCARNATIONS, IfMissing::Create, |file| file.write_all(&dots))?;
         self.sync(INCARNATIONS)?;
         self.sync_directory()
     }
 
-    /// Takes files out of the ledger, before their content goes.
+    /// Drops the records of files that are about to be emptied, renamed or removed, so that this isn't seen as a loss.
     fn forget(&mut self, files: &[&str]) -> Result<(), StorageFault> {
         for file in files {
-            self.unnamed.remove(*file);
+            self.pending_entries.remove(*file);
             self.losses.remove(*file);
         }
-        self.ledger.forget(&self.folder, files).map_err(|error| io(LEDGER, &error))
+        self.ledger.forget(&self.lock, files).map_err(|error| io_fault(LEDGER, &error))
     }
 
     /// Records the end of a file that was just synced.
-    fn record(&mut self, file: &str) -> Result<(), StorageFault> {
-        // A loss must not be recorded as the new end, or the next opening would miss it.
+    fn record_sync(&mut self, file: &str) -> Result<(), StorageFault> {
+        // A loss must not be recorded as the new end, or it would go unnoticed after a restart.
         if self.losses.contains_key(file) {
             return Ok(());
         }
         let Some(length) = self.checked_length(file)? else { return Ok(()) };
-        let is_known = self.ledger.entries().contains_key(file);
-        if is_known && length == self.synced_length(file) {
+        let is_in_ledger = self.ledger.entries().contains_key(file);
+        if is_in_ledger && length == self.synced_length(file) {
             return Ok(());
         }
+
         let added = length - self.synced_length(file);
         let from = length.saturating_sub(added.clamp(CHECKED_MIN, CHECKED_MAX));
-        let bytes = self.with(file, false, |file| read_from(file, from, length - from))?.unwrap_or_default();
-        if !is_known {
-            self.unnamed.insert(file.to_owned(), Entry::new(from, &bytes));
+        let bytes =
+            self.with_file(file, IfMissing::Skip, |file| read_from(file, from, length - from))?.unwrap_or_default();
+        if !is_in_ledger {
+            self.pending_entries.insert(file.to_owned(), LedgerEntry::new(from, &bytes));
             return Ok(());
         }
-        self.enter(file.to_owned(), Entry::new(from, &bytes))
+        self.add_to_ledger(file.to_owned(), LedgerEntry::new(from, &bytes))
     }
 
-    fn enter(&mut self, file: String, entry: Entry) -> Result<(), StorageFault> {
-        self.ledger.record(&self.folder, file, entry).map_err(|error| io(LEDGER, &error))
+    fn add_to_ledger(&mut self, file: String, entry: LedgerEntry) -> Result<(), StorageFault> {
+        self.ledger.record(&self.lock, file, entry).map_err(|error| io_fault(LEDGER, &error))
     }
 
-    /// Returns the length of a file. Fails if another program has cut off synced bytes since the opening.
+    /// Returns the length of a file. Fails if another program has cut off synced bytes while the directory was open.
     fn checked_length(&self, file: &str) -> Result<Option<u64>, StorageFault> {
         let length = self.length(file)?;
-        match self.ledger.entries().get(file) {
-            _ if self.losses.contains_key(file) => Ok(length),
-            Some(known) if length.unwrap_or(0) < known.end.length => Err(known.end.fault(file, length)),
-            _ => Ok(length),
+        if !self.losses.contains_key(file)
+            && let Some(entry) = self.ledger.entries().get(file)
+            && length.unwrap_or(0) < entry.end.length
+        {
+            return Err(entry.end.fault(file, length));
         }
+        Ok(length)
     }
 
     fn path(&self, file: &str) -> Result<PathBuf, StorageFault> {
-        self.folder.path(file).map_err(|error| io(file, &error))
+        self.lock.path(file).map_err(|error| io_fault(file, &error))
     }
 
-    /// Runs `act` on a file, and opens the file first if necessary. Returns None if it does not exist and `make` is
-    /// false.
-    fn with<T>(
+    /// Runs `action` on a file, and opens the file first if necessary. Returns None if a missing file is skipped.
+    fn with_file<T>(
         &self,
         file: &str,
-        make: bool,
-        act: impl FnOnce(&mut File) -> std::io::Result<T>,
+        if_missing: IfMissing,
+        action: impl FnOnce(&mut File) -> std::io::Result<T>,
     ) -> Result<Option<T>, StorageFault> {
-        let mut open = self.open.borrow_mut();
-        if !open.contains_key(file) {
-            match OpenOptions::new().read(true).append(true).create(make).open(self.path(file)?) {
+        let mut handles = self.handles.borrow_mut();
+        if !handles.contains_key(file) {
+            let create = if_missing == IfMissing::Create;
+            match OpenOptions::new().read(true).append(true).create(create).open(self.path(file)?) {
                 Ok(opened) => {
-                    open.insert(file.to_owned(), opened);
+                    handles.insert(file.to_owned(), opened);
                 }
-                Err(error) if error.kind() == ErrorKind::NotFound && !make => return Ok(None),
-                Err(error) => return Err(io(file, &error)),
+                Err(error) if error.kind() == ErrorKind::NotFound && !create => return Ok(None),
+                Err(error) => return Err(io_fault(file, &error)),
             }
         }
-        open.get_mut(file).map(act).transpose().map_err(|error| io(file, &error))
+        handles.get_mut(file).map(action).transpose().map_err(|error| io_fault(file, &error))
     }
 }
 
-fn io(file: &str, error: &std::io::Error) -> StorageFault {
+fn io_fault(file: &str, error: &std::io::Error) -> StorageFault {
     StorageFault::Io { file: file.to_owned(), why: error.to_string() }
 }
 
@@ -210,120 +215,84 @@ fn read_from(file: &mut File, position: u64, length: u64) -> std::io::Result<Vec
 impl Files for Directory {
     fn list(&self) -> Result<Vec<String>, StorageFault> {
         let mut names = Vec::new();
-        for entry in fs::read_dir(self.path(".")?).map_err(|error| io(".", &error))? {
-            let name = entry.map_err(|error| io(".", &error))?.file_name();
+        for entry in fs::read_dir(self.path(".")?).map_err(|error| io_fault(".", &error))? {
+            let name = entry.map_err(|error| io_fault(".", &error))?.file_name();
             // Skips names that are not valid Unicode: no engine creates such files.
-            names.extend(name.into_string().ok().filter(|name| !HIDDEN.contains(&name.as_str())));
+            if let Ok(name) = name.into_string()
+                && !HIDDEN.contains(&name.as_str())
+            {
+                names.push(name);
+            }
         }
         names.sort_unstable();
         Ok(names)
     }
 
     fn read(&self, file: &str) -> Result<Option<Cow<'_, [u8]>>, StorageFault> {
-        Ok(self.with(file, false, |file| read_from(file, 0, u64::MAX))?.map(Cow::Owned))
+        Ok(self.with_file(file, IfMissing::Skip, |file| read_from(file, 0, u64::MAX))?.map(Cow::Owned))
     }
 
     fn length(&self, file: &str) -> Result<Option<u64>, StorageFault> {
-        self.with(file, false, |file| Ok(file.metadata()?.len()))
+        self.with_file(file, IfMissing::Skip, |file| Ok(file.metadata()?.len()))
     }
 
     fn read_at(&self, file: &str, position: u64, length: u32) -> Result<Option<Cow<'_, [u8]>>, StorageFault> {
-        Ok(self.with(file, false, |file| read_from(file, position, length.into()))?.map(Cow::Owned))
+        Ok(self.with_file(file, IfMissing::Skip, |file| read_from(file, position, length.into()))?.map(Cow::Owned))
     }
 
     fn append(&mut self, file: &str, bytes: &[u8]) -> Result<(), StorageFault> {
-        // Afterwards, the new bytes could hide that others are missing.
+        // Check the length first: once the file has grown, it may no longer show that synced bytes were cut off.
         self.checked_length(file)?;
-        self.with(file, true, |file| file.write_all(bytes)).map(drop)
+        self.with_file(file, IfMissing::Create, |file| file.write_all(bytes)).map(drop)
     }
 
     fn truncate(&mut self, file: &str) -> Result<(), StorageFault> {
         let has_durable_name = self.ledger.entries().contains_key(file) && !self.losses.contains_key(file);
         self.forget(&[file])?;
-        self.with(file, true, |file| file.set_len(0))?;
-        if has_durable_name { self.enter(file.to_owned(), Entry::new(0, &[])) } else { Ok(()) }
+        self.with_file(file, IfMissing::Create, |file| file.set_len(0))?;
+        if has_durable_name { self.add_to_ledger(file.to_owned(), LedgerEntry::new(0, &[])) } else { Ok(()) }
     }
 
     fn rename(&mut self, from: &str, to: &str) -> Result<(), StorageFault> {
-        let entry = self.unnamed.get(from).or(self.ledger.entries().get(from)).cloned();
+        let entry = self.pending_entries.get(from).or(self.ledger.entries().get(from)).cloned();
         self.forget(&[from, to])?;
-        self.unnamed.extend(entry.map(|entry| (to.to_owned(), entry)));
-        let open = self.open.get_mut();
-        open.remove(from);
-        open.remove(to);
-        fs::rename(self.path(from)?, self.path(to)?).map_err(|error| io(from, &error))
+        if let Some(entry) = entry {
+            self.pending_entries.insert(to.to_owned(), entry);
+        }
+
+        let handles = self.handles.get_mut();
+        handles.remove(from);
+        handles.remove(to);
+        fs::rename(self.path(from)?, self.path(to)?).map_err(|error| io_fault(from, &error))
     }
 
     fn remove(&mut self, file: &str) -> Result<(), StorageFault> {
         self.forget(&[file])?;
-        self.open.get_mut().remove(file);
+        self.handles.get_mut().remove(file);
         match fs::remove_file(self.path(file)?) {
-            Err(error) if error.kind() != ErrorKind::NotFound => Err(io(file, &error)),
+            Err(error) if error.kind() != ErrorKind::NotFound => Err(io_fault(file, &error)),
             _ => Ok(()),
         }
     }
 
     fn sync(&mut self, file: &str) -> Result<(), StorageFault> {
-        self.with(file, false, |open| open.sync_data().and_then(|()| self.folder.check(file, open)))?;
-        self.record(file)
+        self.with_file(file, IfMissing::Skip, |handle| {
+            handle.sync_data()?;
+            self.lock.check_file(file, handle)
+        })?;
+        self.record_sync(file)
     }
 
     fn sync_directory(&mut self) -> Result<(), StorageFault> {
-        self.folder.sync().map_err(|error| io(".", &error))?;
-        core::mem::take(&mut self.unnamed).into_iter().try_for_each(|(file, entry)| self.enter(file, entry))
+        self.lock.sync_directory().map_err(|error| io_fault(".", &error))?;
+        for (file, entry) in core::mem::take(&mut self.pending_entries) {
+            self.add_to_ledger(file, entry)?;
+        }
+        Ok(())
     }
 
     fn verify(&self) -> Result<(), StorageFault> {
         let Some((file, synced)) = self.losses.first_key_value() else { return Ok(()) };
         Err(synced.fault(file, self.length(file)?))
-    }
-}
-
-/// An engine with its directory.
-#[derive(Debug)]
-pub struct Database {
-    directory: Directory,
-    engine: AnyEngine,
-}
-
-impl Database {
-    /// Opens the store in a directory, and creates the directory if necessary. Fails if a file is damaged or has lost
-    /// synced data.
-    pub fn open(path: impl AsRef<Path>, options: EngineOptions) -> Result<Self, StorageFault> {
-        let mut directory = Directory::open(path)?;
-        directory.verify()?;
-        let incarnation = Incarnation::counted(directory.incarnation());
-        let engine = AnyEngine::open(options, &mut directory, incarnation)?;
-        Ok(Self { directory, engine })
-    }
-
-    /// See [`Storage::get`].
-    pub fn get(&self, key: &Key) -> Result<Option<Versioned>, StorageError> {
-        self.engine.get(&self.directory, key)
-    }
-
-    /// See [`Storage::put`].
-    pub fn put(&mut self, key: &Key, value: &Value, expected: ExpectedVersion) -> Result<Version, StorageError> {
-        self.engine.put(&mut self.directory, key, value, expected)
-    }
-
-    /// See [`Storage::delete`].
-    pub fn delete(&mut self, key: &Key, expected: ExpectedVersion) -> Result<Version, StorageError> {
-        self.engine.delete(&mut self.directory, key, expected)
-    }
-
-    /// See [`Storage::scan`].
-    pub fn scan(&self, range: &KeyRange) -> Result<Vec<(Key, Versioned)>, StorageError> {
-        self.engine.scan(&self.directory, range)
-    }
-
-    /// See [`Storage::batch`].
-    pub fn batch(&mut self, batch: &Batch) -> Result<Vec<Version>, StorageError> {
-        self.engine.batch(&mut self.directory, batch)
-    }
-
-    /// See [`Storage::print_all`].
-    pub fn print_all(&self) -> Result<String, StorageError> {
-        self.engine.print_all(&self.directory)
     }
 }

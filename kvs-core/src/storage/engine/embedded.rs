@@ -21,19 +21,28 @@ use kvs_process::model::Key;
 use serde::{Deserialize, Serialize};
 
 use super::plan::{BatchEffect, Plan};
-use super::table::{MergedCursors, Table, TableWriter, damaged};
-use super::{Batch, Files, Generation, Incarnation, KeyRange, Storage, StorageError, StorageFault, Version, Versioned};
-use crate::storage::engine::EmbeddedDbOptions;
+use super::table::{MergedCursors, Table, TableLookup, TableWriter, damaged};
+use super::{
+    Batch, EmbeddedDbOptions, Files, Generation, Incarnation, KeyRange, Storage, StorageError, StorageFault, Version,
+    Versioned,
+};
 
 /// The file that names the current log and tables.
 const MANIFEST: &str = "manifest";
 /// The next manifest, before it replaces the current one.
 const NEW_MANIFEST: &str = "manifest.new";
+const LOG_PREFIX: &str = "wal-";
+const TABLE_PREFIX: &str = "table-";
 
+/// A table is left out of a merge if it has more than this many times the records of all newer data.
+const TABLE_SIZE_RATIO: u64 = 2;
+
+/// The list of the files that make up the database.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Manifest {
     /// The number of the next new file.
     next: u64,
+    /// The number of the current log.
     log: u64,
     /// The numbers of the tables, oldest first.
     tables: Vec<u64>,
@@ -46,15 +55,16 @@ pub struct EmbeddedDbStorage {
     options: EmbeddedDbOptions,
     counts_deletions: bool,
     manifest: Manifest,
-    /// Changes since the newest table was written; None: the key was deleted.
+    /// The memtable: the changes since the newest table was written. None marks a deleted key.
     recent: SortedMap<Key, Option<Versioned>>,
-    /// The size of the log's records.
+    /// The total size of the log's records in bytes, which decides when to flush.
     log_bytes: u64,
-    /// The length of the log, with the seals of the records.
+    /// The length of the log file in bytes. This includes the seal after each record, which marks it as fully written.
     log_length: usize,
-    /// Oldest first.
+    /// The open tables, oldest first.
     tables: Vec<Arc<Table>>,
-    /// The fault that broke the store. The files must be read again to know their content.
+    /// Set when a write has failed. What reached the disk is then unknown, so all operations return this fault until
+    /// the store is reopened.
     broken: Option<StorageFault>,
 }
 
@@ -74,6 +84,7 @@ impl EmbeddedDbStorage {
                 Manifest { next: 1, generation: incarnation.generation(), ..Manifest::default() }
             }
         };
+
         let mut store = Self {
             options,
             counts_deletions: incarnation.is_counted(),
@@ -87,15 +98,16 @@ impl EmbeddedDbStorage {
         for number in &store.manifest.tables {
             store.tables.push(Table::open(&table_name(*number), files)?.into());
         }
-        let is_torn = store.read_log(files)?;
+
+        let is_torn = store.replay_log(files)?;
         store.remove_leftovers(files)?;
         if options.sync && store.log_bytes > 0 {
-            // After a process was killed, some writes may still be unsynced.
+            // If the previous process was killed, the data just read may not be durable yet. Sync it before serving it.
             files.sync(&log_name(store.manifest.log))?;
             files.sync_directory()?;
         }
         if is_torn {
-            // Begins a new log, because a record after a torn one would be lost.
+            // Start a new log, because records appended after a torn one could not be read back.
             store.flush(files)?;
         }
         Ok(store)
@@ -112,23 +124,24 @@ impl EmbeddedDbStorage {
     }
 
     /// Replays the log. Returns whether it ends in a torn record.
-    fn read_log(&mut self, files: &dyn Files) -> Result<bool, StorageFault> {
+    fn replay_log(&mut self, files: &dyn Files) -> Result<bool, StorageFault> {
         let name = log_name(self.manifest.log);
         let Some(bytes) = files.read(&name)? else { return Ok(false) };
         let log = read_log::<0>(&bytes);
         if let LogEnd::Damaged { position, .. } = log.end {
             return Err(damaged(&name, position as u64, UNREADABLE));
         }
+
         self.log_length = bytes.len();
         for record in log.records {
             self.log_bytes += (HEAD + record.len()) as u64;
             let effect = postcard::from_bytes(record).map_err(|_| damaged(&name, 0, "this is not a log"))?;
-            self.remember(effect);
+            self.apply_in_memory(effect);
         }
         Ok(log.end == LogEnd::Torn)
     }
 
-    fn remember(&mut self, effect: BatchEffect) {
+    fn apply_in_memory(&mut self, effect: BatchEffect) {
         self.recent.extend(effect.entries);
         self.manifest.generation = effect.generation;
     }
@@ -138,7 +151,7 @@ impl EmbeddedDbStorage {
         let log = log_name(self.manifest.log);
         let tables: Vec<String> = self.manifest.tables.iter().map(|number| table_name(*number)).collect();
         for file in files.list()? {
-            let is_ours = file.starts_with(LOG) || file.starts_with(TABLE) || file == NEW_MANIFEST;
+            let is_ours = is_log_or_table(&file) || file == NEW_MANIFEST;
             if is_ours && file != log && !tables.contains(&file) {
                 files.remove(&file)?;
             }
@@ -146,25 +159,28 @@ impl EmbeddedDbStorage {
         Ok(())
     }
 
+    /// Appends the effect of a batch to the log, applies it in memory, and flushes if the log is full.
     fn write(&mut self, files: &mut dyn Files, effect: BatchEffect) -> Result<(), StorageFault> {
-        let durable = if self.options.sync { self.log_length } else { 0 };
-        let (bytes, size) = sealed(&effect, self.log_length, durable, []);
+        let synced_length = if self.options.sync { self.log_length } else { 0 };
+        let (bytes, record_size) = sealed(&effect, self.log_length, synced_length, []);
         let name = log_name(self.manifest.log);
         files.append(&name, &bytes)?;
         if self.options.sync {
             files.sync(&name)?;
             if self.log_bytes == 0 {
+                // The first record has created the file, whose name must be durable, too.
                 files.sync_directory()?;
             }
         }
+
         self.log_length += bytes.len();
-        self.log_bytes += size as u64;
-        self.remember(effect);
+        self.log_bytes += record_size as u64;
+        self.apply_in_memory(effect);
         if self.log_bytes >= u64::from(self.options.log_bytes)
             && let Err(fault) = self.flush(files)
         {
             // The change itself is in the log, so it succeeded. Only later operations fail.
-            self.broken = Some(self.broken_by(&fault));
+            self.mark_broken(&fault);
         }
         Ok(())
     }
@@ -176,10 +192,10 @@ impl EmbeddedDbStorage {
         let recent = core::mem::take(&mut self.recent);
         let mut merge = MergedCursors::new(&merged, recent, &KeyRange::all());
 
-        let number = self.take_number();
+        let number = self.next_file_number();
         let mut writer = TableWriter::new(table_name(number), self.options.block_bytes, self.options.buffer_bytes);
         while let Some((key, entry)) = merge.next(files)? {
-            // A deletion hides values in older tables. The oldest table needs none.
+            // A tombstone only serves to hide values in older tables, so it can be dropped if there are none.
             if kept > 0 || entry.is_some() {
                 writer.add(files, &key, entry.as_ref())?;
             }
@@ -189,10 +205,14 @@ impl EmbeddedDbStorage {
             self.tables.push(table.into());
             self.manifest.tables.push(number);
         }
-        let new_log = self.take_number();
+
+        let new_log = self.next_file_number();
         let old_log = core::mem::replace(&mut self.manifest.log, new_log);
-        (self.log_bytes, self.log_length) = (0, 0);
+        self.log_bytes = 0;
+        self.log_length = 0;
         self.switch_manifest(files)?;
+
+        // The old files can only go once the new manifest is durable.
         files.remove(&log_name(old_log))?;
         for table in merged {
             files.remove(table.file())?;
@@ -205,7 +225,7 @@ impl EmbeddedDbStorage {
         let mut newer = self.recent.len() as u64;
         let mut kept = self.tables.len();
         for table in self.tables.iter().rev() {
-            if table.records() > 2 * newer {
+            if table.records() > TABLE_SIZE_RATIO * newer {
                 break;
             }
             newer += table.records();
@@ -214,9 +234,10 @@ impl EmbeddedDbStorage {
         kept
     }
 
-    fn take_number(&mut self) -> u64 {
+    fn next_file_number(&mut self) -> u64 {
+        let number = self.manifest.next;
         self.manifest.next += 1;
-        self.manifest.next - 1
+        number
     }
 
     fn switch_manifest(&self, files: &mut dyn Files) -> Result<(), StorageFault> {
@@ -227,36 +248,42 @@ impl EmbeddedDbStorage {
         files.sync_directory()
     }
 
-    /// Returns the fault that all later operations report.
-    fn broken_by(&self, fault: &StorageFault) -> StorageFault {
+    /// Makes all later operations fail.
+    fn mark_broken(&mut self, fault: &StorageFault) {
         let why = format!("an earlier change failed: {fault}");
-        StorageFault::Io { file: log_name(self.manifest.log), why }
+        self.broken = Some(StorageFault::Io { file: log_name(self.manifest.log), why });
     }
 
-    fn check(&self) -> Result<(), StorageFault> {
-        self.broken.clone().map_or(Ok(()), Err)
+    fn check_usable(&self) -> Result<(), StorageFault> {
+        match &self.broken {
+            Some(fault) => Err(fault.clone()),
+            None => Ok(()),
+        }
     }
 }
 
 impl Storage for EmbeddedDbStorage {
     fn get(&self, files: &dyn Files, key: &Key) -> Result<Option<Versioned>, StorageError> {
-        self.check()?;
+        self.check_usable()?;
         if let Some(entry) = self.recent.get(key) {
             return Ok(entry.clone());
         }
         for table in self.tables.iter().rev() {
-            if let Some(entry) = table.get(files, key)? {
-                return Ok(entry);
+            match table.get(files, key)? {
+                TableLookup::Found(versioned) => return Ok(Some(versioned)),
+                TableLookup::Deleted => return Ok(None),
+                TableLookup::Absent => {}
             }
         }
         Ok(None)
     }
 
     fn scan(&self, files: &dyn Files, range: &KeyRange) -> Result<Vec<(Key, Versioned)>, StorageError> {
-        self.check()?;
+        self.check_usable()?;
         if range.is_empty() {
             return Ok(Vec::new());
         }
+
         let recent = self.recent.range(range.bounds()).map(|(key, entry)| (key.clone(), entry.clone()));
         let mut merge = MergedCursors::new(&self.tables, recent, range);
         let mut found = Vec::new();
@@ -264,30 +291,37 @@ impl Storage for EmbeddedDbStorage {
             if !range.contains(&key) {
                 break;
             }
-            found.extend(entry.map(|versioned| (key, versioned)));
+            if let Some(versioned) = entry {
+                found.push((key, versioned));
+            }
         }
         Ok(found)
     }
 
     fn batch(&mut self, files: &mut dyn Files, batch: &Batch) -> Result<Vec<Version>, StorageError> {
-        self.check()?;
+        self.check_usable()?;
         let current = |key: &Key| self.get(files, key);
         let Plan { effect, versions } = Plan::new(batch, self.manifest.generation, self.counts_deletions, current)?;
         if let Err(fault) = self.write(files, effect) {
-            self.broken = Some(self.broken_by(&fault));
+            self.mark_broken(&fault);
             return Err(fault.into());
         }
         Ok(versions)
     }
 }
 
-/// Fails if a manifest was written, although there is none. Before the first one, there is only the first log, and
-/// perhaps the table that it becomes. Without this check, all tables would be removed as leftovers.
+/// Checks that a database without a manifest is really new, and has not lost its manifest. Otherwise, all its tables
+/// would be removed as leftovers.
+///
+/// Until the first manifest is written, the only possible files are the first log and the table that it is flushed to.
 fn check_is_new(files: &dyn Files, options: EmbeddedDbOptions) -> Result<(), StorageFault> {
-    let (names, log) = (files.list()?, log_name(0));
+    let names = files.list()?;
+    let log = log_name(0);
+    // Without syncs, a crash during the first flush can leave the table without the log.
     let may_have_table = names.contains(&log) || !options.sync;
     let is_first = |name: &String| *name == log || (*name == table_name(1) && may_have_table);
-    match names.iter().find(|name| (name.starts_with(LOG) || name.starts_with(TABLE)) && !is_first(name)) {
+
+    match names.iter().find(|name| is_log_or_table(name) && !is_first(name)) {
         Some(name) => {
             let why = format!("this file is missing, but {name} shows that the database has data");
             Err(StorageFault::Io { file: MANIFEST.into(), why })
@@ -296,13 +330,14 @@ fn check_is_new(files: &dyn Files, options: EmbeddedDbOptions) -> Result<(), Sto
     }
 }
 
-const LOG: &str = "wal-";
-const TABLE: &str = "table-";
+fn is_log_or_table(name: &str) -> bool {
+    name.starts_with(LOG_PREFIX) || name.starts_with(TABLE_PREFIX)
+}
 
 fn log_name(number: u64) -> String {
-    format!("{LOG}{number}")
+    format!("{LOG_PREFIX}{number}")
 }
 
 fn table_name(number: u64) -> String {
-    format!("{TABLE}{number}")
+    format!("{TABLE_PREFIX}{number}")
 }

@@ -1,3 +1,5 @@
+//! The errors of storage engines.
+
 use alloc::string::{String, ToString as _};
 
 use kvs_process::disk::StorageFault;
@@ -5,8 +7,10 @@ use serde::{Deserialize, Serialize};
 
 use super::Version;
 
-/// Why a change or a read failed. Except after a [`Fault`](Self::Fault), nothing has changed. After a fault, a change
-/// may have been written as a whole or not at all; the store must be reopened to find out.
+/// Why a change or a read failed.
+///
+/// After a [`Fault`](Self::Fault), a change may have been written as a whole or not at all, and the store must be
+/// reopened to find out. All other errors leave the store unchanged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum StorageError {
     /// A version was expected, but the key does not exist.
@@ -15,7 +19,7 @@ pub enum StorageError {
     /// The key exists, but was expected not to.
     #[error("the key already exists")]
     KeyAlreadyExists,
-    /// The key has another version than expected.
+    /// The key has a different version than expected.
     #[error("expected version {expected}, found {actual}")]
     VersionMismatch {
         /// The version that was expected.
@@ -23,12 +27,13 @@ pub enum StorageError {
         /// The version found.
         actual: Version,
     },
-    /// The store has failed. The error does not tell whether the key exists.
+    /// The store itself has failed, so it is unknown whether the key exists.
     #[error(transparent)]
     Fault(#[from] StorageFault),
 }
 
-/// Returns the fault. No other error is possible in a batch that expects no versions, and in a scan.
+/// For callers that can only get a [`StorageError::Fault`], such as scans and unconditional puts. Any other error is
+/// reported as an I/O fault with the same message.
 impl From<StorageError> for StorageFault {
     fn from(error: StorageError) -> Self {
         match error {

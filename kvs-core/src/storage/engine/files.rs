@@ -85,18 +85,18 @@ pub trait Files {
     /// replaced the directory.
     fn sync_directory(&mut self) -> Result<(), StorageFault>;
 
-    /// Checks that no file is known to have lost synced data. An engine would take that for a crash during a write, so
-    /// call this before opening one.
+    /// Checks that no file is known to have lost synced data. Call this before opening an engine, which would
+    /// mistake such a loss for a write that a crash has interrupted.
     ///
     /// # Errors
     ///
-    /// Fails if a synced file is missing, is cut short, or has another end.
+    /// Fails if a synced file is missing, is cut short, or no longer ends with the bytes that were synced.
     fn verify(&self) -> Result<(), StorageFault> {
         Ok(())
     }
 }
 
-/// A sync does not block. The disk keeps the order that syncs require, and messages sent with
+/// On a simulated disk, a sync does not block. The disk keeps the order that syncs require, and messages sent with
 /// [`when_synced`](kvs_process::process::SyncContext::when_synced) wait until their writes are durable.
 impl Files for Disk {
     fn list(&self) -> Result<Vec<String>, StorageFault> {

@@ -6,9 +6,11 @@ use kvs_process::model::Key;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh64::xxh64;
 
-const BITS_A_KEY: u64 = 10;
+/// The size of a filter. Ten bits per key give about 1% false positives.
+const BITS_PER_KEY: u64 = 10;
 /// The number of hashes with the fewest false positives at ten bits per key.
 const PROBES: u64 = 7;
+const WORD_BITS: u64 = u64::BITS as u64;
 
 /// The filter of a table. An empty filter matches every key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,29 +24,34 @@ impl BloomFilter {
         xxh64(key.as_str().as_bytes(), 0)
     }
 
+    /// Builds a filter from the [hashes](Self::hash) of all keys.
     pub(super) fn new(hashes: &[u64]) -> Self {
-        let words = (hashes.len() as u64 * BITS_A_KEY).div_ceil(64);
+        let words = (hashes.len() as u64 * BITS_PER_KEY).div_ceil(WORD_BITS);
         let mut filter = Self { words: (0..words).map(|_| 0).collect() };
         for hash in hashes {
-            for (word, bit) in bits_of(*hash, words) {
-                filter.words[word] |= bit;
+            for (index, mask) in probes(*hash, words) {
+                filter.words[index] |= mask;
             }
         }
         filter
     }
 
-    pub(super) fn may_hold(&self, key: &Key) -> bool {
+    /// Returns false only if the key is certainly not in the table.
+    pub(super) fn may_contain(&self, key: &Key) -> bool {
         let words = self.words.len() as u64;
-        bits_of(Self::hash(key), words).all(|(word, bit)| self.words.get(word).is_none_or(|word| word & bit != 0))
+        probes(Self::hash(key), words).all(|(index, mask)| self.words.get(index).is_none_or(|word| word & mask != 0))
     }
 }
 
-/// Returns the bits of a key. Each probe combines the two halves of one hash (Kirsch and Mitzenmacher, 2006).
-fn bits_of(hash: u64, words: u64) -> impl Iterator<Item = (usize, u64)> {
-    let (first, second) = (hash & 0xffff_ffff, hash >> 32 | 1);
+/// Returns the bits of a key, each as the index of a word and a mask. All probes are derived from the two halves of one
+/// hash (double hashing; Kirsch and Mitzenmacher, 2006).
+fn probes(hash: u64, words: u64) -> impl Iterator<Item = (usize, u64)> {
+    let start = hash & 0xffff_ffff;
+    let stride = (hash >> 32) | 1;
+    let bit_count = (words * WORD_BITS).max(1);
     (0..PROBES).map(move |probe| {
-        let bit = first.wrapping_add(probe.wrapping_mul(second)) % (words * 64).max(1);
-        (usize::try_from(bit / 64).unwrap_or(usize::MAX), 1 << (bit % 64))
+        let bit = start.wrapping_add(probe.wrapping_mul(stride)) % bit_count;
+        (usize::try_from(bit / WORD_BITS).unwrap_or(usize::MAX), 1 << (bit % WORD_BITS))
     })
 }
 
@@ -57,9 +64,9 @@ mod tests {
         let key = |number: u32| Key::new(&format!("key-{number}")).expect("short");
         let hashes: Vec<u64> = (0..2_000).map(|number| BloomFilter::hash(&key(number))).collect();
         let filter = BloomFilter::new(&hashes);
-        assert!((0..2_000).all(|number| filter.may_hold(&key(number))));
-        let false_positives = (2_000..12_000).filter(|number| filter.may_hold(&key(*number))).count();
+        assert!((0..2_000).all(|number| filter.may_contain(&key(number))));
+        let false_positives = (2_000..12_000).filter(|number| filter.may_contain(&key(*number))).count();
         assert!(false_positives < 300, "{false_positives} of 10000");
-        assert!(BloomFilter::default().may_hold(&key(0)));
+        assert!(BloomFilter::default().may_contain(&key(0)));
     }
 }

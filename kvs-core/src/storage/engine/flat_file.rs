@@ -1,12 +1,13 @@
-//! One file that a person can read. While the store runs, all entries are also in memory.
+//! An engine that stores everything in one human-readable file, and serves reads from a copy in memory.
 //!
-//! | mode | a change writes | after a crash |
-//! |---|---|---|
-//! | rewrite in place | the whole file again, after emptying it, without a sync | the file can be empty, or mix old and new |
-//! | atomic replace | a second file, a sync, a rename over the first, a sync of the directory | the new content or the old one |
-//! | append | one block of lines at the end, a sync | all synced blocks; a torn block is skipped |
+//! There are three ways to write a change ([`FlatFileMode`]):
 //!
-//! Rewriting in place is the naive way, and not crash-safe.
+//! - **Rewrite in place** empties the file and writes it again, without a sync. This is the naive way: after a crash,
+//!   the file can be empty, or mix old and new content.
+//! - **Atomic replace** writes and syncs a second file, renames it over the first, and syncs the directory. A crash
+//!   leaves either the old or the new content.
+//! - **Append** adds a block of lines and syncs it. A crash can only tear the last block, which is then skipped. When
+//!   too many lines are obsolete, the file is compacted by an atomic replace.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -16,30 +17,31 @@ use serde::{Deserialize, Serialize};
 
 use super::plan::{BatchEffect, Plan};
 use super::{
-    Batch, Files, InMemoryStorage, Incarnation, KeyRange, Storage, StorageError, StorageFault, Version, Versioned,
-    lines,
+    Batch, Files, FlatFileMode, FlatFileOptions, InMemoryStorage, Incarnation, KeyRange, LineFormat, Storage,
+    StorageError, StorageFault, Version, Versioned, lines,
 };
-use crate::storage::engine::{FlatFileMode, FlatFileOptions, LineFormat};
 
 /// The file of a flat file store.
 pub const STORE: &str = "store.jsonl";
 /// The new content, before it replaces the store's file.
-pub const REPLACEMENT: &str = "store.jsonl.new";
+const REPLACEMENT: &str = "store.jsonl.new";
 
 /// Returns how many bytes at the end of a flat file belong to no intact block.
 pub fn unreadable_bytes(format: LineFormat, content: &[u8]) -> u64 {
-    lines::read(format, content).broken_at.map_or(0, |position| content.len() as u64 - position)
+    lines::parse(format, content).broken_at.map_or(0, |position| content.len() as u64 - position)
 }
 
 /// A store in a flat file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FlatFileStorage {
     options: FlatFileOptions,
+    /// The current entries.
     kept: InMemoryStorage,
-    /// The number of changes in the file.
+    /// The number of changes in the file, including obsolete ones. It decides when to compact in append mode.
     written: usize,
     has_file: bool,
-    /// The fault that broke the store. The file must be read again to know its content.
+    /// Set when a write has failed. What reached the disk is then unknown, so all operations return this fault until
+    /// the store is reopened.
     broken: Option<StorageFault>,
 }
 
@@ -53,37 +55,40 @@ impl FlatFileStorage {
         let mut store =
             Self { options, kept: InMemoryStorage::new(incarnation), written: 0, has_file: false, broken: None };
         if files.length(REPLACEMENT)?.is_some() {
-            // A crash came before this file replaced the store's.
+            // A crash interrupted a replacement before the rename, so the old file is still the valid one.
             files.remove(REPLACEMENT)?;
         }
-        let is_torn = match files.read(STORE)? {
-            None => false,
-            Some(bytes) => {
-                store.has_file = true;
-                let content = lines::read(options.format, &bytes);
-                let is_torn = content.broken_at.is_some();
-                if let Some(position) = content.broken_at
-                    && !store.may_be_torn(&content)
-                {
-                    let what = String::from("this line is invalid, or a block's checksum does not match");
-                    return Err(StorageFault::Damaged { file: STORE.into(), position, what });
-                }
-                for effect in content.effects {
-                    store.written += effect.entries.len();
-                    store.kept.apply_effect(effect);
-                }
-                is_torn
-            }
-        };
+
+        let is_torn = store.load(files)?;
         if is_torn && options.mode == FlatFileMode::Append {
-            // Rewrites the file, because a block after a torn one would be lost.
+            // Get rid of the torn block, because blocks appended after it could not be read back.
             store.replace(files)?;
         } else if store.has_file && options.mode != FlatFileMode::RewriteInPlace {
-            // After a process was killed, some writes may still be unsynced.
+            // If the previous process was killed, the data just read may not be durable yet. Sync it before serving it.
             files.sync(STORE)?;
             files.sync_directory()?;
         }
         Ok(store)
+    }
+
+    /// Reads the file into memory, if it exists. Returns whether it ends in a torn block.
+    fn load(&mut self, files: &dyn Files) -> Result<bool, StorageFault> {
+        let Some(bytes) = files.read(STORE)? else { return Ok(false) };
+        self.has_file = true;
+
+        let content = lines::parse(self.options.format, &bytes);
+        if let Some(position) = content.broken_at
+            && !self.may_be_torn(&content)
+        {
+            let what = String::from("this line is invalid, or a block's checksum does not match");
+            return Err(StorageFault::Damaged { file: STORE.into(), position, what });
+        }
+
+        for effect in content.effects {
+            self.written += effect.entries.len();
+            self.kept.apply_effect(effect);
+        }
+        Ok(content.broken_at.is_some())
     }
 
     /// Whether unreadable lines can be the remains of a change that was never acknowledged.
@@ -97,15 +102,17 @@ impl FlatFileStorage {
 
     fn write(&mut self, files: &mut dyn Files, effect: BatchEffect) -> Result<(), StorageFault> {
         let changes = effect.entries.len();
-        let is_spacious = self.written + changes <= 2 * self.kept.iter().len() + self.options.spare_changes as usize;
+        let max_changes = 2 * self.kept.iter().len() + self.options.spare_changes as usize;
+        let needs_compaction = self.written + changes > max_changes;
+
         match self.options.mode {
             FlatFileMode::RewriteInPlace => {
                 self.kept.apply_effect(effect);
                 files.truncate(STORE)?;
-                files.append(STORE, &lines::block(self.options.format, &self.kept.whole()))?;
+                files.append(STORE, &lines::encode(self.options.format, &self.kept.to_effect()))?;
             }
-            FlatFileMode::Append if is_spacious => {
-                files.append(STORE, &lines::block(self.options.format, &effect))?;
+            FlatFileMode::Append if !needs_compaction => {
+                files.append(STORE, &lines::encode(self.options.format, &effect))?;
                 files.sync(STORE)?;
                 if !self.has_file {
                     files.sync_directory()?;
@@ -125,7 +132,7 @@ impl FlatFileStorage {
     /// Atomically replaces the file with one that holds the current entries.
     fn replace(&mut self, files: &mut dyn Files) -> Result<(), StorageFault> {
         files.truncate(REPLACEMENT)?;
-        files.append(REPLACEMENT, &lines::block(self.options.format, &self.kept.whole()))?;
+        files.append(REPLACEMENT, &lines::encode(self.options.format, &self.kept.to_effect()))?;
         files.sync(REPLACEMENT)?;
         files.rename(REPLACEMENT, STORE)?;
         files.sync_directory()?;
@@ -133,24 +140,27 @@ impl FlatFileStorage {
         Ok(())
     }
 
-    fn check(&self) -> Result<(), StorageFault> {
-        self.broken.clone().map_or(Ok(()), Err)
+    fn check_usable(&self) -> Result<(), StorageFault> {
+        match &self.broken {
+            Some(fault) => Err(fault.clone()),
+            None => Ok(()),
+        }
     }
 }
 
 impl Storage for FlatFileStorage {
     fn get(&self, files: &dyn Files, key: &Key) -> Result<Option<Versioned>, StorageError> {
-        self.check()?;
+        self.check_usable()?;
         self.kept.get(files, key)
     }
 
     fn scan(&self, files: &dyn Files, range: &KeyRange) -> Result<Vec<(Key, Versioned)>, StorageError> {
-        self.check()?;
+        self.check_usable()?;
         self.kept.scan(files, range)
     }
 
     fn batch(&mut self, files: &mut dyn Files, batch: &Batch) -> Result<Vec<Version>, StorageError> {
-        self.check()?;
+        self.check_usable()?;
         let Plan { effect, versions } = self.kept.plan(batch)?;
         if let Err(fault) = self.write(files, effect) {
             let why = format!("an earlier change failed: {fault}");

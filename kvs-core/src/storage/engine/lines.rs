@@ -1,6 +1,7 @@
 //! The line formats of a flat file.
 //!
-//! JSON lines in blocks. Each block is a batch, and valid only as a whole:
+//! The default format is JSON lines, grouped into blocks. A block holds one batch, and only counts if it ends with a
+//! `commit` line that has the right checksum:
 //!
 //! ```text
 //! {"put":{"key":"x","value":"several\nlines","version":1}}
@@ -9,7 +10,8 @@
 //! {"commit":5577426943311104137}
 //! ```
 //!
-//! Or comma-separated lines without escaping, the naive way: a comma in a key or a value breaks them.
+//! The other format is deliberately naive: lines of `key,value,version`, where version 0 marks a deletion. It has no
+//! checksums and no escaping, so a comma in a key or a value breaks it.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -19,9 +21,9 @@ use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh64::xxh64;
 
 use super::plan::BatchEffect;
-use super::{Generation, Version, Versioned};
-use crate::storage::engine::LineFormat;
+use super::{Generation, LineFormat, Version, Versioned};
 
+/// A line of the JSON format.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum FileLine {
@@ -29,7 +31,7 @@ enum FileLine {
         key: Key,
         value: Value,
         version: u64,
-        #[serde(default, skip_serializing_if = "is_first")]
+        #[serde(default, skip_serializing_if = "is_first_generation")]
         generation: Generation,
     },
     Delete(Key),
@@ -38,84 +40,97 @@ enum FileLine {
     Commit(u64),
 }
 
-fn is_first(generation: &Generation) -> bool {
+fn is_first_generation(generation: &Generation) -> bool {
     *generation == Generation::default()
 }
 
+/// What could be read from a flat file.
 #[derive(Debug, Default)]
 pub(super) struct ParsedFile {
     /// The effects of all intact blocks before the first broken one.
     pub(super) effects: Vec<BatchEffect>,
     /// The position of the first broken block, if there is one.
     pub(super) broken_at: Option<u64>,
-    /// Whether a power failure can't have cut the broken block short: it has a complete line that can't be read, or a
-    /// wrong checksum, or intact blocks follow it.
+    /// Whether the file is corrupt, and not just cut short by a power failure. The signs are a complete line that can't
+    /// be parsed, a wrong checksum, or an intact block after the broken one.
     pub(super) is_damaged: bool,
 }
 
-pub(super) fn block(format: LineFormat, effect: &BatchEffect) -> Vec<u8> {
+/// Encodes the effect of a batch as one block of lines.
+pub(super) fn encode(format: LineFormat, effect: &BatchEffect) -> Vec<u8> {
     match format {
-        LineFormat::Json => json_block(effect),
-        LineFormat::Commas => {
-            let lines = effect.entries.iter().map(|(key, entry)| {
-                let (value, version) =
-                    entry.as_ref().map_or(("", 0), |kept| (kept.value.as_str(), kept.version.number));
-                format!("{},{value},{version}\n", key.as_str())
-            });
-            lines.collect::<String>().into_bytes()
-        }
+        LineFormat::Json => encode_json(effect),
+        LineFormat::Commas => encode_commas(effect),
     }
 }
 
-fn json_block(effect: &BatchEffect) -> Vec<u8> {
-    let entries = effect.entries.iter().map(|(key, entry)| match entry {
-        Some(Versioned { value, version: Version { number, generation } }) => {
-            FileLine::Put { key: key.clone(), value: value.clone(), version: *number, generation: *generation }
-        }
-        None => FileLine::Delete(key.clone()),
-    });
-    let generation = core::iter::once(FileLine::Generation(effect.generation));
-    let mut block = Vec::new();
-    for line in entries.chain(generation) {
-        add(&mut block, &line);
+fn encode_commas(effect: &BatchEffect) -> Vec<u8> {
+    let mut block = String::new();
+    for (key, entry) in &effect.entries {
+        let line = match entry {
+            Some(Versioned { value, version }) => format!("{},{},{}\n", key.as_str(), value.as_str(), version.number),
+            None => format!("{},,0\n", key.as_str()),
+        };
+        block.push_str(&line);
     }
-    let sum = xxh64(&block, 0);
-    add(&mut block, &FileLine::Commit(sum));
+    block.into_bytes()
+}
+
+fn encode_json(effect: &BatchEffect) -> Vec<u8> {
+    let mut block = Vec::new();
+    for (key, entry) in &effect.entries {
+        let line = match entry {
+            Some(Versioned { value, version: Version { number, generation } }) => {
+                FileLine::Put { key: key.clone(), value: value.clone(), version: *number, generation: *generation }
+            }
+            None => FileLine::Delete(key.clone()),
+        };
+        push_line(&mut block, &line);
+    }
+    push_line(&mut block, &FileLine::Generation(effect.generation));
+
+    let checksum = xxh64(&block, 0);
+    push_line(&mut block, &FileLine::Commit(checksum));
     block
 }
 
-fn add(block: &mut Vec<u8>, line: &FileLine) {
+fn push_line(block: &mut Vec<u8>, line: &FileLine) {
     let json = serde_json::to_vec(line);
     debug_assert!(json.is_ok(), "a line has only texts and numbers");
     block.extend(json.unwrap_or_default());
     block.push(b'\n');
 }
 
-pub(super) fn read(format: LineFormat, bytes: &[u8]) -> ParsedFile {
+pub(super) fn parse(format: LineFormat, bytes: &[u8]) -> ParsedFile {
     match format {
-        LineFormat::Json => read_json(bytes),
-        LineFormat::Commas => read_commas(bytes),
+        LineFormat::Json => parse_json(bytes),
+        LineFormat::Commas => parse_commas(bytes),
     }
 }
 
-fn read_json(bytes: &[u8]) -> ParsedFile {
+fn parse_json(bytes: &[u8]) -> ParsedFile {
     let mut content = ParsedFile::default();
     let mut position = 0;
     while position < bytes.len() {
-        match take_block(&bytes[position..]) {
+        match parse_block(&bytes[position..]) {
             Ok((effect, length)) => {
-                content.is_damaged |= content.broken_at.is_some();
                 if content.broken_at.is_none() {
                     content.effects.push(effect);
+                } else {
+                    // A power failure can only tear the last block, so the broken block before this one is corrupt.
+                    content.is_damaged = true;
                 }
                 position += length;
             }
-            Err(BrokenBlock { length, has_whole_line }) => {
-                if content.broken_at.is_none() && !has_whole_line {
-                    content.effects.extend(without_end_of_line(&bytes[position..]));
+            Err(BrokenBlock { length, is_damaged }) => {
+                if content.broken_at.is_none()
+                    && !is_damaged
+                    && let Some(effect) = parse_unterminated_block(&bytes[position..])
+                {
+                    content.effects.push(effect);
                 }
                 content.broken_at.get_or_insert(position as u64);
-                content.is_damaged |= has_whole_line;
+                content.is_damaged |= is_damaged;
                 position += length;
             }
         }
@@ -123,30 +138,33 @@ fn read_json(bytes: &[u8]) -> ParsedFile {
     content
 }
 
+/// A block that is incomplete or invalid.
 struct BrokenBlock {
     /// The offset at which the next block may begin.
     length: usize,
     /// Whether a complete line is wrong. A power failure leaves only the last line incomplete.
-    has_whole_line: bool,
+    is_damaged: bool,
 }
 
-/// Parses a last block of which only the last byte, the end of its line, is missing or damaged.
-fn without_end_of_line(block: &[u8]) -> Option<BatchEffect> {
-    let (_, shorter) = block.split_last()?;
-    let mended = [block, shorter].map(|lines| [lines, b"\n"].concat());
-    mended.iter().find_map(|lines| Some(take_block(lines).ok()?.0))
+/// Recovers the last block of a file if only its final newline is missing or damaged.
+fn parse_unterminated_block(block: &[u8]) -> Option<BatchEffect> {
+    let parse_with_newline = |bytes: &[u8]| parse_block(&[bytes, b"\n"].concat()).ok();
+    let (_, without_last_byte) = block.split_last()?;
+    let (effect, _) = parse_with_newline(block).or_else(|| parse_with_newline(without_last_byte))?;
+    Some(effect)
 }
 
-/// Parses the block at the front. Returns its effect and length.
-fn take_block(bytes: &[u8]) -> Result<(BatchEffect, usize), BrokenBlock> {
-    let broken = |length| BrokenBlock { length, has_whole_line: true };
+/// Parses the block at the start of `bytes`. Returns its effect and length.
+fn parse_block(bytes: &[u8]) -> Result<(BatchEffect, usize), BrokenBlock> {
+    let broken = |length| BrokenBlock { length, is_damaged: true };
     let mut effect = BatchEffect { entries: [].into(), generation: Generation::default() };
     let mut position = 0;
     loop {
         let rest = &bytes[position..];
         let Some(end) = rest.iter().position(|byte| *byte == b'\n') else {
-            return Err(BrokenBlock { length: bytes.len(), has_whole_line: false });
+            return Err(BrokenBlock { length: bytes.len(), is_damaged: false });
         };
+
         let length = end + 1;
         match serde_json::from_slice(&rest[..length]).map_err(|_| broken(position + length))? {
             FileLine::Put { key, value, version: number, generation } => {
@@ -156,21 +174,31 @@ fn take_block(bytes: &[u8]) -> Result<(BatchEffect, usize), BrokenBlock> {
                 effect.entries.insert(key, None);
             }
             FileLine::Generation(generation) => effect.generation = generation,
-            FileLine::Commit(sum) if sum == xxh64(&bytes[..position], 0) => return Ok((effect, position + length)),
+            FileLine::Commit(checksum) if checksum == xxh64(&bytes[..position], 0) => {
+                return Ok((effect, position + length));
+            }
             FileLine::Commit(_) => return Err(broken(position + length)),
         }
         position += length;
     }
 }
 
-fn read_commas(bytes: &[u8]) -> ParsedFile {
+/// Parses the whole file as one batch, and silently skips invalid lines.
+fn parse_commas(bytes: &[u8]) -> ParsedFile {
     let mut effect = BatchEffect { entries: [].into(), generation: Generation::default() };
     for line in String::from_utf8_lossy(bytes).lines() {
-        let mut parts = line.splitn(3, ',');
-        let (Some(key), Some(value), Some(version)) = (parts.next(), parts.next(), parts.next()) else { continue };
-        let (Ok(key), Ok(value), Ok(number)) = (Key::new(key), Value::new(value), version.parse()) else { continue };
-        let entry = (number > 0).then_some(Versioned { value, version: Version::new(number) });
-        effect.entries.insert(key, entry);
+        if let Some((key, entry)) = parse_comma_line(line) {
+            effect.entries.insert(key, entry);
+        }
     }
     ParsedFile { effects: [effect].into(), broken_at: None, is_damaged: false }
+}
+
+fn parse_comma_line(line: &str) -> Option<(Key, Option<Versioned>)> {
+    let mut fields = line.splitn(3, ',');
+    let key = Key::new(fields.next()?).ok()?;
+    let value = Value::new(fields.next()?).ok()?;
+    let number = fields.next()?.parse().ok()?;
+    let entry = (number > 0).then_some(Versioned { value, version: Version::new(number) });
+    Some((key, entry))
 }

@@ -18,7 +18,7 @@ pub struct InMemoryStorage {
 }
 
 impl InMemoryStorage {
-    /// An empty store.
+    /// Creates an empty store.
     pub fn new(incarnation: Incarnation) -> Self {
         Self { generation: incarnation.generation(), counts_deletions: incarnation.is_counted(), ..Self::default() }
     }
@@ -28,7 +28,7 @@ impl InMemoryStorage {
     }
 
     /// Returns the effect that recreates this state in an empty store.
-    pub(super) fn whole(&self) -> BatchEffect {
+    pub(super) fn to_effect(&self) -> BatchEffect {
         let entries = self.entries.iter().map(|(key, versioned)| (key.clone(), Some(versioned.clone()))).collect();
         BatchEffect { entries, generation: self.generation }
     }
@@ -77,7 +77,8 @@ mod tests {
     use crate::storage::engine::{Change, ExpectedVersion};
 
     fn put(key: &str, expected: ExpectedVersion) -> Change {
-        let (key, value) = (Key::new(key).expect("short"), Value::new("x").expect("short"));
+        let key = Key::new(key).expect("short");
+        let value = Value::new("x").expect("short");
         Change::Put { key, value, expected }
     }
 
@@ -88,6 +89,7 @@ mod tests {
         let mut batch = Batch::from(put("a", ExpectedVersion::ABSENT));
         batch.changes.push(put("a", Version::new(1).into()));
         assert_eq!(store.batch(&mut disk, &batch), Ok([Version::new(1), Version::new(2)].into()));
+
         let before = store.clone();
         batch.changes[0] = put("b", ExpectedVersion::ABSENT);
         let refused = store.batch(&mut disk, &batch);
@@ -99,21 +101,20 @@ mod tests {
     fn recreated_key_gets_a_new_generation_if_they_are_counted() {
         let mut disk = Disk::new(Honesty::Honest);
         let key = Key::new("a").expect("short");
-        for (incarnation, again) in [(Incarnation::counted(1), "1/1.1"), (Incarnation::UNCOUNTED, "1")] {
+        let counted = Incarnation::counted(1);
+        let cases = [
+            (counted, Version::first(counted.generation().after_deletion()), "1/1.1"),
+            (Incarnation::UNCOUNTED, Version::new(1), "1"),
+        ];
+        for (incarnation, expected, printed) in cases {
             let mut store = InMemoryStorage::new(incarnation);
             store.batch(&mut disk, &put("a", ExpectedVersion::ABSENT).into()).expect("it is new");
             store.delete(&mut disk, &key, ExpectedVersion::Any).expect("it is there");
             store.batch(&mut disk, &put("a", ExpectedVersion::ABSENT).into()).expect("it is new again");
+
             let version = store.get(&disk, &key).expect("it works").expect("it is there").version;
-            assert_eq!(
-                version,
-                if incarnation.is_counted() {
-                    Version::first(incarnation.generation().after_deletion())
-                } else {
-                    Version::new(1)
-                }
-            );
-            assert_eq!(store.print_all(&disk), Ok(format!("a = x v{again}\n")));
+            assert_eq!(version, expected);
+            assert_eq!(store.print_all(&disk), Ok(format!("a = x v{printed}\n")));
         }
     }
 }

@@ -12,7 +12,8 @@
 //!
 //! let mut disk = Disk::new(Honesty::Honest);
 //! let mut store = InMemoryStorage::new(Incarnation::counted(0));
-//! let (key, value) = (Key::new("k")?, Value::new("x")?);
+//! let key = Key::new("k")?;
+//! let value = Value::new("x")?;
 //!
 //! let first = store.put(&mut disk, &key, &value, ExpectedVersion::ABSENT).expect("there is no such key yet");
 //! assert_eq!(first, Version::new(1));
@@ -23,6 +24,8 @@
 
 mod any;
 #[cfg(feature = "std")]
+mod database;
+#[cfg(feature = "std")]
 mod directory;
 mod embedded;
 mod error;
@@ -30,10 +33,10 @@ mod files;
 mod filter;
 mod flat_file;
 #[cfg(feature = "std")]
-mod folder;
-#[cfg(feature = "std")]
 mod ledger;
 mod lines;
+#[cfg(feature = "std")]
+mod lock;
 mod memory;
 mod options;
 mod plan;
@@ -47,13 +50,13 @@ use core::fmt::Write as _;
 
 pub use any::{AnyEngine, CustomEngine, OpenEngine};
 #[cfg(feature = "std")]
-pub use directory::Database;
+pub use database::Database;
 #[cfg(feature = "std")]
 pub use directory::Directory;
 pub use embedded::EmbeddedDbStorage;
 pub use error::StorageError;
 pub use files::Files;
-pub use flat_file::{FlatFileStorage, REPLACEMENT, STORE, unreadable_bytes};
+pub use flat_file::{FlatFileStorage, STORE, unreadable_bytes};
 use kvs_process::disk::StorageFault;
 use kvs_process::model::{Key, Value};
 pub use memory::InMemoryStorage;
@@ -68,16 +71,16 @@ pub use version::{ExpectedVersion, Generation, Version, Versioned, admit_delete,
 pub enum Change {
     /// Stores a value.
     Put {
-        /// The key.
+        /// The key to create or overwrite.
         key: Key,
-        /// The value.
+        /// The new value.
         value: Value,
         /// The version that the key must have before the change.
         expected: ExpectedVersion,
     },
     /// Deletes the key.
     Delete {
-        /// The key.
+        /// The key to delete.
         key: Key,
         /// The version that the key must have before the change.
         expected: ExpectedVersion,
@@ -106,10 +109,10 @@ impl From<Change> for Batch {
     }
 }
 
-/// The incarnation of the server that opens a store, if generations are counted.
+/// How often the server that opens a store has crashed before.
 ///
-/// An empty store begins with the generation of this incarnation. A store with files continues with the generation
-/// found there.
+/// A store that starts empty derives its [`Generation`] from this count, so that its versions differ from those that
+/// were handed out before the data was lost. A store that finds files continues with the generation saved there.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Incarnation(Option<u32>);
 
@@ -120,7 +123,7 @@ impl Incarnation {
         Self(Some(crashes))
     }
 
-    /// All versions are in one generation, even after data loss or deletions, so a version number can be reused.
+    /// Turns generations off. After a key is deleted or lost, its versions are then used again for different values.
     pub const UNCOUNTED: Self = Self(None);
 
     /// Returns the generation of a store that begins empty.
@@ -164,7 +167,7 @@ pub trait Storage {
     ///
     /// - [`StorageError::KeyNotFound`] if a version is expected, but the key doesn't exist.
     /// - [`StorageError::KeyAlreadyExists`] if [`Version::ABSENT`] is expected, but the key exists.
-    /// - [`StorageError::VersionMismatch`] if the key has another version than expected.
+    /// - [`StorageError::VersionMismatch`] if the key has a different version than expected.
     /// - [`StorageError::Fault`] if a file is damaged, or can't be read or written.
     fn put(
         &mut self,
@@ -174,7 +177,8 @@ pub trait Storage {
         expected: ExpectedVersion,
     ) -> Result<Version, StorageError> {
         let change = Change::Put { key: key.clone(), value: value.clone(), expected };
-        Ok(only(&self.batch(files, &change.into())?))
+        let versions = self.batch(files, &change.into())?;
+        Ok(single_version(&versions))
     }
 
     /// Deletes a key and returns the deleted version.
@@ -182,14 +186,15 @@ pub trait Storage {
     /// # Errors
     ///
     /// - [`StorageError::KeyNotFound`] if the key doesn't exist.
-    /// - [`StorageError::VersionMismatch`] if the key has another version than expected.
+    /// - [`StorageError::VersionMismatch`] if the key has a different version than expected.
     /// - [`StorageError::Fault`] if a file is damaged, or can't be read or written.
     fn delete(&mut self, files: &mut dyn Files, key: &Key, expected: ExpectedVersion) -> Result<Version, StorageError> {
         let change = Change::Delete { key: key.clone(), expected };
-        Ok(only(&self.batch(files, &change.into())?))
+        let versions = self.batch(files, &change.into())?;
+        Ok(single_version(&versions))
     }
 
-    /// Prints all entries, one per line.
+    /// Returns all entries as text, one per line.
     ///
     /// # Errors
     ///
@@ -204,6 +209,7 @@ pub trait Storage {
     }
 }
 
-fn only(versions: &[Version]) -> Version {
+/// Returns the result of a batch that has exactly one change.
+fn single_version(versions: &[Version]) -> Version {
     versions.first().copied().unwrap_or(Version::ABSENT)
 }

@@ -1,4 +1,7 @@
 //! The options of storage engines.
+//!
+//! Fields with an `#[option]` attribute can be set by name, and their doc comments are shown to users. The other fields
+//! can only be set in code.
 
 use alloc::vec::Vec;
 
@@ -104,6 +107,6 @@ options! {
 }
 
 impl EmbeddedDbOptions {
-    /// Limits so small that tables are created and merged after a few changes, for display.
+    /// Limits so small that a user can watch tables being created and merged after only a few changes.
     pub const SMALL: Self = Self { log_bytes: 1_024, block_bytes: 256, buffer_bytes: 256 << 10, sync: true };
 }

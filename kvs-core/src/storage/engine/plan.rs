@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::version::{admit_delete, admit_put};
 use super::{Batch, Change, Generation, StorageError, Version, Versioned};
 
-/// A checked batch. It applies the rules for versions, so that an engine only has to store the effect.
+/// A batch whose expected versions have been checked. All that is left for an engine to do is to store the effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
     /// What the engine must store, atomically.
@@ -21,16 +21,20 @@ pub struct Plan {
 /// The result of a batch. Applying it is unconditional and idempotent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BatchEffect {
-    /// The new state of each changed key; None: deleted.
+    /// The new state of each changed key, or None if the key is deleted.
     pub entries: SortedMap<Key, Option<Versioned>>,
     /// The generation of keys that are created from now on.
     pub generation: Generation,
 }
 
 impl Plan {
-    /// Checks a batch. Each change sees the effects of those before it. `current` returns the stored value of a key.
-    /// `generation` is that of the last effect, or of the [`Incarnation`](super::Incarnation) if the store is new.
-    /// `counts_deletions` is [`Incarnation::is_counted`](super::Incarnation::is_counted).
+    /// Checks a batch. Each change sees the effects of those before it.
+    ///
+    /// - `generation` comes from the last effect stored, or from the [`Incarnation`](super::Incarnation) if the store
+    ///   is new.
+    /// - `counts_deletions` says whether each deletion starts a new generation. Pass
+    ///   [`Incarnation::is_counted`](super::Incarnation::is_counted).
+    /// - `current` looks up the stored value of a key.
     ///
     /// # Errors
     ///
@@ -45,17 +49,18 @@ impl Plan {
         let mut versions = Vec::with_capacity(batch.changes.len());
         for change in &batch.changes {
             let key = change.key();
-            let before = match effect.entries.get(key) {
+            let old_version = match effect.entries.get(key) {
                 Some(entry) => entry.as_ref().map(|versioned| versioned.version),
                 None => current(key)?.map(|versioned| versioned.version),
             };
+
             let (version, entry) = match change {
                 Change::Put { value, expected, .. } => {
-                    let version = admit_put(before, *expected, effect.generation)?;
+                    let version = admit_put(old_version, *expected, effect.generation)?;
                     (version, Some(Versioned { value: value.clone(), version }))
                 }
                 Change::Delete { expected, .. } => {
-                    let version = admit_delete(before, *expected)?;
+                    let version = admit_delete(old_version, *expected)?;
                     if counts_deletions {
                         effect.generation = effect.generation.after_deletion();
                     }

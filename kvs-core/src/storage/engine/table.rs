@@ -1,13 +1,19 @@
 //! The sorted tables of an embedded database. They are written once and read in blocks.
 //!
-//! A table consists of blocks of entries in key order, each in a frame; the index, in a frame; and a footer. The index
-//! has the number of records, the first key and position of each block, and a Bloom filter of all keys. The footer has
-//! the position and length of the index (8 bytes each) and their checksum (8 bytes).
+//! A table file has three parts:
+//!
+//! 1. Blocks of entries in key order. Each block is in a frame, which adds a length and a checksum.
+//! 2. The index, also in a frame: the number of records, the first key and position of each block, and a Bloom filter
+//!    of all keys.
+//! 3. The footer: the position of the index, its length, and a checksum of both, with 8 bytes each.
+//!
+//! [`TableWriter`] writes such a file, [`Table`] looks up keys in it, and [`MergedCursors`] scans several at once.
 
 use alloc::collections::VecDeque;
 use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::cmp::Ordering;
 use core::ops::Bound;
 
 use kvs_process::data::to_bytes;
@@ -19,29 +25,43 @@ use xxhash_rust::xxh64::xxh64;
 use super::filter::BloomFilter;
 use super::{Files, KeyRange, StorageFault, Version, Versioned};
 
-const FOOTER: u32 = 24;
+const FOOTER_BYTES: u32 = 24;
 
-/// A key and its value; None: the key was deleted, which hides its values in older tables.
+/// A key and its value. None is a tombstone: the key was deleted, and its values in older tables no longer count.
 pub(super) type TableEntry = (Key, Option<Versioned>);
 
-/// The encoded form of an [`TableEntry`] in a block.
+/// The encoded form of a [`TableEntry`] in a block.
 #[derive(Serialize, Deserialize)]
 struct RawEntry<'a> {
     key: &'a str,
-    kept: Option<(&'a str, Version)>,
+    value: Option<(&'a str, Version)>,
 }
 
 impl RawEntry<'_> {
-    fn kept(&self) -> Option<Option<Versioned>> {
-        let Some((value, version)) = self.kept else { return Some(None) };
-        Some(Some(Versioned { value: Value::new(value).ok()?, version }))
+    /// Converts the entry into the result of a lookup. Returns None if the value is too long to be valid.
+    fn to_lookup(&self) -> Option<TableLookup> {
+        let Some((value, version)) = self.value else { return Some(TableLookup::Deleted) };
+        Some(TableLookup::Found(Versioned { value: Value::new(value).ok()?, version }))
     }
 
-    fn entry(&self) -> Option<TableEntry> {
-        Some((Key::new(self.key).ok()?, self.kept()?))
+    /// Copies the entry out of its block. Returns None if the key or the value is too long to be valid.
+    fn to_entry(&self) -> Option<TableEntry> {
+        let key = Key::new(self.key).ok()?;
+        let Some((value, version)) = self.value else { return Some((key, None)) };
+        Some((key, Some(Versioned { value: Value::new(value).ok()?, version })))
     }
 }
 
+/// What one table knows about a key.
+pub(super) enum TableLookup {
+    Found(Versioned),
+    /// The table has a tombstone for the key.
+    Deleted,
+    /// The table has no entry for the key, but an older table may.
+    Absent,
+}
+
+/// The index entry of a block: its first key, and its byte range in the file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Block {
     first: Key,
@@ -56,6 +76,7 @@ struct TableIndex {
     filter: BloomFilter,
 }
 
+/// An open table. Only its index is in memory; blocks are read on demand.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct Table {
     file: String,
@@ -64,13 +85,14 @@ pub(super) struct Table {
 
 impl Table {
     pub(super) fn open(file: &str, files: &dyn Files) -> Result<Self, StorageFault> {
-        let bad = |position| damaged(file, position, "this is not a table, or its index is damaged");
+        let invalid_at = |position| damaged(file, position, "this is not a table, or its index is damaged");
         let length = files.length(file)?.ok_or_else(|| damaged(file, 0, "the file is missing"))?;
-        let start = length.checked_sub(FOOTER.into()).ok_or_else(|| bad(0))?;
-        let footer = files.read_at(file, start, FOOTER)?.unwrap_or_default();
-        let (position, length) = parse_footer(&footer).ok_or_else(|| bad(start))?;
+        let start = length.checked_sub(FOOTER_BYTES.into()).ok_or_else(|| invalid_at(0))?;
+        let footer = files.read_at(file, start, FOOTER_BYTES)?.unwrap_or_default();
+        let (position, length) = parse_footer(&footer).ok_or_else(|| invalid_at(start))?;
+
         let index = files.read_at(file, position, length)?.unwrap_or_default();
-        let index = take_frame(&mut &index[..]).ok_or_else(|| bad(position))?;
+        let index = take_frame(&mut &index[..]).ok_or_else(|| invalid_at(position))?;
         Ok(Self { file: file.into(), index })
     }
 
@@ -82,56 +104,61 @@ impl Table {
         self.index.records
     }
 
-    /// Looks up a key. The outer None: the table has no entry for it; the inner None: the key was deleted.
-    pub(super) fn get(&self, files: &dyn Files, key: &Key) -> Result<Option<Option<Versioned>>, StorageFault> {
-        if !self.index.filter.may_hold(key) {
-            return Ok(None);
+    /// Looks up a key, reading at most one block.
+    pub(super) fn get(&self, files: &dyn Files, key: &Key) -> Result<TableLookup, StorageFault> {
+        if !self.index.filter.may_contain(key) {
+            return Ok(TableLookup::Absent);
         }
+
+        // The key can only be in the last block that starts at or before it.
         let after = self.index.blocks.partition_point(|block| block.first <= *key);
-        let Some(block) = self.index.blocks[..after].last() else { return Ok(None) };
+        let Some(block) = self.index.blocks[..after].last() else { return Ok(TableLookup::Absent) };
         self.with_block(files, block, |body| {
             let mut rest = body;
             while !rest.is_empty() {
                 let (entry, remainder) = postcard::take_from_bytes::<RawEntry<'_>>(rest).ok()?;
-                if entry.key >= key.as_str() {
-                    return if entry.key == key.as_str() { entry.kept().map(Some) } else { Some(None) };
+                match entry.key.cmp(key.as_str()) {
+                    Ordering::Less => rest = remainder,
+                    Ordering::Equal => return entry.to_lookup(),
+                    Ordering::Greater => break,
                 }
-                rest = remainder;
             }
-            Some(None)
+            Some(TableLookup::Absent)
         })
     }
 
     fn entries(&self, files: &dyn Files, block: &Block) -> Result<VecDeque<TableEntry>, StorageFault> {
         self.with_block(files, block, |body| {
-            let (mut rest, mut entries) = (body, VecDeque::new());
+            let mut rest = body;
+            let mut entries = VecDeque::new();
             while !rest.is_empty() {
                 let (entry, remainder) = postcard::take_from_bytes::<RawEntry<'_>>(rest).ok()?;
-                entries.push_back(entry.entry()?);
+                entries.push_back(entry.to_entry()?);
                 rest = remainder;
             }
             Some(entries)
         })
     }
 
-    /// Reads a block, verifies its checksum, and parses it with `make`.
+    /// Reads a block, verifies its checksum, and passes its body to `parse`.
     fn with_block<T>(
         &self,
         files: &dyn Files,
         block: &Block,
-        make: impl FnOnce(&[u8]) -> Option<T>,
+        parse: impl FnOnce(&[u8]) -> Option<T>,
     ) -> Result<T, StorageFault> {
         let bytes = files.read_at(&self.file, block.position, block.length)?.unwrap_or_default();
-        let made = take_body(&mut &bytes[..]).and_then(make);
-        made.ok_or_else(|| damaged(&self.file, block.position, "the checksum of a block does not match"))
+        let parsed = take_body(&mut &bytes[..]).and_then(parse);
+        parsed.ok_or_else(|| damaged(&self.file, block.position, "the checksum of a block does not match"))
     }
 }
 
+/// Returns the position and the length of the index, or None if the footer is damaged.
 fn parse_footer(footer: &[u8]) -> Option<(u64, u32)> {
-    let (body, sum) = footer.split_last_chunk::<8>()?;
+    let (body, checksum) = footer.split_last_chunk::<8>()?;
     let (position, length) = body.split_first_chunk::<8>()?;
     let length = u64::from_le_bytes(length.try_into().ok()?);
-    if u64::from_le_bytes(*sum) != xxh64(body, 0) {
+    if u64::from_le_bytes(*checksum) != xxh64(body, 0) {
         return None;
     }
     Some((u64::from_le_bytes(*position), u32::try_from(length).ok()?))
@@ -141,7 +168,9 @@ fn parse_footer(footer: &[u8]) -> Option<(u64, u32)> {
 #[derive(Default)]
 pub(super) struct TableWriter {
     file: String,
+    /// The size at which a block is ended.
     block_bytes: usize,
+    /// The size at which `buffer` is written to the file.
     buffer_bytes: usize,
     index: TableIndex,
     /// The block that is being filled. Its first key is in `first`.
@@ -149,7 +178,9 @@ pub(super) struct TableWriter {
     first: Option<Key>,
     /// Bytes that are not written to the file yet.
     buffer: Vec<u8>,
+    /// The length of the table so far, including `buffer`.
     position: u64,
+    /// The hashes of all keys, for the Bloom filter.
     hashes: Vec<u64>,
     has_file: bool,
 }
@@ -159,14 +190,15 @@ impl TableWriter {
         Self { file, block_bytes: block_bytes as usize, buffer_bytes: buffer_bytes as usize, ..Self::default() }
     }
 
+    /// Adds a value, or a tombstone if `entry` is None.
     pub(super) fn add(
         &mut self,
         files: &mut dyn Files,
         key: &Key,
-        kept: Option<&Versioned>,
+        entry: Option<&Versioned>,
     ) -> Result<(), StorageFault> {
-        let raw =
-            RawEntry { key: key.as_str(), kept: kept.map(|versioned| (versioned.value.as_str(), versioned.version)) };
+        let value = entry.map(|versioned| (versioned.value.as_str(), versioned.version));
+        let raw = RawEntry { key: key.as_str(), value };
         self.first.get_or_insert_with(|| key.clone());
         self.block.extend(to_bytes(&raw));
         self.index.records += 1;
@@ -178,7 +210,7 @@ impl TableWriter {
         let Some(first) = self.first.take() else { return Ok(()) };
         let bytes = framed(&self.block);
         self.block.clear();
-        // A block exceeds its size by at most one entry, and entries are small.
+        // The length fits into 32 bits, because a block exceeds `block_bytes` by at most one small entry.
         let length = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
         self.index.blocks.push(Block { first, position: self.position, length });
         self.push(files, &bytes)
@@ -187,11 +219,12 @@ impl TableWriter {
     fn push(&mut self, files: &mut dyn Files, bytes: &[u8]) -> Result<(), StorageFault> {
         self.position += bytes.len() as u64;
         self.buffer.extend_from_slice(bytes);
-        if self.buffer.len() >= self.buffer_bytes { self.write(files) } else { Ok(()) }
+        if self.buffer.len() >= self.buffer_bytes { self.flush_buffer(files) } else { Ok(()) }
     }
 
-    fn write(&mut self, files: &mut dyn Files) -> Result<(), StorageFault> {
-        if !core::mem::replace(&mut self.has_file, true) {
+    fn flush_buffer(&mut self, files: &mut dyn Files) -> Result<(), StorageFault> {
+        if !self.has_file {
+            self.has_file = true;
             files.truncate(&self.file)?;
         }
         files.append(&self.file, &self.buffer)?;
@@ -205,15 +238,17 @@ impl TableWriter {
         if self.index.records == 0 {
             return Ok(None);
         }
+
         self.index.filter = BloomFilter::new(&self.hashes);
         let index = framed(&to_bytes(&self.index));
         let mut footer = self.position.to_le_bytes().to_vec();
         footer.extend_from_slice(&(index.len() as u64).to_le_bytes());
-        let sum = xxh64(&footer, 0);
-        footer.extend_from_slice(&sum.to_le_bytes());
+        let checksum = xxh64(&footer, 0);
+        footer.extend_from_slice(&checksum.to_le_bytes());
+
         self.push(files, &index)?;
         self.push(files, &footer)?;
-        self.write(files)?;
+        self.flush_buffer(files)?;
         files.sync(&self.file)?;
         files.sync_directory()?;
         Ok(Some(Table { file: self.file, index: self.index }))
@@ -222,30 +257,35 @@ impl TableWriter {
 
 /// Iterates over the entries of a table, or over those in memory.
 struct TableCursor {
+    /// The remaining entries of the current block.
     entries: VecDeque<TableEntry>,
-    /// The table, and the index of the next block to read.
-    rest: Option<(Arc<Table>, usize)>,
+    /// The table to read further blocks from. None for a cursor over entries in memory.
+    table: Option<Arc<Table>>,
+    next_block: usize,
     from: Bound<Key>,
 }
 
 impl TableCursor {
     /// Begins at the start of the range. The caller must check the end of the range.
     fn over_table(table: Arc<Table>, range: &KeyRange) -> Self {
-        let block = match &range.from {
+        let next_block = match &range.from {
             Bound::Unbounded => 0,
             Bound::Included(from) | Bound::Excluded(from) => {
                 table.index.blocks.partition_point(|block| block.first <= *from).saturating_sub(1)
             }
         };
-        Self { entries: VecDeque::new(), rest: Some((table, block)), from: range.from.clone() }
+        Self { entries: VecDeque::new(), table: Some(table), next_block, from: range.from.clone() }
     }
 
+    /// Returns the next key, and reads another block if necessary.
     fn peek(&mut self, files: &dyn Files) -> Result<Option<&Key>, StorageFault> {
         while self.entries.is_empty() {
-            let Some((table, number)) = &mut self.rest else { break };
-            let Some(block) = table.index.blocks.get(*number) else { break };
+            let Some(table) = &self.table else { break };
+            let Some(block) = table.index.blocks.get(self.next_block) else { break };
             self.entries = table.entries(files, block)?;
-            *number += 1;
+            self.next_block += 1;
+
+            // The first block may begin before the start of the range.
             let range = KeyRange { from: self.from.clone(), to: Bound::Unbounded };
             while self.entries.pop_front_if(|(key, _)| !range.contains(key)).is_some() {}
         }
@@ -255,14 +295,19 @@ impl TableCursor {
 
 /// Merges several cursors in key order. For equal keys, returns only the newest entry.
 pub(super) struct MergedCursors {
-    /// Oldest first.
+    /// One cursor per table, oldest first, and then the cursor over the entries in memory.
     cursors: Vec<TableCursor>,
 }
 
 impl MergedCursors {
     pub(super) fn new(tables: &[Arc<Table>], recent: impl IntoIterator<Item = TableEntry>, range: &KeyRange) -> Self {
         let mut cursors: Vec<_> = tables.iter().map(|table| TableCursor::over_table(table.clone(), range)).collect();
-        cursors.push(TableCursor { entries: recent.into_iter().collect(), rest: None, from: Bound::Unbounded });
+        cursors.push(TableCursor {
+            entries: recent.into_iter().collect(),
+            table: None,
+            next_block: 0,
+            from: Bound::Unbounded,
+        });
         Self { cursors }
     }
 
@@ -276,6 +321,8 @@ impl MergedCursors {
             }
         }
         let Some(least) = least else { return Ok(None) };
+
+        // Advance every cursor that is at this key. The last of them has the newest entry.
         let mut newest = None;
         for cursor in &mut self.cursors {
             if let Some(entry) = cursor.entries.pop_front_if(|(key, _)| *key == least) {

@@ -57,18 +57,20 @@ pub fn admit_delete(current: Option<Version>, expected: ExpectedVersion) -> Resu
 mod tests {
     use super::*;
 
-    /// Each case has a current version, an expected version and a result.
     #[test]
     fn expected_versions_are_enforced() {
         let now = Generation { incarnation: 2, deletions: 5 };
-        let (three, four) = (Version::new(3), Version::new(4));
+        let three = Version::new(3);
+        let four = Version::new(4);
         let put = |current, expected: Version| admit_put(current, expected.into(), now);
+
         assert_eq!(put(None, Version::ABSENT), Ok(Version { generation: now, number: 1 }));
         assert_eq!(put(None, three), Err(StorageError::KeyNotFound));
         assert_eq!(put(Some(three), three), Ok(four));
         assert_eq!(put(Some(three), Version::ABSENT), Err(StorageError::KeyAlreadyExists));
         assert_eq!(put(Some(three), four), Err(StorageError::VersionMismatch { expected: four, actual: three }));
         assert_eq!(admit_put(Some(three), ExpectedVersion::Any, now), Ok(four));
+
         assert_eq!(admit_delete(Some(three), three.into()), Ok(three));
         assert_eq!(admit_delete(None, ExpectedVersion::Any), Err(StorageError::KeyNotFound));
         let mismatch = StorageError::VersionMismatch { expected: Version::ABSENT, actual: three };

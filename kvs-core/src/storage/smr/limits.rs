@@ -6,25 +6,25 @@ use kvs_process::model::{KVStoreError, Key, Value};
 use kvs_process::time::Time;
 
 use super::state::{KVStoreState, ValueEntry};
-use crate::storage::smr::{Eviction, KVStoreConfig};
+use super::{Eviction, KVStoreConfig};
 
 /// The memory that an entry uses in addition to its key and value, in bytes.
 pub const ENTRY_OVERHEAD: u64 = 48;
 
 /// Returns the memory that an entry uses, in bytes: its key, its value and [`ENTRY_OVERHEAD`].
-pub fn room(key: &Key, value: &Value) -> u64 {
+pub fn entry_size(key: &Key, value: &Value) -> u64 {
     (key.as_str().len() as u64).saturating_add(value.as_str().len() as u64).saturating_add(ENTRY_OVERHEAD)
 }
 
 /// Checks the limits that do not depend on the store's content.
-pub(super) fn admit(config: &KVStoreConfig, key: &Key, value: &Value) -> Result<(), KVStoreError> {
+pub(super) fn check_entry(config: &KVStoreConfig, key: &Key, value: &Value) -> Result<(), KVStoreError> {
     if key.as_str().is_empty() {
         return Err(KVStoreError::InvalidKey);
     }
     if value.as_str().len() as u64 > config.max_value_bytes {
         return Err(KVStoreError::ValueTooLarge);
     }
-    if config.max_entries == 0 || room(key, value) > config.max_memory_bytes {
+    if config.max_entries == 0 || entry_size(key, value) > config.max_memory_bytes {
         return Err(KVStoreError::StoreFull);
     }
     Ok(())
@@ -33,13 +33,16 @@ pub(super) fn admit(config: &KVStoreConfig, key: &Key, value: &Value) -> Result<
 /// Data derived from the entries: their memory use, their expiry order and their eviction order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Index {
+    /// The memory that all entries use, in bytes.
     pub(super) room: u64,
+    /// The keys that have an expiry time, earliest first.
     due: SortedSet<(Time, Key)>,
+    /// The keys by their [rank](ValueEntry::rank), next to be evicted first. Empty if eviction is off.
     order: SortedSet<(u64, Key)>,
 }
 
 impl Index {
-    pub(super) fn of(state: &KVStoreState, eviction: Eviction) -> Self {
+    pub(super) fn new(state: &KVStoreState, eviction: Eviction) -> Self {
         let mut index = Self::default();
         for (key, entry) in &state.data {
             index.insert(key, entry, eviction);
@@ -48,13 +51,17 @@ impl Index {
     }
 
     pub(super) fn insert(&mut self, key: &Key, entry: &ValueEntry, eviction: Eviction) {
-        self.room = self.room.saturating_add(room(key, &entry.value));
-        self.due.extend(entry.due.map(|due| (due, key.clone())));
-        self.order.extend(entry.rank(eviction).map(|rank| (rank, key.clone())));
+        self.room = self.room.saturating_add(entry_size(key, &entry.value));
+        if let Some(due) = entry.due {
+            self.due.insert((due, key.clone()));
+        }
+        if let Some(rank) = entry.rank(eviction) {
+            self.order.insert((rank, key.clone()));
+        }
     }
 
     pub(super) fn remove(&mut self, key: &Key, entry: &ValueEntry, eviction: Eviction) {
-        self.room = self.room.saturating_sub(room(key, &entry.value));
+        self.room = self.room.saturating_sub(entry_size(key, &entry.value));
         if let Some(due) = entry.due {
             self.due.remove(&(due, key.clone()));
         }
@@ -64,7 +71,7 @@ impl Index {
     }
 
     /// Returns the key that expired first, if any has expired by `now`.
-    pub(super) fn first_due(&self, now: Time) -> Option<&Key> {
+    pub(super) fn first_expired(&self, now: Time) -> Option<&Key> {
         self.due.first().filter(|(due, _)| *due <= now).map(|(_, key)| key)
     }
 
@@ -72,9 +79,9 @@ impl Index {
         self.due.first().map(|(due, _)| *due)
     }
 
-    /// Returns the next key to evict, other than `kept`.
-    pub(super) fn next_to_evict(&self, kept: &Key) -> Option<&Key> {
-        self.order.iter().map(|(_, key)| key).find(|key| *key != kept)
+    /// Returns the next key to evict, other than `except`.
+    pub(super) fn next_to_evict(&self, except: &Key) -> Option<&Key> {
+        self.order.iter().map(|(_, key)| key).find(|key| *key != except)
     }
 }
 

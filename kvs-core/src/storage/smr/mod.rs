@@ -12,7 +12,8 @@
 //!
 //! let mut store = KVStoreSMR::new_with_notifications(KVStoreConfig::default());
 //! let changes = store.subscribe_to_changes(None).expect("there are notifications");
-//! let (key, value) = (Key::new("k")?, Value::new("x")?);
+//! let key = Key::new("k")?;
+//! let value = Value::new("x")?;
 //!
 //! store.begin_slot(1, Time::from_us(10), Time::ZERO);
 //! let set = BatchOperation::PutFor(key.clone(), value.clone(), Span::from_secs(2));
@@ -36,8 +37,8 @@ mod store;
 pub mod subscriptions;
 mod value_type;
 
-pub use self::limits::{ENTRY_OVERHEAD, room};
-pub use self::notifications::NotificationBus;
+pub use self::limits::{ENTRY_OVERHEAD, entry_size};
+pub use self::notifications::{Backlog, NotificationBus};
 pub use self::options::{Batches, Dates, Eviction, Expiry, KVStoreConfig, Touch};
 pub use self::snapshot::SnapshotError;
 pub use self::state::{KVStoreState, ValueEntry};

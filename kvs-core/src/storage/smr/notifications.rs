@@ -11,21 +11,11 @@ use kvs_process::data::SortedMap;
 use kvs_process::model::{ChangePosition, PublishedChange, Queued, SubscriptionId};
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct SubscriberQueue {
-    /// Only changes of keys with this prefix are delivered.
-    prefix: Arc<str>,
-    /// Only changes after this position are delivered.
-    after: Option<ChangePosition>,
-    resync: Option<u64>,
-    lagged: u64,
-    queue: VecDeque<Arc<PublishedChange>>,
-}
-
 /// The subscriptions of one replica. They are not part of the replicated state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NotificationBus {
     is_on: bool,
+    /// The maximum length of each queue, and of `latest`.
     buffer: u32,
     last_id: u64,
     subscriptions: SortedMap<SubscriptionId, SubscriberQueue>,
@@ -35,8 +25,17 @@ pub struct NotificationBus {
     recorded_from: ChangePosition,
 }
 
+/// The changes that a subscriber has not received.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Backlog {
+    /// The number of changes in its queue.
+    pub queued: u64,
+    /// The number of changes that were dropped since the last [`Queued::Lagged`].
+    pub dropped: u64,
+}
+
 impl NotificationBus {
-    /// A bus without subscribers. If `is_on` is false, it accepts none. `buffer` is the maximum length of each queue.
+    /// Creates a bus whose queues hold up to `buffer` changes each. If `is_on` is false, it refuses all subscriptions.
     pub fn new(is_on: bool, buffer: u32) -> Self {
         Self {
             is_on,
@@ -48,23 +47,27 @@ impl NotificationBus {
         }
     }
 
-    /// Subscribes to changes of keys with a prefix, after a known position; None: to new changes only. Returns None if
-    /// the bus is off.
+    /// Subscribes to changes of the keys with a prefix. If `after` is given, the changes since that position are
+    /// delivered first. Returns None if the bus is off.
     pub fn subscribe(&mut self, prefix: &str, after: Option<ChangePosition>) -> Option<SubscriptionId> {
         if !self.is_on {
             return None;
         }
+
         self.last_id += 1;
         let id = SubscriptionId(self.last_id);
-        let mut new = SubscriberQueue { prefix: prefix.into(), after, resync: None, lagged: 0, queue: VecDeque::new() };
+        let mut subscription =
+            SubscriberQueue { prefix: prefix.into(), after, resync: None, lagged: 0, queue: VecDeque::new() };
         if let Some(after) = after {
             // If `latest` does not cover all changes since then, the subscriber must read the store again.
-            new.resync = self.recorded_from.is_beyond(after).then_some(self.recorded_from.slot);
+            if self.recorded_from.is_beyond(after) {
+                subscription.resync = Some(self.recorded_from.slot);
+            }
             for published in &self.latest {
-                new.push(published, self.buffer);
+                subscription.push(published, self.buffer);
             }
         }
-        self.subscriptions.insert(id, new);
+        self.subscriptions.insert(id, subscription);
         Some(id)
     }
 
@@ -73,12 +76,14 @@ impl NotificationBus {
         self.subscriptions.remove(&id).is_some()
     }
 
-    /// Returns the slot that a subscriber's next item is about. A [`Queued::Lagged`] is always followed by a change.
+    /// Returns the slot that a subscriber's next notification refers to. For a [`Queued::Lagged`], this is the slot of
+    /// the change that follows it.
     pub(crate) fn next_slot(&self, id: SubscriptionId) -> Option<u64> {
         let subscription = self.subscriptions.get(&id)?;
         subscription.resync.or(subscription.queue.front().map(|published| published.position.slot))
     }
 
+    /// Takes a subscriber's next notification. Reports of missed changes come before the queued changes.
     pub(crate) fn take(&mut self, id: SubscriptionId) -> Option<Queued> {
         let subscription = self.subscriptions.get_mut(&id)?;
         if let Some(slot) = subscription.resync.take() {
@@ -90,9 +95,10 @@ impl NotificationBus {
         subscription.queue.pop_front().map(Queued::Change)
     }
 
-    /// Returns the number of queued changes, and of those dropped since the last [`Queued::Lagged`].
-    pub fn waiting(&self, id: SubscriptionId) -> (u64, u64) {
-        self.subscriptions.get(&id).map_or((0, 0), |one| (one.queue.len() as u64, one.lagged))
+    /// Returns how far a subscriber is behind. An unknown subscription has an empty backlog.
+    pub fn backlog(&self, id: SubscriptionId) -> Backlog {
+        let Some(subscription) = self.subscriptions.get(&id) else { return Backlog::default() };
+        Backlog { queued: subscription.queue.len() as u64, dropped: subscription.lagged }
     }
 
     /// Queues a change for all subscribers that it concerns. Returns how many older changes were dropped for it.
@@ -101,30 +107,51 @@ impl NotificationBus {
             return 0;
         }
         let published = Arc::new(published);
-        let lost = self.subscriptions.values_mut().map(|subscription| subscription.push(&published, self.buffer)).sum();
+        let mut dropped = 0;
+        for subscription in self.subscriptions.values_mut() {
+            dropped += subscription.push(&published, self.buffer);
+        }
+
         self.latest.push_back(published);
         while self.latest.len() > self.buffer as usize {
             if let Some(oldest) = self.latest.pop_front() {
                 self.recorded_from = oldest.position.next();
             }
         }
-        lost
+        dropped
     }
 
     /// Notes that the replica has installed a snapshot; the next change will be at `to`. Subscribers that may have
     /// missed changes get a [`Queued::Resync`] instead of their queued changes.
-    pub(super) fn jump(&mut self, to: ChangePosition) {
+    pub(super) fn skip_to(&mut self, to: ChangePosition) {
         self.latest.clear();
         self.recorded_from = to;
         for subscription in self.subscriptions.values_mut() {
-            // In a store with a primary, the snapshot can also undo changes that were never decided.
+            // Queued changes may no longer be valid: with primary-backup replication, a snapshot can undo changes that
+            // were never decided.
             subscription.queue.clear();
             subscription.lagged = 0;
-            if subscription.resync.is_some() || subscription.after.is_none_or(|after| to.is_beyond(after)) {
+
+            let may_have_missed_changes = subscription.after.is_none_or(|after| to.is_beyond(after));
+            if subscription.resync.is_some() || may_have_missed_changes {
                 subscription.resync = Some(to.slot);
             }
         }
     }
+}
+
+/// The notifications that wait for one subscriber.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct SubscriberQueue {
+    /// Only changes of keys with this prefix are delivered.
+    prefix: Arc<str>,
+    /// Only changes after this position are delivered.
+    after: Option<ChangePosition>,
+    /// Set if the bus can't supply all changes up to this slot, so the subscriber must read the keys again.
+    resync: Option<u64>,
+    /// The number of changes that were dropped from the full queue, and not yet reported to the subscriber.
+    lagged: u64,
+    queue: VecDeque<Arc<PublishedChange>>,
 }
 
 impl SubscriberQueue {
@@ -134,13 +161,14 @@ impl SubscriberQueue {
         if !is_new || !published.change.is_about(&self.prefix) {
             return 0;
         }
+
         self.queue.push_back(published.clone());
-        let mut lost = 0;
+        let mut dropped = 0;
         while self.queue.len() > buffer as usize {
             self.queue.pop_front();
-            lost += 1;
+            dropped += 1;
         }
-        self.lagged += lost;
-        lost
+        self.lagged += dropped;
+        dropped
     }
 }

@@ -1,7 +1,11 @@
 //! The options of the key-value store for state machine replication.
+//!
+//! Options in the group `STORE` set limits and enable features. Those in `SAFETY` default to the correct behavior, and
+//! can switch on a typical mistake to show its consequences. The doc comments of the options are shown to users.
 
 use kvs_process::options::{Condition, SAFETY, STORE, choices, options};
 
+// Some options only have an effect if other options have these values.
 const NOTIFICATIONS: &[Condition] = &[Condition::Is("notifications", "on")];
 const EXPIRATION: &[Condition] = &[Condition::Is("expiration", "on")];
 const LOCAL_USES: &[Condition] = &[Condition::Is("eviction", "lru"), Condition::Is("reads", "local")];
@@ -14,7 +18,7 @@ options! {
         #[option(STORE.named("max-entries", "Maximum keys").between(1, 1_000_000))]
         pub max_entries: u64 = 10_000,
         /// How many bytes the store can hold. Each entry counts as the size of its key and value, plus 48 bytes.
-        // See `room`.
+        // `entry_size` in `limits.rs` implements this formula.
         #[option(STORE.named("max-memory", "Maximum bytes").between(64, 16_777_216))]
         pub max_memory_bytes: u64 = 1 << 20,
         /// The maximum size of a value, in bytes.
@@ -46,7 +50,6 @@ options! {
         pub expiry: Expiry = Expiry::Log,
         /// Which reads mark a key as recently used: only those in the log, or local reads too. Counting local reads
         /// makes replicas diverge.
-        // Matters with `Eviction::LruLogged`.
         #[option(SAFETY.named("touches", "Reads that count as use").only_with(LOCAL_USES))]
         pub touch: Touch = Touch::Logged,
         /// Which clock gives a value its timestamps: the time in the log, which all replicas share, or each replica's

@@ -1,4 +1,7 @@
-//! The store as a [`StateMachine`]: it executes the operations of clients, and takes snapshots.
+//! The store as a [`StateMachine`], which is how replication protocols use it.
+//!
+//! The store itself only knows the commands that can be part of a batch. This module translates the operations of
+//! clients into those commands and the results into responses, and takes and restores snapshots.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -12,7 +15,7 @@ use kvs_process::time::Time;
 
 use super::snapshot::{self, Snapshot, SnapshotError};
 use super::store::KVStoreSMR;
-use crate::storage::smr::{Batches, Dates, Expiry, Touch};
+use super::{Dates, Expiry, Touch};
 
 impl StateMachine for KVStoreSMR {
     type Command = KVSOperation;
@@ -24,27 +27,17 @@ impl StateMachine for KVStoreSMR {
             KVSOperation::MGet(keys) => KVSResponse::Items(self.read_all(keys)),
             KVSOperation::GetAll => {
                 let keys: Vec<Key> = self.state().data.keys().cloned().collect();
+                // This store is never sharded, so it answers as a single shard that has all keys.
                 KVSResponse::All { shard: "all".into(), epoch: 1, items: self.read_all(&keys) }
             }
             KVSOperation::Cas(key, expected, value) => match self.get(key) {
-                Some(kept) if kept == expected => self.apply_command(&KVSOperation::Put(key.clone(), value.clone())),
+                Some(current) if current == expected => {
+                    self.apply_command(&KVSOperation::Put(key.clone(), value.clone()))
+                }
                 Some(_) => KVSResponse::Refused(KVStoreError::ValueMismatch),
                 None => KVSResponse::Refused(KVStoreError::KeyNotFound),
             },
-            _ => match (op, self.apply(op)) {
-                (_, BatchResult::Error(error)) => KVSResponse::Refused(error),
-                (KVSOperation::Put(..) | KVSOperation::PutFor(..), _) => KVSResponse::PutOk,
-                (KVSOperation::Delete(_), _) => KVSResponse::DeleteOk,
-                (KVSOperation::Clear, _) => KVSResponse::Cleared,
-                (_, BatchResult::NotFound) => KVSResponse::nothing(),
-                (_, BatchResult::Success(data)) => match data {
-                    BatchData::Value(value) => KVSResponse::found(Some(value)),
-                    BatchData::Answer(is_there) => KVSResponse::Exists(is_there),
-                    BatchData::Keys(keys) => KVSResponse::Keys(keys),
-                    BatchData::Count(count) => KVSResponse::Size(count),
-                    BatchData::Done => KVSResponse::UNSUPPORTED,
-                },
-            },
+            _ => to_response(op, self.apply(op)),
         }
     }
 
@@ -53,18 +46,21 @@ impl StateMachine for KVStoreSMR {
     }
 
     fn begin_next_slot(&mut self, logged: Time, local: Time) {
-        self.begin_slot(self.state.slot.map_or(0, |last| last.saturating_add(1)), logged, local);
+        let slot = self.state.slot.map_or(0, |last| last.saturating_add(1));
+        self.begin_slot(slot, logged, local);
     }
 
     fn read_locally(&mut self, op: &KVSOperation) -> KVSResponse {
         match op {
             KVSOperation::Get(key) => KVSResponse::found(self.read_here(key).cloned()),
             KVSOperation::Exists(key) => KVSResponse::Exists(self.read_here(key).is_some()),
+            // Even a read updates the operation count, which must not change outside the log. So run it on a copy.
             _ => self.clone().apply_command(op),
         }
     }
 
-    /// Only a slot lets a value expire. If one replica hid it, a later read could still find it.
+    /// A read of a value that is due to expire must go through the log, because values only expire when a slot begins.
+    /// If this replica merely hid the value, a later read at another replica could still find it.
     fn needs_slot(&self, read: &KVSOperation, called: Time) -> bool {
         let due = match read.key() {
             Some(key) => self.state.data.get(key).and_then(|entry| entry.due),
@@ -94,9 +90,9 @@ impl StateMachine for KVStoreSMR {
 
 impl KVStoreSMR {
     /// Executes a batch in the current slot, and returns the result of each command. It is atomic, unless
-    /// [`Batches`] says otherwise.
+    /// [`Batches`](super::Batches) says otherwise.
     pub fn apply_commands(&mut self, commands: &[BatchOperation]) -> Vec<BatchResult> {
-        self.apply_all(commands, self.config.batches == Batches::Atomic)
+        self.apply_all(commands, self.config.batches)
     }
 
     /// Encodes the replicated state. Equal states have equal bytes.
@@ -112,7 +108,7 @@ impl KVStoreSMR {
     ///
     /// # Errors
     ///
-    /// Fails if the bytes are no snapshot, are cut short, or are damaged. The state then stays as it was.
+    /// Fails if the bytes are not a snapshot, are cut short, or are damaged. The state then stays as it was.
     pub fn deserialize_state(&mut self, bytes: &[u8]) -> Result<(), SnapshotError> {
         self.set_state(snapshot::decode(bytes)?);
         Ok(())
@@ -127,13 +123,33 @@ impl KVStoreSMR {
     fn read_all(&mut self, keys: &[Key]) -> Arc<[KeyEntry]> {
         let commands: Vec<BatchOperation> = keys.iter().cloned().map(BatchOperation::Get).collect();
         let results = self.apply_commands(&commands);
-        let kept = |(key, result): (&Key, BatchResult)| {
-            let values = match result {
-                BatchResult::Success(BatchData::Value(value)) => Vec::from([value]),
-                _ => Vec::new(),
-            };
-            KeyEntry { key: key.clone(), values, context: VectorClock::default(), version: None }
-        };
-        keys.iter().zip(results).map(kept).collect()
+        keys.iter().zip(results).map(|(key, result)| to_key_entry(key, result)).collect()
     }
+}
+
+/// Converts the result of a single command into the response that a client expects for `op`.
+fn to_response(op: &KVSOperation, result: BatchResult) -> KVSResponse {
+    match (op, result) {
+        (_, BatchResult::Error(error)) => KVSResponse::Refused(error),
+        (KVSOperation::Put(..) | KVSOperation::PutFor(..), _) => KVSResponse::PutOk,
+        (KVSOperation::Delete(_), _) => KVSResponse::DeleteOk,
+        (KVSOperation::Clear, _) => KVSResponse::Cleared,
+        (_, BatchResult::NotFound) => KVSResponse::nothing(),
+        (_, BatchResult::Success(data)) => match data {
+            BatchData::Value(value) => KVSResponse::found(Some(value)),
+            BatchData::Answer(exists) => KVSResponse::Exists(exists),
+            BatchData::Keys(keys) => KVSResponse::Keys(keys),
+            BatchData::Count(count) => KVSResponse::Size(count),
+            BatchData::Done => KVSResponse::UNSUPPORTED,
+        },
+    }
+}
+
+/// Converts the result of a `Get` into one item of the response to a read of several keys.
+fn to_key_entry(key: &Key, result: BatchResult) -> KeyEntry {
+    let values = match result {
+        BatchResult::Success(BatchData::Value(value)) => Vec::from([value]),
+        _ => Vec::new(),
+    };
+    KeyEntry { key: key.clone(), values, context: VectorClock::default(), version: None }
 }

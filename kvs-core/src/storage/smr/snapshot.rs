@@ -1,7 +1,12 @@
 //! The binary format of snapshots. Equal states have equal bytes, and damaged snapshots are rejected.
 //!
-//! `KVS` and the format version (1 byte); whether the body is compressed (1); the length of the uncompressed body (8,
-//! little endian); its XXH64 (8, little endian); the body: the state in postcard's encoding, raw or deflated.
+//! | bytes | content |
+//! |---|---|
+//! | 4 | `KVS` and the format version |
+//! | 1 | 1 if the body is compressed, otherwise 0 |
+//! | 8 | the length of the uncompressed body, little endian |
+//! | 8 | the XXH64 checksum of the uncompressed body, little endian |
+//! | the rest | the body: the state in postcard's encoding, raw or deflated |
 
 use alloc::vec::Vec;
 
@@ -12,9 +17,14 @@ use xxhash_rust::xxh64::xxh64;
 
 use super::state::KVStoreState;
 
-const FORMAT: [u8; 4] = *b"KVS\x01";
+const MAGIC: [u8; 4] = *b"KVS\x01";
+
+// The values of the header's compression byte.
+const RAW: u8 = 0;
+const DEFLATED: u8 = 1;
+
 /// The compression level of deflate, from 0 to 10.
-const LEVEL: u8 = 6;
+const COMPRESSION_LEVEL: u8 = 6;
 /// The maximum length of an uncompressed body: 64 MiB.
 const BODY_MAX: usize = 1 << 26;
 
@@ -38,8 +48,8 @@ pub enum SnapshotError {
     Encoding,
 }
 
-/// A state to be sent to another server or written to disk. Binary formats encode it as in this module, human-readable
-/// ones as the plain state.
+/// A state to be sent to another server or written to disk. Binary serializers get the format that this module
+/// describes; human-readable serializers, such as JSON, get the plain state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Snapshot {
     pub(crate) state: KVStoreState,
@@ -62,7 +72,7 @@ impl<'de> Deserialize<'de> for Snapshot {
         }
         let bytes = Vec::<u8>::deserialize(deserializer)?;
         let state = decode(&bytes).map_err(serde::de::Error::custom)?;
-        Ok(Self { state, is_compressed: bytes.get(FORMAT.len()) == Some(&1) })
+        Ok(Self { state, is_compressed: bytes.get(MAGIC.len()) == Some(&DEFLATED) })
     }
 }
 
@@ -71,12 +81,13 @@ pub(super) fn encode(state: &KVStoreState, is_compressed: bool) -> Result<Vec<u8
     if body.len() > BODY_MAX {
         return Err(SnapshotError::Encoding);
     }
-    let mut bytes = FORMAT.to_vec();
-    bytes.push(u8::from(is_compressed));
+
+    let mut bytes = MAGIC.to_vec();
+    bytes.push(if is_compressed { DEFLATED } else { RAW });
     bytes.extend_from_slice(&(body.len() as u64).to_le_bytes());
     bytes.extend_from_slice(&xxh64(&body, 0).to_le_bytes());
     if is_compressed {
-        bytes.extend_from_slice(&compress_to_vec(&body, LEVEL));
+        bytes.extend_from_slice(&compress_to_vec(&body, COMPRESSION_LEVEL));
     } else {
         bytes.extend_from_slice(&body);
     }
@@ -84,32 +95,35 @@ pub(super) fn encode(state: &KVStoreState, is_compressed: bool) -> Result<Vec<u8
 }
 
 pub(super) fn decode(bytes: &[u8]) -> Result<KVStoreState, SnapshotError> {
-    let (format, bytes) = bytes.split_first_chunk::<4>().ok_or(SnapshotError::NoSnapshot)?;
-    if *format != FORMAT {
+    let (magic, bytes) = bytes.split_first_chunk::<4>().ok_or(SnapshotError::NoSnapshot)?;
+    if *magic != MAGIC {
         return Err(SnapshotError::NoSnapshot);
     }
-    let ([is_compressed], bytes) = bytes.split_first_chunk::<1>().ok_or(SnapshotError::Length)?;
+    let ([compression], bytes) = bytes.split_first_chunk::<1>().ok_or(SnapshotError::Length)?;
     let (length, bytes) = bytes.split_first_chunk::<8>().ok_or(SnapshotError::Length)?;
     let (checksum, bytes) = bytes.split_first_chunk::<8>().ok_or(SnapshotError::Length)?;
     let length = usize::try_from(u64::from_le_bytes(*length)).map_err(|_| SnapshotError::Length)?;
     if length > BODY_MAX {
         return Err(SnapshotError::Length);
     }
+
     let inflated;
-    let body = match is_compressed {
-        0 => bytes,
-        1 => {
+    let body = match *compression {
+        RAW => bytes,
+        DEFLATED => {
             inflated = decompress_to_vec_with_limit(bytes, length).map_err(|_| SnapshotError::Damaged)?;
             &inflated
         }
         _ => return Err(SnapshotError::NoSnapshot),
     };
+
     if body.len() != length {
         return Err(SnapshotError::Length);
     }
     if xxh64(body, 0).to_le_bytes() != *checksum {
         return Err(SnapshotError::Damaged);
     }
+
     match postcard::take_from_bytes(body) {
         Ok((state, [])) => Ok(state),
         _ => Err(SnapshotError::NoState),

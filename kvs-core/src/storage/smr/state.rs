@@ -1,3 +1,5 @@
+//! The part of the store that is identical on all replicas, and that snapshots contain.
+
 use kvs_process::data::SortedMap;
 use kvs_process::model::{Key, Value};
 use kvs_process::time::Time;
@@ -18,16 +20,16 @@ pub struct KVStoreState {
     pub log_time: Time,
     /// The last slot that was begun; None before the first.
     pub slot: Option<u64>,
-    /// The number of changes in that slot.
+    /// The number of changes made so far in the current slot, from which each notification gets its position.
     pub changes: u32,
 }
 
 /// A value with its metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ValueEntry {
-    /// The value.
+    /// The value that the client stored.
     pub value: Value,
-    /// The slot that wrote it.
+    /// The slot in which the value was written.
     pub written: u64,
     /// The last slot that used the entry, for [`Eviction::LruLogged`](super::Eviction::LruLogged).
     pub touched: u64,

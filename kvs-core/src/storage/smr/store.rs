@@ -1,4 +1,8 @@
-//! The store: its state, and how each command changes it.
+//! The store, and how each command changes it.
+//!
+//! Every command runs as part of a batch. It changes the entries in place, and records what it has replaced in an
+//! [`UndoLog`], so that the batch can be rolled back if a later command is refused. Notifications are held back until
+//! the batch ends, so subscribers never see a change that is rolled back.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -10,10 +14,10 @@ use kvs_process::model::{
 use kvs_process::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 
-use super::limits::{self, Index, room};
+use super::limits::{self, Index, entry_size};
 use super::notifications::NotificationBus;
 use super::state::{KVStoreState, ValueEntry};
-use crate::storage::smr::{Dates, Eviction, Expiry, KVStoreConfig, Touch};
+use super::{Batches, Dates, Eviction, Expiry, KVStoreConfig, Touch};
 
 /// Counters of one replica. They are not part of the replicated state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,9 +40,10 @@ pub struct Metrics {
     pub lagged: u64,
 }
 
-/// Strings in a replicated state machine that also has atomic batches, expiry, subscriptions, metrics and snapshots.
+/// A key-value store of strings for state machine replication (SMR), with atomic batches, expiry, subscriptions,
+/// metrics and snapshots.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(from = "Serialized")]
+#[serde(from = "SerializedStore")]
 pub struct KVStoreSMR {
     #[serde(skip)]
     pub(super) config: Arc<KVStoreConfig>,
@@ -58,34 +63,35 @@ impl Default for KVStoreSMR {
     }
 }
 
-/// The serialized fields of a store. It gets the default configuration, and its index is rebuilt.
+/// The serialized fields of a store. A deserialized store gets the default configuration and rebuilds its index.
 #[derive(Deserialize)]
-struct Serialized {
+struct SerializedStore {
     state: KVStoreState,
     bus: NotificationBus,
     metrics: Metrics,
 }
 
-impl From<Serialized> for KVStoreSMR {
-    fn from(Serialized { state, bus, metrics }: Serialized) -> Self {
+impl From<SerializedStore> for KVStoreSMR {
+    fn from(SerializedStore { state, bus, metrics }: SerializedStore) -> Self {
         let mut store = Self::default();
         store.set_state(state);
         Self { bus, metrics, ..store }
     }
 }
 
-/// The undo log of a batch, with its notifications.
-struct Overlay {
+/// The state from before a batch, as far as a rollback needs it, and the batch's pending notifications.
+struct UndoLog {
     /// The previous entries of changed keys, in the order of the changes.
-    before: Vec<(Key, Option<ValueEntry>)>,
+    old_entries: Vec<(Key, Option<ValueEntry>)>,
     operation_count: u64,
     last_modified: Time,
+    /// The notifications to publish when the batch ends.
     changes: Vec<(Cause, ChangeNotification)>,
     metrics: Metrics,
 }
 
 impl KVStoreSMR {
-    /// An empty store.
+    /// Creates an empty store.
     pub fn new(config: Arc<KVStoreConfig>) -> Self {
         let bus = NotificationBus::new(config.enable_notifications, config.notification_buffer_size);
         Self {
@@ -98,7 +104,7 @@ impl KVStoreSMR {
         }
     }
 
-    /// An empty store with notifications enabled, whatever `config` says.
+    /// Creates an empty store with notifications enabled, whatever `config` says.
     pub fn new_with_notifications(config: KVStoreConfig) -> Self {
         Self::new(Arc::new(KVStoreConfig { enable_notifications: true, ..config }))
     }
@@ -110,6 +116,7 @@ impl KVStoreSMR {
         if self.state.slot.is_some_and(|last| slot <= last) {
             return false;
         }
+
         let is_first = self.state.slot.is_none();
         self.local_time = local;
         self.state.slot = Some(slot);
@@ -118,103 +125,121 @@ impl KVStoreSMR {
         if is_first {
             self.state.created_at = self.date();
         }
+
         let now = match self.config.expiry {
             Expiry::Log => self.state.log_time,
             Expiry::Local => local,
         };
-        while let Some(key) = self.index.first_due(now).cloned() {
-            let old = self.put(&key, None);
+        self.remove_expired(now);
+        true
+    }
+
+    fn remove_expired(&mut self, now: Time) {
+        while let Some(key) = self.index.first_expired(now).cloned() {
+            let old = self.swap_entry(&key, None);
             debug_assert!(old.is_some(), "the index has only stored keys");
             if let Some(old) = old {
                 let change = ChangeNotification::KeyDeleted { key, old_value: old.value };
                 self.state.last_modified = self.date();
-                self.count(|metrics| metrics.expired += 1);
+                self.update_metrics(|metrics| metrics.expired += 1);
                 self.publish(Cause::Ttl, change);
             }
         }
-        true
     }
 
     /// Executes a command in the current slot.
     pub fn apply<B: Commands>(&mut self, command: &OperationOf<B>) -> BatchResult {
-        let mut results = self.apply_all(core::slice::from_ref(command), true);
+        let mut results = self.apply_all(core::slice::from_ref(command), Batches::Atomic);
         debug_assert_eq!(results.len(), 1, "each command has a result");
         results.pop().unwrap_or(BatchResult::NotFound)
     }
 
     /// Executes a batch in the current slot and returns one result per command. If a command is refused, the batch ends
     /// there. If it is atomic, it is also rolled back.
-    pub(super) fn apply_all<B: Commands>(&mut self, commands: &[OperationOf<B>], is_atomic: bool) -> Vec<BatchResult> {
-        let mut overlay = Overlay {
-            before: Vec::new(),
+    pub(super) fn apply_all<B: Commands>(&mut self, commands: &[OperationOf<B>], mode: Batches) -> Vec<BatchResult> {
+        let mut undo = UndoLog {
+            old_entries: Vec::new(),
             operation_count: self.state.operation_count,
             last_modified: self.state.last_modified,
             changes: Vec::new(),
             metrics: self.metrics,
         };
+
         let mut results = Vec::with_capacity(commands.len());
         for command in commands {
-            let result = self.execute(command, &mut overlay);
-            let refused = result.error();
+            let result = self.execute(command, &mut undo);
+            let is_refused = result.error().is_some();
             results.push(result);
-            if let Some(error) = refused {
-                let rest = if is_atomic { KVStoreError::RolledBack } else { KVStoreError::NotRun };
-                if is_atomic {
-                    results.fill(BatchResult::Error(rest));
-                    results.pop();
-                    results.push(BatchResult::Error(error));
-                    self.roll_back(&mut overlay);
-                }
-                results.resize(commands.len(), BatchResult::Error(rest));
-                self.count(|metrics| {
-                    metrics.refused += 1;
-                    metrics.rolled_back += u64::from(is_atomic && commands.len() > 1);
-                });
+            if is_refused {
+                self.abort_batch(&mut results, commands.len(), mode, &mut undo);
                 break;
             }
         }
-        for (cause, change) in overlay.changes {
+
+        for (cause, change) in undo.changes {
             self.publish(cause, change);
         }
         results
     }
 
-    fn roll_back(&mut self, overlay: &mut Overlay) {
-        for (key, entry) in overlay.before.drain(..).rev() {
-            self.put(&key, entry);
+    /// Ends a batch whose latest command was refused, and completes `results` so that each command has one.
+    fn abort_batch(&mut self, results: &mut Vec<BatchResult>, batch_len: usize, mode: Batches, undo: &mut UndoLog) {
+        match mode {
+            Batches::Atomic => {
+                // The refused command keeps its own error, so that the client can see what went wrong.
+                if let Some((_refused, earlier)) = results.split_last_mut() {
+                    earlier.fill(BatchResult::Error(KVStoreError::RolledBack));
+                }
+                results.resize(batch_len, BatchResult::Error(KVStoreError::RolledBack));
+
+                self.roll_back(undo);
+                if batch_len > 1 {
+                    self.update_metrics(|metrics| metrics.rolled_back += 1);
+                }
+            }
+            Batches::StopAtError => results.resize(batch_len, BatchResult::Error(KVStoreError::NotRun)),
         }
-        overlay.changes.clear();
-        self.state.operation_count = overlay.operation_count;
-        self.state.last_modified = overlay.last_modified;
-        self.metrics = overlay.metrics;
+
+        // This must come after the rollback, which also restores the metrics.
+        self.update_metrics(|metrics| metrics.refused += 1);
     }
 
-    fn execute<B: Commands>(&mut self, command: &OperationOf<B>, overlay: &mut Overlay) -> BatchResult {
+    fn roll_back(&mut self, undo: &mut UndoLog) {
+        for (key, entry) in undo.old_entries.drain(..).rev() {
+            self.swap_entry(&key, entry);
+        }
+        undo.changes.clear();
+        self.state.operation_count = undo.operation_count;
+        self.state.last_modified = undo.last_modified;
+        self.metrics = undo.metrics;
+    }
+
+    fn execute<B: Commands>(&mut self, command: &OperationOf<B>, undo: &mut UndoLog) -> BatchResult {
         let result = match command {
-            OperationOf::Put(key, value) => match self.set_entry(key, value, None, overlay) {
+            OperationOf::Put(key, value) => match self.set_entry(key, value, None, undo) {
                 Ok(()) => BatchResult::DONE,
                 Err(error) => return BatchResult::Error(error),
             },
-            OperationOf::PutFor(key, value, ttl) => match self.set_entry(key, value, Some(*ttl), overlay) {
+            OperationOf::PutFor(key, value, ttl) => match self.set_entry(key, value, Some(*ttl), undo) {
                 Ok(()) => BatchResult::DONE,
                 Err(error) => return BatchResult::Error(error),
             },
             OperationOf::Get(key) => {
-                self.touch(key, Some(overlay));
+                self.touch(key, Some(undo));
                 let found = self.get(key).cloned();
                 self.count_read(found.is_some());
                 found.map_or(BatchResult::NotFound, BatchResult::success)
             }
             OperationOf::Exists(key) => {
-                self.touch(key, Some(overlay));
-                let is_there = self.get(key).is_some();
-                self.count_read(is_there);
-                BatchResult::success(is_there)
+                self.touch(key, Some(undo));
+                let exists = self.get(key).is_some();
+                self.count_read(exists);
+                BatchResult::success(exists)
             }
-            OperationOf::Delete(key) => match self.replace(key, None, overlay) {
+            OperationOf::Delete(key) => match self.replace(key, None, undo) {
                 Some(old) => {
                     let change = ChangeNotification::KeyDeleted { key: key.clone(), old_value: old.value };
-                    overlay.changes.push((Cause::Client, change));
+                    undo.changes.push((Cause::Client, change));
                     BatchResult::DONE
                 }
                 None => BatchResult::NotFound,
@@ -222,13 +247,7 @@ impl KVStoreSMR {
             OperationOf::ListKeys => BatchResult::Success(BatchData::Keys(self.state.data.keys().cloned().collect())),
             OperationOf::Size => BatchResult::success(self.size()),
             OperationOf::Clear => {
-                let key_count = self.size();
-                for key in self.state.data.keys().cloned().collect::<Vec<_>>() {
-                    self.replace(&key, None, overlay);
-                }
-                if key_count > 0 {
-                    overlay.changes.push((Cause::Client, ChangeNotification::StoreCleared { key_count }));
-                }
+                self.clear(undo);
                 BatchResult::DONE
             }
             // Values have no versions in this store, reads of several keys are batches, and `apply_command` turns
@@ -245,73 +264,85 @@ impl KVStoreSMR {
                 return BatchResult::Error(KVStoreError::Unsupported);
             }
         };
+
         self.state.operation_count += 1;
-        self.count(|metrics| metrics.done += 1);
+        self.update_metrics(|metrics| metrics.done += 1);
         result
     }
 
+    fn clear(&mut self, undo: &mut UndoLog) {
+        let key_count = self.size();
+        for key in self.state.data.keys().cloned().collect::<Vec<_>>() {
+            self.replace(&key, None, undo);
+        }
+        if key_count > 0 {
+            undo.changes.push((Cause::Client, ChangeNotification::StoreCleared { key_count }));
+        }
+    }
+
+    /// Stores a value, and evicts other entries if the store is full.
     fn set_entry(
         &mut self,
         key: &Key,
         value: &Value,
         ttl: Option<Span>,
-        overlay: &mut Overlay,
+        undo: &mut UndoLog,
     ) -> Result<(), KVStoreError> {
-        limits::admit(&self.config, key, value)?;
+        limits::check_entry(&self.config, key, value)?;
         while !self.has_room_for(key, value) {
-            // With eviction there is always a victim, because `admit` has checked that the entry fits into an empty
-            // store.
-            let Some(victim) = self.index.next_to_evict(key).cloned() else { return Err(KVStoreError::StoreFull) };
-            if let Some(old) = self.replace(&victim, None, overlay) {
-                self.count(|metrics| metrics.evicted += 1);
-                let change = ChangeNotification::KeyDeleted { key: victim, old_value: old.value };
-                overlay.changes.push((Cause::Evict, change));
+            // This only fails if eviction is off: `check_entry` has verified that the entry fits into an empty store.
+            let Some(evicted) = self.index.next_to_evict(key).cloned() else { return Err(KVStoreError::StoreFull) };
+            if let Some(old) = self.replace(&evicted, None, undo) {
+                self.update_metrics(|metrics| metrics.evicted += 1);
+                let change = ChangeNotification::KeyDeleted { key: evicted, old_value: old.value };
+                undo.changes.push((Cause::Evict, change));
             }
         }
-        let now = self.current_slot();
+
+        let slot = self.current_slot();
         let due = if self.config.key_expiration_enabled { ttl.map(|ttl| self.state.log_time + ttl) } else { None };
-        let entry = ValueEntry { value: value.clone(), written: now, touched: now, due };
-        let old_value = self.replace(key, Some(entry), overlay).map(|old| old.value);
+        let entry = ValueEntry { value: value.clone(), written: slot, touched: slot, due };
+        let old_value = self.replace(key, Some(entry), undo).map(|old| old.value);
         let change = ChangeNotification::KeySet { key: key.clone(), value: value.clone(), old_value };
-        overlay.changes.push((Cause::Client, change));
+        undo.changes.push((Cause::Client, change));
         Ok(())
     }
 
     fn has_room_for(&self, key: &Key, value: &Value) -> bool {
         let old = self.state.data.get(key);
-        let entries = self.size() + u64::from(old.is_none());
-        let freed = old.map_or(0, |old| room(key, &old.value));
-        let taken = (self.index.room - freed).saturating_add(room(key, value));
-        entries <= self.config.max_entries && taken <= self.config.max_memory_bytes
+        let new_count = if old.is_some() { self.size() } else { self.size() + 1 };
+        let freed_bytes = old.map_or(0, |old| entry_size(key, &old.value));
+        let new_bytes = (self.index.room - freed_bytes).saturating_add(entry_size(key, value));
+        new_count <= self.config.max_entries && new_bytes <= self.config.max_memory_bytes
     }
 
     /// Counts a read as a use, for [`Eviction::LruLogged`].
-    fn touch(&mut self, key: &Key, overlay: Option<&mut Overlay>) {
+    fn touch(&mut self, key: &Key, undo: Option<&mut UndoLog>) {
         if self.config.eviction != Eviction::LruLogged {
             return;
         }
-        let now = self.current_slot();
-        let Some(entry) = self.state.data.get(key).filter(|entry| entry.touched != now) else { return };
-        let used = Some(ValueEntry { touched: now, ..entry.clone() });
-        let before = self.put(key, used);
-        if let Some(overlay) = overlay {
-            overlay.before.push((key.clone(), before));
+        let slot = self.current_slot();
+        let Some(entry) = self.state.data.get(key).filter(|entry| entry.touched != slot) else { return };
+        let used = Some(ValueEntry { touched: slot, ..entry.clone() });
+        let before = self.swap_entry(key, used);
+        if let Some(undo) = undo {
+            undo.old_entries.push((key.clone(), before));
         }
     }
 
     /// Replaces the entry of a key so that the change can be rolled back. Returns the old entry.
-    fn replace(&mut self, key: &Key, entry: Option<ValueEntry>, overlay: &mut Overlay) -> Option<ValueEntry> {
+    fn replace(&mut self, key: &Key, entry: Option<ValueEntry>, undo: &mut UndoLog) -> Option<ValueEntry> {
         if entry.is_none() && !self.state.data.contains_key(key) {
             return None;
         }
-        let old = self.put(key, entry);
+        let old = self.swap_entry(key, entry);
         self.state.last_modified = self.date();
-        overlay.before.push((key.clone(), old.clone()));
+        undo.old_entries.push((key.clone(), old.clone()));
         old
     }
 
     /// Replaces the entry of a key and keeps the index up to date. All changes of entries go through here.
-    fn put(&mut self, key: &Key, entry: Option<ValueEntry>) -> Option<ValueEntry> {
+    fn swap_entry(&mut self, key: &Key, entry: Option<ValueEntry>) -> Option<ValueEntry> {
         let eviction = self.config.eviction;
         let old = self.state.data.remove(key);
         if let Some(old) = &old {
@@ -328,19 +359,22 @@ impl KVStoreSMR {
         let position = ChangePosition { slot: self.current_slot(), i: self.state.changes };
         self.state.changes = self.state.changes.saturating_add(1);
         let lagged = self.bus.publish(PublishedChange { position, cause, change });
-        self.count(|metrics| metrics.lagged += lagged);
+        self.update_metrics(|metrics| metrics.lagged += lagged);
     }
 
     fn count_read(&mut self, found: bool) {
-        self.count(|metrics| {
-            metrics.hits += u64::from(found);
-            metrics.misses += u64::from(!found);
+        self.update_metrics(|metrics| {
+            if found {
+                metrics.hits += 1;
+            } else {
+                metrics.misses += 1;
+            }
         });
     }
 
-    fn count(&mut self, what: impl FnOnce(&mut Metrics)) {
+    fn update_metrics(&mut self, update: impl FnOnce(&mut Metrics)) {
         if self.config.metrics_enabled {
-            what(&mut self.metrics);
+            update(&mut self.metrics);
         }
     }
 
@@ -358,9 +392,9 @@ impl KVStoreSMR {
 
     /// Replaces the whole state. Subscribers are told to read the store again.
     pub fn set_state(&mut self, state: KVStoreState) {
-        self.index = Index::of(&state, self.config.eviction);
+        self.index = Index::new(&state, self.config.eviction);
         self.state = state;
-        self.bus.jump(ChangePosition { slot: self.current_slot(), i: self.state.changes });
+        self.bus.skip_to(ChangePosition { slot: self.current_slot(), i: self.state.changes });
     }
 
     /// Returns the replicated state.
@@ -378,7 +412,7 @@ impl KVStoreSMR {
         self.metrics
     }
 
-    /// Returns the memory use of all entries in bytes, by the formula of [`room`].
+    /// Returns the memory use of all entries in bytes, by the formula of [`entry_size`].
     pub fn room(&self) -> u64 {
         self.index.room
     }
@@ -416,8 +450,8 @@ impl KVStoreSMR {
         self.apply(&BatchOperation::Delete(key))
     }
 
-    /// Subscribes to all changes after a known position; None: to new changes only. Returns None if notifications are
-    /// disabled.
+    /// Subscribes to changes of all keys. If `after` is given, the changes since that position are delivered first.
+    /// Returns None if notifications are disabled.
     pub fn subscribe_to_changes(&mut self, after: Option<ChangePosition>) -> Option<SubscriptionId> {
         self.bus.subscribe("", after)
     }
@@ -432,7 +466,7 @@ impl KVStoreSMR {
         self.bus.unsubscribe(id)
     }
 
-    /// Returns the next delivery for a subscriber, if there is one.
+    /// Returns the next notification for a subscriber, if there is one.
     pub fn take_notification(&mut self, id: SubscriptionId) -> Option<Queued> {
         self.bus.take(id)
     }

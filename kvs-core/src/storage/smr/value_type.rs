@@ -1,4 +1,7 @@
-//! [`KVStoreSMR`] as the values of a store.
+//! Plugs [`KVStoreSMR`] into a cluster.
+//!
+//! As a [`ValueType`], its configuration tells the simulator how to create the store, which operations and messages it
+//! adds to those of the replication protocol, and which of the protocol's guarantees still hold.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -15,13 +18,13 @@ impl ValueType for KVStoreConfig {
         InitialState::Machine(MachineState::new(KVStoreSMR::new(Arc::new(*self))))
     }
 
-    fn operations(&self, of_protocol: OperationKinds) -> OperationKinds {
-        let operations = of_protocol.with(OperationKind::Command);
+    fn operations(&self, protocol_operations: OperationKinds) -> OperationKinds {
+        let operations = protocol_operations.with(OperationKind::Command);
         if self.enable_notifications { operations.with(OperationKind::Subscribe) } else { operations }
     }
 
     fn claims(&self, mut claims: Vec<Claim>) -> Vec<Claim> {
-        // A store that evicts entries loses writes.
+        // Eviction drops acknowledged writes, so the store can't claim durability.
         if self.evicts() {
             claims.retain(|claim| claim.guarantee != Guarantee::Durability);
         }
@@ -32,8 +35,8 @@ impl ValueType for KVStoreConfig {
         self.eviction != Eviction::None
     }
 
-    fn client(&self, _config: &ClusterConfig, plain: ClientNode) -> ClientNode {
-        plain.with_library(Subscriber::default())
+    fn client(&self, _config: &ClusterConfig, plain_client: ClientNode) -> ClientNode {
+        plain_client.with_library(Subscriber::default())
     }
 
     fn vocabulary(&self) -> Vocabulary {

@@ -15,7 +15,7 @@ use kvs_process::status::{ServerRole, ServerStatus};
 use serde::Serialize;
 
 use super::{Ballot, Message, PaxosConfig, PaxosGroup, PaxosNodes, Timer};
-use crate::storage::{Known, Machine};
+use crate::storage::{Machine, RequestStatus};
 
 /// The proxy: takes requests from clients, finds the leader, and returns the first reply. Keeps no state on disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -201,7 +201,7 @@ impl Proxy {
     /// Drops the pending requests that the server's state machine has already executed. A request whose effect arrived
     /// in a snapshot produces no reply here, so it would otherwise stay pending.
     pub(super) fn drop_executed(&mut self, machine: &Machine) {
-        self.pending.retain(|_, request| matches!(machine.known(request), Known::New));
+        self.pending.retain(|_, request| matches!(machine.request_status(request), RequestStatus::New));
     }
 
     /// Handles a replica's reply to a request. Returns the client to send it to, or None if the client no longer waits

@@ -29,7 +29,7 @@ use kvs_process::process::{Mark, NodeId, StoreContext};
 use kvs_process::status::ServerRole;
 
 use super::{Cx, Message, PrimaryBackup, REPEATED};
-use crate::storage::{Known, MachineSnapshot};
+use crate::storage::{MachineSnapshot, RequestStatus};
 
 /// Operations have reached the tail.
 pub const FINISHED: Mark = Mark("reached the tail: the whole chain has it");
@@ -79,13 +79,13 @@ impl PrimaryBackup {
         // A move from another shard brings that shard's cached responses along. A crash can undo the move until it
         // reaches the tail, so don't repeat any response while a move is pending.
         let is_moving = || self.pending.values().any(|sent| matches!(sent.op, KVSOperation::Move(_)));
-        match cx.machine.known(request) {
-            Known::Repeated(response) if self.is_in_place && !is_moving() => {
+        match cx.machine.request_status(request) {
+            RequestStatus::Repeated(response) if self.is_in_place && !is_moving() => {
                 cx.mark(REPEATED, u64::from(request.id.sequence));
                 cx.answer(response);
             }
-            Known::Repeated(_) | Known::Outdated => {}
-            Known::New => self.apply_and_forward(self.last_op + 1, request, cx),
+            RequestStatus::Repeated(_) | RequestStatus::Outdated => {}
+            RequestStatus::New => self.apply_and_forward(self.last_op + 1, request, cx),
         }
     }
 
@@ -206,7 +206,7 @@ impl PrimaryBackup {
         }
         if self.is_tail() {
             for request in core::mem::take(&mut self.pending).into_values() {
-                if let Known::Repeated(response) = cx.machine.known(&request) {
+                if let RequestStatus::Repeated(response) = cx.machine.request_status(&request) {
                     cx.answer(response);
                 }
             }

@@ -14,7 +14,7 @@ use super::{
     ABANDONED, Cx, DEPOSED, Form, IN_PLACE, Message, PrimaryBackup, PrimaryView, REFUSED, REPEATED, Resends, Timer,
     Views, WITHOUT_STATE,
 };
-use crate::storage::Known;
+use crate::storage::RequestStatus;
 
 impl PrimaryBackup {
     /// Handles a client's request. Answers a read from this server's own state if the options allow that. Otherwise
@@ -38,14 +38,14 @@ impl PrimaryBackup {
         }
 
         if self.is_in_place {
-            match cx.machine.known(request) {
-                Known::Repeated(response) => {
+            match cx.machine.request_status(request) {
+                RequestStatus::Repeated(response) => {
                     cx.mark(REPEATED, u64::from(request.id.sequence));
                     cx.answer(response);
                     return;
                 }
-                Known::Outdated => return,
-                Known::New => {}
+                RequestStatus::Outdated => return,
+                RequestStatus::New => {}
             }
         }
         if self.pending.values().any(|pending| pending.id == request.id) {

@@ -8,7 +8,7 @@ use kvs_process::replication::LogCommand;
 use kvs_process::time::Time;
 use serde::Serialize;
 
-use crate::storage::{Known, Machine};
+use crate::storage::{Machine, RequestStatus};
 
 /// The sort key of a waiting command: oldest request first, by the clients' clocks. All replicas use the same order, so
 /// replicas that know the same requests propose the same one.
@@ -55,5 +55,5 @@ fn queue_key(command: &LogCommand) -> QueueKey {
 
 /// Whether all requests of a command are executed.
 fn is_executed(command: &LogCommand, machine: &Machine) -> bool {
-    command.requests().iter().all(|request| machine.known(request) != Known::New)
+    command.requests().iter().all(|request| machine.request_status(request) != RequestStatus::New)
 }

@@ -1,3 +1,5 @@
+//! The messages of the subscription protocol, and how the playground labels them.
+
 use core::fmt;
 
 use kvs_process::message::{self, Color, Label, MessageKind, Notice, Payload};
@@ -5,7 +7,7 @@ use kvs_process::model::{ChangePosition, Key};
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
-/// The kinds of [`Message`].
+/// The name, color and description of each variant of [`Message`].
 pub const KINDS: &[MessageKind] = &[
     MessageKind::new("Subscribe", Color::Request, "a client subscribes to changes"),
     MessageKind::new("Unsubscribe", Color::Request, "a client unsubscribes"),
@@ -31,13 +33,13 @@ pub enum Message {
         /// The subscription's ID.
         id: u32,
     },
-    /// Replica to client: a notice.
+    /// Replica to client: the next notice of a subscription.
     Notify {
         /// The subscription's ID.
         id: u32,
-        /// The notice's number.
+        /// The number with which the client acknowledges the notice and detects duplicates.
         number: NoticeNumber,
-        /// The content.
+        /// A change, a report of missed changes, or the confirmation of the subscription.
         notice: Notice,
     },
 }

@@ -1,4 +1,8 @@
 //! The replica's side of subscriptions to changes.
+//!
+//! The store queues the changes for each subscription. The [`Notifier`] sends them to the client, one notice at a time.
+//! A client's `Subscribe` message serves both to subscribe and to acknowledge: it has the number of the last notice
+//! received (`heard`), from which the notifier decides whether to resend or to move on.
 
 use alloc::vec::Vec;
 
@@ -19,6 +23,7 @@ pub(crate) struct Notifier(Vec<Recipient>);
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 struct Recipient {
     client: NodeId,
+    /// The ID that the client chose for the subscription.
     id: u32,
     prefix: Key,
     /// The subscription's ID in the store's notification bus.
@@ -31,6 +36,15 @@ struct Recipient {
     unheard: Option<Notice>,
 }
 
+/// The fields of a [`Message::Subscribe`], with its sender.
+struct SubscribeRequest {
+    client: NodeId,
+    id: u32,
+    prefix: Key,
+    after: Option<ChangePosition>,
+    heard: NoticeNumber,
+}
+
 impl Notifier {
     pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
@@ -39,7 +53,9 @@ impl Notifier {
     /// Returns the subscriptions: the client, the key prefix, the ID, and whether the last notice is still
     /// unacknowledged.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (NodeId, &Key, SubscriptionId, bool)> {
-        self.0.iter().map(|one| (one.client, &one.prefix, one.subscription, one.unheard.is_some()))
+        self.0
+            .iter()
+            .map(|recipient| (recipient.client, &recipient.prefix, recipient.subscription, recipient.unheard.is_some()))
     }
 
     pub(crate) fn on_message(
@@ -49,58 +65,72 @@ impl Notifier {
         store: &mut KVStoreSMR,
         cx: &mut Context<'_, impl Protocol>,
     ) {
-        let named = |id: u32| move |one: &Recipient| one.client == from && one.id == id;
         match message {
             Message::Subscribe { id, prefix, after, heard } => {
-                let mut said = NoticeNumber { incarnation: cx.incarnation(), index: 0 };
-                if let Some(index) = self.0.iter().position(named(id)) {
-                    let known = &mut self.0[index];
-                    if known.number.incarnation == heard.incarnation || known.after >= after {
-                        known.handle_ack(heard, cx);
-                        return;
-                    }
-                    // The known subscription comes from a message that was delayed until after this replica's crash;
-                    // the client has seen more since. Replace it, but don't reuse its notice numbers: a notice sent for
-                    // it may still arrive.
-                    said = known.number;
-                    store.unsubscribe(known.subscription);
-                    self.0.remove(index);
-                }
-                let Some(subscription) = store.subscribe_to_prefix(prefix.as_str(), after) else { return };
-                let first = match (heard, after, store.state().slot) {
-                    (NoticeNumber::NONE, _, _) => Some(Notice::Subscribed),
-                    // The client had subscribed but received no change yet. It may have missed some, so it must read
-                    // the keys again.
-                    (_, None, Some(slot)) => Some(Notice::Queued(Queued::Resync { slot })),
-                    _ => None,
-                };
-                let number = heard.max(said);
-                let mut new = Recipient { client: from, id, prefix, subscription, after, number, unheard: None };
-                if let Some(notice) = first {
-                    new.send(notice, cx);
-                }
-                self.0.push(new);
+                self.on_subscribe(SubscribeRequest { client: from, id, prefix, after, heard }, store, cx);
             }
             Message::Unsubscribe { id } => {
-                for one in self.0.iter().filter(|one| named(id)(one)) {
-                    store.unsubscribe(one.subscription);
+                if let Some(index) = self.position(from, id) {
+                    self.remove(index, store);
                 }
-                self.0.retain(|one| !named(id)(one));
             }
-            // A message for clients.
+            // Only clients receive notices.
             Message::Notify { .. } => {}
         }
     }
 
-    /// Sends the next notice to each subscriber that has acknowledged the last one, unless it is about one of the last
-    /// `undecided` slots.
+    fn on_subscribe(&mut self, request: SubscribeRequest, store: &mut KVStoreSMR, cx: &mut Context<'_, impl Protocol>) {
+        let SubscribeRequest { client, id, prefix, after, heard } = request;
+        let mut last_sent = NoticeNumber { incarnation: cx.incarnation(), index: 0 };
+
+        if let Some(index) = self.position(client, id) {
+            let existing = &mut self.0[index];
+            let is_up_to_date = existing.number.incarnation == heard.incarnation || existing.after >= after;
+            if is_up_to_date {
+                existing.handle_ack(heard, cx);
+                return;
+            }
+
+            // The existing subscription comes from a message that was delayed until after this replica's crash, and the
+            // client has seen more changes since. Replace it, but don't reuse its notice numbers: a notice sent for it
+            // may still arrive.
+            last_sent = existing.number;
+            self.remove(index, store);
+        }
+
+        let Some(subscription) = store.subscribe_to_prefix(prefix.as_str(), after) else { return };
+        let number = heard.max(last_sent);
+        let mut recipient = Recipient { client, id, prefix, subscription, after, number, unheard: None };
+        if heard == NoticeNumber::NONE {
+            recipient.send(Notice::Subscribed, cx);
+        } else if after.is_none()
+            && let Some(slot) = store.state().slot
+        {
+            // The client was subscribed before, but has no position to resume from. It may have missed changes, so it
+            // must read the keys again.
+            recipient.send(Notice::Queued(Queued::Resync { slot }), cx);
+        }
+        self.0.push(recipient);
+    }
+
+    fn position(&self, client: NodeId, id: u32) -> Option<usize> {
+        self.0.iter().position(|recipient| recipient.client == client && recipient.id == id)
+    }
+
+    fn remove(&mut self, index: usize, store: &mut KVStoreSMR) {
+        let recipient = self.0.remove(index);
+        store.unsubscribe(recipient.subscription);
+    }
+
+    /// Sends the next notice to each subscriber that has acknowledged the previous one. Changes from the last
+    /// `undecided` slots are held back, because they have been executed but may still be undone.
     pub(crate) fn notify(&mut self, store: &mut KVStoreSMR, undecided: u64, cx: &mut Context<'_, impl Protocol>) {
-        for one in self.0.iter_mut().filter(|one| one.unheard.is_none()) {
-            if let Some(slot) = store.bus().next_slot(one.subscription)
+        for recipient in self.0.iter_mut().filter(|recipient| recipient.unheard.is_none()) {
+            if let Some(slot) = store.bus().next_slot(recipient.subscription)
                 && slot + undecided <= store.current_slot()
-                && let Some(delivery) = store.take_notification(one.subscription)
+                && let Some(delivery) = store.take_notification(recipient.subscription)
             {
-                one.send(Notice::Queued(delivery), cx);
+                recipient.send(Notice::Queued(delivery), cx);
             }
         }
     }

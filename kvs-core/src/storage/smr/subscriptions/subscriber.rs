@@ -1,4 +1,7 @@
-//! The client side of subscriptions to changes.
+//! The client's side of subscriptions to changes.
+//!
+//! The user starts and stops a subscription with a [`Watch`] message. The [`Subscriber`] then subscribes at the
+//! replica, acknowledges each notice by subscribing again, filters out duplicates, and passes the rest on to the user.
 
 use alloc::collections::VecDeque;
 use alloc::sync::Arc;
@@ -22,6 +25,7 @@ const RENEW_TIMER: ClientTimer = ClientTimer::Library { name: RENEW, words: "ren
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Subscriber {
     subscriptions: Vec<Subscription>,
+    /// The number of subscriptions so far, which is also the last ID used.
     subscriptions_made: u32,
 }
 
@@ -34,7 +38,11 @@ impl ClientLibrary for Subscriber {
         cx: &mut Context<'_, ClientNode>,
     ) {
         if let message::Message::Watch(watch) = message {
-            self.on_watch(watch, connection.options().retry_after, cx);
+            if watch.is_on {
+                self.subscribe(watch, connection.options().retry_after, cx);
+            } else {
+                self.unsubscribe(watch, cx);
+            }
         } else if let Some(message) = message.to_library() {
             self.on_notify(from, &message, cx);
         }
@@ -47,8 +55,69 @@ impl ClientLibrary for Subscriber {
             cx.set_timer(RENEW_TIMER, connection.options().retry_after);
         }
         for subscription in &self.subscriptions {
-            cx.send(subscription.server, subscription.ask().into());
+            cx.send(subscription.server, subscription.subscribe_message().into());
         }
+    }
+}
+
+impl Subscriber {
+    /// Returns the client's subscriptions.
+    pub fn subscriptions(&self) -> &[Subscription] {
+        &self.subscriptions
+    }
+
+    fn subscribe(&mut self, watch: &Watch, renew_after: Span, cx: &mut Context<'_, ClientNode>) {
+        if self.position(watch).is_some() {
+            return;
+        }
+
+        self.subscriptions_made += 1;
+        let subscription = Subscription {
+            id: self.subscriptions_made,
+            server: watch.server,
+            prefix: watch.prefix.clone(),
+            after: None,
+            heard: NoticeNumber::NONE,
+            latest: VecDeque::new(),
+        };
+        cx.send(subscription.server, subscription.subscribe_message().into());
+        cx.set_timer(RENEW_TIMER, renew_after);
+        self.subscriptions.push(subscription);
+    }
+
+    fn unsubscribe(&mut self, watch: &Watch, cx: &mut Context<'_, ClientNode>) {
+        let Some(index) = self.position(watch) else { return };
+        let subscription = self.subscriptions.remove(index);
+        cx.send(subscription.server, Message::Unsubscribe { id: subscription.id }.into());
+    }
+
+    fn position(&self, watch: &Watch) -> Option<usize> {
+        self.subscriptions
+            .iter()
+            .position(|subscription| subscription.server == watch.server && subscription.prefix == watch.prefix)
+    }
+
+    fn on_notify(&mut self, from: NodeId, message: &Message, cx: &mut Context<'_, ClientNode>) {
+        let Message::Notify { id, number, notice } = message else { return };
+        let Some(subscription) =
+            self.subscriptions.iter_mut().find(|subscription| subscription.id == *id && subscription.server == from)
+        else {
+            // The replica still has a subscription that this client has dropped, so ask it to stop.
+            cx.send(from, Message::Unsubscribe { id: *id }.into());
+            return;
+        };
+        if *number <= subscription.heard {
+            return;
+        }
+
+        subscription.heard = *number;
+        let is_new = subscription.record(notice);
+        if is_new {
+            let noticed =
+                Noticed { id: *id, server: from, prefix: subscription.prefix.clone(), notice: notice.clone() };
+            cx.send(NodeId::OUTSIDE, message::Message::Noticed(Arc::new(noticed)));
+        }
+        cx.send(from, subscription.subscribe_message().into());
     }
 }
 
@@ -70,15 +139,17 @@ pub struct Subscription {
 }
 
 impl Subscription {
+    /// How many notices are kept in `latest`, for display.
     const LATEST_MAX: usize = 6;
 
-    fn ask(&self) -> Message {
+    /// Returns the message that starts or renews the subscription, and acknowledges the last notice.
+    fn subscribe_message(&self) -> Message {
         Message::Subscribe { id: self.id, prefix: self.prefix.clone(), after: self.after, heard: self.heard }
     }
 
     /// Handles the next notice. Returns false for a change that the client already knows: a replica may send it again
     /// after a crash.
-    fn learn(&mut self, notice: &Notice) -> bool {
+    fn record(&mut self, notice: &Notice) -> bool {
         match notice {
             Notice::Queued(Queued::Change(published)) if self.after >= Some(published.position) => return false,
             Notice::Queued(Queued::Change(published)) => self.after = Some(published.position),
@@ -88,55 +159,11 @@ impl Subscription {
             }
             Notice::Subscribed | Notice::Queued(Queued::Lagged { .. }) => {}
         }
+
         self.latest.push_back(notice.clone());
         if self.latest.len() > Self::LATEST_MAX {
             self.latest.pop_front();
         }
         true
-    }
-}
-
-impl Subscriber {
-    /// Returns the client's subscriptions.
-    pub fn subscriptions(&self) -> &[Subscription] {
-        &self.subscriptions
-    }
-
-    fn on_watch(&mut self, watch: &Watch, renew_after: Span, cx: &mut Context<'_, ClientNode>) {
-        let is_watched = |one: &Subscription| one.server == watch.server && one.prefix == watch.prefix;
-        let known = self.subscriptions.iter().any(is_watched);
-        if watch.is_on && !known {
-            self.subscriptions_made += 1;
-            let (server, prefix) = (watch.server, watch.prefix.clone());
-            let id = self.subscriptions_made;
-            let new =
-                Subscription { id, server, prefix, after: None, heard: NoticeNumber::NONE, latest: VecDeque::new() };
-            cx.send(server, new.ask().into());
-            cx.set_timer(RENEW_TIMER, renew_after);
-            self.subscriptions.push(new);
-        } else if !watch.is_on {
-            for one in self.subscriptions.iter().filter(|one| is_watched(one)) {
-                cx.send(one.server, Message::Unsubscribe { id: one.id }.into());
-            }
-            self.subscriptions.retain(|one| !is_watched(one));
-        }
-    }
-
-    fn on_notify(&mut self, from: NodeId, message: &Message, cx: &mut Context<'_, ClientNode>) {
-        let Message::Notify { id, number, notice } = message else { return };
-        let Some(one) = self.subscriptions.iter_mut().find(|one| one.id == *id && one.server == from) else {
-            cx.send(from, Message::Unsubscribe { id: *id }.into());
-            return;
-        };
-        if *number <= one.heard {
-            return;
-        }
-        one.heard = *number;
-        if one.learn(notice) {
-            let (prefix, notice) = (one.prefix.clone(), notice.clone());
-            let noticed = Noticed { id: *id, server: from, prefix, notice };
-            cx.send(NodeId::OUTSIDE, message::Message::Noticed(Arc::new(noticed)));
-        }
-        cx.send(from, one.ask().into());
     }
 }
