@@ -1,4 +1,7 @@
-//! Turns a run in real time into moves: one for each step that a node takes.
+//! Converts an ordinary timed run into moves, one for each step that a node takes.
+//!
+//! Delays, lost messages and partitions need no moves of their own: they only show in which messages are delivered, and
+//! in what order. The result is usually long, and is the starting point for [`reduce`](super::reduce()).
 
 use alloc::vec::Vec;
 
@@ -6,7 +9,7 @@ use kvs_process::disk::WriteNumber;
 use kvs_process::message::Message;
 use kvs_process::process::NodeId;
 
-use super::{Move, MoveInput, SentMessages};
+use super::{BOOT_ORIGIN, Move, MoveInput, SentMessages};
 use crate::explore::Counterexample;
 use crate::{Fate, Input, Runner, Trace, TraceEvent};
 
@@ -15,41 +18,30 @@ const MOVES_MAX: usize = 600;
 
 /// The steps of a run as moves.
 #[derive(Default)]
-pub(super) struct Converted {
+pub(super) struct ConvertedRun {
     moves: Vec<Move>,
     /// The IDs of the moves whose writes a crash has undone.
     undone: Vec<u32>,
-    /// The last write of each move that has written, since the last crash of its server.
-    writes: Vec<(NodeId, WriteNumber, u32)>,
+    /// The last disk write of every move that has written since its server last crashed.
+    writes: Vec<MoveWrite>,
 }
 
-impl Converted {
-    /// Converts the run of a counterexample. None if it is too long.
+struct MoveWrite {
+    node: NodeId,
+    number: WriteNumber,
+    move_id: u32,
+}
+
+impl ConvertedRun {
+    /// Converts the run of a counterexample. Returns `None` if the run is too long.
     pub(super) fn new(counterexample: &Counterexample) -> Option<Self> {
-        let (mut converted, mut sent) = (Self::default(), SentMessages::default());
         let mut runner = Runner::new(counterexample.recording.clone(), &mut ());
-        sent.note(runner.world(), 0, None);
+        let mut sent = SentMessages::default();
+        sent.note(runner.world(), BOOT_ORIGIN, None);
+
+        let mut converted = Self::default();
         while runner.has_step_by(counterexample.at) {
-            let (before, mut trace) = (runner.world().clone(), Trace::default());
-            let input = runner.next_input().map(|(_, input)| input);
-            runner.step(&mut trace);
-            match input {
-                Some(Input::Crash(node)) => converted.reboot(node, before.disk(node).durable()),
-                Some(ref input) => converted.add_input(input),
-                None => {}
-            }
-            for entry in trace.entries() {
-                let Some((node, action)) = step(&entry.what, &sent, &runner) else { continue };
-                let (id, write) = (converted.add(action), runner.world().disk(node).last_write());
-                if write != before.disk(node).last_write() {
-                    converted.writes.push((node, write, id));
-                }
-            }
-            let original = match input {
-                Some(Input::Message { id, fate: Fate::Duplicate }) => Some(id),
-                _ => None,
-            };
-            sent.note(runner.world(), converted.moves.last().map_or(0, |last| last.id), original);
+            converted.convert_step(&mut runner, &mut sent);
             if converted.moves.len() > MOVES_MAX {
                 return None;
             }
@@ -57,54 +49,92 @@ impl Converted {
         Some(converted)
     }
 
-    /// Returns all moves, and then those that no crash has undone. When time stands still, a disk syncs at once, and a
-    /// crash can't come between a step and its sync.
+    /// Returns the lists of moves that may reproduce the run: first all moves, then those that no crash has undone.
+    ///
+    /// In a run of moves, disks sync instantly, so a crash can't come between a step and its sync. Leaving out the step
+    /// imitates the lost write.
     pub(super) fn variants(&self) -> impl Iterator<Item = Vec<Move>> {
-        let lasting = self.moves.iter().filter(|each| !self.undone.contains(&each.id)).cloned().collect();
-        let variants = [Some(self.moves.clone()), (!self.undone.is_empty()).then_some(lasting)];
-        variants.into_iter().flatten().map(|moves: Vec<Move>| with_duplicates(&moves))
+        let mut variants = vec![self.moves.clone()];
+        if !self.undone.is_empty() {
+            let lasting = self.moves.iter().filter(|made| !self.undone.contains(&made.id));
+            variants.push(lasting.cloned().collect());
+        }
+        variants.into_iter().map(|moves| with_duplicates(&moves))
     }
 
+    /// Advances the run by one input or event, and adds the corresponding moves.
+    fn convert_step(&mut self, runner: &mut Runner, sent: &mut SentMessages) {
+        let before = runner.world().clone();
+        let input = runner.next_input().map(|(_, input)| input);
+        let mut trace = Trace::default();
+        runner.step(&mut trace);
+
+        match input {
+            Some(Input::Crash(node)) => self.add_reboot(node, before.disk(node).durable()),
+            Some(ref input) => self.add_input(input),
+            None => {}
+        }
+        for entry in trace.entries() {
+            let Some((node, action)) = move_for_event(&entry.what, sent, runner) else { continue };
+            let move_id = self.add(action);
+            let number = runner.world().disk(node).last_write();
+            if number != before.disk(node).last_write() {
+                self.writes.push(MoveWrite { node, number, move_id });
+            }
+        }
+
+        let origin = self.moves.last().map_or(BOOT_ORIGIN, |last| last.id);
+        let duplicated = match input {
+            Some(Input::Message { id, fate: Fate::Duplicate }) => Some(id),
+            _ => None,
+        };
+        sent.note(runner.world(), origin, duplicated);
+    }
+
+    /// Appends a move, and returns its ID.
     fn add(&mut self, action: MoveInput) -> u32 {
         let id = self.moves.last().map_or(1, |last| last.id + 1);
         self.moves.push(Move { id, action });
         id
     }
 
-    /// A server that is down takes no step, so it may as well restart at once.
-    fn reboot(&mut self, node: NodeId, durable: WriteNumber) {
-        let own = self.writes.extract_if(.., |(writer, ..)| *writer == node);
-        self.undone.extend(own.filter(|(_, write, _)| *write > durable).map(|(.., id)| id));
+    /// Converts a crash into a reboot. A server takes no steps while it is down, so it may as well restart at once.
+    fn add_reboot(&mut self, node: NodeId, durable: WriteNumber) {
+        for write in self.writes.extract_if(.., |write| write.node == node) {
+            if write.number > durable {
+                self.undone.push(write.move_id);
+            }
+        }
         self.add(MoveInput::Reboot(node));
     }
 
-    /// Adds the moves of an input. Most inputs only decide which steps happen, and need none.
+    /// Adds the moves for an input. Most inputs need no move, because they only influence which steps happen.
     fn add_input(&mut self, input: &Input) {
-        let inputs = match *input {
-            Input::Wipe(node) => [None, Some(input.clone()), Some(Input::Restart(node))],
+        match *input {
+            Input::Wipe(node) => {
+                self.add(MoveInput::Input(input.clone()));
+                self.add(MoveInput::Input(Input::Restart(node)));
+            }
             Input::DamageFile { node, .. } | Input::FlipBit { node, .. } => {
-                [Some(Input::Crash(node)), Some(input.clone()), Some(Input::Restart(node))]
+                self.add(MoveInput::Input(Input::Crash(node)));
+                self.add(MoveInput::Input(input.clone()));
+                self.add(MoveInput::Input(Input::Restart(node)));
             }
             Input::Clock { .. } | Input::View { .. } | Input::Lost(_) | Input::Watch { .. } => {
-                [None, Some(input.clone()), None]
+                self.add(MoveInput::Input(input.clone()));
             }
-            _ => return,
-        };
-        for input in inputs.into_iter().flatten() {
-            self.add(MoveInput::Input(input));
+            _ => {}
         }
     }
 }
 
-/// Returns the node that takes a step at an event, and the action that causes it.
-fn step(event: &TraceEvent, sent: &SentMessages, runner: &Runner) -> Option<(NodeId, MoveInput)> {
+/// If an event makes a node take a step, returns that node and the move that has the same effect.
+fn move_for_event(event: &TraceEvent, sent: &SentMessages, runner: &Runner) -> Option<(NodeId, MoveInput)> {
     match event {
         TraceEvent::Delivered { id, to, .. } => {
-            Some((*to, MoveInput::Message(Fate::Deliver, sent.0.get(id)?.name.clone())))
+            Some((*to, MoveInput::Message(Fate::Deliver, sent.get(*id)?.name.clone())))
         }
-        TraceEvent::Fired { node, timer } => {
-            Some((*node, MoveInput::Input(Input::Fire { node: *node, timer: timer.name().into() })))
-        }
+        TraceEvent::Fired { node, timer } => Some((*node, MoveInput::fire(*node, timer))),
         TraceEvent::Told { node, message: Message::Called(request) } => {
             Some((*node, MoveInput::Input(runner.sim().call_of(request)?)))
         }
@@ -112,17 +142,18 @@ fn step(event: &TraceEvent, sent: &SentMessages, runner: &Runner) -> Option<(Nod
     }
 }
 
-/// Duplicates each message that is delivered again later.
+/// Inserts a move that duplicates a message before each delivery that is repeated later, so that a copy remains.
 fn with_duplicates(moves: &[Move]) -> Vec<Move> {
-    let (mut all, mut last_id) = (Vec::new(), moves.last().map_or(0, |last| last.id));
-    for (index, each) in moves.iter().enumerate() {
-        if let MoveInput::Message(_, name) = &each.action
-            && moves[index + 1..].iter().any(|later| later.action == each.action)
+    let mut all = Vec::new();
+    let mut last_id = moves.last().map_or(0, |last| last.id);
+    for (index, current) in moves.iter().enumerate() {
+        if let MoveInput::Message(_, name) = &current.action
+            && moves[index + 1..].iter().any(|later| later.action == current.action)
         {
             last_id += 1;
             all.push(Move { id: last_id, action: MoveInput::Message(Fate::Duplicate, name.clone()) });
         }
-        all.push(each.clone());
+        all.push(current.clone());
     }
     all
 }

@@ -1,10 +1,15 @@
-//! A run as a few moves, while time stands still: deliver a message, fire a timer, reboot a server, send a request.
+//! Represents a run as a short list of moves: deliver a message, fire a timer, reboot a server, or send a request.
 //!
-//! A reader makes them in a puzzle, and [`reduce`] finds them for a run that fails. A move names its
-//! message by link, content and origin, so it keeps its meaning when other moves are left out or a rule is switched on.
+//! A [`Play`] applies moves to a cluster in which time stands still, so a message waits until a move delivers it. A
+//! move identifies its message by link, content and origin. That way, the move keeps its meaning when other moves are
+//! removed or a safety rule is switched on.
+//!
+//! In a puzzle, the reader makes the moves. For a failing run, [`reduce()`] finds the few moves that cause the failure,
+//! which we call an *attack*. `recast` adapts an attack to the requests of a scene, and `vary` mutates it at random.
 
 mod convert;
-mod harm;
+mod random;
+mod recast;
 mod reduce;
 mod vary;
 
@@ -12,31 +17,38 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-pub use harm::in_story;
 use kvs_check::{Budget, Verdict};
 use kvs_process::client::ClientNode;
 use kvs_process::data::SortedMap;
-use kvs_process::message::RoundId;
+use kvs_process::message::{Call, RoundId, Timer};
+use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_process::status::Term;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Time;
-pub use reduce::{needed_moves, reduce};
 use serde::{Deserialize, Serialize};
-pub use vary::variation;
 use xxhash_rust::xxh64::xxh64;
 
+pub use self::recast::in_story;
+pub use self::reduce::{needed_moves, reduce};
+pub use self::vary::variation;
 use crate::check::{CheckedRun, Judge};
 use crate::manual::waiting;
 use crate::schedule::Observations;
 use crate::world::{Envelope, Observer, World};
 use crate::{Fate, Input, ManualNetwork, Runner};
 
-/// A move of a run.
+/// The [origin](MessageName::origin) of the messages that servers send at boot, before the first move.
+const BOOT_ORIGIN: u32 = 0;
+
+/// A client and an operation that it requests in a scene.
+type SceneRequest = (NodeId, KVSOperation);
+
+/// One step of a [`Play`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Move {
-    /// Its number, by which later moves name the messages that it sends. It is unique in its run, and not 0.
+    /// A nonzero ID that is unique within the run. Later moves use it to refer to the messages that this move sends.
     pub id: u32,
     /// The delivery, reboot or other input.
     pub action: MoveInput,
@@ -45,7 +57,7 @@ pub struct Move {
 /// The input of a [`Move`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MoveInput {
-    /// A message that waits is delivered, duplicated or dropped.
+    /// A waiting message is delivered, duplicated or dropped.
     Message(Fate, MessageName),
     /// A server crashes, and restarts at once.
     Reboot(NodeId),
@@ -53,28 +65,55 @@ pub enum MoveInput {
     Input(Input),
 }
 
-/// Identifies a message, also in a run that differs a little.
+impl MoveInput {
+    fn call(client: NodeId, op: &KVSOperation, to: Option<NodeId>) -> Self {
+        let call = Call { op: op.clone(), to };
+        Self::Input(Input::Call { client, call: call.into() })
+    }
+
+    fn fire(node: NodeId, timer: &Timer) -> Self {
+        Self::Input(Input::Fire { node, timer: timer.name().into() })
+    }
+}
+
+/// Identifies a message in a way that still works in a slightly different run, where message IDs have shifted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MessageName {
     /// The sender.
     pub from: NodeId,
     /// The receiver.
     pub to: NodeId,
-    /// Its [kind](kvs_process::message::Message::kind).
+    /// The message's [kind](kvs_process::message::Message::kind).
     pub kind: String,
-    /// A hash of its content.
+    /// A hash of the message's content.
     pub content: u32,
-    /// The move in which it was sent; 0 for the boot.
+    /// The ID of the move that sent the message, or 0 if it was sent at boot.
     pub origin: u32,
 }
 
-/// What is known of a message besides its content.
+/// What a [`Play`] records about a message when it is sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MessageInfo {
-    /// Its name.
+    /// The name by which moves refer to the message.
     pub name: MessageName,
-    /// The ballot that it is about, or else the term that its sender had.
+    /// The ballot that the message belongs to or, if it has none, the sender's term at the time.
     pub term: Option<Term>,
+}
+
+impl MessageInfo {
+    fn new(envelope: &Envelope, origin: u32, world: &World) -> Self {
+        let Envelope { from, to, ref message, .. } = *envelope;
+        // Encoding plain data into memory does not fail.
+        let encoded = postcard::to_allocvec(message).unwrap_or_default();
+        let content = (xxh64(&encoded, 0) >> 32) as u32;
+        let name = MessageName { from, to, kind: message.kind().into(), content, origin };
+
+        let term = match message.label().round() {
+            Some((RoundId::Prepare(ballot) | RoundId::Accept(ballot, _), _)) => ballot.as_term(),
+            _ => world.node(from).status().term,
+        };
+        Self { name, term }
+    }
 }
 
 /// The messages of a run, by their IDs.
@@ -82,32 +121,30 @@ pub struct MessageInfo {
 struct SentMessages(SortedMap<Sequence, MessageInfo>);
 
 impl SentMessages {
-    /// Notes the messages that are new in a world. They are of the move `origin`, or copies of the message `original`.
+    /// Records the new messages in `world` as sent by the move `origin`. If that move has duplicated the message
+    /// `original`, the copy gets the original's name instead.
     fn note(&mut self, world: &World, origin: u32, original: Option<Sequence>) {
-        let original = original.and_then(|id| self.0.get(&id)).cloned();
-        for (id, _, Envelope { from, to, message, .. }) in world.in_flight() {
-            self.0.entry(id).or_insert_with(|| {
-                original.clone().unwrap_or_else(|| {
-                    // Encoding plain data into memory does not fail.
-                    let hash = xxh64(&postcard::to_allocvec(message).unwrap_or_default(), 0);
-                    let (kind, content) = (message.kind().into(), (hash >> 32) as u32);
-                    let term = match message.label().round() {
-                        Some((RoundId::Prepare(ballot) | RoundId::Accept(ballot, _), _)) => ballot.as_term(),
-                        _ => world.node(*from).status().term,
-                    };
-                    MessageInfo { name: MessageName { from: *from, to: *to, kind, content, origin }, term }
-                })
+        let original = original.and_then(|id| self.get(id)).cloned();
+        for (id, _, envelope) in world.in_flight() {
+            self.0.entry(id).or_insert_with(|| match &original {
+                Some(original) => original.clone(),
+                None => MessageInfo::new(envelope, origin, world),
             });
         }
     }
+
+    fn get(&self, id: Sequence) -> Option<&MessageInfo> {
+        self.0.get(&id)
+    }
 }
 
-/// How closely a move must be followed.
+/// How closely a move from another run must match this run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fit {
-    /// Its message has the same content, or else it was sent by the same move.
+    /// The message must have the same content, or have been sent by the same move.
     Exact,
-    /// Failing that, the newest message of its kind on its link will do. Another client may send its read.
+    /// Without an exact match, the newest message of the same kind on the same link will do. If the client of a read is
+    /// busy, an idle client sends the read instead.
     Loose,
 }
 
@@ -116,7 +153,7 @@ enum Fit {
 pub struct Play {
     runner: Runner,
     network: Arc<ManualNetwork>,
-    /// The moves, each with its instant.
+    /// The moves so far, each with the time at which it was made.
     moves: Vec<(Move, Time)>,
     sent: SentMessages,
     observed: Observations,
@@ -125,9 +162,10 @@ pub struct Play {
 impl Play {
     /// Starts a run without moves.
     pub fn new(config: &ClusterConfig, seed: u64, network: ManualNetwork) -> Self {
-        let (mut observed, mut sent) = (Observations::default(), SentMessages::default());
+        let mut observed = Observations::default();
         let runner = network.start(config, seed, &mut observed);
-        sent.note(runner.world(), 0, None);
+        let mut sent = SentMessages::default();
+        sent.note(runner.world(), BOOT_ORIGIN, None);
         Self { runner, network: network.into(), moves: Vec::new(), sent, observed }
     }
 
@@ -142,7 +180,7 @@ impl Play {
         &self.runner
     }
 
-    /// Returns which messages arrive by themselves.
+    /// Returns the network settings, which say which messages are delivered without a move.
     pub fn network(&self) -> &ManualNetwork {
         &self.network
     }
@@ -152,19 +190,18 @@ impl Play {
         self.moves.iter().map(|(made, _)| made)
     }
 
-    /// Returns the events that expectations refer to.
+    fn cloned_moves(&self) -> Vec<Move> {
+        self.moves().cloned().collect()
+    }
+
+    /// Returns the recorded events against which a schedule's `expect` statements are checked.
     pub fn observed(&self) -> &Observations {
         &self.observed
     }
 
-    /// Returns the messages that wait, oldest first.
+    /// Returns the messages that are waiting to be delivered, oldest first.
     pub fn waiting(&self) -> impl DoubleEndedIterator<Item = (Sequence, &Envelope, &MessageInfo)> {
-        waiting(self.runner.world()).filter_map(|(id, envelope)| Some((id, envelope, self.sent.0.get(&id)?)))
-    }
-
-    /// Returns what is known of a message that has waited.
-    pub fn sent(&self, id: Sequence) -> Option<&MessageInfo> {
-        self.sent.0.get(&id)
+        waiting(self.runner.world()).filter_map(|(id, envelope)| Some((id, envelope, self.sent.get(id)?)))
     }
 
     /// Returns the running server that leads in the latest term.
@@ -174,13 +211,13 @@ impl Play {
         leaders.max_by_key(|server| status(*server).term)
     }
 
-    /// Whether a client waits for no reply.
+    /// Whether `client` exists and has no request in progress.
     pub fn is_idle(&self, client: NodeId) -> bool {
         let world = self.runner.world();
         client.index() < world.node_ids().len() && world.node(client).as_client().is_some_and(ClientNode::is_idle)
     }
 
-    /// Judges a guarantee on the run so far. None if that is undecided, or if the store isn't checked for it.
+    /// Checks whether a guarantee holds so far. Returns `None` if the check is undecided or doesn't apply to the store.
     pub fn holds(&self, guarantee: Guarantee) -> Option<bool> {
         let mut judge = Judge::new(self.runner.config());
         match judge.judge_only(guarantee, &CheckedRun::so_far(&self.runner), Budget::LIVE)?.verdict {
@@ -199,12 +236,12 @@ impl Play {
         self.moves().map(|made| made.id).max().unwrap_or(0) + 1
     }
 
-    /// Makes a move of another run. Returns false, and changes nothing, if it isn't possible in this one.
+    /// Repeats a move from another run. Returns false, and changes nothing, if it isn't possible in this one.
     pub fn make(&mut self, wanted: &Move, observer: &mut dyn Observer) -> bool {
         self.make_with(wanted, Fit::Exact, observer)
     }
 
-    /// Returns this run after those of the moves that are possible.
+    /// Makes the given moves in order, skipping any that aren't possible, and returns the resulting run.
     #[must_use]
     pub fn after<'a>(self, moves: impl IntoIterator<Item = &'a Move>) -> Self {
         self.after_with(moves, Fit::Exact)
@@ -224,6 +261,7 @@ impl Play {
         if acted.is_err() {
             return false;
         }
+
         let original = match inputs[..] {
             [Input::Message { id, fate: Fate::Duplicate }] => Some(id),
             _ => None,
@@ -233,51 +271,60 @@ impl Play {
         true
     }
 
-    /// Returns what an action is in this run, and its inputs. None if its message or its client isn't there for it.
+    /// Adapts an action to this run, and returns it with the simulator inputs that carry it out.
+    ///
+    /// Returns `None` if no waiting message matches, or if no suitable client is idle.
     fn resolve(&self, action: &MoveInput, fit: Fit) -> Option<(MoveInput, Vec<Input>)> {
         Some(match action {
             MoveInput::Message(fate, name) => {
                 let (id, found) = self.find_with(name, fit)?;
-                (MoveInput::Message(*fate, found.name.clone()), [Input::Message { id, fate: *fate }].into())
+                (MoveInput::Message(*fate, found.name.clone()), vec![Input::Message { id, fate: *fate }])
             }
-            MoveInput::Reboot(node) => (action.clone(), [Input::Crash(*node), Input::Restart(*node)].into()),
+            MoveInput::Reboot(node) => (action.clone(), vec![Input::Crash(*node), Input::Restart(*node)]),
             MoveInput::Input(Input::Call { client, call }) => {
-                let client = match fit {
-                    _ if self.is_idle(*client) => *client,
-                    Fit::Loose if !call.op.is_write() => {
-                        self.runner.config().client_ids().find(|it| self.is_idle(*it))?
-                    }
-                    Fit::Loose | Fit::Exact => return None,
+                let client = if self.is_idle(*client) {
+                    *client
+                } else if fit == Fit::Loose && !call.op.is_write() {
+                    self.idle_client()?
+                } else {
+                    return None;
                 };
                 let input = Input::Call { client, call: call.clone() };
-                (MoveInput::Input(input.clone()), [input].into())
+                (MoveInput::Input(input.clone()), vec![input])
             }
-            MoveInput::Input(input) => (action.clone(), [input.clone()].into()),
+            MoveInput::Input(input) => (action.clone(), vec![input.clone()]),
         })
     }
 
-    /// Finds the waiting message that a move means.
+    fn idle_client(&self) -> Option<NodeId> {
+        self.runner.config().client_ids().find(|client| self.is_idle(*client))
+    }
+
+    /// Finds the waiting message that `name` refers to.
     pub fn find(&self, name: &MessageName) -> Option<(Sequence, &MessageInfo)> {
         self.find_with(name, Fit::Exact)
     }
 
     fn find_with(&self, wanted: &MessageName, fit: Fit) -> Option<(Sequence, &MessageInfo)> {
+        let fits = |name: &MessageName| {
+            let is_on_link = name.from == wanted.from && name.to == wanted.to;
+            let is_exact = name.content == wanted.content || name.origin == wanted.origin;
+            is_on_link && (is_exact || (fit == Fit::Loose && name.kind == wanted.kind))
+        };
+        // Equal content matters most, then the origin, then the kind. The newest message wins a tie.
         let likeness = |name: &MessageName| {
             (name.content == wanted.content, name.origin == wanted.origin, name.kind == wanted.kind)
         };
-        let fits = |name: &MessageName| {
-            let (is_equal, has_origin, has_kind) = likeness(name);
-            (name.from, name.to) == (wanted.from, wanted.to)
-                && (is_equal || has_origin || (has_kind && fit == Fit::Loose))
-        };
-        let candidates = self.waiting().map(|(id, _, sent)| (id, sent)).filter(|(_, sent)| fits(&sent.name));
-        candidates.max_by_key(|(_, sent)| likeness(&sent.name))
+        self.waiting()
+            .map(|(id, _, info)| (id, info))
+            .filter(|(_, info)| fits(&info.name))
+            .max_by_key(|(_, info)| likeness(&info.name))
     }
 
-    /// Returns the action that applies an input. None if it is about a message that doesn't wait.
+    /// Converts a simulator input into the input of a move. Returns `None` if it refers to an unknown message.
     pub fn action_of(&self, input: &Input) -> Option<MoveInput> {
         Some(match *input {
-            Input::Message { id, fate } => MoveInput::Message(fate, self.sent(id)?.name.clone()),
+            Input::Message { id, fate } => MoveInput::Message(fate, self.sent.get(id)?.name.clone()),
             _ => MoveInput::Input(input.clone()),
         })
     }

@@ -1,4 +1,8 @@
-//! Reduces a run that fails to the moves that it needs.
+//! Reduces a failing run to the few moves that cause the failure.
+//!
+//! [`reduce`] first converts the run into moves that deliver every single message. It then removes moves for as long as
+//! the failure remains, and lets the network deliver the messages whose timing doesn't matter. A [`Reducer`] replays
+//! each candidate to check that it still fails in the same way.
 
 use alloc::vec::Vec;
 
@@ -6,178 +10,263 @@ use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Fault, Guarantee};
 
-use super::convert::Converted;
+use super::convert::ConvertedRun;
 use super::{Fit, Move, MoveInput, Play};
 use crate::check::{Property, Violation};
 use crate::explore::{Counterexample, ENDLESS, RunCheck, first_found};
 use crate::{Fate, Input, ManualNetwork, Pattern};
 
-/// The most moves of all replays of one reduction. They take a few seconds in a browser.
+/// Minimizing stops once this many moves have been replayed in total, which takes a few seconds in a browser.
 const BUDGET: usize = 60_000;
-/// Up to this many moves, each pair of them is left out, too.
-const PAIRS_MAX: usize = 20;
-/// Each request may need a client of its own, because none gives up while time stands still.
-const CLIENTS: u32 = 5;
+/// The first chunks that the minimizer tries to remove divide the run into this many parts.
+const INITIAL_CHUNKS: usize = 4;
+/// In a run of up to this many moves, the minimizer tries to remove every pair of moves.
+const ALL_PAIRS_MAX: usize = 20;
+/// In a longer run, both moves of a pair must lie within a window of this many moves.
+const PAIR_WINDOW: usize = 3;
+/// Clients don't time out while time stands still, so each request may need a client of its own.
+const CLIENTS_MIN: u32 = 5;
 
-/// Returns those moves of a run that a violation like this one needs, and that violation. None if it has none.
+/// Removes the moves that aren't needed to cause a violation like the given one, and returns the shorter run with its
+/// counterexample. Returns `None` if `play` has no such violation.
 pub fn needed_moves(play: &Play, violation: &Violation) -> Option<(Play, Counterexample)> {
     let mut reducer = Reducer::new(violation);
-    let failing = reducer.attempt(&play.restarted(), &play.moves().cloned().collect::<Vec<_>>())?;
+    let failing = reducer.attempt(&play.restarted(), &play.cloned_moves())?;
     let minimal = reducer.minimize(failing);
     reducer.with_violation(minimal)
 }
 
-/// Returns a few moves that violate the same property as a run, and the violation after the last of them.
+/// Finds a few moves that fail in the same way as a timed run, and returns them with their own counterexample.
 ///
-/// None if the failure depends on durations. While time stands still, a lease never ends, which is a failure of
-/// its own. So there is none for a store whose guarantees depend on the speed of clocks either.
+/// Returns `None` if the run is too long, or if moves can't reproduce the failure, such as when it depends on time.
 pub fn reduce(counterexample: &Counterexample) -> Option<(Play, Counterexample)> {
-    let config = &counterexample.recording.config;
-    let property = counterexample.violation.property;
-    let needs_time = matches!(property, Property::Progress | Property::Invariant(ENDLESS))
-        || property.guarantee() == Some(Guarantee::Convergence);
-    let has_leases = config.claims().iter().any(|claim| claim.ended_by.contains(&Fault::Drift));
-    if needs_time || has_leases {
+    if depends_on_time(counterexample) {
         return None;
     }
-    let config = ClusterConfig { clients: config.clients.max(CLIENTS), ..config.clone() };
-    let start = |network| Play::new(&config, counterexample.recording.seed, network);
+    let mut config = counterexample.recording.config.clone();
+    config.clients = config.clients.max(CLIENTS_MIN);
+    let factory = PlayFactory { config, seed: counterexample.recording.seed };
     let mut reducer = Reducer::new(&counterexample.violation);
-    let by_hand = start(ManualNetwork { automatic: Vec::new(), manual: [Pattern::default()].into() });
-    let converted = Converted::new(counterexample)?.variants().find_map(|moves| reducer.attempt(&by_hand, &moves))?;
-    let exact = reducer.minimize(converted);
 
-    // Requests, replies and a server's messages to itself are moves only if the failure needs them to be late.
-    let moves: Vec<Move> = exact.moves().cloned().collect();
-    let mut direct = vec![with_direct_requests(&moves, &config, false), with_direct_requests(&moves, &config, true)];
-    if config.clients_run_transactions() {
-        direct.push(with_timers_first(&moves));
-    }
-    let of_clients = config.client_ids().flat_map(|client| [(Some(client), None), (None, Some(client))]);
-    let of_clients = of_clients.map(|(from, to)| Pattern { kind: None, from, to });
-    let own = own_messages(&exact);
-    let simpler = [(Vec::new(), &direct[..]), (own.clone(), &direct), (of_clients.chain(own).collect(), &[moves])];
-    let found = simpler.into_iter().find_map(|(manual, variants)| {
-        let first = start(ManualNetwork { automatic: Vec::new(), manual });
-        variants.iter().find_map(|moves| reducer.attempt(&first, moves))
-    });
-    let mut best = found.unwrap_or(exact);
+    // The default pattern matches every message, so at first nothing is delivered without a move.
+    let start = factory.start(vec![Pattern::default()]);
+    let converted = ConvertedRun::new(counterexample)?.variants().find_map(|moves| reducer.attempt(&start, &moves))?;
+    let all_manual = reducer.minimize(converted);
+
+    let mut best = automate_deliveries(&all_manual, &factory, &mut reducer).unwrap_or(all_manual);
+    // Try to automate the remaining patterns one at a time.
     for pattern in best.network().manual.clone() {
-        let mut network = best.network().clone();
-        network.manual.retain(|other| *other != pattern);
-        best = reducer.attempt(&start(network), &best.moves().cloned().collect::<Vec<_>>()).unwrap_or(best);
+        let mut manual = best.network().manual.clone();
+        manual.retain(|other| *other != pattern);
+        if let Some(simpler) = reducer.attempt(&factory.start(manual), &best.cloned_moves()) {
+            best = simpler;
+        }
     }
+
     let minimal = reducer.minimize(best);
-    // A server that fails as it starts leaves no move to tell.
+    // If a server fails at boot, no moves remain, and there would be nothing to show.
     reducer.with_violation(minimal).filter(|(play, _)| !play.moves.is_empty())
 }
 
+/// Whether the violated property or the store needs time to pass.
+fn depends_on_time(counterexample: &Counterexample) -> bool {
+    let property = counterexample.violation.property;
+    let is_liveness = matches!(property, Property::Progress | Property::Invariant(ENDLESS))
+        || property.guarantee() == Some(Guarantee::Convergence);
+    // While time stands still, a lease never expires. That would cause failures that the original run doesn't have.
+    let claims = counterexample.recording.config.claims();
+    let has_leases = claims.iter().any(|claim| claim.ended_by.contains(&Fault::Drift));
+    is_liveness || has_leases
+}
+
+/// Starts runs that differ only in which messages need a move.
+struct PlayFactory {
+    config: ClusterConfig,
+    seed: u64,
+}
+
+impl PlayFactory {
+    /// Starts a run in which messages need a move if they go from one server to another, or match a `manual` pattern.
+    fn start(&self, manual: Vec<Pattern>) -> Play {
+        Play::new(&self.config, self.seed, ManualNetwork { automatic: Vec::new(), manual })
+    }
+}
+
+/// Tries to reproduce the failure while requests, replies and a server's messages to itself arrive automatically. These
+/// messages only deserve moves if the failure needs them to be late.
+fn automate_deliveries(play: &Play, factory: &PlayFactory, reducer: &mut Reducer) -> Option<Play> {
+    let config = &factory.config;
+    let moves = play.cloned_moves();
+    let mut direct = vec![
+        with_direct_requests(&moves, config, Senders::Original),
+        with_direct_requests(&moves, config, Senders::OnePerRequest),
+    ];
+    if config.clients_run_transactions() {
+        direct.push(with_timers_first(&moves));
+    }
+
+    let loopback = loopback_patterns(play);
+    for manual in [Vec::new(), loopback.clone()] {
+        let start = factory.start(manual);
+        if let Some(failing) = direct.iter().find_map(|moves| reducer.attempt(&start, moves)) {
+            return Some(failing);
+        }
+    }
+
+    // Keep all messages manual, but with separate patterns, so that the caller can automate some of them.
+    let mut manual = Vec::new();
+    for client in config.client_ids() {
+        manual.push(Pattern { kind: None, from: Some(client), to: None });
+        manual.push(Pattern { kind: None, from: None, to: Some(client) });
+    }
+    manual.extend(loopback);
+    reducer.attempt(&factory.start(manual), &moves)
+}
+
 /// Returns a pattern for each kind of message that each server has sent to itself.
-fn own_messages(play: &Play) -> Vec<Pattern> {
+fn loopback_patterns(play: &Play) -> Vec<Pattern> {
     let mut patterns = Vec::new();
-    for name in play.sent.0.values().map(|sent| &sent.name).filter(|name| name.from == name.to) {
+    for name in play.sent.0.values().map(|info| &info.name).filter(|name| name.from == name.to) {
         let pattern = Pattern { kind: Some(name.kind.as_str().into()), from: Some(name.from), to: Some(name.to) };
-        patterns.extend((!patterns.contains(&pattern)).then_some(pattern));
+        if !patterns.contains(&pattern) {
+            patterns.push(pattern);
+        }
     }
     patterns
 }
 
-/// Returns the moves with each request called where it last arrives, and without the other steps of clients.
-fn with_direct_requests(moves: &[Move], config: &ClusterConfig, has_own_clients: bool) -> Vec<Move> {
-    let (mut direct, mut calls) = (Vec::<Move>::new(), Vec::<(NodeId, &Call, Option<u32>)>::new());
-    for each in moves {
-        match &each.action {
-            MoveInput::Input(Input::Call { client, call }) => calls.push((*client, call, None)),
+/// Which clients send the requests that [`with_direct_requests`] rewrites.
+#[derive(Clone, Copy)]
+enum Senders {
+    Original,
+    /// Each request gets a client of its own, as long as there are enough clients.
+    OnePerRequest,
+}
+
+/// Rewrites moves for a network that delivers requests instantly.
+///
+/// Each call takes the place of the last delivery of its request, and goes straight to the server that received it
+/// then. Earlier deliveries and the clients' timers are dropped.
+fn with_direct_requests(moves: &[Move], config: &ClusterConfig, senders: Senders) -> Vec<Move> {
+    struct PendingCall<'a> {
+        client: NodeId,
+        call: &'a Call,
+        /// The ID of the latest move that has delivered the request.
+        delivery: Option<u32>,
+    }
+
+    let mut direct: Vec<Move> = Vec::new();
+    let mut calls = Vec::new();
+    for current in moves {
+        match &current.action {
+            MoveInput::Input(Input::Call { client, call }) => {
+                calls.push(PendingCall { client: *client, call, delivery: None });
+            }
             MoveInput::Message(Fate::Deliver, name) if !config.is_server(name.from) => {
-                let Some(number) = calls.iter().rposition(|(client, ..)| *client == name.from) else { continue };
-                let (_, call, arrival) = &mut calls[number];
-                direct.retain(|earlier| Some(earlier.id) != *arrival);
-                *arrival = Some(each.id);
-                let client =
-                    if has_own_clients { config.client_ids().nth(number).unwrap_or(name.from) } else { name.from };
-                let call = Call { op: call.op.clone(), to: Some(name.to) }.into();
-                direct.push(Move { id: each.id, action: MoveInput::Input(Input::Call { client, call }) });
+                let Some(index) = calls.iter().rposition(|pending| pending.client == name.from) else { continue };
+                let pending = &mut calls[index];
+                direct.retain(|earlier| Some(earlier.id) != pending.delivery);
+                pending.delivery = Some(current.id);
+
+                let client = match senders {
+                    Senders::Original => name.from,
+                    Senders::OnePerRequest => config.client_ids().nth(index).unwrap_or(name.from),
+                };
+                direct.push(Move { id: current.id, action: MoveInput::call(client, &pending.call.op, Some(name.to)) });
             }
             MoveInput::Input(Input::Fire { node, .. }) if !config.is_server(*node) => {}
-            _ => direct.push(each.clone()),
+            _ => direct.push(current.clone()),
         }
     }
     direct
 }
 
-/// A client that runs a transaction itself asks several servers in one call. So the calls stay, and follow the timers
-/// that elect the leaders.
+/// Moves all timers to the front, so that the elections start before the first call.
+///
+/// This is for clients that coordinate transactions. They contact several servers per call, so their calls can't be
+/// directed to a single server.
 fn with_timers_first(moves: &[Move]) -> Vec<Move> {
     let mut sorted = moves.to_vec();
-    sorted.sort_by_key(|each| !matches!(each.action, MoveInput::Input(Input::Fire { .. })));
+    sorted.sort_by_key(|made| !matches!(made.action, MoveInput::Input(Input::Fire { .. })));
     sorted
 }
 
-/// Tries moves, within a budget.
+/// Replays lists of moves to see whether they still cause a target violation.
 pub(super) struct Reducer {
-    violation: Violation,
-    /// The number of moves that were replayed.
+    target: Violation,
+    /// The number of moves replayed so far, which counts against [`BUDGET`].
     spent: usize,
 }
 
 impl Reducer {
-    /// Looks for violations that are [like](Violation::is_like) this one.
-    pub(super) fn new(violation: &Violation) -> Self {
-        Self { violation: violation.clone(), spent: 0 }
+    /// Creates a reducer that accepts any violation [like](Violation::is_like) `target`.
+    pub(super) fn new(target: &Violation) -> Self {
+        Self { target: target.clone(), spent: 0 }
     }
 
-    /// Returns the moves with their first violation, if it is of the right kind.
+    /// Pairs a run with its first violation, if that violation is like the target.
     pub(super) fn with_violation(&self, play: Play) -> Option<(Play, Counterexample)> {
         let runner = play.runner();
-        let mut check = RunCheck::for_property(self.violation.property, runner.config());
+        let mut check = RunCheck::for_property(self.target.property, runner.config());
         let found = first_found(&mut check, runner.recording(), runner.now())?;
-        found.violation.is_like(&self.violation).then_some((play, found))
+        found.violation.is_like(&self.target).then_some((play, found))
     }
 
-    pub(super) fn is_exhausted(&self) -> bool {
-        self.spent > BUDGET
-    }
-
-    /// Makes those of the moves that are possible. Returns the run up to its violation, if that is of the right kind.
-    pub(super) fn attempt(&mut self, first: &Play, moves: &[Move]) -> Option<Play> {
+    /// Applies `moves` to `start`, skipping impossible ones. If the target violation occurs, returns the run up to it.
+    pub(super) fn attempt(&mut self, start: &Play, moves: &[Move]) -> Option<Play> {
         self.spent += moves.len();
-        let (play, found) = self.with_violation(first.clone().after_with(moves, Fit::Loose))?;
+        let (play, found) = self.with_violation(start.clone().after_with(moves, Fit::Loose))?;
         let needed = play.moves.iter().take_while(|(_, at)| *at <= found.at).map(|(made, _)| made);
         Some(play.restarted().after(needed))
     }
 
-    /// Leaves out runs of moves, single moves and pairs, until none can go. A move takes those along that need it.
-    pub(super) fn minimize(&mut self, mut best: Play) -> Play {
-        let first = best.restarted();
-        let mut size = best.moves.len().div_ceil(4).max(1);
+    /// Removes ever smaller chunks of moves, then single moves, then pairs, until nothing more can be removed.
+    ///
+    /// Removing a move also removes the later moves that are impossible without it.
+    fn minimize(&mut self, mut best: Play) -> Play {
+        let start = best.restarted();
+        let mut chunk_len = best.moves.len().div_ceil(INITIAL_CHUNKS).max(1);
         while !self.is_exhausted() {
-            let before = best.moves.len();
-            let mut start = 0;
-            while start + size <= best.moves.len() && !self.is_exhausted() {
-                match self.without(&first, &best, |index| (start..start + size).contains(&index)) {
+            let len_before = best.moves.len();
+            let mut offset = 0;
+            while offset + chunk_len <= best.moves.len() && !self.is_exhausted() {
+                let chunk = offset..offset + chunk_len;
+                match self.attempt_without(&start, &best, |index| chunk.contains(&index)) {
                     Some(shorter) => best = shorter,
-                    None => start += size.div_ceil(2),
+                    None => offset += chunk_len.div_ceil(2),
                 }
             }
-            if size > 1 {
-                size /= 2;
-            } else if best.moves.len() == before {
-                let Some(shorter) = self.without_a_pair(&first, &best) else { break };
+
+            if chunk_len > 1 {
+                chunk_len /= 2;
+            } else if best.moves.len() == len_before {
+                let Some(shorter) = self.remove_any_pair(&start, &best) else { break };
                 best = shorter;
             }
         }
         best
     }
 
-    fn without_a_pair(&mut self, first: &Play, best: &Play) -> Option<Play> {
-        let count = best.moves.len();
-        let reach = if count <= PAIRS_MAX { count } else { 3 };
-        let mut pairs = (0..count).flat_map(|one| (one + 1..count.min(one + reach)).map(move |other| [one, other]));
-        pairs.find_map(|pair| self.without(first, best, |index| pair.contains(&index)))
+    fn is_exhausted(&self) -> bool {
+        self.spent > BUDGET
     }
 
-    fn without(&mut self, first: &Play, best: &Play, is_left_out: impl Fn(usize) -> bool) -> Option<Play> {
-        let kept = best.moves().enumerate().filter(|(index, _)| !is_left_out(*index));
-        self.attempt(first, &kept.map(|(_, kept)| kept.clone()).collect::<Vec<_>>())
+    fn remove_any_pair(&mut self, start: &Play, best: &Play) -> Option<Play> {
+        let count = best.moves.len();
+        let window = if count <= ALL_PAIRS_MAX { count } else { PAIR_WINDOW };
+        for first in 0..count {
+            for second in first + 1..count.min(first + window) {
+                if let Some(shorter) = self.attempt_without(start, best, |index| index == first || index == second) {
+                    return Some(shorter);
+                }
+            }
+        }
+        None
+    }
+
+    fn attempt_without(&mut self, start: &Play, best: &Play, is_removed: impl Fn(usize) -> bool) -> Option<Play> {
+        let kept: Vec<Move> =
+            best.moves().enumerate().filter(|(index, _)| !is_removed(*index)).map(|(_, made)| made.clone()).collect();
+        self.attempt(start, &kept)
     }
 }

@@ -7,61 +7,80 @@ use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Stream};
 use kvs_process::store::{ClusterConfig, Guarantee};
 
-use super::harm::{Request, pick, send};
-use super::{MessageName, MoveInput, Play};
-use crate::{Fate, Input};
+use super::random::{Odds, pick};
+use super::{MessageName, MoveInput, Play, SceneRequest};
+use crate::Fate;
 
+/// The number of random rounds in a variation.
 const ROUNDS: usize = 16;
+/// The chance that a round starts with a request rather than a timer, if the server could take either.
+const REQUEST_ODDS: Odds = Odds::new(1, 2);
+/// The chance that a round may also deliver messages that are left over from earlier rounds.
+const OLD_MESSAGES_ODDS: Odds = Odds::new(1, 8);
+/// The chance that a round may deliver more messages than a majority needs.
+const LONG_ROUND_ODDS: Odds = Odds::new(1, 3);
+/// The chance that a message is duplicated before it is delivered.
+const DUPLICATE_ODDS: Odds = Odds::new(1, 12);
 
-/// Returns a run with the first moves of an attack, and then random rounds with the requests of a story.
+/// Returns a run that starts with a random prefix of the attack's moves, and continues with random rounds.
 ///
-/// Most rounds break off when a majority has answered. That leaves much work half done.
-pub fn variation(attack: &Play, story: &[Request], random: &mut Stream) -> Play {
-    let kept = pick((0..=attack.moves.len()).collect(), random).unwrap_or_default();
-    let mut play = attack.restarted().after(attack.moves().take(kept));
-    let servers = play.runner().config().servers;
+/// A round fires a timer or sends one of the `requests`, and then delivers a few messages. Most rounds stop as soon as
+/// a majority could have answered, which leaves a lot of work half done.
+pub fn variation(attack: &Play, requests: &[SceneRequest], random: &mut Stream) -> Play {
+    let prefix_len = pick((0..=attack.moves.len()).collect(), random).unwrap_or_default();
+    let mut play = attack.restarted().after(attack.moves().take(prefix_len));
     for _ in 0..ROUNDS {
-        let Some(action) = first_move(&play, NodeId(random.choose(servers)), story, random) else { continue };
-        // Now and then, the messages of earlier rounds arrive.
-        let round = (random.choose(8) > 0).then(|| play.next_id());
-        play.act(action);
-        let further = if servers == 1 || random.choose(3) == 0 { random.choose(2 * servers + 1) } else { 0 };
-        for _ in 0..2 * (servers / 2) + further {
-            let Some(name) = next_message(&play, round, random) else { break };
-            if random.choose(12) == 0 {
-                play.act(MoveInput::Message(Fate::Duplicate, name.clone()));
-            }
-            play.act(MoveInput::Message(Fate::Deliver, name));
-        }
+        play_round(&mut play, requests, random);
     }
     play
 }
 
-/// Draws a request to a server, or one of its timers.
-fn first_move(play: &Play, node: NodeId, story: &[Request], random: &mut Stream) -> Option<MoveInput> {
-    let (world, store) = (play.runner().world(), play.runner().config());
-    let timers = world.timers(node);
-    // Without a single copy, there is no leader to wait for.
-    let serves = world.node(node).status().leads || !claims_linearizability(store);
-    if (timers.is_empty() || (serves && random.choose(2) == 0))
-        && let Some(client) = store.client_ids().find(|client| play.is_idle(*client))
-    {
-        let (_, op) = pick(story.iter().collect(), random)?;
-        return Some(send(&(client, op.clone()), Some(node)));
+fn play_round(play: &mut Play, requests: &[SceneRequest], random: &mut Stream) {
+    let servers = play.runner().config().servers;
+    let server = NodeId(random.choose(servers));
+    let Some(action) = first_move(play, server, requests, random) else { return };
+    let round_start = if OLD_MESSAGES_ODDS.draw(random) { None } else { Some(play.next_id()) };
+    play.act(action);
+
+    // A server needs `servers / 2` peers for a majority, and each of them takes one message and one answer.
+    let mut deliveries = 2 * (servers / 2);
+    if servers == 1 || LONG_ROUND_ODDS.draw(random) {
+        deliveries += random.choose(2 * servers + 1);
     }
+    for _ in 0..deliveries {
+        let Some(name) = next_message(play, round_start, random) else { break };
+        if DUPLICATE_ODDS.draw(random) {
+            play.act(MoveInput::Message(Fate::Duplicate, name.clone()));
+        }
+        play.act(MoveInput::Message(Fate::Deliver, name));
+    }
+}
+
+/// Draws the move that starts a round: a request to `server`, or one of the server's timers.
+fn first_move(play: &Play, server: NodeId, requests: &[SceneRequest], random: &mut Stream) -> Option<MoveInput> {
+    let world = play.runner().world();
+    let timers = world.timers(server);
+    // We assume that in a store without linearizability, any server takes requests and not only a leader.
+    let takes_requests = world.node(server).status().leads || !claims_linearizability(play.runner().config());
+    let sends_request = timers.is_empty() || (takes_requests && REQUEST_ODDS.draw(random));
+    if sends_request && let Some(client) = play.idle_client() {
+        let (_, op) = pick(requests.iter().collect(), random)?;
+        return Some(MoveInput::call(client, op, Some(server)));
+    }
+
     let (timer, _) = pick(timers, random)?;
-    Some(MoveInput::Input(Input::Fire { node, timer: timer.name().into() }))
+    Some(MoveInput::fire(server, &timer))
 }
 
-fn claims_linearizability(store: &ClusterConfig) -> bool {
-    store.claims().iter().any(|claim| claim.guarantee == Guarantee::Linearizability)
+fn claims_linearizability(config: &ClusterConfig) -> bool {
+    config.claims().iter().any(|claim| claim.guarantee == Guarantee::Linearizability)
 }
 
-/// Draws one of the latest messages of the round that has begun with this move, or else any that waits.
-fn next_message(play: &Play, round: Option<u32>, random: &mut Stream) -> Option<MessageName> {
-    let mut names: Vec<&MessageName> = play.waiting().map(|(.., sent)| &sent.name).collect();
-    if let Some(first) = round {
-        let latest = names.iter().map(|name| name.origin).fold(first, u32::max);
+/// Draws a waiting message. Given the ID of the round's first move, considers only the newest messages of that round.
+fn next_message(play: &Play, round_start: Option<u32>, random: &mut Stream) -> Option<MessageName> {
+    let mut names: Vec<&MessageName> = play.waiting().map(|(.., info)| &info.name).collect();
+    if let Some(round_start) = round_start {
+        let latest = names.iter().map(|name| name.origin).fold(round_start, u32::max);
         names.retain(|name| name.origin == latest);
     }
     pick(names, random).cloned()

@@ -1,4 +1,8 @@
-//! Counts the answers that a server has got after it has asked several others.
+//! Counts the answers that a server has received after asking several others, as in "has heard from 2 of 3".
+//!
+//! This works for any protocol. A *question* is a message that a server sends to several nodes in one step. Its
+//! *answers* are the messages that are labeled with the same round of votes or, without labels, the direct reactions to
+//! the question.
 
 use alloc::vec::Vec;
 
@@ -6,40 +10,41 @@ use kvs_process::data::SortedSet;
 use kvs_process::process::NodeId;
 use kvs_process::status::ServerRole;
 
-use super::record::{Arrival, Record, Transmission, Trigger};
-use super::walk::{Link, Purpose};
+use super::graph::{CausalGraph, MessageOutcome, Transmission, Trigger};
+use super::walk::{Leg, LegPurpose};
 
 /// The answers that a server has, as in "2 of 3".
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AnswerCount {
-    /// The number of servers whose answer it has.
+    /// The number of servers that have answered so far.
     pub got: usize,
     /// The number of servers that could answer.
     pub of: usize,
-    /// Whether both numbers include the server itself, because it has asked its peers.
+    /// Whether both numbers include the asking server's own vote, for which it needs no message.
     pub includes_own: bool,
 }
 
-/// Counts the answers up to this message. None unless it is one of several that its receiver may get.
-pub(super) fn count(record: &Record<'_>, link: &Link) -> Option<AnswerCount> {
-    let answer = &record.messages[link.message];
-    let Arrival::Handled(step) = answer.arrival else { return None };
-    if link.purpose == Purpose::Copy {
+/// Counts the answers up to and including a leg's message. Returns `None` if that message isn't one of several answers.
+pub(super) fn count(graph: &CausalGraph<'_>, leg: &Leg) -> Option<AnswerCount> {
+    let answer = &graph.messages[leg.message];
+    let MessageOutcome::Handled(step) = answer.outcome else { return None };
+    if leg.purpose == LegPurpose::Copy {
         return None;
     }
-    let question = question_of(record, answer, step)?;
-    let mut asked: SortedSet<NodeId> = record.other_receivers(question).into_iter().collect();
+
+    let question = question_of(graph, answer, step)?;
+    let mut asked: SortedSet<NodeId> = graph.other_receivers(question).into_iter().collect();
     if asked.is_empty() {
         return None;
     }
-    asked.insert(record.messages[question].to);
+    asked.insert(graph.messages[question].to);
 
     let mut answered = SortedSet::new();
-    for other in &record.messages {
-        if other.to == answer.to && is_of_same_round(record, answer, other) {
+    for other in &graph.messages {
+        if other.to == answer.to && is_same_round(graph, answer, other) {
             // A server may answer itself, without a question on the network.
             asked.insert(other.from);
-            if matches!(other.arrival, Arrival::Handled(earlier) if earlier <= step) {
+            if matches!(other.outcome, MessageOutcome::Handled(earlier) if earlier <= step) {
                 answered.insert(other.from);
             }
         }
@@ -48,64 +53,76 @@ pub(super) fn count(record: &Record<'_>, link: &Link) -> Option<AnswerCount> {
     if answered.iter().all(|server| *server == answer.to) {
         return None;
     }
-    let has_same_role = record.config.role(answer.from) == record.config.role(answer.to);
-    let has_vote = has_same_role && !record.tracker.has_role(answer.to, ServerRole::Coordinator);
+
+    // A server that asks its peers has a vote of its own, as a Raft leader does. A coordinator has none.
+    let has_same_role = graph.config.role(answer.from) == graph.config.role(answer.to);
+    let has_vote = has_same_role && !graph.tracker.has_role(answer.to, ServerRole::Coordinator);
     let includes_own = has_vote && !asked.contains(&answer.to);
-    let own = usize::from(includes_own);
-    Some(AnswerCount { got: answered.len() + own, of: asked.len() + own, includes_own })
+    if includes_own {
+        asked.insert(answer.to);
+        answered.insert(answer.to);
+    }
+    Some(AnswerCount { got: answered.len(), of: asked.len(), includes_own })
 }
 
-/// Returns the answers that a [count] includes besides this one.
-pub(super) fn earlier(record: &Record<'_>, link: &Link) -> Vec<usize> {
-    let answer = &record.messages[link.message];
-    let Arrival::Handled(step) = answer.arrival else { return Vec::new() };
+/// Returns the indices of the answers to the same question that have arrived before a leg's message.
+pub(super) fn earlier(graph: &CausalGraph<'_>, leg: &Leg) -> Vec<usize> {
+    let answer = &graph.messages[leg.message];
+    let MessageOutcome::Handled(step) = answer.outcome else { return Vec::new() };
     let is_counted = |other: &Transmission| {
         other.to == answer.to
-            && matches!(other.arrival, Arrival::Handled(earlier) if earlier < step)
-            && is_of_same_round(record, answer, other)
+            && matches!(other.outcome, MessageOutcome::Handled(earlier) if earlier < step)
+            && is_same_round(graph, answer, other)
     };
-    (0..record.messages.len()).filter(|index| is_counted(&record.messages[*index])).collect()
+    (0..graph.messages.len()).filter(|index| is_counted(&graph.messages[*index])).collect()
 }
 
-/// Returns a message with which the receiver of an answer has asked for it, before it handles that in a step.
-fn question_of(record: &Record<'_>, answer: &Transmission, step: usize) -> Option<usize> {
+/// Finds the question that `answer` responds to. The question must precede `step`, in which the answer is handled.
+fn question_of(graph: &CausalGraph<'_>, answer: &Transmission, step: usize) -> Option<usize> {
     let is_from_receiver = |question: &Transmission| {
         question.from == answer.to && question.to != answer.to && question.cause.is_some_and(|cause| cause < step)
     };
-    // In a protocol without a leader, all servers send their votes to each other, and none asks.
-    let own_vote =
-        record.messages.iter().position(|own| is_from_receiver(own) && is_of_same_round(record, answer, own));
+
+    // In a leaderless protocol, servers broadcast their votes unasked. The receiver's own vote serves as the question.
+    let own_vote = graph.messages.iter().position(|own| is_from_receiver(own) && is_same_round(graph, answer, own));
     if own_vote.is_some() {
         return own_vote;
     }
+
     let round = |transmission: &Transmission| transmission.message.label().round().map(|(round, _)| round);
     if round(answer).is_some() {
-        return record
+        return graph
             .messages
             .iter()
             .position(|question| is_from_receiver(question) && round(question) == round(answer));
     }
-    let question = trigger_of(record, answer)?;
-    (is_from_receiver(&record.messages[question]) && round(&record.messages[question]).is_none()).then_some(question)
+
+    let index = trigger_of(graph, answer)?;
+    let question = &graph.messages[index];
+    (is_from_receiver(question) && round(question).is_none()).then_some(index)
 }
 
-/// Returns the message to which another one is the direct reaction, perhaps after a wait for the disk.
-fn trigger_of(record: &Record<'_>, transmission: &Transmission) -> Option<usize> {
-    let mut step = &record.steps[transmission.cause?];
+/// Returns the message that `transmission` directly reacts to, skipping any waits for the disk in between.
+fn trigger_of(graph: &CausalGraph<'_>, transmission: &Transmission) -> Option<usize> {
+    let mut step = &graph.steps[transmission.cause?];
     while matches!(step.trigger, Trigger::Sync) {
-        step = &record.steps[step.cause?];
+        step = &graph.steps[step.cause?];
     }
     step.message()
 }
 
 /// Whether two messages are answers of the same kind to the same question.
-fn is_of_same_round(record: &Record<'_>, one: &Transmission, other: &Transmission) -> bool {
+fn is_same_round(graph: &CausalGraph<'_>, one: &Transmission, other: &Transmission) -> bool {
     if one.message.kind() != other.message.kind() {
         return false;
     }
-    if let (Some((own, _)), Some((theirs, _))) = (one.message.label().round(), other.message.label().round()) {
+    if let Some((own, _)) = one.message.label().round()
+        && let Some((theirs, _)) = other.message.label().round()
+    {
         return own == theirs;
     }
-    let asking_step = |answer| record.messages[trigger_of(record, answer)?].cause;
+
+    // Without labels, two answers belong together if they are equal, or react to messages from the same step.
+    let asking_step = |answer| graph.messages[trigger_of(graph, answer)?].cause;
     one.message == other.message || (asking_step(one).is_some() && asking_step(one) == asking_step(other))
 }

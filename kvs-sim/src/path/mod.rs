@@ -4,17 +4,20 @@
 //! Every step of a node has exactly one trigger, so the path can be found by walking back from the reply. This takes no
 //! knowledge of the protocol, and works for a user's own store, too.
 //!
-//! 1. `record` simulates the run from the call on, and notes which step has caused which. `progress` says how far the
-//!    request has got at a server.
-//! 2. `walk` finds the path among those steps. Where a timer had to fire, it adds the attempt that had failed before.
-//!    If the store replies before all replicas have a write, it adds the messages that bring it to the others.
-//! 3. `answers` counts the answers for which a server has waited, and `words` puts each step into a sentence.
+//! 1. `recorder` simulates the run from the call on, and builds a `graph` of which step has caused which. `progress`
+//!    notes how far the request has come at each server.
+//! 2. `walk` finds the path in that graph. Where the request had to wait for a timer, it adds the failed attempt before
+//!    the wait. If the store replies before all replicas have a write, it adds the messages that replicate the write.
+//! 3. `answers` counts the answers that a server has waited for. `narrator` describes each step of the path, and
+//!    `conclusion` sums up the whole path.
 
 mod answers;
+mod conclusion;
+mod graph;
+mod narrator;
 mod progress;
-mod record;
+mod recorder;
 mod walk;
-mod words;
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -28,17 +31,17 @@ use kvs_process::store::invariant::{Loss, Sequence};
 use kvs_process::time::{Span, Time};
 
 pub use self::answers::AnswerCount;
-use self::record::{Arrival, NodeStep, Record, Trigger};
-use self::walk::{Link, Purpose};
-use self::words::Narrator;
+use self::graph::{CallEnd, CausalGraph, MessageOutcome, NodeStep, Trigger};
+use self::narrator::Narrator;
+use self::walk::{Leg, LegPurpose};
 use crate::{Recording, Replay};
 
-/// The way of one request through a store, if the run gets no inputs but those of its recording.
+/// The path of one request through a store, assuming that the run gets no inputs other than the recorded ones.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestPath {
-    /// The client.
+    /// The client that makes the request.
     pub client: NodeId,
-    /// The operation that it has called.
+    /// The requested operation.
     pub op: KVSOperation,
     /// The time of the call.
     pub called: Time,
@@ -50,18 +53,18 @@ pub struct RequestPath {
     pub conclusion: String,
     /// Why the client has waited for these servers and no others, in a sentence or two. It may be empty.
     pub reason: String,
-    /// All messages that the request has caused, also those that are not on the path.
+    /// All messages that the request has caused, including those that are not on the path.
     caused: SortedSet<Sequence>,
 }
 
 /// How a request ends for its client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PathEnd {
-    /// It gets a reply at this time. The reply may be a refusal.
+    /// The client gets a reply at this time. The reply may be a refusal.
     Reply(Time),
-    /// It gives up at this time.
+    /// The client gives up at this time.
     Timeout(Time),
-    /// It still waits at the end of the part of the run that was simulated.
+    /// The client is still waiting when the simulation stops.
     Pending,
 }
 
@@ -81,31 +84,31 @@ pub struct PathStep {
     pub message: Message,
     /// The other nodes to which the sender sends a message of this kind at the same time.
     pub other_receivers: Vec<NodeId>,
-    /// The senders and receivers of messages that belong to this step, but are not on the path: the copies for the
-    /// other receivers, the answers that are counted with this one, and those that bring the write to a replica
-    /// meanwhile.
+    /// The sender and receiver of each message that accompanies this step without being on the path. These are the
+    /// copies for the other receivers, the earlier answers in the same count, and any message that replicates the write
+    /// during this step.
     pub side_messages: Vec<(NodeId, NodeId)>,
     /// Why the message is lost, if it is.
     pub loss: Option<Loss>,
-    /// When the previous step has ended.
+    /// When the previous step ends.
     pub start: Time,
     /// Whether the wait from `start` to `ready` ends with a timer.
     pub has_timer: bool,
-    /// When the sender has made the message.
+    /// When the sender creates the message.
     pub ready: Time,
-    /// When the message has left the sender.
+    /// When the message leaves the sender.
     pub sent: Time,
-    /// When it takes effect, or is lost. For a message that is held, the time at which it was sent.
+    /// When the message is handled or lost. Equals `sent` if neither happens, as for a message that is held.
     pub end: Time,
-    /// Its meaning for the reply.
+    /// Whether the reply waits for this step.
     pub urgency: Urgency,
-    /// The answers that the receiver has with this one, if it has asked several servers.
+    /// If the receiver has asked several servers, the number of answers that it has once this message arrives.
     pub answers: Option<AnswerCount>,
     /// The caption of the step, in a few short sentences. Requests and values are in backticks.
     pub sentence: String,
     /// The purpose of the message, and the facts that its receiver has reported. It may be empty.
     pub detail: String,
-    purpose: Purpose,
+    purpose: LegPurpose,
 }
 
 /// Says whether the reply waits for a step.
@@ -123,36 +126,39 @@ impl RequestPath {
     /// Follows the call that is the next input of a replay. Simulates at most 30 s up to the reply, 10 s after it, and
     /// 10,000 events in all.
     ///
-    /// Returns None if the next step of the replay is no call.
+    /// Returns `None` if the next step of the replay is not a call.
     pub fn find(replay: Replay, recording: &Recording) -> Option<Self> {
-        let record = Record::new(replay, recording)?;
+        let graph = recorder::record(replay, recording)?;
         let names = Names::new(&recording.config);
-        let narrator = Narrator::new(&record, &names);
-        let links = walk::links(&record);
-        let critical = record.critical_messages();
+        let narrator = Narrator { graph: &graph, names: &names };
+        let critical = graph.critical_messages();
+
         let mut steps: Vec<PathStep> = Vec::new();
-        for link in &links {
-            let start = steps.last().map_or(record.called, |previous| previous.end);
-            let urgency = match link.purpose {
-                Purpose::Copy => Urgency::Background,
-                _ if critical.contains(&link.message) => Urgency::Critical,
-                _ => Urgency::Slack,
+        for leg in &walk::legs(&graph) {
+            let start = steps.last().map_or(graph.called, |previous| previous.end);
+            let urgency = if leg.purpose == LegPurpose::Copy {
+                Urgency::Background
+            } else if critical.contains(&leg.message) {
+                Urgency::Critical
+            } else {
+                Urgency::Slack
             };
-            let mut step = PathStep::new(&record, link, start, urgency);
-            step.sentence = narrator.sentence(link, &step);
-            step.detail = narrator.detail(link, &step);
-            step.side_messages = side_messages(&record, link, &step);
+            let mut step = PathStep::new(&graph, leg, start, urgency);
+            step.sentence = narrator.sentence(leg, &step);
+            step.detail = narrator.detail(leg, &step);
+            step.side_messages = side_messages(&graph, leg, &step);
             steps.push(step);
         }
+
         let mut path = Self {
-            client: record.client,
-            op: record.op.clone(),
-            called: record.called,
+            client: graph.client,
+            op: graph.op.clone(),
+            called: graph.called,
             steps,
-            ending: PathEnd::of(&record),
+            ending: PathEnd::from_graph(&graph),
             conclusion: String::new(),
             reason: String::new(),
-            caused: record.caused_messages().collect(),
+            caused: graph.caused_messages().collect(),
         };
         path.conclusion = narrator.conclusion(&path);
         path.reason = narrator.reason(&path).unwrap_or_default();
@@ -178,29 +184,29 @@ impl RequestPath {
     }
 }
 
-/// Returns the ends of a step's [side messages](PathStep::side_messages). Only those count that arrive.
-fn side_messages(record: &Record<'_>, link: &Link, step: &PathStep) -> Vec<(NodeId, NodeId)> {
-    if link.purpose == Purpose::Copy {
+/// Returns the senders and receivers of a step's [side messages](PathStep::side_messages) that arrive.
+fn side_messages(graph: &CausalGraph<'_>, leg: &Leg, step: &PathStep) -> Vec<(NodeId, NodeId)> {
+    if leg.purpose == LegPurpose::Copy {
         return Vec::new();
     }
-    let mut indices = record.other_copies(link.message);
+    let mut indices = graph.other_copies(leg.message);
     if step.answers.is_some() {
-        indices.extend(answers::earlier(record, link));
+        indices.extend(answers::earlier(graph, leg));
     }
-    let meanwhile = record.steps.iter().filter(|other| step.start < other.time && other.time < step.end);
+    let meanwhile = graph.steps.iter().filter(|other| step.start < other.time && other.time < step.end);
     indices.extend(meanwhile.filter(|other| other.progress.stored.is_some()).filter_map(NodeStep::message));
 
-    let messages = indices.into_iter().map(|index| &record.messages[index]);
-    let arrived = messages.filter(|message| matches!(message.arrival, Arrival::Handled(_)));
+    let messages = indices.into_iter().map(|index| &graph.messages[index]);
+    let arrived = messages.filter(|message| matches!(message.outcome, MessageOutcome::Handled(_)));
     let ends: SortedSet<(NodeId, NodeId)> = arrived.map(|message| (message.from, message.to)).collect();
     ends.into_iter().filter(|(from, to)| from != to && (*from, *to) != (step.from, step.to)).collect()
 }
 
 impl PathEnd {
-    fn of(record: &Record<'_>) -> Self {
-        let Some((index, outcome)) = &record.end else { return Self::Pending };
-        let last = &record.steps[*index];
-        // A client may also conclude from a reply that it can't know the outcome.
+    fn from_graph(graph: &CausalGraph<'_>) -> Self {
+        let Some(CallEnd { step, outcome }) = &graph.end else { return Self::Pending };
+        let last = &graph.steps[*step];
+        // An outcome other than `Ok` isn't always a timeout: a reply, too, can leave the client unsure what happened.
         if last.message().is_some() || matches!(outcome, Outcome::Ok(_)) {
             Self::Reply(last.time)
         } else {
@@ -210,36 +216,36 @@ impl PathEnd {
 }
 
 impl PathStep {
-    /// Creates a step without its words.
-    fn new(record: &Record<'_>, link: &Link, start: Time, urgency: Urgency) -> Self {
-        let transmission = &record.messages[link.message];
+    /// Creates a step whose texts and side messages are still empty.
+    fn new(graph: &CausalGraph<'_>, leg: &Leg, start: Time, urgency: Urgency) -> Self {
+        let transmission = &graph.messages[leg.message];
         // A message that the request hasn't caused may have been on its way before the step began.
-        let ready = link.ready.max(start);
+        let ready = leg.ready.max(start);
         let sent = transmission.sent.max(ready);
-        let wait_trigger = link.wait.map(|wait| &record.steps[wait.ended_by].trigger);
-        let (end, loss) = match transmission.arrival {
-            Arrival::Handled(step) => (record.steps[step].time, None),
-            Arrival::Lost(at, why) => (at, Some(why)),
-            Arrival::Outstanding => (sent, None),
+        let wait_trigger = leg.wait.map(|wait| &graph.steps[wait.ended_by].trigger);
+        let (end, loss) = match transmission.outcome {
+            MessageOutcome::Handled(step) => (graph.steps[step].time, None),
+            MessageOutcome::Lost(at, why) => (at, Some(why)),
+            MessageOutcome::Outstanding => (sent, None),
         };
         Self {
             id: transmission.id,
             from: transmission.from,
             to: transmission.to,
             message: transmission.message.clone(),
-            other_receivers: record.other_receivers(link.message),
+            other_receivers: graph.other_receivers(leg.message),
             side_messages: Vec::new(),
             loss,
             start,
-            has_timer: ready > start && wait_trigger.is_some_and(|trigger| matches!(trigger, Trigger::Timer(_))),
+            has_timer: ready > start && matches!(wait_trigger, Some(Trigger::Timer(_))),
             ready,
             sent,
             end: end.max(sent),
             urgency,
-            answers: answers::count(record, link),
+            answers: answers::count(graph, leg),
             sentence: String::new(),
             detail: String::new(),
-            purpose: link.purpose,
+            purpose: leg.purpose,
         }
     }
 

@@ -1,99 +1,114 @@
-//! Says how far a request has got at each server, from the server's status and its values.
+//! Tracks how far one request has come at each server, without knowing the protocol.
+//!
+//! After every step, the [`ProgressTracker`] looks for the request in the server's log, and for the written value in
+//! its storage. It reports what is new as a [`StepProgress`]. It also knows which replicas still lack the write.
 
 use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_process::model::{KVSOperation, Key, Merge, ObjectType, RequestId, Stored, Write};
 use kvs_process::process::{NodeId, Server};
-use kvs_process::status::{EntryState, ServerRole, StatusSnapshot, StorageRef};
+use kvs_process::status::{EntryState, ServerRole, ServerStatus, StatusSnapshot, StorageRef};
 use kvs_process::store::ClusterConfig;
 
 use crate::world::World;
 
-/// The news about the request at a node after one step.
+/// What one step of a node means for the request.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Progress {
+pub(super) struct StepProgress {
     /// The node's role, if it leads other servers.
     pub(super) leading_role: Option<ServerRole>,
-    /// Whether it has begun to lead in this step.
+    /// Whether the node has become the leader in this step.
     pub(super) is_elected: bool,
-    /// Whether its shard has the key of the request.
+    /// Whether the key of the request belongs to the node's shard.
     pub(super) owns_key: bool,
-    /// The slot of the request in its log and the state of that entry, if it is new there or has been decided.
-    pub(super) entry: Option<(u64, EntryState)>,
-    /// The node's value of the key, such as `cart = milk`, if it has got the write in this step.
+    /// The request's log entry, if this step has added, moved, committed or executed it.
+    pub(super) entry: Option<RequestEntry>,
+    /// The node's value of the key, such as `cart = milk`, if the node has received the write in this step.
     pub(super) stored: Option<String>,
-    /// Whether its readers don't get that value yet.
+    /// Whether the node still hides the stored value from reads.
     pub(super) is_held_back: bool,
-    /// Whether it keeps other values beside that of the write.
+    /// Whether the node keeps concurrent values next to the written value.
     pub(super) has_siblings: bool,
     /// The number of replicas that have the write after this step.
     pub(super) copies: usize,
 }
 
-/// Remembers the state of each server, to tell what a step has changed.
-pub(super) struct Tracker {
-    request: Option<RequestId>,
-    /// The key of the request. An object such as a counter has a key of its own.
-    key: Option<Key>,
-    is_write: bool,
-    /// The value that it writes. None for the update of an object.
-    write: Option<Write>,
-    /// In a store whose values merge: the value of the first replica, right after the write.
-    merged: Option<Stored>,
-    servers: Vec<ServerState>,
+/// The position and the state of the request in a server's log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct RequestEntry {
+    pub(super) slot: u64,
+    pub(super) state: EntryState,
 }
 
-struct ServerState {
-    /// The index of its shard; None without shards.
+/// Remembers the state of each server, to find out what a step has changed.
+pub(super) struct ProgressTracker {
+    /// `None` until the client begins the operation.
+    request: Option<RequestId>,
+    /// The key of the request. An object such as a counter is stored under a fixed key.
+    key: Option<Key>,
+    is_write: bool,
+    /// The put or deletion that the request makes. `None` for other requests, such as the update of a counter.
+    write: Option<Write>,
+    /// In a store whose values merge, the value of the first replica right after the write.
+    first_merged: Option<Stored>,
+    servers: Vec<TrackedServer>,
+}
+
+struct TrackedServer {
+    /// The index of the server's shard, or `None` if the store isn't sharded.
     shard: Option<u32>,
-    /// Its role at the time of the call.
+    /// The server's role at the time of the call.
     role: Option<ServerRole>,
+    /// Whether the server was down at the time of the call.
     is_down: bool,
-    /// Whether it may keep a copy of the values of its shard.
+    /// Whether the server may keep a copy of its shard's values.
     is_replica: bool,
-    /// Whether it shows that it should get every write. Otherwise, the store may divide the keys in its own way.
+    /// Whether we know that the server should get every write to its shard. If it has no role, no shard status and no
+    /// merging values, its store may divide the keys in a way that we can't see.
     expects_writes: bool,
     has_peers: bool,
     leads: bool,
-    entry: Option<(u64, EntryState)>,
+    entry: Option<RequestEntry>,
+    /// In a store whose values merge, the server's value of the key when we last looked.
     merged: Option<Stored>,
-    /// Whether an earlier write had stored the same value. Then that value doesn't show that this one has arrived.
+    /// Whether the server had the written value even before the call. If so, seeing the value there proves nothing.
     had_value: bool,
     has_write: bool,
 }
 
-impl Tracker {
+impl ProgressTracker {
     pub(super) fn new(op: &KVSOperation, config: &ClusterConfig, world: &World) -> Self {
         let key = op.key().cloned().or_else(|| config.workload().object().map(ObjectType::key));
         let write = key.as_ref().and_then(|key| Write::of(op, key));
         let mut tracker =
-            Self { request: None, key, is_write: op.is_write(), write, merged: None, servers: Vec::new() };
-        for node in config.server_ids() {
-            let status = world.node(node).status();
-            let server = world.node(node).as_server().filter(|server| !server.hides_values());
-            let keeps_no_copy =
-                matches!(status.role, Some(ServerRole::Idle | ServerRole::NotAMember | ServerRole::Coordinator));
-            let merges = server.is_some_and(|server| matches!(server.storage(), StorageRef::Lattice(_)));
-            let state = ServerState {
-                shard: config.shard_index(node),
-                role: status.role,
-                is_down: !world.is_up(node),
-                is_replica: server.is_some() && !keeps_no_copy,
-                expects_writes: status.role.is_some() || status.shards.is_some() || merges,
-                has_peers: config.group_size() > 1,
-                leads: status.leads,
-                entry: None,
-                merged: server.and_then(|server| tracker.merged_value(server)),
-                had_value: server.is_some_and(|server| tracker.shows_value(server)),
-                has_write: false,
-            };
-            tracker.servers.push(state);
-        }
+            Self { request: None, key, is_write: op.is_write(), write, first_merged: None, servers: Vec::new() };
+        tracker.servers = config.server_ids().map(|node| tracker.initial_state(node, config, world)).collect();
         tracker
     }
 
-    /// Takes the ID that the client has given to the request.
+    fn initial_state(&self, node: NodeId, config: &ClusterConfig, world: &World) -> TrackedServer {
+        let status = world.node(node).status();
+        let server = world.node(node).as_server().filter(|server| !server.hides_values());
+        let keeps_no_copy =
+            matches!(status.role, Some(ServerRole::Idle | ServerRole::NotAMember | ServerRole::Coordinator));
+        let merges = server.is_some_and(|server| matches!(server.storage(), StorageRef::Lattice(_)));
+        TrackedServer {
+            shard: config.shard_index(node),
+            role: status.role,
+            is_down: !world.is_up(node),
+            is_replica: server.is_some() && !keeps_no_copy,
+            expects_writes: status.role.is_some() || status.shards.is_some() || merges,
+            has_peers: config.group_size() > 1,
+            leads: status.leads,
+            entry: None,
+            merged: server.and_then(|server| self.merged_value(server)),
+            had_value: server.is_some_and(|server| self.shows_value(server)),
+            has_write: false,
+        }
+    }
+
+    /// Starts looking for the request in the servers' logs, now that the client has given it an ID.
     pub(super) fn follow(&mut self, request: RequestId) {
         self.request = Some(request);
     }
@@ -106,75 +121,73 @@ impl Tracker {
         self.servers.get(node.index()).is_some_and(|state| state.role == Some(role))
     }
 
-    /// Looks at a node that has just taken a step.
-    pub(super) fn after_step(&mut self, node: NodeId, is_caused_by_request: bool, world: &World) -> Progress {
-        let Some(state) = self.servers.get_mut(node.index()) else { return Progress::default() };
+    /// Inspects a node that has just taken a step, and returns what the step means for the request.
+    pub(super) fn after_step(&mut self, node: NodeId, is_caused_by_request: bool, world: &World) -> StepProgress {
+        let Some(state) = self.servers.get_mut(node.index()) else { return StepProgress::default() };
         let status = world.node(node).status();
-        let mut progress = Progress::default();
+        let mut progress = StepProgress::default();
         if state.has_peers && status.leads {
             progress.leading_role = status.role;
             progress.is_elected = !state.leads;
         }
         state.leads = status.leads;
-        if let (Some(shards), Some(key)) = (status.shards, &self.key) {
+        if let Some(shards) = &status.shards
+            && let Some(key) = &self.key
+        {
             progress.owns_key = shards.map.owns(node, key);
         }
 
-        let mut latest = status.log.into_iter().flatten().rev().take(StatusSnapshot::LOG_MAX);
-        let entry = self.request.and_then(|request| latest.find(|entry| entry.has(request)));
-        let entry = entry.map(|entry| (entry.index, entry.state));
-        if entry.is_some() && entry != state.entry {
-            let slot = |entry: Option<(u64, EntryState)>| entry.map(|(slot, _)| slot);
-            let is_decided = entry.is_some_and(|(_, state)| state >= EntryState::Chosen);
-            // A slot means something only if the servers agree on their logs.
-            if !status.may_diverge && (is_decided || slot(entry) != slot(state.entry)) {
-                progress.entry = entry;
-            }
-            state.entry = entry;
+        if let Some(request) = self.request {
+            progress.entry = state.update_entry(request, status);
         }
 
-        if let Some(server) = world.node(node).as_server()
-            && self.is_write
-            && !self.servers[node.index()].has_write
-            && self.has_write(node, server, is_caused_by_request)
+        if self.is_write
+            && !state.has_write
+            && let Some(server) = world.node(node).as_server()
         {
-            self.servers[node.index()].has_write = true;
-            progress.stored = self.key.as_ref().map(|key| line(key, server));
-            progress.is_held_back = self.key.as_ref().is_some_and(|key| server.held_back(key).is_some());
-            progress.has_siblings = self
-                .write
-                .as_ref()
-                .is_some_and(|write| server.read(&write.key).values().is_some_and(|values| values.len() > 1));
+            let has_write = self.detect_write(node, server, is_caused_by_request);
+            self.servers[node.index()].has_write = has_write;
+            if has_write && let Some(key) = &self.key {
+                progress.stored = Some(describe_value(key, server));
+                progress.is_held_back = server.held_back(key).is_some();
+                progress.has_siblings = self.has_siblings(server);
+            }
         }
         progress.copies = self.servers.iter().filter(|state| state.has_write).count();
         progress
     }
 
-    fn has_write(&mut self, node: NodeId, server: &Server, is_caused_by_request: bool) -> bool {
+    /// Returns whether the write has reached a server. If values merge, also remembers the server's current value.
+    fn detect_write(&mut self, node: NodeId, server: &Server, is_caused_by_request: bool) -> bool {
         let merged = self.merged_value(server);
         let shows_value = self.shows_value(server);
         let state = &mut self.servers[node.index()];
         let Some(mut own) = merged else {
-            let is_executed = matches!(state.entry, Some((_, EntryState::Applied)));
-            // A write that is executed can still be refused, as a compare-and-set may be.
+            let is_executed = state.entry.is_some_and(|entry| entry.state == EntryState::Applied);
+            // An executed write may still have been refused, like a failed compare-and-set. So check the value, too.
             return match self.write {
                 Some(_) => shows_value && (is_executed || !state.had_value),
                 None => is_executed,
             };
         };
+
         let before = state.merged.replace(own.clone());
-        match &self.merged {
-            // A value includes another one if merging that changes nothing.
-            Some(written) => !own.merge(written),
+        match &self.first_merged {
+            Some(written) => {
+                // The server's value already includes the write if merging the write into it changes nothing.
+                let has_changed = own.merge(written);
+                !has_changed
+            }
+            // The first change that the request causes at any replica is the write itself.
             None if is_caused_by_request && before != state.merged => {
-                self.merged = Some(own);
+                self.first_merged = Some(own);
                 true
             }
             None => false,
         }
     }
 
-    /// Returns the value that a server has stored, if it is one that merges.
+    /// Returns a server's value of the key, if the store's values merge.
     fn merged_value(&self, server: &Server) -> Option<Stored> {
         let StorageRef::Lattice(values) = server.storage() else { return None };
         values.get(self.key.as_ref()?).cloned()
@@ -185,14 +198,20 @@ impl Tracker {
         server.read(&write.key).values().is_some_and(|values| write.is_in(values))
     }
 
-    /// Iterates over the servers that keep a copy of the key. There are none until the first one has the write.
-    fn replicas(&self) -> impl Iterator<Item = (NodeId, &ServerState)> {
+    fn has_siblings(&self, server: &Server) -> bool {
+        let Some(write) = &self.write else { return false };
+        server.read(&write.key).values().is_some_and(|values| values.len() > 1)
+    }
+
+    /// Iterates over the servers that keep a copy of the key. Yields nothing until some server has the write, because
+    /// only then do we know the key's shard.
+    fn replicas(&self) -> impl Iterator<Item = (NodeId, &TrackedServer)> {
         let shard = self.servers.iter().find(|state| state.has_write).map(|state| state.shard);
         let servers = (0..).map(NodeId).zip(&self.servers);
         servers.filter(move |(_, state)| (state.is_replica || state.has_write) && Some(state.shard) == shard)
     }
 
-    /// Returns the number of servers that should get the write. None if that is unknown for one of them.
+    /// Returns the number of servers that should get the write, or `None` if we can't be sure about every server.
     pub(super) fn replica_count(&self) -> Option<usize> {
         let (_, first) = self.replicas().next()?;
         let is_one_down = self.servers.iter().any(|state| state.shard == first.shard && state.is_down);
@@ -202,8 +221,8 @@ impl Tracker {
 
     /// Whether a server has yet to get or execute the write. A store may reply before any server executes it.
     pub(super) fn is_spreading(&self) -> bool {
-        let is_pending = |state: &ServerState| {
-            state.is_replica && !state.has_write && state.entry.is_some_and(|(_, entry)| entry != EntryState::Applied)
+        let is_pending = |state: &TrackedServer| {
+            state.is_replica && !state.has_write && state.entry.is_some_and(|entry| entry.state != EntryState::Applied)
         };
         !self.lacking().is_empty() || (self.is_write && self.servers.iter().any(is_pending))
     }
@@ -218,19 +237,36 @@ impl Tracker {
         lacking
     }
 
-    /// Returns the replicas that lack the write. Where an earlier write has left the same value, that may not show.
+    /// Returns the replicas that are known to lack the write. If a replica had the same value before, we may not know.
     fn lacking(&self) -> Vec<NodeId> {
-        let lacks = |state: &ServerState| {
-            let can_tell = self.merged.is_some() || state.entry.is_some() || !state.had_value;
+        let lacks = |state: &TrackedServer| {
+            let can_tell = self.first_merged.is_some() || state.entry.is_some() || !state.had_value;
             can_tell && !state.has_write
         };
         self.replicas().filter(|(_, state)| lacks(state)).map(|(node, _)| node).collect()
     }
 }
 
-/// Returns a server's value of a key as text.
-fn line(key: &Key, server: &Server) -> String {
+impl TrackedServer {
+    /// Looks for the request near the end of the server's log. Returns its entry if that has changed in a notable way.
+    fn update_entry(&mut self, request: RequestId, status: ServerStatus<'_>) -> Option<RequestEntry> {
+        let found = status.log?.rev().take(StatusSnapshot::LOG_MAX).find(|entry| entry.has(request))?;
+        let entry = RequestEntry { slot: found.index, state: found.state };
+        let previous = self.entry.replace(entry);
+        // A slot is only worth mentioning if the servers agree on their logs.
+        if previous == Some(entry) || status.may_diverge {
+            return None;
+        }
+
+        let is_decided = entry.state >= EntryState::Chosen;
+        let is_new_slot = previous.is_none_or(|previous| previous.slot != entry.slot);
+        (is_decided || is_new_slot).then_some(entry)
+    }
+}
+
+/// Returns a server's value of a key as text, such as `cart = milk`.
+fn describe_value(key: &Key, server: &Server) -> String {
     let value = server.held_back(key).unwrap_or_else(|| server.read(key));
-    // A state machine without keys has the empty one.
+    // A state machine without keys uses the empty key.
     if key.as_str().is_empty() { format!("{value}") } else { format!("{key} = {value}") }
 }

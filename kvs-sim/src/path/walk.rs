@@ -1,4 +1,8 @@
-//! Finds the messages of the path among the recorded steps.
+//! Finds the path of a request in the causal graph of a run, as a list of [`Leg`]s with one message each.
+//!
+//! In the simplest case, the path is the chain of causes from the call to the reply. But a request can stall until
+//! something else happens, such as a retry timer firing. The path then shows how far the failed *attempt* got, followed
+//! by a [`Wait`]. After the reply come the messages that bring the write to the remaining replicas.
 
 use alloc::borrow::Cow;
 use alloc::vec::Vec;
@@ -6,78 +10,83 @@ use alloc::vec::Vec;
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 
-use super::record::{Arrival, NodeStep, Record, Trigger};
+use super::graph::{CausalGraph, MessageOutcome, NodeStep, Trigger};
 
-/// The most failed attempts that the path shows. Further ones are only counted.
+/// The maximum number of failed attempts that the path shows. Further attempts are only counted.
 const ATTEMPTS_MAX: usize = 2;
-/// The most messages that the path shows after the reply.
+/// The maximum number of messages that the path shows after the reply.
 const BACKGROUND_MAX: usize = 6;
 
-/// A message of the path.
-pub(super) struct Link {
-    /// Its index in the record.
+/// One message on the path.
+pub(super) struct Leg {
+    /// The index of the message in the graph.
     pub(super) message: usize,
-    /// When it was made. If its sender has waited for its disk before that, the beginning of that wait.
+    /// When the message could have left if its sender hadn't had to wait for the disk.
     pub(super) ready: Time,
-    pub(super) purpose: Purpose,
+    pub(super) purpose: LegPurpose,
+    /// The wait that precedes the message, if any.
     pub(super) wait: Option<Wait>,
 }
 
-/// The reason why the path has a message.
+/// Why a message is on the path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Purpose {
-    /// It leads to the reply.
+pub(super) enum LegPurpose {
+    /// The message leads to the reply.
     Progress,
-    /// The request tries to get on with it, but something else has to happen first.
+    /// The message is part of an attempt that stalls. Something else has to happen before the request can continue.
     Attempt,
-    /// It brings the write to another replica after the reply.
+    /// The message brings the write to another replica after the reply.
     Copy,
 }
 
-/// The time before a message in which the request doesn't get on.
+/// A period in which the request makes no progress.
 #[derive(Clone, Copy)]
 pub(super) struct Wait {
-    /// The step that ends it.
+    /// The index of the step that ends the wait.
     pub(super) ended_by: usize,
-    /// The number of failed attempts in it that the path doesn't show.
+    /// The number of failed attempts during the wait that the path doesn't show.
     pub(super) hidden_attempts: usize,
 }
 
-/// Returns the messages from the call to the reply, and then those that bring the write to the other replicas. Without
-/// a reply, they end where the request is stuck.
-pub(super) fn links(record: &Record<'_>) -> Vec<Link> {
-    let Some(root) = record.root else { return Vec::new() };
-    let mut walk = Walk { record, links: Vec::new(), wait: None, attempts: Vec::new() };
+/// Returns the messages from the call to the reply, followed by those that bring the write to the other replicas. If
+/// there is no reply, the path ends where the request is stuck.
+pub(super) fn legs(graph: &CausalGraph<'_>) -> Vec<Leg> {
+    let Some(root) = graph.root else { return Vec::new() };
+    let mut walk = Walk { graph, legs: Vec::new(), wait: None, attempts: Vec::new() };
     if root > 0 {
         // The client was busy with an earlier call.
         walk.wait = Some(Wait { ended_by: root, hidden_attempts: 0 });
     }
-    let Some((end, _)) = record.end else {
-        walk.add_attempt(root, record.steps.len());
-        return walk.links;
+
+    let Some(end) = &graph.end else {
+        walk.add_attempt(root, graph.steps.len());
+        return walk.legs;
     };
-    for pair in steps_to(end, root, record).windows(2) {
+    for pair in steps_to(end.step, root, graph).windows(2) {
         walk.add(pair[0], pair[1]);
     }
+
+    // If the path ends in a wait, then a timeout or a similar event has ended the call, and not a reply.
     if walk.wait.is_none() {
-        walk.add_background(end);
+        walk.add_background(end.step);
     }
-    walk.links
+    walk.legs
 }
 
-/// Returns the steps from the root to a later one, of which each has caused the next, or had to wait for it.
-fn steps_to(last: usize, root: usize, record: &Record<'_>) -> Vec<usize> {
-    let causes = |step: &usize| record.steps[*step].cause.filter(|cause| *step != root && *cause >= root);
+/// Returns a chain of steps from `root` to `last`. Each step has either caused the next step or had to wait for it.
+fn steps_to(last: usize, root: usize, graph: &CausalGraph<'_>) -> Vec<usize> {
+    let causes = |step: &usize| graph.steps[*step].cause.filter(|cause| *step != root && *cause >= root);
     let mut chain: Vec<usize> = core::iter::successors(Some(last), causes).collect();
     chain.reverse();
     if chain[0] == root {
         return chain;
     }
-    // Something else has started this chain, such as a periodic timer or another request. The request joins it at the
-    // first node that it has reached before. It has at least reached its own client.
+
+    // Something else has started this chain, such as a periodic timer or another request. Our request joins the chain
+    // at the first node where it was already waiting. In the worst case, that node is its own client.
     for (position, step) in chain.iter().enumerate() {
-        if let Some(waiting) = record.last_caused_step(record.steps[*step].node, *step) {
-            let mut steps = steps_to(waiting, root, record);
+        if let Some(waiting) = graph.last_caused_step(graph.steps[*step].node, *step) {
+            let mut steps = steps_to(waiting, root, graph);
             steps.extend(&chain[position..]);
             return steps;
         }
@@ -85,31 +94,37 @@ fn steps_to(last: usize, root: usize, record: &Record<'_>) -> Vec<usize> {
     chain
 }
 
-/// The messages of an attempt, without their contents.
-type Route = Vec<(NodeId, NodeId, Cow<'static, str>)>;
+/// A message without its content. Two attempts with the same outlines count as repetitions.
+#[derive(PartialEq, Eq)]
+struct MessageOutline {
+    from: NodeId,
+    to: NodeId,
+    kind: Cow<'static, str>,
+}
 
+/// A path under construction.
 struct Walk<'a> {
-    record: &'a Record<'a>,
-    links: Vec<Link>,
+    graph: &'a CausalGraph<'a>,
+    legs: Vec<Leg>,
     /// The wait before the next message.
     wait: Option<Wait>,
     /// The failed attempts that are shown.
-    attempts: Vec<Route>,
+    attempts: Vec<Vec<MessageOutline>>,
 }
 
 impl Walk<'_> {
-    /// Adds the way from one step of the path to the next.
+    /// Adds the legs, and possibly a wait, between two consecutive steps of the path.
     fn add(&mut self, previous: usize, next: usize) {
-        let step = &self.record.steps[next];
+        let step = &self.graph.steps[next];
         let is_cause = step.cause == Some(previous);
         if !is_cause {
-            // Nothing that has happened so far has led to this step.
-            for link in &mut self.links {
-                link.purpose = Purpose::Attempt;
+            // The legs so far didn't cause this step, so they turn out to be an attempt that has stalled.
+            for leg in &mut self.legs {
+                leg.purpose = LegPurpose::Attempt;
             }
         }
         match step.trigger {
-            Trigger::Message(message) if is_cause => self.push(message, Purpose::Progress),
+            Trigger::Message(message) if is_cause => self.push(message, LegPurpose::Progress),
             // The next message includes the wait for the disk.
             Trigger::Sync if is_cause => {}
             _ => {
@@ -117,55 +132,60 @@ impl Walk<'_> {
                 let hidden_attempts = self.wait.map_or(0, |wait| wait.hidden_attempts);
                 self.wait = Some(Wait { ended_by: next, hidden_attempts });
                 if let Some(message) = step.message() {
-                    self.push(message, Purpose::Progress);
+                    self.push(message, LegPurpose::Progress);
                 }
             }
         }
     }
 
-    fn push(&mut self, message: usize, purpose: Purpose) {
-        let transmission = &self.record.messages[message];
+    fn push(&mut self, message: usize, purpose: LegPurpose) {
+        let transmission = &self.graph.messages[message];
+        // If the sender has first waited for disk syncs, go back to the step that began the wait.
         let mut ready = transmission.sent;
         let mut cause = transmission.cause;
-        while let Some(step) = cause.map(|index| &self.record.steps[index]) {
+        while let Some(step) = cause.map(|index| &self.graph.steps[index]) {
             ready = step.time;
             cause = if matches!(step.trigger, Trigger::Sync) { step.cause } else { None };
         }
-        self.links.push(Link { message, ready, purpose, wait: self.wait.take() });
+        self.legs.push(Leg { message, ready, purpose, wait: self.wait.take() });
     }
 
-    /// Adds the messages with which a step has tried to get on, up to a later step.
+    /// Adds the failed attempt that starts at step `first` and ends before step `before`. If the path already shows a
+    /// similar attempt, or too many, only counts it.
     fn add_attempt(&mut self, first: usize, before: usize) {
-        let attempt = self.farthest(first, before);
-        let messages = attempt.iter().map(|index| &self.record.messages[*index]);
-        let route: Route = messages.map(|sent| (sent.from, sent.to, sent.message.kind())).collect();
+        let attempt = self.longest_chain(first, before);
+        let messages = attempt.iter().map(|index| &self.graph.messages[*index]);
+        let route: Vec<_> =
+            messages.map(|sent| MessageOutline { from: sent.from, to: sent.to, kind: sent.message.kind() }).collect();
         if route.is_empty() {
             return;
         }
         if self.attempts.len() < ATTEMPTS_MAX && !self.attempts.contains(&route) {
             self.attempts.push(route);
             for message in attempt {
-                self.push(message, Purpose::Attempt);
+                self.push(message, LegPurpose::Attempt);
             }
         } else if let Some(wait) = &mut self.wait {
             wait.hidden_attempts += 1;
         }
     }
 
-    /// Returns the longest chain of messages that a step has started, and that ends before a later step. Among equally
-    /// long ones, it is one that ends with a loss, or else the last one.
-    fn farthest(&self, first: usize, before: usize) -> Vec<usize> {
-        let record = self.record;
-        let deadline = record.steps.get(before).map_or(record.until, |step| step.time);
-        // The chain of messages that leads to each step from the first one on, if there is one.
+    /// Returns the longest chain of messages that starts at step `first` and ends before step `before`, ignoring
+    /// periodic messages. In a tie, prefers a chain whose last message never arrives, and then the latest chain.
+    fn longest_chain(&self, first: usize, before: usize) -> Vec<usize> {
+        let graph = self.graph;
+        // `chains[i]` holds the messages that lead from step `first` to step `first + i`, if there is such a chain.
         let mut chains: Vec<Option<Vec<usize>>> = vec![Some(Vec::new())];
-        let chain_to =
-            |chains: &[Option<Vec<usize>>], step: Option<usize>| chains.get(step?.checked_sub(first)?)?.clone();
+        let chain_to = |chains: &[Option<Vec<usize>>], step: Option<usize>| {
+            let offset = step?.checked_sub(first)?;
+            chains.get(offset)?.clone()
+        };
+
         let mut best = Vec::new();
-        for step in &record.steps[first + 1..before] {
+        for step in &graph.steps[first + 1..before] {
             let mut chain = chain_to(&chains, step.cause);
             match (&step.trigger, &mut chain) {
-                (Trigger::Message(index), Some(chain)) if !record.messages[*index].message.is_periodic() => {
+                (Trigger::Message(index), Some(chain)) if !graph.messages[*index].message.is_periodic() => {
                     chain.push(*index);
                     if chain.len() >= best.len() {
                         best.clone_from(chain);
@@ -176,11 +196,14 @@ impl Walk<'_> {
             }
             chains.push(chain);
         }
-        for (index, transmission) in record.messages.iter().enumerate() {
-            let fails = match transmission.arrival {
-                Arrival::Lost(at, _) => at <= deadline,
-                Arrival::Outstanding => transmission.sent <= deadline,
-                Arrival::Handled(_) => false,
+
+        // A message that never arrives triggers no step, so the loop above hasn't seen it.
+        let deadline = graph.steps.get(before).map_or(graph.until, |step| step.time);
+        for (index, transmission) in graph.messages.iter().enumerate() {
+            let fails = match transmission.outcome {
+                MessageOutcome::Lost(at, _) => at <= deadline,
+                MessageOutcome::Outstanding => transmission.sent <= deadline,
+                MessageOutcome::Handled(_) => false,
             };
             if fails
                 && !transmission.message.is_periodic()
@@ -196,12 +219,12 @@ impl Walk<'_> {
 
     /// Adds the message that brings the write to each replica after the reply.
     fn add_background(&mut self, reply: usize) {
-        let later = &self.record.steps[reply + 1..];
+        let later = &self.graph.steps[reply + 1..];
         let arrivals = later.iter().filter(|step| step.progress.stored.is_some()).filter_map(NodeStep::message);
         for message in arrivals.take(BACKGROUND_MAX) {
-            let cause = self.record.messages[message].cause;
+            let cause = self.graph.messages[message].cause;
             self.wait = cause.map(|ended_by| Wait { ended_by, hidden_attempts: 0 });
-            self.push(message, Purpose::Copy);
+            self.push(message, LegPurpose::Copy);
         }
     }
 }

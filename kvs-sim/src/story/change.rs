@@ -1,14 +1,18 @@
-//! The words for how a move changes a server.
+//! Phrases that describe how a move changes a server.
+//!
+//! The verb is kept apart from its object, so that a summary can merge equal changes of several servers into one
+//! sentence: `S2 and S3 enter term 2`.
 
 use alloc::string::String;
 
 /// A change of a server, such as `enters term 2`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Change {
+pub(super) struct ServerChange {
     pub(super) verb: Verb,
     pub(super) object: String,
 }
 
+/// The kind of a change. `Drop`, `Store` and `Commit` apply to log entries, and `Have` and `NoLongerHave` to data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Verb {
     Become,
@@ -22,8 +26,8 @@ pub(super) enum Verb {
 }
 
 impl Verb {
-    /// Returns the form for this many servers.
-    pub(super) fn form(self, servers: usize) -> &'static str {
+    /// Returns the singular or plural form, depending on how many servers are the subject.
+    pub(super) fn conjugate(self, servers: usize) -> &'static str {
         let (singular, plural) = match self {
             Self::Become => ("becomes", "become"),
             Self::Enter => ("enters", "enter"),
@@ -37,15 +41,7 @@ impl Verb {
         if servers == 1 { singular } else { plural }
     }
 
-    pub(super) fn with(self, object: String) -> Change {
-        Change { verb: self, object }
-    }
-}
-
-/// Joins the clauses of a sentence: `a, b, and c`.
-pub(super) fn series(clauses: &[String]) -> String {
-    match clauses.split_last() {
-        Some((last, first)) if !first.is_empty() => format!("{}, and {last}", first.join(", ")),
-        _ => clauses.concat(),
+    pub(super) fn with(self, object: String) -> ServerChange {
+        ServerChange { verb: self, object }
     }
 }

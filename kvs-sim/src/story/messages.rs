@@ -1,6 +1,9 @@
-//! Remembers how each message has travelled, to say which one has caused a step.
+//! Tracks the messages of a timed run, so that a story can say what has caused a server's step.
+//!
+//! Failures often hinge on a message that is a duplicate, is stale, or has been overtaken. [`MessageHistory`] remembers
+//! enough to recognize these cases, and [`StepCause`] puts them into words.
 
-use alloc::string::{String, ToString};
+use alloc::string::String;
 
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::message::{Message, Timer, sharding};
@@ -10,136 +13,152 @@ use kvs_process::store::Names;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::time::Time;
 
+use super::words::{CONTENT_MAX, debug_text, term_words};
 use crate::words::time;
 
-/// The content of a message is told only if it is not longer than this.
-pub(super) const CONTENT_MAX: usize = 100;
+/// The messages that have been sent and delivered so far.
+#[derive(Default)]
+pub(super) struct MessageHistory {
+    origins: SortedMap<Sequence, MessageOrigin>,
+    /// The [original IDs](MessageOrigin::id) of the messages that have been delivered.
+    delivered: SortedSet<Sequence>,
+    /// For each sender and receiver, the latest send time among the delivered messages.
+    newest: SortedMap<(NodeId, NodeId), Time>,
+}
 
-/// The sending of a message. Copies of the message share it.
+/// The circumstances in which a message was first sent. A duplicate has the same origin as its original.
 #[derive(Clone, Copy)]
-pub(super) struct Origin {
+pub(super) struct MessageOrigin {
+    /// The ID of the original message.
     pub(super) id: Sequence,
     pub(super) at: Time,
-    /// The progress of the step that has made the message.
+    /// The [position in the run](crate::Replay::progress) of the step that sent the message.
     pub(super) progress: u64,
     /// The sender's term.
     pub(super) term: Option<Term>,
 }
 
-#[derive(Default)]
-pub(super) struct Messages {
-    pub(super) origins: SortedMap<Sequence, Origin>,
-    /// The originals of which a copy has arrived.
-    arrived: SortedSet<Sequence>,
-    /// For each link: when the newest message was sent that has arrived.
-    newest: SortedMap<(NodeId, NodeId), Time>,
-}
+impl MessageHistory {
+    pub(super) fn origin(&self, id: Sequence) -> Option<MessageOrigin> {
+        self.origins.get(&id).copied()
+    }
 
-impl Messages {
-    /// Notes that a message arrives at a node with this term.
-    pub(super) fn arrive(
+    /// Records that a message is sent, and returns the origin on record.
+    ///
+    /// A held message is reported as sent a second time when it is released. It keeps its first origin.
+    pub(super) fn note_sent(&mut self, id: Sequence, origin: MessageOrigin) -> MessageOrigin {
+        *self.origins.entry(id).or_insert(origin)
+    }
+
+    /// Records that a message is delivered, and returns it as the cause of the receiver's step.
+    pub(super) fn note_delivered(
         &mut self,
         id: Sequence,
-        link: (NodeId, NodeId),
+        from: NodeId,
+        to: NodeId,
         message: &Message,
-        term: Option<Term>,
-    ) -> Cause {
-        let (from, message) = (link.0, message.clone());
-        let Some(origin) = self.origins.get(&id).copied() else { return Cause::Other };
-        let newest = self.newest.entry(link).or_default();
+        receiver_term: Option<Term>,
+    ) -> StepCause {
+        let Some(origin) = self.origin(id) else { return StepCause::Other };
+
+        let newest = self.newest.entry((from, to)).or_default();
         let is_overtaken = origin.at < *newest;
         *newest = origin.at.max(*newest);
-        let is_of_old_term = origin.term.is_some() && origin.term < term;
-        let is_duplicate = !self.arrived.insert(origin.id);
-        Cause::Message(Arrival { from, message, origin, is_duplicate, is_overtaken, is_of_old_term })
+
+        let is_stale = origin.term.is_some() && origin.term < receiver_term;
+        let is_duplicate = !self.delivered.insert(origin.id);
+        StepCause::Message(ReceivedMessage {
+            from,
+            message: message.clone(),
+            origin,
+            is_duplicate,
+            is_overtaken,
+            is_stale,
+        })
     }
 }
 
 /// The event that makes a server take a step.
-pub(super) enum Cause {
-    Message(Arrival),
+pub(super) enum StepCause {
+    Message(ReceivedMessage),
     Timer(Timer),
     Boot,
     Other,
 }
 
-pub(super) struct Arrival {
-    pub(super) from: NodeId,
-    pub(super) message: Message,
-    pub(super) origin: Origin,
-    is_duplicate: bool,
-    is_overtaken: bool,
-    pub(super) is_of_old_term: bool,
+/// How much of a message a sentence quotes. Client requests are always quoted in full.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Quoting {
+    Kind,
+    /// The whole content, unless it is longer than [`CONTENT_MAX`].
+    Content,
 }
 
-impl Cause {
+impl StepCause {
     /// Returns the sender, if the cause is a message from another server.
     pub(super) fn peer(&self) -> Option<NodeId> {
         match self {
-            Self::Message(arrival) if arrival.message.as_request().is_none() => Some(arrival.from),
+            Self::Message(received) if received.message.as_request().is_none() => Some(received.from),
             _ => None,
         }
     }
 
-    /// Returns the end of a sentence about the step, such as ` after its timer fires`. Empty if no event is known.
-    pub(super) fn clause(&self, names: &Names) -> String {
-        self.words(names, false)
+    pub(super) fn is_stale_message(&self) -> bool {
+        matches!(self, Self::Message(received) if received.is_stale)
     }
 
-    /// Like [`Self::clause`], with the content of a message.
-    pub(super) fn clause_in_detail(&self, names: &Names) -> String {
-        self.words(names, true)
-    }
-
-    /// Returns a line with the message [in full](in_full).
-    pub(super) fn whole_message(&self, to: NodeId, now: Time, names: &Names) -> Option<String> {
-        let Self::Message(Arrival { from, message, .. }) = self else { return None };
-        Some(format!("{} gets from {} at {}: {}", names.name(to), names.name(*from), time(now), in_full(message)?))
-    }
-
-    fn words(&self, names: &Names, has_content: bool) -> String {
+    /// Returns a clause to append to a sentence about the step, such as ` after its timer fires`. The clause is empty
+    /// unless the cause is a message or a timer.
+    pub(super) fn clause(&self, names: &Names, quoting: Quoting) -> String {
         match self {
-            Self::Message(arrival) => format!(" after {}", arrival.words(names, has_content)),
+            Self::Message(received) => format!(" after {}", received.describe(names, quoting)),
             Self::Timer(timer) if timer.name() == "Timer" => " after its timer fires".into(),
             Self::Timer(timer) => format!(" after its {} timer fires", timer.name()),
             Self::Boot | Self::Other => String::new(),
         }
     }
+
+    /// If the cause is a message, returns a line with its [`debug_text`], to be printed below the story.
+    pub(super) fn debug_line(&self, to: NodeId, now: Time, names: &Names) -> Option<String> {
+        let Self::Message(ReceivedMessage { from, message, .. }) = self else { return None };
+        let content = debug_text(message)?;
+        Some(format!("{} gets from {} at {}: {content}", names.name(to), names.name(*from), time(now)))
+    }
 }
 
-impl Arrival {
-    fn words(&self, names: &Names, has_content: bool) -> String {
+/// A delivered message, with anything that is remarkable about its delivery.
+pub(super) struct ReceivedMessage {
+    from: NodeId,
+    pub(super) message: Message,
+    pub(super) origin: MessageOrigin,
+    /// Whether another copy of the message has been delivered before.
+    is_duplicate: bool,
+    /// Whether a message that was sent later on the same link has arrived first.
+    is_overtaken: bool,
+    /// Whether the message was sent in an earlier term than the receiver's current term.
+    is_stale: bool,
+}
+
+impl ReceivedMessage {
+    fn describe(&self, names: &Names, quoting: Quoting) -> String {
         let label = self.message.label();
-        let whole = label.text();
+        let content = label.text();
         let is_request = self.message.as_request().is_some()
             || matches!(self.message, Message::Sharding(sharding::Message::Proxy(_)));
-        let is_told_whole = is_request || (has_content && whole.len() <= CONTENT_MAX);
-        let mut text = if is_told_whole { format!("`{whole}`") } else { format!("`{}`", label.kind) };
+        let quotes_content = is_request || (quoting == Quoting::Content && content.len() <= CONTENT_MAX);
+
+        let mut text = if quotes_content { format!("`{content}`") } else { format!("`{}`", label.kind) };
         if self.is_duplicate {
             text = format!("a duplicate of {text}");
         }
         text += &format!(" from {}", names.name(self.from));
-        match self.origin.term {
-            Some(term) if self.is_of_old_term => text + &format!(" (sent in {})", term_words(term)),
-            _ if self.is_overtaken => text + &format!(" (overtaken; sent at {})", time(self.origin.at)),
-            _ => text,
+        if self.is_stale
+            && let Some(term) = self.origin.term
+        {
+            text += &format!(" (sent in {})", term_words(term));
+        } else if self.is_overtaken {
+            text += &format!(" (overtaken; sent at {})", time(self.origin.at));
         }
-    }
-}
-
-/// Returns the `Debug` text of a message between servers, if that says more than a sentence does.
-pub(super) fn in_full(message: &Message) -> Option<String> {
-    const LENGTH_MAX: usize = 600;
-    let Message::Peer(message) = message else { return None };
-    let content = format!("{message:?}");
-    let is_told = content.len() <= CONTENT_MAX && content == message.label().text();
-    (!is_told && content.len() <= LENGTH_MAX).then_some(content)
-}
-
-/// Returns `term 3`, `view 2` or `ballot 2.1`.
-pub(super) fn term_words(term: Term) -> String {
-    match term {
-        Term::Ballot(ballot) => format!("ballot {ballot}"),
-        term => term.to_string(),
+        text
     }
 }

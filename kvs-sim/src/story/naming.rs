@@ -1,51 +1,56 @@
-//! Replaces the IDs of nodes in a report by their names, and leaves a user's data as it is.
+//! Replaces the node IDs in a report with the nodes' names, without touching user data that looks like an ID.
 
-use alloc::borrow::ToOwned;
 use alloc::collections::BTreeSet;
 use alloc::string::String;
+use alloc::vec::Vec;
 
-use kvs_process::model::Key;
 use kvs_process::store::{Names, outside_of_quotes};
 
 use crate::{Input, Recording};
 
-/// Gives the names of nodes to `NodeId(0)`, and to the `n0` that IDs of replicas and requests contain.
+/// Rewrites both forms of a node ID: `NodeId(0)`, and the `n0` inside the IDs of replicas and requests.
 #[derive(Clone, Debug)]
 pub(super) struct Naming {
     names: Names,
-    /// The words of the keys and values in the run, which are printed without quotes.
-    data: BTreeSet<String>,
-}
-
-fn is_separator(sign: char) -> bool {
-    !sign.is_alphanumeric()
+    /// The words in the run's keys and values. These are printed without quotes, so a key `n0` looks like a node ID.
+    user_words: BTreeSet<String>,
 }
 
 impl Naming {
-    pub(super) fn of(recording: &Recording) -> Self {
-        let ops = recording.inputs().iter().filter_map(|(_, input)| match input {
-            Input::Call { call, .. } => Some(&call.op),
-            _ => None,
-        });
-        let texts = ops.flat_map(|op| {
-            let puts = op.puts().into_iter().flat_map(|(key, value)| [key.as_str(), value.as_str()]);
-            puts.chain(op.key().map(Key::as_str))
-        });
-        let data = texts.flat_map(|text| text.split(is_separator)).map(String::from).collect();
-        Self { names: Names::new(&recording.config), data }
+    pub(super) fn new(recording: &Recording) -> Self {
+        let mut texts = Vec::new();
+        for (_, input) in recording.inputs() {
+            let Input::Call { call, .. } = input else { continue };
+            for (key, value) in call.op.puts() {
+                texts.push(key.as_str());
+                texts.push(value.as_str());
+            }
+            if let Some(key) = call.op.key() {
+                texts.push(key.as_str());
+            }
+        }
+        let user_words = texts.iter().flat_map(|text| text.split(is_separator)).map(String::from).collect();
+        Self { names: Names::new(&recording.config), user_words }
     }
 
     /// Replaces the IDs in a text, except between quotes.
     pub(super) fn apply(&self, text: &str) -> String {
-        outside_of_quotes(text, |part| self.apply_to_all(part))
+        outside_of_quotes(text, |part| self.apply_to_unquoted(part))
     }
 
-    fn apply_to_all(&self, text: &str) -> String {
-        let word = |part: &str| match self.data.contains(part.trim_end_matches(is_separator)) {
-            true => part.to_owned(),
-            false => self.names.replace_ids(part),
-        };
-        let named: String = text.split_inclusive(is_separator).map(word).collect();
+    fn apply_to_unquoted(&self, text: &str) -> String {
+        let mut named = String::new();
+        for word in text.split_inclusive(is_separator) {
+            if self.user_words.contains(word.trim_end_matches(is_separator)) {
+                named += word;
+            } else {
+                named += &self.names.replace_ids(word);
+            }
+        }
         self.names.replace_debug_ids(&named)
     }
+}
+
+fn is_separator(character: char) -> bool {
+    !character.is_alphanumeric()
 }

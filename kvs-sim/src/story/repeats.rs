@@ -1,4 +1,7 @@
 //! Finds the stretches of a run in which the same few things happen again and again, in any order.
+//!
+//! A story describes each kind of event in such a stretch only once, with a count. For example, five retries and their
+//! five refusals take two sentences.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -6,60 +9,79 @@ use core::ops::Range;
 
 use kvs_process::data::SortedMap;
 
-/// An event repeats if it happens this many times. A second time is often the cause of a failure.
+/// An event is repetitive if it happens at least this often. Twice is too few, because the second occurrence of an
+/// event is often what causes the failure.
 const TIMES_MIN: usize = 3;
 
-/// An event that may be counted instead of told.
+/// An event that may be counted instead of being described each time.
 #[derive(Clone, Debug)]
-pub(super) struct Routine {
+pub(super) struct Repeatable {
     /// Events with the same key are counted together.
     pub(super) key: String,
-    /// Whether it has no effect that shows. Then it belongs to a stretch even if it doesn't repeat.
+    /// Whether the event has no visible effect. An idle event never interrupts a repetition, even if it is rare.
     pub(super) is_idle: bool,
 }
 
-/// Consecutive events, each of which repeats among them or is idle.
-pub(super) struct Stretch {
+/// A range of events in which every event is idle or occurs at least [`TIMES_MIN`] times.
+pub(super) struct Repetition {
     pub(super) events: Range<usize>,
-    /// The indices of the events with each key, in the order of their last ones.
+    /// The indices of the events, grouped by key. The groups are ordered by their last event.
     pub(super) groups: Vec<Vec<usize>>,
 }
 
-/// Returns the longest stretches, in any order. None stands for an event that must be told.
-pub(super) fn stretches(events: &[Option<Routine>]) -> Vec<Stretch> {
-    let (mut found, mut open) = (Vec::new(), Vec::new());
-    open.push(0..events.len());
-    while let Some(range) = open.pop() {
+/// Returns all maximal repetitions, in no particular order. `None` stands for an event that is too important to count.
+pub(super) fn find_repetitions(events: &[Option<Repeatable>]) -> Vec<Repetition> {
+    let mut repetitions = Vec::new();
+    let whole_run = 0..events.len();
+    let mut candidates = vec![whole_run];
+    while let Some(range) = candidates.pop() {
         if range.len() < TIMES_MIN {
             continue;
         }
-        let mut groups: SortedMap<&str, Vec<usize>> = SortedMap::new();
+        let by_key = group_by_key(events, range.clone());
+        let countable_group = |index: usize| {
+            let event = events[index].as_ref()?;
+            by_key.get(&event.key.as_str()).filter(|group| event.is_idle || group.len() >= TIMES_MIN)
+        };
+
+        // Split the range at every event that can't be counted. An event that is frequent in the whole range may be
+        // rare in one of the parts, so each part has to be checked again.
+        let mut start = range.start;
         for index in range.clone() {
-            if let Some(event) = &events[index] {
-                groups.entry(&event.key).or_default().push(index);
+            if countable_group(index).is_none() {
+                candidates.push(start..index);
+                start = index + 1;
             }
         }
-        let group_of = |index: usize| {
-            let event = events[index].as_ref()?;
-            groups.get(&event.key.as_str()).filter(|group| event.is_idle || group.len() >= TIMES_MIN)
-        };
-        // An event that repeats in the range may be rare in a part of it, so each part is counted again.
-        let mut start = range.start;
-        for rare in range.clone().filter(|index| group_of(*index).is_none()) {
-            open.push(start..rare);
-            start = rare + 1;
+        if start > range.start {
+            candidates.push(start..range.end);
+            continue;
         }
-        if start == range.start {
-            let ended = range.clone().filter_map(|index| group_of(index).filter(|group| group.ends_with(&[index])));
-            found.push(Stretch { groups: ended.cloned().collect(), events: range });
-        } else {
-            open.push(start..range.end);
+
+        let mut groups = Vec::new();
+        for index in range.clone() {
+            if let Some(group) = countable_group(index)
+                && group.last() == Some(&index)
+            {
+                groups.push(group.clone());
+            }
         }
+        repetitions.push(Repetition { events: range, groups });
     }
-    found
+    repetitions
 }
 
-/// Returns a text without its digits, so that the steps of a counter have the same key.
+fn group_by_key(events: &[Option<Repeatable>], range: Range<usize>) -> SortedMap<&str, Vec<usize>> {
+    let mut groups: SortedMap<&str, Vec<usize>> = SortedMap::new();
+    for index in range {
+        if let Some(event) = &events[index] {
+            groups.entry(&event.key).or_default().push(index);
+        }
+    }
+    groups
+}
+
+/// Removes the digits from a text, so that events such as `ping 7` and `ping 8` get the same key.
 pub(super) fn without_digits(text: &str) -> String {
-    text.chars().filter(|sign| !sign.is_ascii_digit()).collect()
+    text.chars().filter(|character| !character.is_ascii_digit()).collect()
 }

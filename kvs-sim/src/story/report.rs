@@ -1,4 +1,7 @@
-//! Tells a failure once: what is wrong, the steps, and what prevents it.
+//! The report of a failure: what is wrong, the steps that lead there, and what prevents it.
+//!
+//! The steps come from a [`Story`], and the text around them from an [`Explanation`]. A report either follows the run
+//! with its original timing, or first reduces it to a few [moves](crate::moves), such as single deliveries.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -14,29 +17,31 @@ use crate::moves::{Play, reduce};
 /// A failure in words. `Display` writes it for a terminal.
 #[derive(Clone)]
 pub struct Report {
-    /// The run that is told.
+    /// The run that the report describes.
     pub counterexample: Counterexample,
-    /// Its moves, unless it is told in real time.
+    /// The moves of the run, if it has been reduced to moves.
     pub play: Option<Play>,
     /// What is wrong, in a sentence or two.
     pub verdict: String,
-    /// The steps. None if the run is too long for them.
+    /// The steps, or `None` if the run is too long to show step by step.
     pub story: Option<Story>,
-    /// If a guarantee is broken: what the steps can't show, the guarantee, and what prevents the failure.
+    /// The closing lines about a broken guarantee: some background, the guarantee itself, and how to keep it.
     pub conclusion: Vec<String>,
-    /// The option or store that prevents it.
+    /// The option or store that prevents the failure.
     pub remedy: Option<Fix>,
 }
 
 impl Report {
-    /// Tells a run that a search has found and shrunk: in the moves that it needs, or else in real time.
+    /// Reports a shrunk run as the few moves that cause its failure. Falls back to [`Self::in_full`] if the run can't
+    /// be reduced to moves.
     pub fn reduced(shrunk: &Counterexample) -> Self {
         let Some((play, counterexample)) = reduce(shrunk) else { return Self::in_full(shrunk) };
         let outline =
             counterexample.anomaly().and_then(|anomaly| Explanation::outline(&counterexample.recording, &anomaly));
         let story = Story::of_play(&play, 0, Some(counterexample.at));
         let mut report = Self::new(counterexample, outline, Some(story));
-        // Another store sends other messages, which these moves would never deliver. So a remedy is tried in real time.
+
+        // Fixes are tested on the timed run, because another store sends messages that these moves would never deliver.
         if let Some(explanation) = shrunk.explanation() {
             report.conclusion.extend(explanation.advice());
             report.remedy = explanation.remedy;
@@ -44,29 +49,28 @@ impl Report {
         Self { play: Some(play), ..report }
     }
 
-    /// Tells only the violation and the steps, which are moves if `as_moves` and if the run can be reduced to some.
-    /// That saves the many replays which look for a remedy.
-    pub fn unexplained(found: &Counterexample, as_moves: bool) -> Self {
-        match as_moves.then(|| reduce(found)).flatten() {
-            Some((play, found)) => {
-                let story = Story::of_play(&play, 0, Some(found.at));
-                Self { play: Some(play), ..Self::new(found, None, Some(story)) }
-            }
-            None => Self::new(found.clone(), None, Some(Story::new(found))),
+    /// Reports only the violation and the steps, which saves the many replays that it takes to find a fix.
+    ///
+    /// If `as_moves` is set, tries to reduce the run to moves first.
+    pub fn unexplained(counterexample: &Counterexample, as_moves: bool) -> Self {
+        if as_moves && let Some((play, reduced)) = reduce(counterexample) {
+            let story = Story::of_play(&play, 0, Some(reduced.at));
+            return Self { play: Some(play), ..Self::new(reduced, None, Some(story)) };
         }
+        Self::new(counterexample.clone(), None, Some(Story::new(counterexample)))
     }
 
-    /// Tells a run as it is, with all its steps.
+    /// Reports a run with its original timing, and includes its story regardless of length.
     pub fn in_full(counterexample: &Counterexample) -> Self {
         Self::new(counterexample.clone(), counterexample.explanation(), Some(Story::new(counterexample)))
     }
 
-    /// Tells a run as it is. It has steps only [if they are few](Story::if_short).
+    /// Reports a run with its original timing, and includes its story only [if that is short](Story::if_short).
     pub fn of_run(counterexample: &Counterexample) -> Self {
         Self::new(counterexample.clone(), counterexample.explanation(), Story::if_short(counterexample))
     }
 
-    /// Like [`Self::of_run`], for an anomaly that the store may allow.
+    /// Reports an anomaly, even one that the store's guarantees allow. Includes the story only if it is short.
     pub fn of_anomaly(recording: &Recording, anomaly: &Anomaly) -> Self {
         let counterexample = Counterexample::of_anomaly(recording, anomaly);
         let story = Story::if_short(&counterexample);
@@ -74,10 +78,15 @@ impl Report {
     }
 
     fn new(counterexample: Counterexample, explanation: Option<Explanation>, story: Option<Story>) -> Self {
-        let verdict = explanation.as_ref().map_or_else(|| counterexample.describe(), Explanation::outcome);
-        let lines = explanation.iter().flat_map(|it| [it.background(), Some(it.guarantee()), it.prevention()]);
-        let conclusion = lines.flatten().collect();
-        Self { counterexample, play: None, verdict, story, conclusion, remedy: explanation.and_then(|it| it.remedy) }
+        let Some(explanation) = explanation else {
+            let verdict = counterexample.describe();
+            return Self { counterexample, play: None, verdict, story, conclusion: Vec::new(), remedy: None };
+        };
+
+        let verdict = explanation.outcome();
+        let lines = [explanation.background(), Some(explanation.guarantee()), explanation.prevention()];
+        let conclusion = lines.into_iter().flatten().collect();
+        Self { counterexample, play: None, verdict, story, conclusion, remedy: explanation.remedy }
     }
 }
 

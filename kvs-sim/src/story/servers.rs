@@ -1,423 +1,372 @@
-//! Says how a step has changed a server.
+//! Describes how each step of a timed run changes a server.
+//!
+//! A [`ServerTracker`] keeps a snapshot of every server. After a step, it compares the server's new state with the old
+//! snapshot, and writes a sentence for each change of the role, the log or the data. It also looks at the other servers
+//! to point out anything suspicious, such as a new leader that lacks a committed entry.
 
 use alloc::string::String;
 use alloc::vec::Vec;
-use core::cell::Cell;
 
-use kvs_process::process::{NodeId, Server, fields};
-use kvs_process::status::{EntryState, LogEntry, ServerRole, StorageRef, Term};
-use kvs_process::store::{ClusterConfig, Names, Node};
+use kvs_process::process::NodeId;
+use kvs_process::status::{EntryState, LogEntry, ServerRole, Term};
+use kvs_process::store::{ClusterConfig, Names};
 
-use super::facts::Kind;
-use super::logs::{self, Entries};
-use super::messages::{Cause, term_words};
-use super::moves::field_words;
+use super::data::key_of;
+use super::facts::FactKind;
+use super::logs::{self, KnownEntries};
+use super::messages::{Quoting, StepCause};
+use super::snapshot::ServerSnapshot;
+use super::words::term_words;
 use crate::words::list;
 use crate::world::World;
 
-/// Returns the data of a server, one key or one field of its process in each string. Empty while it is down.
-pub fn contents(world: &World, node: NodeId) -> Vec<String> {
-    match &**world.node(node) {
-        _ if !world.is_up(node) => Vec::new(),
-        Node::Server(server) if !server.has_storage() => fields(server),
-        Node::Server(server) => values(server),
-        Node::Client(_) => Vec::new(),
-    }
-}
-
-fn values(server: &Server) -> Vec<String> {
-    // A state machine without keys has the empty one.
-    server.lines().iter().map(|line| line.trim_start_matches("\"\" = ").into()).collect()
-}
-
-/// Whether a story tells the fields of a process as `Debug` prints them. They mean something only to its author, and
-/// aren't needed if its status offers fields.
-fn tells_debug(config: &ClusterConfig, server: &Server) -> bool {
-    config.custom.guard.is_some() && !server.has_storage() && server.status().into_fields().is_empty()
-}
-
-/// Returns the data that a story tells of a server. A value has its timestamp or version, if that decides which one is
-/// kept.
-pub(super) fn data(config: &ClusterConfig, world: &World, node: NodeId) -> Vec<String> {
-    let server = match &**world.node(node) {
-        Node::Server(server) if world.is_up(node) => server,
-        _ => return Vec::new(),
-    };
-    if tells_debug(config, server) {
-        return fields(server);
-    }
-    let mut lines = values(server);
-    let StorageRef::Lattice(lattices) = server.storage() else { return lines };
-    for (key, stored) in lattices.iter() {
-        let Some(line) = lines.iter_mut().find(|line| key_of(line) == key.as_str()) else { continue };
-        if let Some(timestamp) = stored.timestamp() {
-            *line += &format!(" with the timestamp {timestamp}");
-        } else if let Some(version) = stored.version() {
-            *line += &format!(" v{}", version.lamport);
-        }
-        if server.held_back(key).is_some() {
-            *line += " (held back from readers)";
-        }
-    }
-    lines
-}
-
-/// A copy of what a server shows.
-#[derive(Clone, Default)]
-pub(super) struct Snapshot {
-    role: Option<ServerRole>,
-    leads: bool,
-    pub(super) term: Option<Term>,
-    /// Without holes. None if the server shows no log.
-    log: Option<Vec<LogEntry>>,
-    next_to_apply: u64,
-    /// The [`data`], unless the server shows a log. Without a storage, also the fields of its status.
-    data: Vec<String>,
-    /// Whether those are the fields of a process.
-    has_fields: bool,
-}
-
-impl Snapshot {
-    fn of(config: &ClusterConfig, names: &Names, world: &World, node: NodeId) -> Self {
-        let status = world.node(node).status();
-        let log: Option<Vec<_>> = status.log.map(|log| log.filter(|entry| entry.command.is_some()).collect());
-        let mut data = if log.is_none() { data(config, world, node) } else { Vec::new() };
-        if log.is_none() && world.node(node).as_server().is_some_and(|server| !server.has_storage()) {
-            for field in world.node(node).status().into_fields() {
-                data.extend(field.value.map(|value| format!("{} = {}", field.name, field_words(&value, names))));
-            }
-        }
-        let has_fields = world.node(node).as_server().is_some_and(|server| tells_debug(config, server));
-        let (role, leads, term, next_to_apply) = (status.role, status.leads, status.term, status.next_to_apply);
-        Self { role, leads, term, log, next_to_apply, data, has_fields }
-    }
-
-    fn log(&self) -> &[LogEntry] {
-        self.log.as_deref().unwrap_or_default()
-    }
-
-    /// Whether the server has an entry, or has executed it and keeps only later ones.
-    fn may_have(&self, entry: &LogEntry) -> bool {
-        let is_before_log = self.log().first().is_none_or(|first| entry.index < first.index);
-        logs::has(self.log(), entry) || (is_before_log && entry.index < self.next_to_apply)
-    }
-
-    fn summary(&self) -> String {
-        let mut parts = Vec::new();
-        if let Some(role) = self.role {
-            let term = self.term.map(|term| format!(" in {}", term_words(term))).unwrap_or_default();
-            parts.push(format!("{}{term}", role.name()));
-        }
-        if let Some(log) = &self.log {
-            parts.push(format!("log {}", logs::summary(log)));
-            if let Some(last) = log.iter().rfind(|entry| entry.state >= EntryState::Chosen) {
-                parts.push(format!("committed up to {}", last.index));
-            } else if self.next_to_apply > 1 && self.term.is_some_and(Term::identifies_entries) {
-                // Those entries are in a snapshot.
-                parts.push(format!("committed up to {}", self.next_to_apply - 1));
-            }
-        }
-        parts.extend(self.data.iter().cloned());
-        if parts.is_empty() { "nothing".into() } else { parts.join(", ") }
-    }
-}
-
-/// All servers, as they were after their last steps.
-pub(super) struct Servers<'a> {
+/// The state of every server after its latest step.
+pub(super) struct ServerTracker<'a> {
     config: &'a ClusterConfig,
     names: &'a Names,
-    snapshots: Vec<Snapshot>,
-    /// For each instance of the protocol.
-    entries: Vec<Entries>,
-    /// The facts of the current step.
-    told: Vec<(Kind, String)>,
+    /// Indexed by server.
+    snapshots: Vec<ServerSnapshot>,
+    /// Indexed by replica group, since each group has a log of its own.
+    entries: Vec<KnownEntries>,
 }
 
-impl<'a> Servers<'a> {
+/// The description of one step of a server.
+#[derive(Default)]
+pub(super) struct StepFacts {
+    /// The kind and the text of each fact.
+    pub(super) facts: Vec<(FactKind, String)>,
+    /// Whether the step does something that a correct server seldom does, such as dropping log entries.
+    pub(super) is_unusual: bool,
+}
+
+impl<'a> ServerTracker<'a> {
     pub(super) fn new(world: &World, config: &'a ClusterConfig, names: &'a Names) -> Self {
-        let snapshots: Vec<_> = config.server_ids().map(|server| Snapshot::of(config, names, world, server)).collect();
-        let entries = config.server_ids().map(|_| Entries::default()).collect();
-        let mut servers = Self { config, names, snapshots, entries, told: Vec::new() };
+        let snapshots = config.server_ids().map(|server| ServerSnapshot::new(config, names, world, server)).collect();
+        let entries = config.server_ids().map(|_| KnownEntries::default()).collect();
+        let mut tracker = Self { config, names, snapshots, entries };
         for server in config.server_ids() {
-            let group = servers.group(server);
-            for entry in servers.snapshots[server.index()].log() {
-                servers.entries[group].add(entry);
-                servers.entries[group].commit(entry);
+            let group = tracker.group(server);
+            for entry in tracker.snapshots[server.index()].log() {
+                tracker.entries[group].add(entry);
+                tracker.entries[group].note_commit(entry);
             }
         }
-        servers
+        tracker
     }
 
-    /// Returns the term of a node, if it is a server with one.
+    /// Returns the term of a node, or `None` if the node is a client or has no term.
     pub(super) fn term(&self, node: NodeId) -> Option<Term> {
         self.snapshots.get(node.index())?.term
     }
 
-    /// Describes a server in one line, as it was after its last complete step.
+    /// Describes a server in one line, as it was after its last complete step. `note` is appended to its name.
     pub(super) fn summary(&self, server: NodeId, note: &str) -> String {
         format!("{}{note}: {}", self.names.name(server), self.snapshots[server.index()].summary())
     }
 
-    /// The only server of a shard always leads it, and commits all that it appends. That is no news.
-    fn has_peers(&self) -> bool {
-        self.config.sharding.is_none() || self.config.group_size() > 1
-    }
-
-    fn group(&self, server: NodeId) -> usize {
-        (server.0 / self.config.group_size().max(1)) as usize
-    }
-
-    /// Returns the facts of a step that a server has just taken, and whether the step is unusual.
-    pub(super) fn after_step(&mut self, world: &World, server: NodeId, cause: &Cause) -> (Vec<(Kind, String)>, bool) {
-        let before = core::mem::replace(
-            &mut self.snapshots[server.index()],
-            Snapshot::of(self.config, self.names, world, server),
-        );
-        let now = self.snapshots[server.index()].clone();
-        let (is_cause_told, is_unusual) = Default::default();
-        let step = ServerStep {
+    /// Updates the snapshot of a server that has just taken a step, and describes what has changed.
+    pub(super) fn after_step(&mut self, world: &World, server: NodeId, cause: &StepCause) -> StepFacts {
+        let now = ServerSnapshot::new(self.config, self.names, world, server);
+        let before = core::mem::replace(&mut self.snapshots[server.index()], now.clone());
+        let mut step = ServerStep {
             server,
             name: self.names.name(server),
             cause,
             before: &before,
             now: &now,
-            is_cause_told,
-            is_unusual,
+            is_cause_mentioned: false,
+            output: StepFacts::default(),
         };
+
+        // The only server of a shard always leads and commits all that it appends, so neither is worth mentioning.
         if self.has_peers() {
-            self.tell_role(&step);
+            self.describe_role(&mut step);
         }
-        self.tell_removed(&step);
-        self.tell_added(&step);
+        self.describe_removed_entries(&mut step);
+        self.describe_added_entries(&mut step);
         if self.has_peers() {
-            self.tell_committed(&step);
+            self.describe_rollback(&mut step);
+            self.describe_commits(&mut step);
         }
-        self.tell_data(&step);
-        (core::mem::take(&mut self.told), step.is_unusual.get())
+        self.describe_data(&mut step);
+        step.output
     }
 
-    fn tell_role(&mut self, step: &ServerStep<'_>) {
+    fn has_peers(&self) -> bool {
+        self.config.sharding.is_none() || self.config.group_size() > 1
+    }
+
+    /// Returns the index of a server's replica group.
+    fn group(&self, server: NodeId) -> usize {
+        (server.0 / self.config.group_size().max(1)) as usize
+    }
+
+    fn describe_role(&self, step: &mut ServerStep<'_>) {
         let ServerStep { name, before, now, .. } = *step;
-        if let Some(term) = now.term.filter(|_| now.term < before.term) {
-            self.told.push((Kind::Change, format!("{name} is back in {}{}", term_words(term), step.on(self.names))));
+        if now.term < before.term
+            && let Some(term) = now.term
+        {
+            let cause = step.mention_cause(self.names, Quoting::Kind);
+            step.add(FactKind::Change, format!("{name} is back in {}{cause}", term_words(term)));
         }
-        let is_routine = |role| matches!(role, ServerRole::Follower | ServerRole::Candidate | ServerRole::PreCandidate);
+
         let Some(role) = now.role else { return };
-        let term = now.term.map(|term| format!(" of {}", term_words(term))).unwrap_or_default();
-        if now.leads && (!before.leads || now.term != before.term || step.is_boot()) {
-            let text = format!("{name} becomes {}{term}{}{}", role.name(), step.on(self.names), self.lacks(step));
-            self.told.push((Kind::Leader, text));
+        let is_elected = now.leads && (!before.leads || now.term != before.term || step.is_boot());
+        let is_common_role = matches!(role, ServerRole::Follower | ServerRole::Candidate | ServerRole::PreCandidate);
+        if is_elected {
+            let term = now.term.map(|term| format!(" of {}", term_words(term))).unwrap_or_default();
+            let cause = step.mention_cause(self.names, Quoting::Kind);
+            let missing = self.missing_entries_clause(step);
+            step.add(FactKind::Election, format!("{name} becomes {}{term}{cause}{missing}", role.name()));
             self.compare_with_voter(step);
-        } else if before.role != now.role && !is_routine(role) && !role.is_leading() {
-            self.told.push((Kind::Change, format!("{name} is now {}", role.name())));
+        } else if before.role != now.role && !is_common_role && !role.is_leading() {
+            step.add(FactKind::Change, format!("{name} is now {}", role.name()));
         }
     }
 
     /// Returns a clause about the committed entries that a new leader lacks, if there are any.
-    fn lacks(&self, step: &ServerStep<'_>) -> String {
+    fn missing_entries_clause(&self, step: &ServerStep<'_>) -> String {
         let entries = &self.entries[self.group(step.server)];
         let missing: Vec<_> = entries.committed().filter(|entry| !step.now.may_have(entry)).collect();
-        if missing.is_empty() || step.now.log.is_none() {
+        if missing.is_empty() || !step.now.has_log() {
             return String::new();
         }
         format!(", without the committed {}", entries.name(&missing))
     }
 
-    /// Tells where two logs end, if a new leader lacks the last entry of the server whose message has elected it.
-    fn compare_with_voter(&mut self, step: &ServerStep<'_>) {
-        let Some((voter, theirs)) = self.peer_of(step) else { return };
-        let Some(last) = theirs.log().last().filter(|last| !step.now.may_have(last)) else { return };
+    /// If a new leader lacks the last entry of the server that cast the deciding vote, says where both logs end.
+    fn compare_with_voter(&self, step: &mut ServerStep<'_>) {
+        let Some((voter, voter_log)) = self.sender_log(step) else { return };
+        let Some(last) = voter_log.last().filter(|last| !step.now.may_have(last)) else { return };
         let own = match step.before.log().last() {
-            Some(own) => format!("{}'s ends with {}", step.name, logs::name(&[own], true)),
+            Some(own) => format!("{}'s ends with {}", step.name, logs::full_name(&[own])),
             None => format!("{}'s is empty", step.name),
         };
-        let text = format!("{voter}'s log ends with {}, while {own}", logs::name(&[last], true));
-        self.told.push((Kind::Change, text));
+        step.add(FactKind::Change, format!("{voter}'s log ends with {}, while {own}", logs::full_name(&[last])));
     }
 
-    /// Returns the name and the state of the server whose message has caused a step, if both have logs.
-    fn peer_of(&self, step: &ServerStep<'_>) -> Option<(&'a str, &Snapshot)> {
-        let peer = step.cause.peer().filter(|peer| self.group(*peer) == self.group(step.server))?;
-        let snapshot = self.snapshots.get(peer.index()).filter(|_| step.now.log.is_some())?;
-        Some((self.names.name(peer), snapshot))
-    }
-
-    fn tell_removed(&mut self, step: &ServerStep<'_>) {
-        let ServerStep { name, before, now, cause, .. } = *step;
-        // A message that empties a log has wiped it, unless the server has executed more entries in that step.
-        let is_wiped = cause.peer().is_some() && now.log().is_empty() && now.next_to_apply <= before.next_to_apply;
-        let (compacted, removed): (Vec<_>, Vec<_>) =
-            logs::without(before.log(), now.log()).into_iter().partition(|entry| now.may_have(entry) && !is_wiped);
-        if let Some(last) = compacted.last() {
-            self.told.push((Kind::Change, format!("{name} compacts its log up to entry {}", last.index)));
+    /// Returns the name and the log of the server whose message has caused a step, if the two logs are comparable.
+    fn sender_log(&self, step: &ServerStep<'_>) -> Option<(&'a str, &[LogEntry])> {
+        let sender = step.cause.peer()?;
+        if self.group(sender) != self.group(step.server) || !step.now.has_log() {
+            return None;
         }
-        if removed.is_empty() {
+        let snapshot = self.snapshots.get(sender.index())?;
+        Some((self.names.name(sender), snapshot.log()))
+    }
+
+    fn describe_removed_entries(&self, step: &mut ServerStep<'_>) {
+        let ServerStep { name, before, now, cause, .. } = *step;
+        // If a peer's message empties the log, we only call that compaction if the executed index advances, too.
+        let is_wiped = cause.peer().is_some() && now.log().is_empty() && now.next_to_apply <= before.next_to_apply;
+        let (compacted, dropped): (Vec<_>, Vec<_>) =
+            logs::difference(before.log(), now.log()).into_iter().partition(|entry| now.may_have(entry) && !is_wiped);
+        if let Some(last) = compacted.last() {
+            step.add(FactKind::Change, format!("{name} compacts its log up to entry {}", last.index));
+        }
+        if dropped.is_empty() {
             return;
         }
-        let mut entries = logs::name(&removed, true);
-        if removed.iter().all(|entry| self.entries[self.group(step.server)].is_committed(entry)) {
+
+        let mut entries = logs::full_name(&dropped);
+        if dropped.iter().all(|entry| self.entries[self.group(step.server)].is_committed(entry)) {
             entries = format!("the committed {entries}");
         }
-        let text = match cause {
-            Cause::Boot => format!("{name} no longer has {entries}"),
-            _ => format!("{name} drops {entries}{}", step.on_in_detail(self.names)),
-        };
-        self.told.push((Kind::Change, text));
+        if step.is_boot() {
+            step.add(FactKind::Change, format!("{name} no longer has {entries}"));
+        } else {
+            let cause = step.mention_cause(self.names, Quoting::Content);
+            step.add_unusual(format!("{name} drops {entries}{cause}"));
+        }
     }
 
-    fn tell_added(&mut self, step: &ServerStep<'_>) {
-        let ServerStep { server, name, before, now, cause, .. } = *step;
-        let (group, mut copies) = (self.group(server), Vec::new());
-        for entry in logs::without(now.log(), before.log()) {
-            if !self.entries[group].add(entry) {
+    /// The first server to have an entry "appends" it. Any server that gets the entry later "stores" a copy.
+    fn describe_added_entries(&mut self, step: &mut ServerStep<'_>) {
+        let group = self.group(step.server);
+        let mut copies = Vec::new();
+        for entry in logs::difference(step.now.log(), step.before.log()) {
+            let is_new = self.entries[group].add(entry);
+            if !is_new {
                 copies.push(entry);
-                continue;
+            } else if self.has_peers() || entry.requests().next().is_some() {
+                self.describe_append(step, entry);
             }
-            if !self.has_peers() && entry.requests().next().is_none() {
-                continue;
-            }
-            let (command, index) = (logs::command(entry), self.entries[group].name(&[entry]));
-            let kind = match (cause, entry.requests().next()) {
-                (Cause::Message(_), Some(request)) if cause.peer().is_none() && entry.requests().count() == 1 => {
-                    Kind::Append { request, server, short: format!("appends it as {index}") }
-                }
-                _ => Kind::Change,
-            };
-            self.told.push((kind, format!("{name} appends {command} as {index}")));
         }
+        self.describe_copies(step, &copies);
+    }
+
+    fn describe_append(&self, step: &mut ServerStep<'_>, entry: &LogEntry) {
+        let ServerStep { server, name, cause, .. } = *step;
+        let entry_name = self.entries[self.group(server)].name(&[entry]);
+        let is_from_client = matches!(cause, StepCause::Message(_)) && cause.peer().is_none();
+        let kind = match entry.requests().next() {
+            Some(request) if is_from_client && entry.requests().count() == 1 => {
+                FactKind::Append { request, server, short: format!("appends it as {entry_name}") }
+            }
+            _ => FactKind::Change,
+        };
+        step.add(kind, format!("{name} appends {} as {entry_name}", logs::command(entry)));
+    }
+
+    fn describe_copies(&self, step: &mut ServerStep<'_>, copies: &[&LogEntry]) {
+        let ServerStep { server, name, now, cause, .. } = *step;
         let Some(first) = copies.first() else { return };
-        let mut text = self.entries[group].name(&copies);
-        if matches!(cause, Cause::Message(arrival) if arrival.is_of_old_term) {
-            text += &step.on(self.names);
+        let mut text = self.entries[self.group(server)].name(copies);
+        if cause.is_stale_message() {
+            text += &step.mention_cause(self.names, Quoting::Kind);
         }
-        self.told.push((Kind::Copy(server), text));
-        // If the sender has these entries, too, both logs should agree before them.
-        if let Some((sender, theirs)) = self.peer_of(step).filter(|(_, theirs)| logs::has(theirs.log(), first)) {
-            let differs = |own: &&LogEntry| logs::at(theirs.log(), own.index).is_some_and(|it| !it.is_copy_of(own));
-            let kept: Vec<_> = now.log().iter().filter(|own| own.index < first.index).filter(differs).collect();
-            if !kept.is_empty() {
-                let text = format!("{name} keeps {}, although {sender}'s log differs there", logs::name(&kept, true));
-                self.told.push((Kind::Change, text));
+        step.add(FactKind::Copy(server), text);
+
+        // If the entries come from the sender's log, the two logs should also agree on all earlier entries.
+        if let Some((sender, sender_log)) = self.sender_log(step)
+            && logs::contains(sender_log, first)
+        {
+            let earlier = now.log().iter().filter(|entry| entry.index < first.index);
+            let conflicting: Vec<_> = earlier.filter(|entry| logs::conflict(sender_log, entry).is_some()).collect();
+            if !conflicting.is_empty() {
+                let entries = logs::full_name(&conflicting);
+                step.add(FactKind::Change, format!("{name} keeps {entries}, although {sender}'s log differs there"));
             }
         }
     }
 
-    fn tell_committed(&mut self, step: &ServerStep<'_>) {
-        let ServerStep { server, name, before, now, cause, .. } = *step;
-        if now.log.is_some() && now.next_to_apply < before.next_to_apply && !step.is_boot() {
-            let (from, to) = (before.next_to_apply - 1, now.next_to_apply.saturating_sub(1));
-            let on = step.on_in_detail(self.names);
-            self.told.push((Kind::Change, format!("{name}'s last executed entry goes back from {from} to {to}{on}")));
+    fn describe_rollback(&self, step: &mut ServerStep<'_>) {
+        let ServerStep { name, before, now, .. } = *step;
+        if now.has_log() && now.next_to_apply < before.next_to_apply && !step.is_boot() {
+            let from = before.next_to_apply - 1;
+            let to = now.next_to_apply.saturating_sub(1);
+            let cause = step.mention_cause(self.names, Quoting::Content);
+            step.add_unusual(format!("{name}'s last executed entry goes back from {from} to {to}{cause}"));
         }
+    }
+
+    fn describe_commits(&mut self, step: &mut ServerStep<'_>) {
+        let ServerStep { server, name, now, cause, .. } = *step;
         let group = self.group(server);
-        // An entry that replaces a committed one is below the commit index, although no step has committed it.
-        let is_open =
-            |entry: &&LogEntry| logs::at(before.log(), entry.index).is_none_or(|it| it.state < EntryState::Chosen);
-        let open = now.log().iter().filter(is_open);
-        let committed: Vec<_> = open.filter(|entry| self.entries[group].commit(entry)).collect();
+        let committed = self.note_commits(step);
         let Some(last) = committed.last() else { return };
-        let is_of_old_term = last.term.is_some_and(Term::identifies_entries) && last.term < now.term;
+
+        let is_from_old_term = last.term.is_some_and(Term::identifies_entries) && last.term < now.term;
         let mut text = match now.term {
-            Some(term) if is_of_old_term => format!("{name}, in {term}, commits {}", logs::name(&committed, true)),
+            Some(term) if is_from_old_term => format!("{name}, in {term}, commits {}", logs::full_name(&committed)),
             _ => format!("{name} commits {}", self.entries[group].name(&committed)),
         };
-        let with_logs = || {
-            let servers = self.config.server_ids().filter(|other| self.group(*other) == group);
-            servers.filter(|other| self.snapshots[other.index()].log.is_some())
-        };
-        let holders: Vec<_> = with_logs().filter(|other| self.snapshots[other.index()].may_have(last)).collect();
-        // In other protocols, the servers that accept an entry need not show it.
-        let is_rare = holders.len() * 2 <= with_logs().count() && last.term.is_some_and(Term::identifies_entries);
-        if is_rare || !now.leads || matches!(cause, Cause::Message(arrival) if arrival.is_of_old_term) {
-            text += &if is_rare { step.on_in_detail(self.names) } else { step.on(self.names) };
-        }
-        if is_rare {
-            let has = if holders.len() == 1 { "has" } else { "have" };
-            let holders = list(holders.iter().map(|holder| self.names.name(*holder).into()).collect());
-            let entry = if committed.len() == 1 { "it".into() } else { logs::name(&[last], false) };
-            text += &format!(". Only {holders} {has} {entry}");
-            if let Some((sender, theirs)) = self.peer_of(step)
-                && let Some(other) = logs::at(theirs.log(), last.index).filter(|other| !other.is_copy_of(last))
+
+        if let Some(holders) = self.minority_with(last, group) {
+            text += &step.mention_cause(self.names, Quoting::Content);
+            let verb = if holders.len() == 1 { "has" } else { "have" };
+            let entry = if committed.len() == 1 { "it".into() } else { logs::short_name(&[last]) };
+            text += &format!(". Only {} {verb} {entry}", list(holders));
+            if let Some((sender, sender_log)) = self.sender_log(step)
+                && let Some(other) = logs::conflict(sender_log, last)
             {
-                text += &format!(", and {sender} has {}", logs::name(&[other], true));
+                text += &format!(", and {sender} has {}", logs::full_name(&[other]));
             }
+            step.add_unusual(text);
+        } else {
+            if !now.leads || cause.is_stale_message() {
+                text += &step.mention_cause(self.names, Quoting::Kind);
+            }
+            step.add(FactKind::Change, text);
         }
-        self.told.push((Kind::Change, text));
     }
 
-    fn tell_data(&mut self, step: &ServerStep<'_>) {
+    /// Records and returns the entries that this step commits, and that no server has committed before.
+    fn note_commits<'s>(&mut self, step: &ServerStep<'s>) -> Vec<&'s LogEntry> {
+        let group = self.group(step.server);
+        let mut committed = Vec::new();
+        for entry in step.now.log() {
+            // An entry that overwrites a committed entry only looks committed, because it is below the commit index.
+            if logs::entry_at(step.before.log(), entry.index).is_some_and(|old| old.state >= EntryState::Chosen) {
+                continue;
+            }
+            let is_first_commit = self.entries[group].note_commit(entry);
+            if is_first_commit {
+                committed.push(entry);
+            }
+        }
+        committed
+    }
+
+    /// Returns the names of the servers that have an entry, if they are known to be less than a majority of the group.
+    fn minority_with(&self, entry: &LogEntry, group: usize) -> Option<Vec<String>> {
+        // Counting only works for protocols like Raft. In others, a server may accept an entry without showing it.
+        if !entry.term.is_some_and(Term::identifies_entries) {
+            return None;
+        }
+
+        let mut replicas = 0;
+        let mut holders = Vec::new();
+        for (server, snapshot) in self.config.server_ids().zip(&self.snapshots) {
+            if self.group(server) == group && snapshot.has_log() {
+                replicas += 1;
+                if snapshot.may_have(entry) {
+                    holders.push(self.names.name(server).into());
+                }
+            }
+        }
+        (holders.len() * 2 <= replicas).then_some(holders)
+    }
+
+    fn describe_data(&self, step: &mut ServerStep<'_>) {
         let ServerStep { server, name, before, now, cause, .. } = *step;
         let new: Vec<String> = now.data.iter().filter(|line| !before.data.contains(line)).cloned().collect();
-        let is_gone = |line: &&String| !now.data.iter().any(|other| key_of(other) == key_of(line));
-        if now.has_fields {
+        if now.has_debug_fields {
             if !new.is_empty() {
-                self.told.push((Kind::Fields { server, new }, cause.clause_in_detail(self.names)));
+                step.add(FactKind::Fields { server, new }, cause.clause(self.names, Quoting::Content));
             }
             return;
         }
+
         if !new.is_empty() {
-            let text = match cause.peer() {
-                Some(_) => {
-                    format!("{name} has {}{}", new.join(", "), cause.clause(self.names))
-                }
-                None => format!("{name} now has {}", new.join(", ")),
+            let kind = if matches!(cause, StepCause::Timer(_)) { FactKind::Tick(server) } else { FactKind::Change };
+            let text = if cause.peer().is_some() {
+                format!("{name} has {}{}", new.join(", "), cause.clause(self.names, Quoting::Kind))
+            } else {
+                format!("{name} now has {}", new.join(", "))
             };
-            self.told.push((if matches!(cause, Cause::Timer(_)) { Kind::Tick(server) } else { Kind::Change }, text));
+            step.add(kind, text);
         }
-        let gone: Vec<String> = before.data.iter().filter(is_gone).cloned().collect();
+
+        let still_has_key = |key: &str| now.data.iter().any(|line| key_of(line) == key);
+        let gone: Vec<String> = before.data.iter().filter(|line| !still_has_key(key_of(line))).cloned().collect();
         if !gone.is_empty() {
-            self.told.push((Kind::Change, format!("{name} no longer has {}", gone.join(", "))));
+            step.add(FactKind::Change, format!("{name} no longer has {}", gone.join(", ")));
         }
     }
 }
 
-/// Returns the name of the field `votes: 2`.
-pub(super) fn field_name(field: &str) -> &str {
-    field.split_once(": ").map_or("state", |(name, _)| name)
-}
-
-/// Returns a field that has changed. If it is long, only says that it has.
-pub(super) fn abridged(field: &str) -> String {
-    const LENGTH_MAX: usize = 120;
-    if field.len() > LENGTH_MAX {
-        format!("a new value for `{}`", field.split_once(" = ").map_or(field_name(field), |(key, _)| key))
-    } else if field.contains(" = ") {
-        field.into()
-    } else {
-        // Without backticks, the colon of `votes: 2` would seem to belong to the sentence.
-        format!("`{field}`")
-    }
-}
-
-/// Returns the key of `x = 1`. A line without one stands for the whole state.
-fn key_of(line: &str) -> &str {
-    line.split_once(" = ").map_or("", |(key, _)| key)
-}
-
+/// The step that is being described, with the facts found so far.
 struct ServerStep<'a> {
     server: NodeId,
     name: &'a str,
-    cause: &'a Cause,
-    before: &'a Snapshot,
-    now: &'a Snapshot,
-    is_cause_told: Cell<bool>,
-    /// Whether the step does something that a correct server seldom does.
-    is_unusual: Cell<bool>,
+    cause: &'a StepCause,
+    before: &'a ServerSnapshot,
+    now: &'a ServerSnapshot,
+    is_cause_mentioned: bool,
+    output: StepFacts,
 }
 
 impl ServerStep<'_> {
-    /// Returns the clause of the cause, unless an earlier sentence about this step has it.
-    fn on(&self, names: &Names) -> String {
-        if self.is_cause_told.replace(true) { String::new() } else { self.cause.clause(names) }
+    fn add(&mut self, kind: FactKind, text: String) {
+        self.output.facts.push((kind, text));
     }
 
-    /// Like [`Self::on`], for an unusual step.
-    fn on_in_detail(&self, names: &Names) -> String {
-        self.is_unusual.set(true);
-        if self.is_cause_told.replace(true) { String::new() } else { self.cause.clause_in_detail(names) }
+    fn add_unusual(&mut self, text: String) {
+        self.output.is_unusual = true;
+        self.add(FactKind::Change, text);
+    }
+
+    /// Returns a clause about the step's cause on the first call, and an empty string afterward to avoid repetition.
+    fn mention_cause(&mut self, names: &Names, quoting: Quoting) -> String {
+        if self.is_cause_mentioned {
+            return String::new();
+        }
+        self.is_cause_mentioned = true;
+        self.cause.clause(names, quoting)
     }
 
     fn is_boot(&self) -> bool {
-        matches!(self.cause, Cause::Boot)
+        matches!(self.cause, StepCause::Boot)
     }
 }

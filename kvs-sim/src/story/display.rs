@@ -1,0 +1,96 @@
+//! Prints a story for a terminal: the numbered steps, any unusual messages, and the final state of the servers.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::fmt;
+
+use kvs_process::process::SourceLine;
+
+use super::Story;
+use super::lines::{StoryLine, merge_moves};
+use crate::words::time;
+
+/// The column at which text is wrapped.
+const WIDTH: usize = 120;
+/// The minimum width of the column with the step numbers.
+const NUMBER_WIDTH_MIN: usize = 3;
+/// If a story has more numbered lines than this, its middle is left out so that the report fits on a screen.
+const LINES_MAX: usize = 64;
+/// The number of lines that are kept at the start of an overlong story.
+const HEAD_LINES: usize = 4;
+/// The number of lines that are kept at the end of an overlong story, which is where the failure happens.
+const TAIL_LINES: usize = 8;
+
+impl fmt::Display for Story {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let lines = match &self.short_forms {
+            Some(short_forms) => merge_moves(&self.steps, short_forms),
+            None => (0..self.steps.len()).map(StoryLine::single).collect(),
+        };
+        let number_width = lines.iter().map(|line| line.numbers().len()).fold(NUMBER_WIDTH_MIN, usize::max);
+        let mut output = self.format_lines(&lines, number_width);
+
+        if lines.len() > LINES_MAX {
+            let middle = HEAD_LINES..lines.len() - TAIL_LINES;
+            let count = lines[middle.end].steps.start - lines[middle.start].steps.start;
+            output.splice(middle, [format!("{:>number_width$}  {count} steps are left out here.", "…")]);
+        }
+
+        for (title, items) in [("Messages in full:", &self.messages), ("At the end:", &self.servers)] {
+            if !items.is_empty() {
+                output.push(title.into());
+                output.extend(items.iter().map(|item| format!("  {item}")));
+            }
+        }
+        f.write_str(&output.join("\n"))
+    }
+}
+
+impl Story {
+    /// Returns the numbered and wrapped text of each line.
+    fn format_lines(&self, lines: &[StoryLine], number_width: usize) -> Vec<String> {
+        // Time stands still in a story of moves, so its times aren't worth printing.
+        let is_timed = self.short_forms.is_none();
+        let mut cited_rules = Vec::new();
+        let mut output = Vec::new();
+        for line in lines {
+            let step = &self.steps[line.steps.start];
+            let mut text = match &line.text {
+                Some(text) => self.with_names(text),
+                None => step.text.clone(),
+            };
+
+            // Cite the source location of a rule only the first time that the rule comes up.
+            if let Some((file, line_number)) = step.rule.and_then(SourceLine::place)
+                && !cited_rules.contains(&(file, line_number))
+            {
+                text += &format!(" ({file}:{line_number})");
+                cited_rules.push((file, line_number));
+            }
+
+            let mut margin = format!("{:>number_width$}.", line.numbers());
+            if is_timed {
+                margin += &format!(" {:>8} ", time(step.since));
+            }
+            output.push(wrap(&margin, &text));
+        }
+        output
+    }
+}
+
+/// Appends `text` to `margin`, wrapping it between words. Continuation lines are indented by the width of the margin.
+fn wrap(margin: &str, text: &str) -> String {
+    let mut wrapped = String::from(margin);
+    let mut column = margin.len();
+    for word in text.split(' ') {
+        let length = 1 + word.chars().count();
+        if column + length > WIDTH && column > margin.len() {
+            column = margin.len();
+            wrapped += &format!("\n{:column$}", "");
+        }
+        column += length;
+        wrapped.push(' ');
+        wrapped.push_str(word);
+    }
+    wrapped
+}

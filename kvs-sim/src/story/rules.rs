@@ -1,0 +1,120 @@
+//! Chooses where the story of a timed run points out a safety rule that is switched off.
+//!
+//! A disabled rule leaves a mark in the trace wherever it would have acted. Some rules would act all the time, so
+//! [`MissedRules`] collects all these steps during the replay, and then mentions only the few most relevant ones.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use kvs_process::data::SortedSet;
+use kvs_process::process::{Mark, NodeId, SourceLine};
+use kvs_process::store::Names;
+
+use super::facts::{FactKind, StoryFact};
+use crate::world::Moment;
+
+/// How many of a rule's earliest relevant steps are mentioned.
+const FIRST_STEPS: usize = 1;
+/// How many of a rule's latest relevant steps are mentioned.
+const LAST_STEPS: usize = 2;
+
+/// A step in which a disabled rule would have acted.
+pub(super) struct UnguardedStep {
+    pub(super) rule_name: &'static str,
+    /// Says what the server did without the rule.
+    pub(super) mark: Mark,
+    pub(super) server: NodeId,
+    /// A clause about what caused the step, such as ` after its timer fires`.
+    pub(super) cause: String,
+    pub(super) line: SourceLine,
+    pub(super) at: Moment,
+    /// The [position in the run](crate::Replay::progress).
+    pub(super) progress: u64,
+    /// Whether a later crash has lost a write that the server made in or before this step.
+    pub(super) is_undone: bool,
+}
+
+/// How likely an unguarded step is to have caused the failure, in ascending order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Relevance {
+    NoVisibleEffect,
+    VisibleEffect,
+    /// The step had a visible effect, and then the server lost its write in a crash.
+    Undone,
+}
+
+/// The unguarded steps of a run, with the information that is needed to rank them.
+#[derive(Default)]
+pub(super) struct MissedRules {
+    steps: Vec<UnguardedStep>,
+    /// The positions of the steps that appear in the story, or that sent a message whose effect appears there.
+    visible: SortedSet<u64>,
+}
+
+impl MissedRules {
+    pub(super) fn add(&mut self, step: UnguardedStep) {
+        self.steps.push(step);
+    }
+
+    /// Records that the step at position `progress` has an effect that the story shows.
+    pub(super) fn note_visible_effect(&mut self, progress: u64) {
+        self.visible.insert(progress);
+    }
+
+    /// Records that a crash has lost the writes that `server` made at or after the position `since`.
+    pub(super) fn note_lost_writes(&mut self, server: NodeId, since: u64) {
+        for step in &mut self.steps {
+            if step.server == server && step.progress >= since {
+                step.is_undone = true;
+            }
+        }
+    }
+
+    /// Inserts facts about the most relevant steps of each rule, keeping `facts` in chronological order.
+    pub(super) fn insert_facts(&self, facts: &mut Vec<StoryFact>, names: &Names) {
+        let rule_names: SortedSet<_> = self.steps.iter().map(|step| step.rule_name).collect();
+        for rule_name in &rule_names {
+            for step in self.most_relevant(rule_name) {
+                step.insert_fact(facts, names);
+            }
+        }
+    }
+
+    fn most_relevant(&self, rule_name: &str) -> Vec<&UnguardedStep> {
+        let mut steps: Vec<_> = self.steps.iter().filter(|step| step.rule_name == rule_name).collect();
+        let highest = steps.iter().map(|step| self.relevance(step)).max();
+        steps.retain(|step| Some(self.relevance(step)) == highest);
+        if steps.len() > FIRST_STEPS + LAST_STEPS {
+            steps.drain(FIRST_STEPS..steps.len() - LAST_STEPS);
+        }
+        steps
+    }
+
+    fn relevance(&self, step: &UnguardedStep) -> Relevance {
+        if !self.visible.contains(&step.progress) {
+            Relevance::NoVisibleEffect
+        } else if step.is_undone {
+            Relevance::Undone
+        } else {
+            Relevance::VisibleEffect
+        }
+    }
+}
+
+impl UnguardedStep {
+    fn insert_fact(&self, facts: &mut Vec<StoryFact>, names: &Names) {
+        let index = facts.partition_point(|fact| fact.progress <= self.progress);
+        // If the previous fact is about the same step, it may already have mentioned the cause.
+        let continues_step = facts[..index].last().is_some_and(|previous| previous.progress == self.progress);
+
+        let rule = self.rule_name;
+        let server = names.name(self.server);
+        let action = self.mark.0;
+        let text = match self.cause.strip_prefix(" after ") {
+            Some(cause) if !continues_step => format!("After {cause}, without the rule `{rule}`, {server} {action}"),
+            _ => format!("Without the rule `{rule}`, {server} {action}"),
+        };
+        let kind = FactKind::MissedRule { line: self.line, server: self.server, mark: self.mark };
+        facts.insert(index, StoryFact { kind, text, at: self.at, progress: self.progress });
+    }
+}
