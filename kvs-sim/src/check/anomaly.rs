@@ -13,6 +13,18 @@ use serde::{Deserialize, Serialize};
 use super::{CheckedRun, Judge, isolation, replicas};
 use crate::{History, HistoryEvent, Recording, Replay, Runner};
 
+/// The guarantees that a wrong answer can break, weakest first, because the weakest says most about what went wrong.
+/// Snapshot reads come last: any stale value also breaks them, so they say the least.
+const ANSWER_GUARANTEES: [Guarantee; 7] = [
+    Guarantee::Replies,
+    Guarantee::ReadYourWrites,
+    Guarantee::MonotonicReads,
+    Guarantee::CausalConsistency,
+    Guarantee::CausalConvergence,
+    Guarantee::Linearizability,
+    Guarantee::SnapshotReads,
+];
+
 /// An answer that a single copy could not have given, an acknowledged write that is gone, or replicas that have
 /// diverged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,7 +35,7 @@ pub struct Anomaly {
     pub operations: Vec<usize>,
     /// The operation that got the wrong answer, or whose write is lost or missing on a replica.
     pub subject: usize,
-    /// The violated guarantee. If there are several: the one that the store claims, otherwise the weakest.
+    /// The violated guarantee. Of several, this is one that the store claims, or else the weakest.
     pub guarantee: Guarantee,
     /// When the client got the answer, the write was lost, or the replicas were found to differ.
     pub at: Time,
@@ -41,13 +53,15 @@ pub enum AnomalyKind {
 }
 
 impl Anomaly {
-    /// Finds the first anomaly of a recording up to an instant. Misses anomalies that the budget doesn't suffice for.
+    /// Finds the first anomaly of a recording up to `until`. May miss an anomaly if a check runs out of budget.
     pub fn first(recording: &Recording, until: Time, budget: Budget) -> Option<Self> {
         let mut runner = Runner::new(recording.clone(), &mut ());
         let mut judge = Judge::new(&recording.config);
-        let settling = replicas::settling_time(&recording.config);
-        // The state at the last check, and whether that check came after a quiet time.
-        let (mut judged, mut events, mut was_quiet) = (runner.replay().clone(), runner.history().events().len(), false);
+        let settling_time = replicas::settling_time(&recording.config);
+
+        let mut last_checked = runner.replay().clone();
+        let mut events_checked = runner.history().events().len();
+        let mut was_settled = false;
         loop {
             let is_over = !runner.has_step_by(until);
             if is_over {
@@ -55,124 +69,158 @@ impl Anomaly {
             } else {
                 runner.step(&mut ());
             }
-            let is_disturbed = runner.history().events().len() > events || runner.inputs().len() > judged.inputs_done();
-            let is_quiet = !was_quiet && runner.now().since(judged.moment().time) >= settling;
-            if !(is_disturbed || is_quiet || is_over) {
+
+            // Check after each input, call and return, and once more when the replicas have had time to settle.
+            let is_disturbed =
+                runner.history().events().len() > events_checked || runner.inputs().len() > last_checked.inputs_done();
+            let has_just_settled = !was_settled && runner.now().since(last_checked.moment().time) >= settling_time;
+            if !(is_disturbed || has_just_settled || is_over) {
                 continue;
             }
-            if let Some(found) = judge.anomaly(&CheckedRun::so_far(&runner), budget) {
-                let at = match found.kind {
-                    AnomalyKind::LostWrite => {
-                        when_lost(recording, judged, runner.history(), events, found.at).unwrap_or(found.at)
-                    }
-                    AnomalyKind::WrongAnswer | AnomalyKind::Divergence => found.at,
-                };
-                return Some(Self { at, ..found });
+
+            if let Some(mut anomaly) = judge.anomaly(&CheckedRun::so_far(&runner), budget) {
+                if anomaly.kind == AnomalyKind::LostWrite
+                    && let Some(at) =
+                        time_of_loss(recording, last_checked, runner.history(), events_checked, anomaly.at)
+                {
+                    anomaly.at = at;
+                }
+                return Some(anomaly);
             }
             if is_over {
                 return None;
             }
-            (judged, events, was_quiet) = (runner.replay().clone(), runner.history().events().len(), !is_disturbed);
+
+            last_checked = runner.replay().clone();
+            events_checked = runner.history().events().len();
+            was_settled = !is_disturbed;
         }
+    }
+
+    /// Creates an anomaly in the current data of the servers. Its subject is the last of the `operations`.
+    fn in_data(run: &CheckedRun<'_>, kind: AnomalyKind, guarantee: Guarantee, operations: Vec<usize>) -> Option<Self> {
+        let subject = *operations.last()?;
+        Some(Self { kind, operations, subject, guarantee, at: run.world.now() })
+    }
+
+    /// Creates an anomaly in the answer to `subject`. Returns `None` if that operation has not ended.
+    fn in_answer(run: &CheckedRun<'_>, subject: usize, guarantee: Guarantee, operations: Vec<usize>) -> Option<Self> {
+        let at = run.history.operations()[subject].ended.as_ref()?.at;
+        Some(Self { kind: AnomalyKind::WrongAnswer, operations, subject, guarantee, at })
     }
 }
 
-/// Continues from a point before the loss to the step in which a write is lost. No client calls or returns in between.
-fn when_lost(recording: &Recording, mut replay: Replay, history: &History, events: usize, until: Time) -> Option<Time> {
+impl Judge {
+    /// Finds the first anomaly of a run so far. A later call for the same run continues where this call stopped.
+    ///
+    /// A wrong answer is found by any later call. A lost write is found only until another write of its key is called.
+    pub fn anomaly(&mut self, run: &CheckedRun<'_>, budget: Budget) -> Option<Anomaly> {
+        if run.config.has_transactions() {
+            return find_broken_isolation(run);
+        }
+        self.find_wrong_answer(run, budget).or_else(|| find_lost_write(run)).or_else(|| find_divergence(run))
+    }
+
+    /// Finds the first answer that a single copy could not have given.
+    fn find_wrong_answer(&mut self, run: &CheckedRun<'_>, budget: Budget) -> Option<Anomaly> {
+        self.follow(run);
+        let mut candidates = Vec::new();
+        for guarantee in ANSWER_GUARANTEES {
+            if let Verdict::Broken(proof) = self.verdict(guarantee, run, budget)
+                && let Some(answer) = last_answer(run.events_so_far(), &proof.operations)
+            {
+                candidates.push(BrokenGuarantee { guarantee, operations: proof.operations, answer });
+            }
+        }
+
+        let first_event = candidates.iter().map(|broken| broken.answer.event).min()?;
+        candidates.retain(|broken| broken.answer.event == first_event);
+
+        // Report linearizability if the store claims it, or else the weakest claimed guarantee, or else the weakest.
+        let is_claimed = |guarantee| self.claims().iter().any(|claim| claim.guarantee == guarantee);
+        let chosen = candidates
+            .iter()
+            .position(|broken| broken.guarantee == Guarantee::Linearizability && is_claimed(broken.guarantee))
+            .or_else(|| candidates.iter().position(|broken| is_claimed(broken.guarantee)))
+            .unwrap_or(0);
+
+        let BrokenGuarantee { guarantee, mut operations, answer } = candidates.swap_remove(chosen);
+        operations.sort_unstable();
+        operations.dedup();
+        Anomaly::in_answer(run, answer.operation, guarantee, operations)
+    }
+}
+
+struct BrokenGuarantee {
+    guarantee: Guarantee,
+    /// The operations of the proof.
+    operations: Vec<usize>,
+    /// The answer that completed the proof.
+    answer: AnswerPosition,
+}
+
+fn find_broken_isolation(run: &CheckedRun<'_>) -> Option<Anomaly> {
+    let (guarantee, failure) = isolation::weakest_broken_level(run.history, run.events, &Names::new(run.config))?;
+    let operations = failure.proof.operations;
+    let answer = last_answer(run.events_so_far(), &operations)?;
+    Anomaly::in_answer(run, answer.operation, guarantee, operations)
+}
+
+/// Finds an acknowledged write that is gone. In a store that may evict values, that is not an anomaly.
+fn find_lost_write(run: &CheckedRun<'_>) -> Option<Anomaly> {
+    match replicas::durability(run, Time::ZERO) {
+        Verdict::Broken(proof) if !run.config.values.evicts() => {
+            Anomaly::in_data(run, AnomalyKind::LostWrite, Guarantee::Durability, proof.operations)
+        }
+        _ => None,
+    }
+}
+
+fn find_divergence(run: &CheckedRun<'_>) -> Option<Anomaly> {
+    match replicas::convergence(run, Time::ZERO) {
+        Verdict::Broken(proof) if run.config.replication().gossips() => {
+            Anomaly::in_data(run, AnomalyKind::Divergence, Guarantee::Convergence, proof.operations)
+        }
+        _ => None,
+    }
+}
+
+/// Finds the exact time at which a write was lost, by stepping `replay` forward from a point before the loss.
+///
+/// `events` is the number of history events at that point. No client may call or return between it and the loss.
+fn time_of_loss(
+    recording: &Recording,
+    mut replay: Replay,
+    history: &History,
+    events: usize,
+    until: Time,
+) -> Option<Time> {
     while replay.step(recording, &mut ()) && replay.moment().time <= until {
         let inputs = &recording.inputs()[..replay.inputs_done()];
-        if lost_write(&CheckedRun::new(&recording.config, replay.sim().world(), history, events, inputs)).is_some() {
+        let run = CheckedRun::new(&recording.config, replay.sim().world(), history, events, inputs);
+        if find_lost_write(&run).is_some() {
             return Some(replay.moment().time);
         }
     }
     None
 }
 
-/// Finds an acknowledged write that is gone. Returns None for stores that may evict values.
-fn lost_write(run: &CheckedRun<'_>) -> Option<Vec<usize>> {
-    let may_evict = run.config.values.evicts();
-    match replicas::durability(run, Time::ZERO) {
-        Verdict::Broken(lost) if !may_evict => Some(lost.operations),
-        _ => None,
-    }
+/// Where an answer is in the history.
+pub(crate) struct AnswerPosition {
+    /// The index of the operation that was answered.
+    pub(crate) operation: usize,
+    /// The index of the event in which the operation returned.
+    event: usize,
 }
 
-impl Judge {
-    /// Finds the first anomaly of a run up to its present. Another call later in the same run continues where this one
-    /// stopped.
-    ///
-    /// A wrong answer is found by any later call. A lost write is found only until another write of its key is called.
-    pub fn anomaly(&mut self, run: &CheckedRun<'_>, budget: Budget) -> Option<Anomaly> {
-        if run.config.has_transactions() {
-            return broken_isolation(run);
+/// Finds which of the `operations` returned last.
+pub(crate) fn last_answer(events: &[HistoryEvent], operations: &[usize]) -> Option<AnswerPosition> {
+    for (index, event) in events.iter().enumerate().rev() {
+        if let HistoryEvent::Returned(operation) = *event
+            && operations.contains(&operation)
+        {
+            return Some(AnswerPosition { operation, event: index });
         }
-        let wrong = self.wrong_answer(run, budget);
-        let found = |kind, guarantee, operations: Vec<usize>| {
-            let subject = *operations.last()?;
-            Some(Anomaly { kind, operations, subject, guarantee, at: run.world.now() })
-        };
-        let lost = || found(AnomalyKind::LostWrite, Guarantee::Durability, lost_write(run)?);
-        let apart = || match replicas::convergence(run, Time::ZERO) {
-            Verdict::Broken(apart) if run.config.replication().gossips() => {
-                found(AnomalyKind::Divergence, Guarantee::Convergence, apart.operations)
-            }
-            _ => None,
-        };
-        wrong.or_else(lost).or_else(apart)
     }
-
-    /// Finds the first answer that a single copy could not have given.
-    fn wrong_answer(&mut self, run: &CheckedRun<'_>, budget: Budget) -> Option<Anomaly> {
-        use Guarantee::{
-            CausalConsistency, CausalConvergence, Linearizability, MonotonicReads, ReadYourWrites, Replies,
-            SnapshotReads,
-        };
-        /// The weakest comes first, because it says most about what went wrong. A stale value also breaks snapshot
-        /// reads, which says less about it.
-        const GUARANTEES: [Guarantee; 7] = [
-            Replies,
-            ReadYourWrites,
-            MonotonicReads,
-            CausalConsistency,
-            CausalConvergence,
-            Linearizability,
-            SnapshotReads,
-        ];
-        self.follow(run);
-        let mut found: Vec<(Guarantee, Vec<usize>, usize, usize)> = Vec::new();
-        for guarantee in GUARANTEES {
-            if let Verdict::Broken(proof) = self.verdict(guarantee, run, budget)
-                && let Some((event, subject)) = last_answer(run.events_so_far(), &proof.operations)
-            {
-                found.push((guarantee, proof.operations, event, subject));
-            }
-        }
-        let first = found.iter().map(|(_, _, event, _)| *event).min()?;
-        found.retain(|(_, _, event, _)| *event == first);
-        let claims = |guarantee: Guarantee| self.claims().iter().any(|claim| claim.guarantee == guarantee);
-        let index = found.iter().position(|(guarantee, ..)| *guarantee == Linearizability && claims(*guarantee));
-        let index = index.or_else(|| found.iter().position(|(guarantee, ..)| claims(*guarantee))).unwrap_or(0);
-        let (guarantee, mut operations, _, subject) = found.swap_remove(index);
-        operations.sort_unstable();
-        operations.dedup();
-        let at = run.history.operations()[subject].ended.as_ref()?.at;
-        Some(Anomaly { kind: AnomalyKind::WrongAnswer, operations, subject, guarantee, at })
-    }
-}
-
-fn broken_isolation(run: &CheckedRun<'_>) -> Option<Anomaly> {
-    let (guarantee, found) = isolation::broken(run.history, run.events, &Names::new(run.config))?;
-    let operations = found.proof.operations;
-    let (_, subject) = last_answer(run.events_so_far(), &operations)?;
-    let at = run.history.operations()[subject].ended.as_ref()?.at;
-    Some(Anomaly { kind: AnomalyKind::WrongAnswer, operations, subject, guarantee, at })
-}
-
-/// Returns which of these operations returned last, preceded by the index of its return among the events.
-pub(crate) fn last_answer(events: &[HistoryEvent], operations: &[usize]) -> Option<(usize, usize)> {
-    let mut returns = events.iter().enumerate().rev().filter_map(|(event, what)| match what {
-        HistoryEvent::Returned(index) => Some((event, *index)),
-        HistoryEvent::Called(_) => None,
-    });
-    returns.find(|(_, index)| operations.contains(index))
+    None
 }

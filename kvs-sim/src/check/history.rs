@@ -1,4 +1,4 @@
-//! Feeds the operations of a run to the search for a linearization.
+//! Feeds the operations of a run to the linearizability checker, as the run grows.
 
 use kvs_check::linearizable::NotLinearizable;
 use kvs_check::model::StoreOp;
@@ -7,22 +7,22 @@ use kvs_check::{Budget, Verdict};
 use kvs_process::model::{KVSOperation, Outcome};
 
 use super::run::CheckedRun;
-use super::translation::{answered, called};
-use crate::HistoryEvent;
+use super::translation::{translate_call, translate_reply};
+use crate::{HistoryEvent, Operation};
 
 /// The history of a run that may still grow.
 #[derive(Clone)]
 pub(super) struct RunHistory {
     history: StoreHistory,
     /// The number of operations that [`follow`](Self::follow) has grouped by their keys.
-    grouped: usize,
-    /// The number of events that it has added to the history.
-    fed: usize,
+    operations_grouped: usize,
+    /// The number of the run's calls and returns that are in `history`.
+    events_added: usize,
 }
 
 impl RunHistory {
     pub(super) fn new(semantics: Semantics) -> Self {
-        Self { history: StoreHistory::new(semantics), grouped: 0, fed: 0 }
+        Self { history: StoreHistory::new(semantics), operations_grouped: 0, events_added: 0 }
     }
 
     /// Checks whether one order of all operations explains all answers.
@@ -30,27 +30,39 @@ impl RunHistory {
         self.history.judge(budget)
     }
 
-    /// Reads the events of a run since the last call. Operations for which `counts` returns false are left out.
-    pub(super) fn follow(&mut self, run: &CheckedRun<'_>, counts: impl Fn(&KVSOperation) -> bool) {
-        let called = |op: &KVSOperation| if counts(op) { called(op) } else { StoreOp::nothing() };
-        for operation in run.operations().iter().skip(self.grouped) {
-            if self.history.group(&called(operation.op())) {
-                self.fed = 0;
+    /// Adds the events of `run` that are new since the last call. An operation for which `is_relevant` returns false
+    /// is added as a no-op, so that the checker's indices match those of the run.
+    pub(super) fn follow(&mut self, run: &CheckedRun<'_>, is_relevant: impl Fn(&KVSOperation) -> bool) {
+        let translate = |op: &KVSOperation| if is_relevant(op) { translate_call(op) } else { StoreOp::nothing() };
+
+        // The checker judges independent groups of keys separately. An operation that connects two groups empties its
+        // history, so all events have to be added again.
+        for operation in run.operations().iter().skip(self.operations_grouped) {
+            let has_merged_groups = self.history.group(&translate(operation.op()));
+            if has_merged_groups {
+                self.events_added = 0;
             }
-            self.grouped += 1;
+            self.operations_grouped += 1;
         }
-        for event in run.events_so_far().iter().skip(self.fed) {
-            let (HistoryEvent::Called(index) | HistoryEvent::Returned(index)) = *event;
-            let operation = &run.history.operations()[index];
-            match (event, operation.ended.as_ref().map(|ended| &ended.outcome)) {
-                (HistoryEvent::Called(_), _) => self.history.call(called(operation.op())),
-                (_, Some(Outcome::Ok(response))) => self.history.returned(index, answered(operation.op(), response)),
-                (_, Some(Outcome::Unavailable)) => self.history.returned(index, StoreOp::nothing()),
-                (_, Some(Outcome::MaybeClosed)) => self.history.returned_unknown(index),
-                // An operation with an unknown outcome stays open.
-                (_, Some(Outcome::Maybe) | None) => {}
+
+        let operations = run.history.operations();
+        for event in run.events_so_far().iter().skip(self.events_added) {
+            match *event {
+                HistoryEvent::Called(index) => self.history.call(translate(operations[index].op())),
+                HistoryEvent::Returned(index) => self.add_return(index, &operations[index]),
             }
         }
-        self.fed = run.events;
+        self.events_added = run.events;
+    }
+
+    fn add_return(&mut self, index: usize, operation: &Operation) {
+        let Some(ended) = &operation.ended else { return };
+        match &ended.outcome {
+            Outcome::Ok(response) => self.history.returned(index, translate_reply(operation.op(), response)),
+            Outcome::Unavailable => self.history.returned(index, StoreOp::nothing()),
+            Outcome::MaybeClosed => self.history.returned_unknown(index),
+            // The operation may still take effect, so it stays open.
+            Outcome::Maybe => {}
+        }
     }
 }

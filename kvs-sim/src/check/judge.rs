@@ -1,4 +1,8 @@
 //! Judges a run: returns a verdict for every guarantee, next to what the store claims.
+//!
+//! A store *claims* a guarantee until certain faults happen. For example, a store without a disk is durable only until
+//! a server crashes. The [`Judge`] passes each guarantee to the module that checks it, and uses the implications
+//! between guarantees to skip expensive searches.
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -15,9 +19,8 @@ use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee, Names, Role};
 use kvs_process::time::{Span, Time};
 
 use super::history::RunHistory;
-use super::mistake::WrongRead;
 use super::proof::Proof;
-use super::replies::is_excused;
+use super::replies::WrongRead;
 use super::run::CheckedRun;
 use super::sessions::SessionChecks;
 use super::{Property, Violation, isolation, reads, replicas};
@@ -47,19 +50,19 @@ impl Judgment {
 #[derive(Clone)]
 pub struct Judge {
     claims: Vec<Claim>,
-    fed: usize,
-    /// The last operation that was called, with its index in the history.
-    newest: Option<(usize, Arc<Request>)>,
-    /// Whether every operation is atomic, so that linearizability implies all that clients can notice.
+    /// The number of history events that have been passed to the checkers.
+    events_read: usize,
+    /// The index and the request of the last operation that was called. Used to notice that the run was replaced.
+    last_call: Option<(usize, Arc<Request>)>,
+    /// Whether operations on several keys are atomic. If so, linearizability implies every other guarantee on replies.
     is_atomic: bool,
     /// All operations in real time, and the search for one order of them.
     history: RunHistory,
     /// The sessions of clients, and the checks that ignore real time.
     sessions: SessionChecks,
-    /// The shard map at the start.
-    first: Arc<ShardMap>,
-    /// The first reply that breaks the rule of the workload.
-    mistake: Option<WrongRead>,
+    initial_map: Arc<ShardMap>,
+    /// The first wrong read of a set or a counter.
+    wrong_read: Option<WrongRead>,
     /// See [`Judge::out_of_budget`].
     out_of_budget: Vec<Guarantee>,
     /// See [`Judge::undecided`].
@@ -69,17 +72,17 @@ pub struct Judge {
 impl Judge {
     /// Creates a judge for a run that has not begun.
     pub fn new(config: &ClusterConfig) -> Self {
-        let first = Arc::new(config.first_map());
+        let initial_map = Arc::new(config.first_map());
         let is_atomic = config.takes(OperationKind::Command);
         Self {
             claims: config.claims(),
-            fed: 0,
-            newest: None,
+            events_read: 0,
+            last_call: None,
             is_atomic,
             history: RunHistory::new(Semantics { is_atomic, evicts: config.values.evicts() }),
-            sessions: SessionChecks::new(config, first.clone()),
-            first,
-            mistake: None,
+            sessions: SessionChecks::new(config, initial_map.clone()),
+            initial_map,
+            wrong_read: None,
             out_of_budget: Vec::new(),
             undecided: Vec::new(),
         }
@@ -92,10 +95,10 @@ impl Judge {
     /// Returns the claim about a guarantee and the faults of this run that end it.
     pub(super) fn claim(&self, run: &CheckedRun<'_>, guarantee: Guarantee) -> Option<(Claim, SortedSet<Fault>)> {
         let claim = self.claims.iter().find(|claim| claim.guarantee == guarantee)?;
-        Some((claim.clone(), claim.ended_by.intersection(&run.faults(&self.first)).copied().collect()))
+        Some((claim.clone(), claim.ended_by.intersection(&run.faults(&self.initial_map)).copied().collect()))
     }
 
-    /// Whether the store claims a guarantee, and no fault of this run has ended that.
+    /// Whether the store claims a guarantee, and no fault of this run has ended the claim.
     pub fn is_claimed(&self, guarantee: Guarantee, run: &CheckedRun<'_>) -> bool {
         self.claim(run, guarantee).is_some_and(|(_, ended_by)| ended_by.is_empty())
     }
@@ -104,68 +107,76 @@ impl Judge {
     pub fn judge(&mut self, run: &CheckedRun<'_>, budget: Budget) -> Vec<Judgment> {
         self.follow(run);
         let guarantees = Guarantee::ALL.into_iter().filter(|guarantee| guarantee.applies_to(run.config));
-        guarantees.filter_map(|guarantee| self.judgement(guarantee, run, budget)).collect()
+        guarantees.filter_map(|guarantee| self.judgment(guarantee, run, budget)).collect()
     }
 
     /// Judges one guarantee, whether or not the store claims it. None if it doesn't apply to this run.
     pub fn judge_only(&mut self, guarantee: Guarantee, run: &CheckedRun<'_>, budget: Budget) -> Option<Judgment> {
         self.follow(run);
-        self.judgement(guarantee, run, budget)
+        self.judgment(guarantee, run, budget)
     }
 
-    fn judgement(&mut self, guarantee: Guarantee, run: &CheckedRun<'_>, budget: Budget) -> Option<Judgment> {
-        let needs_read_of_several = guarantee == Guarantee::SnapshotReads && !has_reads_of_several(run);
-        if !can_judge(guarantee, run.config) || needs_read_of_several {
+    fn judgment(&mut self, guarantee: Guarantee, run: &CheckedRun<'_>, budget: Budget) -> Option<Judgment> {
+        let has_nothing_to_check = guarantee == Guarantee::SnapshotReads && !has_multi_key_reads(run);
+        if !can_judge(guarantee, run.config) || has_nothing_to_check {
             return None;
         }
-        let (claim, mut ended_by) = self.claim(run, guarantee).unzip();
-        let mut verdict = self.verdict(guarantee, run, budget);
-        let notion = match guarantee {
-            Guarantee::CausalConsistency => Some(Notion::Consistency),
-            Guarantee::CausalConvergence => Some(Notion::Convergence),
-            Guarantee::CausalMemory => Some(Notion::Memory),
-            _ => None,
-        };
-        if let Some(notion) = notion.filter(|_| verdict == Verdict::Holds && self.sessions.is_plain)
-            && !(self.is_atomic && self.history.judge(budget) == Verdict::Holds)
-        {
-            verdict = self.sessions.confirm_causes(notion, budget);
-        }
-        if let Some(ended_by) = ended_by.as_mut().filter(|_| guarantee == Guarantee::Durability)
-            && !ended_by.is_empty()
-        {
-            // The claim still covers writes after the last fault. If none of these is lost, report the losses from
-            // before.
-            match verdict {
-                Verdict::Broken(_) => ended_by.clear(),
-                _ => verdict = replicas::durability(run, Time::ZERO).map(of_replicas),
+
+        let (claim, ended_by) = self.claim(run, guarantee).unzip();
+        let mut ended_by = ended_by.unwrap_or_default();
+        let mut verdict = self.thorough_verdict(guarantee, run, budget);
+        if guarantee == Guarantee::Durability && !ended_by.is_empty() {
+            // The verdict covers only the writes after the last fault. If one of them is lost, no fault excuses that.
+            // Otherwise, report the losses that the faults do excuse.
+            if verdict.is_broken() {
+                ended_by.clear();
+            } else {
+                verdict = replicas::durability(run, Time::ZERO);
             }
         }
-        Some(Judgment { guarantee, claim, ended_by: ended_by.unwrap_or_default(), verdict })
+        Some(Judgment { guarantee, claim, ended_by, verdict })
+    }
+
+    /// Like [`Self::verdict`], but if the fast check of a causal guarantee finds nothing, also runs the complete check.
+    fn thorough_verdict(&mut self, guarantee: Guarantee, run: &CheckedRun<'_>, budget: Budget) -> Verdict<Proof> {
+        let verdict = self.verdict(guarantee, run, budget);
+        let notion = match guarantee {
+            Guarantee::CausalConsistency => Notion::Consistency,
+            Guarantee::CausalConvergence => Notion::Convergence,
+            Guarantee::CausalMemory => Notion::Memory,
+            _ => return verdict,
+        };
+        if verdict != Verdict::Holds || !self.sessions.supports_all_operations {
+            return verdict;
+        }
+
+        let follows_from_linearizability = self.is_atomic && self.history.judge(budget) == Verdict::Holds;
+        if follows_from_linearizability { verdict } else { self.sessions.judge_causal(notion, budget) }
     }
 
     /// Returns the first broken guarantee that the store claims. Skips claims that a fault of this run has ended,
     /// except durability, which then covers only writes after the fault.
     pub fn violation(&mut self, run: &CheckedRun<'_>, budget: Budget) -> Option<Violation> {
         self.follow(run);
-        let faults = run.faults(&self.first);
-        let standing: Vec<Guarantee> = self
+        let faults = run.faults(&self.initial_map);
+        let claimed: Vec<Guarantee> = self
             .claims
             .iter()
             .filter(|claim| claim.guarantee == Guarantee::Durability || claim.ended_by.is_disjoint(&faults))
             .map(|claim| claim.guarantee)
             .collect();
+
         self.out_of_budget.clear();
         self.undecided.clear();
-        // Guarantees implied by one that holds.
-        let mut known: SortedSet<Guarantee> = SortedSet::new();
-        for guarantee in standing {
-            if known.contains(&guarantee) {
+        // A guarantee needs no check of its own if a stronger guarantee holds.
+        let mut implied: SortedSet<Guarantee> = SortedSet::new();
+        for guarantee in claimed {
+            if implied.contains(&guarantee) {
                 continue;
             }
             match self.verdict(guarantee, run, budget) {
                 Verdict::Broken(proof) => return Some(Violation::proven(Property::Claim(guarantee), proof)),
-                Verdict::Holds => known.extend(guarantee.implied().iter().copied()),
+                Verdict::Holds => implied.extend(guarantee.implied().iter().copied()),
                 Verdict::Undecided(why) => {
                     self.undecided.push((guarantee, why));
                     if why.is_for_lack_of_budget() {
@@ -190,52 +201,58 @@ impl Judge {
 
     /// Judges one guarantee. The judge must have [followed](Self::follow) the run.
     pub(super) fn verdict(&mut self, guarantee: Guarantee, run: &CheckedRun<'_>, budget: Budget) -> Verdict<Proof> {
-        let is_implied = Guarantee::Linearizability.implied().contains(&guarantee)
+        let follows_from_linearizability = Guarantee::Linearizability.implied().contains(&guarantee)
             || (self.is_atomic && guarantee == Guarantee::SnapshotReads);
-        if is_implied && (self.is_atomic || !self.sessions.is_plain) {
+        if follows_from_linearizability && (self.is_atomic || !self.sessions.supports_all_operations) {
             if self.history.judge(budget) == Verdict::Holds {
                 return Verdict::Holds;
             }
-            if !self.sessions.is_plain {
+            if !self.sessions.supports_all_operations {
                 return Verdict::Undecided(Undecided::Unknown);
             }
         }
         match guarantee {
-            Guarantee::Linearizability => self.history.judge(budget).map(|found| Proof::of(&found)),
-            Guarantee::SnapshotReads => snapshot_reads(run, budget),
-            Guarantee::SequentialConsistency => self.sequential(run, budget),
-            Guarantee::CausalConvergence => self.sessions.judge_causes(Notion::Convergence, budget),
-            Guarantee::CausalConsistency => self.sessions.judge_causes(Notion::Consistency, budget),
-            Guarantee::CausalMemory => self.sessions.judge_causes(Notion::Memory, budget),
+            Guarantee::Linearizability => self.history.judge(budget).map(|found| Proof::not_linearizable(&found)),
+            Guarantee::SnapshotReads => judge_snapshot_reads(run, budget),
+            Guarantee::SequentialConsistency => self.judge_sequential(run, budget),
+            Guarantee::CausalConvergence => self.sessions.find_causal_violation(Notion::Convergence, budget),
+            Guarantee::CausalConsistency => self.sessions.find_causal_violation(Notion::Consistency, budget),
+            Guarantee::CausalMemory => self.sessions.find_causal_violation(Notion::Memory, budget),
             Guarantee::ReadYourWrites => self.sessions.judge_session(SessionGuarantee::ReadYourWrites),
             Guarantee::MonotonicReads => self.sessions.judge_session(SessionGuarantee::MonotonicReads),
             Guarantee::MonotonicWrites => self.sessions.judge_session(SessionGuarantee::MonotonicWrites),
             Guarantee::WritesFollowReads => self.sessions.judge_session(SessionGuarantee::WritesFollowReads),
-            Guarantee::Replies => self.mistake.as_ref().map(WrongRead::proof).map_or(Verdict::Holds, Verdict::Broken),
-            Guarantee::StrictSerializability => isolation_of(run, IsolationLevel::StrictSerializable, budget),
-            Guarantee::SnapshotIsolation => isolation_of(run, IsolationLevel::StrongSnapshot, budget),
-            Guarantee::ReadCommitted => isolation_of(run, IsolationLevel::ReadCommitted, budget),
+            Guarantee::Replies => {
+                self.wrong_read.as_ref().map(WrongRead::proof).map_or(Verdict::Holds, Verdict::Broken)
+            }
+            Guarantee::StrictSerializability => judge_isolation_level(run, IsolationLevel::StrictSerializable, budget),
+            Guarantee::SnapshotIsolation => judge_isolation_level(run, IsolationLevel::StrongSnapshot, budget),
+            Guarantee::ReadCommitted => judge_isolation_level(run, IsolationLevel::ReadCommitted, budget),
             Guarantee::Convergence if !run.config.has_comparable_replicas() => reads::convergence(run),
-            Guarantee::Convergence => replicas::convergence(run, self.excused_until(run)).map(of_replicas),
-            Guarantee::Durability => replicas::durability(run, self.excused_until(run)).map(of_replicas),
+            Guarantee::Convergence => replicas::convergence(run, self.excused_until(run)),
+            Guarantee::Durability => replicas::durability(run, self.excused_until(run)),
         }
     }
 
-    /// Returns the time before which a write must have been called for a fault to excuse its loss.
+    /// Returns the time until which faults excuse lost writes. A write that is called from then on must be durable.
     fn excused_until(&self, run: &CheckedRun<'_>) -> Time {
         let durability = self.claims.iter().find(|claim| claim.guarantee == Guarantee::Durability);
         let Some(Claim { ended_by, .. }) = durability else { return Time::ZERO };
         if ended_by.contains(&Fault::Tie) && run.may_have_tie() {
             return Time::MAX;
         }
-        let is_lost = ended_by.contains(&Fault::LostMemory) && run.faults(&self.first).contains(&Fault::LostMemory);
+
+        let has_lost_memory =
+            ended_by.contains(&Fault::LostMemory) && run.faults(&self.initial_map).contains(&Fault::LostMemory);
         // A write that was called at the very instant of a fault may have been confirmed before it.
         let just_after = |time: Time| time + Span::from_us(1);
         let excuses = run.inputs.iter().filter_map(|(at, input)| match input {
             Input::Crash(_) if ended_by.contains(&Fault::Crash) => Some(just_after(at.time)),
-            Input::Crash(node) if is_lost && run.config.role(*node) != Role::ViewService => Some(just_after(at.time)),
+            Input::Crash(node) if has_lost_memory && run.config.role(*node) != Role::ViewService => {
+                Some(just_after(at.time))
+            }
             Input::Wipe(_) if ended_by.contains(&Fault::Wipe) => Some(just_after(at.time)),
-            // The server notices the damage at its next start, and then has no writes any more.
+            // The server notices the damage at its next start, and then loses even the writes after the fault.
             Input::FlipBit { .. } | Input::DamageFile { .. } if ended_by.contains(&Fault::DamagedDisk) => {
                 Some(Time::MAX)
             }
@@ -248,7 +265,7 @@ impl Judge {
 
     /// Judges sequential consistency. Its search is the most expensive one, so cheaper checks come first:
     /// linearizability implies it, and it implies causal convergence and causal memory.
-    fn sequential(&mut self, run: &CheckedRun<'_>, budget: Budget) -> Verdict<Proof> {
+    fn judge_sequential(&mut self, run: &CheckedRun<'_>, budget: Budget) -> Verdict<Proof> {
         if self.verdict(Guarantee::Linearizability, run, budget) == Verdict::Holds {
             return Verdict::Holds;
         }
@@ -257,62 +274,71 @@ impl Judge {
                 return broken;
             }
         }
-        self.sessions.judge_order(budget)
+        self.sessions.judge_sequential(budget)
     }
 
     /// Reads the events since the last call. Starts over if this is another run, or an earlier point of the same one.
     pub(super) fn follow(&mut self, run: &CheckedRun<'_>) {
-        let is_here = |(index, request): &(usize, Arc<Request>)| {
-            run.operations().get(*index).is_some_and(|operation| Arc::ptr_eq(&operation.request, request))
-        };
-        let is_same = run.events >= self.fed && self.newest.as_ref().is_none_or(is_here);
-        if !is_same {
+        if !self.is_continued_by(run) {
             *self = Self::new(run.config);
         }
-        self.sessions.learn_views(&self.first, run.inputs);
-        for event in run.events_so_far().iter().skip(self.fed) {
+
+        self.sessions.learn_views(&self.initial_map, run.inputs);
+        for event in run.events_so_far().iter().skip(self.events_read) {
             match *event {
                 HistoryEvent::Called(index) => {
                     let operation = &run.history.operations()[index];
-                    self.newest = Some((index, operation.request.clone()));
-                    self.sessions.called(index, operation);
+                    self.last_call = Some((index, operation.request.clone()));
+                    self.sessions.on_call(index, operation);
                 }
                 HistoryEvent::Returned(index) => {
-                    self.sessions.returned(index, &run.history.operations()[index]);
+                    self.sessions.on_return(index, &run.history.operations()[index]);
                     self.check_reply(run, index);
                 }
             }
         }
-        self.fed = run.events;
+        self.events_read = run.events;
         self.history.follow(run, |_| true);
     }
 
-    /// Checks a reply by the rule of the workload.
+    /// Whether `run` begins with the events that the judge has already read.
+    fn is_continued_by(&self, run: &CheckedRun<'_>) -> bool {
+        if run.events < self.events_read {
+            return false;
+        }
+        let Some((index, request)) = &self.last_call else { return true };
+        run.operations().get(*index).is_some_and(|operation| Arc::ptr_eq(&operation.request, request))
+    }
+
+    /// Checks a reply, if the store holds a set or a counter instead of keys.
     fn check_reply(&mut self, run: &CheckedRun<'_>, index: usize) {
-        if self.mistake.is_some() || run.config.workload().has_keys() {
+        if self.wrong_read.is_some() || run.config.workload().has_keys() {
             return;
         }
-        self.mistake = WrongRead::of(run.config.workload(), run.history.operations(), index)
-            .filter(|mistake| !is_excused(mistake, run.world, run.inputs));
+        self.wrong_read = WrongRead::detect(run.config.workload(), run.history.operations(), index)
+            .filter(|wrong_read| !wrong_read.is_excused(run.world, run.inputs));
     }
 }
 
-/// Whether a guarantee can be judged on request. Any servers with keys can be asked whether they converge.
+/// Whether a guarantee can be judged for a store, if a caller asks for it explicitly.
 pub(crate) fn can_judge(guarantee: Guarantee, config: &ClusterConfig) -> bool {
-    let has_copies = || config.shard_size().unwrap_or(config.servers) > 1 && !config.is_one_copy();
-    guarantee.applies_to(config)
-        || (guarantee == Guarantee::Convergence && has_copies() && Guarantee::Linearizability.applies_to(config))
+    if guarantee.applies_to(config) {
+        return true;
+    }
+    if guarantee != Guarantee::Convergence {
+        return false;
+    }
+
+    // Even if the states of replicas can't be compared, the clients' reads of keys show whether they converge.
+    let has_independent_replicas = config.shard_size().unwrap_or(config.servers) > 1 && !config.is_one_copy();
+    has_independent_replicas && Guarantee::Linearizability.applies_to(config)
 }
 
-fn isolation_of(run: &CheckedRun<'_>, level: IsolationLevel, budget: Budget) -> Verdict<Proof> {
+fn judge_isolation_level(run: &CheckedRun<'_>, level: IsolationLevel, budget: Budget) -> Verdict<Proof> {
     isolation::judge(run.history, run.events, &Names::new(run.config), level, budget).map(|found| found.proof)
 }
 
-fn of_replicas(missing: replicas::Missing) -> Proof {
-    Proof { operations: missing.operations, what: missing.what }
-}
-
-fn has_reads_of_several(run: &CheckedRun<'_>) -> bool {
+fn has_multi_key_reads(run: &CheckedRun<'_>) -> bool {
     run.operations().iter().any(|operation| matches!(operation.op(), KVSOperation::MGet(_)))
 }
 
@@ -321,14 +347,14 @@ fn has_reads_of_several(run: &CheckedRun<'_>) -> bool {
 /// Even if each key is linearizable, a read of two keys can see one before and the other after a change of both. This
 /// is *read skew* (A5A in Berenson et al., *A Critique of ANSI SQL Isolation Levels*, SIGMOD 1995). So these reads
 /// count as atomic here. Reads of single keys are left out, because other checks cover them.
-fn snapshot_reads(run: &CheckedRun<'_>, budget: Budget) -> Verdict<Proof> {
-    if !has_reads_of_several(run) {
+fn judge_snapshot_reads(run: &CheckedRun<'_>, budget: Budget) -> Verdict<Proof> {
+    if !has_multi_key_reads(run) {
         return Verdict::Holds;
     }
     let mut history = RunHistory::new(Semantics { is_atomic: true, evicts: false });
     history.follow(run, |op| matches!(op, KVSOperation::MGet(_)) || op.written().is_some());
     history.judge(budget).map(|found| Proof {
         what: String::from("a read of several keys returned values that never existed at the same time"),
-        ..Proof::of(&found)
+        ..Proof::not_linearizable(&found)
     })
 }

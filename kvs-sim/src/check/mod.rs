@@ -1,17 +1,26 @@
 //! Checks whether a run keeps its guarantees.
 //!
-//! [`invariants`] check the internal state after every step. The other checks see only the history, which is what
-//! clients were told; there is one file per question. Each has a [`Budget`](kvs_check::Budget). A check that runs out
-//! of budget returns "undecided", never "holds".
+//! There are three kinds of checks:
+//!
+//! - [`invariants`] inspect the internal state of the servers after every step.
+//! - A [`Judge`] gives a verdict on each guarantee. For most guarantees, it passes the history of the clients' calls
+//!   and replies to [`kvs_check`]. For convergence and durability, it also looks at the data on the servers.
+//! - A [`LiveCheck`] finds fewer problems than a judge, but is fast enough to keep up with a run that is being played.
+//!
+//! A [`Violation`] names a property that a run was required to have. An [`Anomaly`] is anything that a single, durable
+//! copy of the data would not have done, even if the store is allowed to do it. [`explain`] puts anomalies into words.
+//!
+//! The expensive checks take a [`Budget`](kvs_check::Budget). A check that runs out of budget returns "undecided",
+//! never "holds".
 
 mod anomaly;
 pub mod explain;
+mod faults;
 mod history;
 pub mod invariants;
 mod isolation;
 mod judge;
 mod live;
-mod mistake;
 pub(crate) mod observed;
 mod play;
 mod proof;
@@ -25,17 +34,16 @@ mod violation;
 
 pub(crate) use anomaly::last_answer;
 pub use anomaly::{Anomaly, AnomalyKind};
-pub use invariants::is_stuck;
+pub use faults::is_stuck;
 pub use isolation::judge_isolation;
 pub(crate) use judge::can_judge;
 pub use judge::{Judge, Judgment};
 pub use live::LiveCheck;
-pub(crate) use mistake::SPREADING;
-use mistake::answered;
-pub use mistake::{WrongRead, WrongReadKind};
 pub use play::{play, play_lines, play_within};
 pub use proof::Proof;
 pub use reads::RECOVERY;
 pub use replicas::{catching_up_time, have_caught_up, settling_time, states};
+pub(crate) use replies::SPREADING;
+pub use replies::{WrongRead, WrongReadKind};
 pub use run::CheckedRun;
 pub use violation::{PANIC, Property, Violation};

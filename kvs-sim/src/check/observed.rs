@@ -1,4 +1,8 @@
 //! Groups the operations of clients into the transactions that they belong to.
+//!
+//! A client sends the requests of a transaction one by one, from `begin` to `commit` or `abort`. An operation outside
+//! of a transaction counts as a transaction of its own. Only what the clients have observed is used, so the outcome of
+//! a transaction can be unknown.
 
 use alloc::vec::Vec;
 
@@ -17,12 +21,13 @@ pub(crate) struct ObservedTransaction<'a> {
     pub(crate) began_at: Time,
     /// Its operations, as indices into the history.
     pub(crate) operations: Vec<usize>,
-    /// Its first and its last event, as indices into the history's events.
+    /// The index of the transaction's first event among the events of the history.
     pub(crate) began: u32,
+    /// The index of its last event so far.
     pub(crate) last_event: u32,
-    /// It counts as aborted until its client asks to commit it.
+    /// A transaction counts as aborted until its client asks to commit it.
     pub(crate) outcome: CommitStatus,
-    /// The commit timestamp, if its client was told it.
+    /// The commit timestamp, if a reply has revealed it to the client.
     pub(crate) timestamp: Option<Timestamp>,
     /// Its writes, and its reads that were answered, in order.
     pub(crate) accesses: Vec<Access<'a>>,
@@ -34,53 +39,78 @@ pub(crate) struct Access<'a> {
     pub(crate) operation: usize,
     pub(crate) is_write: bool,
     pub(crate) key: &'a Key,
-    /// None: it deleted the key, or found no value.
+    /// `None` for a delete, and for a read that found no value.
     pub(crate) value: Option<&'a Value>,
     /// The commit timestamp of the version that a read returned.
     pub(crate) timestamp: Option<Timestamp>,
 }
 
+/// The most recent transaction of a client.
+#[derive(Clone, Copy, Default)]
+struct LatestTransaction {
+    index: usize,
+    /// Whether the client has explicitly begun the transaction, and has not yet committed or aborted it.
+    is_open: bool,
+}
+
 /// Returns the transactions in the first `events` events of a history, in the order in which they began.
 pub(crate) fn transactions(history: &History, events: usize) -> Vec<ObservedTransaction<'_>> {
-    let mut all: Vec<ObservedTransaction<'_>> = Vec::new();
-    // For each client: its last transaction, and whether it has begun this one and not yet ended it.
-    let mut last: SortedMap<NodeId, (usize, bool)> = SortedMap::new();
-    for (moment, event) in (0..).zip(history.events()).take(events) {
+    let mut transactions: Vec<ObservedTransaction<'_>> = Vec::new();
+    let mut latest_by_client: SortedMap<NodeId, LatestTransaction> = SortedMap::new();
+    for (event_index, event) in (0..).zip(history.events()).take(events) {
         let (HistoryEvent::Called(index) | HistoryEvent::Returned(index)) = *event;
         let operation = &history.operations()[index];
-        let (client, op) = (operation.client(), operation.op());
-        let (mut current, mut is_open) = last.get(&client).copied().unwrap_or_default();
+        let op = operation.op();
+        let latest = latest_by_client.entry(operation.client()).or_default();
+
         if let HistoryEvent::Called(_) = event {
-            if !is_open || operation.begins_transaction() {
-                (current, is_open) = (all.len(), operation.begins_transaction());
-                all.push(ObservedTransaction::new(operation, moment));
+            if !latest.is_open || operation.begins_transaction() {
+                *latest = LatestTransaction { index: transactions.len(), is_open: operation.begins_transaction() };
+                transactions.push(ObservedTransaction::new(operation, event_index));
             }
-            all[current].called(index, op, is_open);
+            transactions[latest.index].on_call(index, op, latest.is_open);
         } else if let Some(ended) = &operation.ended {
-            is_open &= !matches!(op, KVSOperation::Transaction(TransactionOp::Commit | TransactionOp::Abort));
-            all[current].returned(index, op, &ended.outcome, (!is_open).then_some(moment));
+            if matches!(op, KVSOperation::Transaction(TransactionOp::Commit | TransactionOp::Abort)) {
+                latest.is_open = false;
+            }
+            let transaction = &mut transactions[latest.index];
+            transaction.on_return(index, op, &ended.outcome);
+            if !latest.is_open {
+                transaction.outcome = commit_status(op, &ended.outcome, event_index);
+            }
         }
-        all[current].last_event = moment;
-        last.insert(client, (current, is_open));
+        transactions[latest.index].last_event = event_index;
     }
-    all
+    transactions
+}
+
+/// Returns how a transaction has ended, given its last operation and the index of the event in which that returned.
+fn commit_status(last_op: &KVSOperation, outcome: &Outcome, event_index: u32) -> CommitStatus {
+    if *last_op == KVSOperation::Transaction(TransactionOp::Abort) {
+        return CommitStatus::Aborted;
+    }
+    match outcome {
+        Outcome::Ok(response) if response.refusal().is_none() => CommitStatus::Committed { ended: event_index },
+        Outcome::Maybe | Outcome::MaybeClosed => CommitStatus::Unknown,
+        Outcome::Ok(_) | Outcome::Unavailable => CommitStatus::Aborted,
+    }
 }
 
 impl<'a> ObservedTransaction<'a> {
-    fn new(first: &Operation, moment: u32) -> Self {
+    fn new(first: &Operation, event_index: u32) -> Self {
         Self {
             client: first.client(),
             began_at: first.called,
             operations: Vec::new(),
-            began: moment,
-            last_event: moment,
+            began: event_index,
+            last_event: event_index,
             outcome: CommitStatus::Aborted,
             timestamp: None,
             accesses: Vec::new(),
         }
     }
 
-    fn called(&mut self, operation: usize, op: &'a KVSOperation, is_open: bool) {
+    fn on_call(&mut self, operation: usize, op: &'a KVSOperation, is_open: bool) {
         self.operations.push(operation);
         let write = |key, value| Access { operation, is_write: true, key, value, timestamp: None };
         match op {
@@ -88,13 +118,20 @@ impl<'a> ObservedTransaction<'a> {
             KVSOperation::Delete(key) => self.accesses.push(write(key, None)),
             _ => {}
         }
+
+        // A write outside of an explicit transaction commits by itself.
         if *op == KVSOperation::Transaction(TransactionOp::Commit) || (op.is_write() && !is_open) {
             self.outcome = CommitStatus::Unknown;
         }
     }
 
-    /// `end` is the index of this event if it ends the transaction.
-    fn returned(&mut self, operation: usize, op: &'a KVSOperation, outcome: &'a Outcome, end: Option<u32>) {
+    fn on_return(&mut self, operation: usize, op: &'a KVSOperation, outcome: &'a Outcome) {
+        if outcome.is_refused() {
+            // A write is recorded when it is called, so take it back.
+            self.accesses.retain(|access| access.operation != operation);
+            return;
+        }
+
         let read = |key, value, timestamp| Access { operation, is_write: false, key, value, timestamp };
         match (outcome, op) {
             (Outcome::Ok(KVSResponse::GetAt(found)), KVSOperation::Get(key)) => {
@@ -104,25 +141,16 @@ impl<'a> ObservedTransaction<'a> {
                 self.accesses.push(read(key, values.first(), None));
             }
             (Outcome::Ok(KVSResponse::PutAt(version)), _) => self.timestamp = Some(version.number),
-            _ if outcome.is_refused() => self.accesses.retain(|access| access.operation != operation),
             _ => {}
         }
-        let Some(ended) = end else { return };
-        self.outcome = match outcome {
-            _ if *op == KVSOperation::Transaction(TransactionOp::Abort) => CommitStatus::Aborted,
-            Outcome::Ok(response) if response.refusal().is_none() => CommitStatus::Committed { ended },
-            Outcome::Maybe | Outcome::MaybeClosed => CommitStatus::Unknown,
-            _ => CommitStatus::Aborted,
-        };
     }
 
-    /// Returns its last write of a key.
-    pub(crate) fn write(&self, key: &Key) -> Option<&Access<'a>> {
+    pub(crate) fn last_write(&self, key: &Key) -> Option<&Access<'a>> {
         self.accesses.iter().rfind(|access| access.is_write && access.key == key)
     }
 
-    /// Returns its reads of a key before it wrote the key itself.
-    pub(crate) fn reads(&self, key: &Key) -> impl Iterator<Item = &Access<'a>> {
+    /// Returns the transaction's reads of a key, up to its own first write of that key.
+    pub(crate) fn external_reads(&self, key: &Key) -> impl Iterator<Item = &Access<'a>> {
         self.accesses.iter().filter(move |access| access.key == key).take_while(|access| !access.is_write)
     }
 }

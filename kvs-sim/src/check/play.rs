@@ -4,7 +4,7 @@ use alloc::string::{String, ToString};
 
 use kvs_check::{Budget, Verdict};
 
-use super::{CheckedRun, Judge};
+use super::{CheckedRun, Judge, Proof};
 use crate::Runner;
 use crate::schedule::{
     ExpectedVerdict, Interpreter, LineError, Problem, RunLimits, Schedule, ScheduleOutcome, Statement,
@@ -17,12 +17,12 @@ pub fn play(schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutcome
     play_within(RunLimits::TOOL, schedule, observer)
 }
 
-/// Runs and judges a schedule within these limits.
+/// Like [`play`], but with custom limits on the run.
 pub fn play_within(limits: RunLimits, schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutcome {
     play_lines(limits, schedule, observer, &mut |_, _| {})
 }
 
-/// Like [`play_within`], and shows the run to `after_line` after each statement.
+/// Like [`play_within`], but also calls `after_line` after each statement.
 pub fn play_lines(
     limits: RunLimits,
     schedule: &Schedule,
@@ -31,40 +31,47 @@ pub fn play_lines(
 ) -> ScheduleOutcome {
     let mut interpreter = Interpreter::new(schedule, observer).within(limits);
     let mut judge = Judge::new(&schedule.config);
-    let (mut judged, mut wrong) = (0, None);
+    let mut verdicts_checked = 0;
+    let mut first_mismatch = None;
+
     while let Some(line) = interpreter.line()
         && interpreter.next_line(observer)
     {
         if let Statement::Set { .. } = line.statement {
+            // Changing an option can change what the store claims.
             judge = Judge::new(interpreter.runner().config());
         }
         // A wrong verdict doesn't end the run, so that readers can see all of it.
-        if let Some(expected) = interpreter.verdicts().get(judged) {
-            judged += 1;
-            wrong = wrong.or_else(|| failure(expected, &mut judge, &interpreter));
+        if let Some(expected) = interpreter.verdicts().get(verdicts_checked) {
+            verdicts_checked += 1;
+            if first_mismatch.is_none() {
+                first_mismatch = check_verdict(expected, &mut judge, interpreter.runner());
+            }
         }
         after_line(&line.statement, interpreter.runner());
     }
+
     let mut outcome = interpreter.finish();
-    let is_complete = !outcome.failure.as_ref().is_some_and(|failure| failure.problem.is_limit());
-    if is_complete && wrong.is_some() {
-        // It comes before the line at which the run has failed.
-        outcome.failure = wrong;
+    let has_hit_limit = outcome.failure.as_ref().is_some_and(|failure| failure.problem.is_limit());
+    if !has_hit_limit && first_mismatch.is_some() {
+        // Any other failure would have ended the run, so the wrong verdict came first.
+        outcome.failure = first_mismatch;
     }
     outcome
 }
 
-/// Judges the run so far. Returns None if the verdict is the expected one.
-fn failure(expected: &ExpectedVerdict, judge: &mut Judge, interpreter: &Interpreter<'_>) -> Option<LineError> {
-    let judgement = judge.judge_only(expected.guarantee, &CheckedRun::so_far(interpreter.runner()), Budget::PATIENT);
-    let found = actual_verdict(expected, judgement.map(|judgement| judgement.verdict))?;
+/// Judges the run so far, and returns an error if the verdict is not the expected one.
+fn check_verdict(expected: &ExpectedVerdict, judge: &mut Judge, runner: &Runner) -> Option<LineError> {
+    let judgment = judge.judge_only(expected.guarantee, &CheckedRun::so_far(runner), Budget::PATIENT);
+    let found = describe_mismatch(expected, judgment.map(|judgment| judgment.verdict))?;
+
     let word = if expected.holds { "holds" } else { "broken" };
     let expected_words = format!("{} {word}", expected.guarantee.name());
     Some(LineError { line: expected.line, problem: Problem::Expected { expected: expected_words, found } })
 }
 
-/// Describes the actual verdict. None if it is the expected one.
-fn actual_verdict(expected: &ExpectedVerdict, verdict: Option<Verdict<super::Proof>>) -> Option<String> {
+/// Describes the actual verdict, if it differs from the expected one.
+fn describe_mismatch(expected: &ExpectedVerdict, verdict: Option<Verdict<Proof>>) -> Option<String> {
     match verdict {
         Some(Verdict::Holds) => (!expected.holds).then(|| "it holds".to_string()),
         Some(Verdict::Broken(proof)) => expected.holds.then(|| format!("it is broken: {}", proof.what)),

@@ -1,7 +1,7 @@
 //! Checks convergence by what clients read, for servers whose states can't be compared.
 //!
-//! The check looks at the run itself to see whether it is calm. So it stays valid when shrinking removes the input
-//! that ended a fault.
+//! Only *late* reads count, which begin long after the last fault and the last write of their key. The check works out
+//! from the run itself whether all faults have ended, so it stays valid if shrinking removes the input that ended one.
 
 use alloc::vec::Vec;
 
@@ -10,20 +10,23 @@ use kvs_process::model::{KVSOperation, Key, Outcome, Value};
 use kvs_process::random::Probability;
 use kvs_process::time::{Span, Time};
 
+use super::run::{has_held_messages, is_running};
 use super::{CheckedRun, Proof};
-use crate::Input;
-use crate::world::MessageStatus;
+use crate::{Input, Operation};
 
-/// How long such servers may take to recover from faults, and to spread a write.
+/// How long servers may take to recover from faults and to spread a write, before their replies have to agree.
 pub const RECOVERY: Span = Span::from_secs(5);
 
 /// Checks that all late reads of a key return the same values, and that a confirmed write hasn't just vanished.
 pub(super) fn convergence(run: &CheckedRun<'_>) -> Verdict<Proof> {
-    let Some(calm) = calm_since(run) else { return Verdict::Undecided(Undecided::NotYet("a fault is still active")) };
-    let reads: Vec<_> = (0..run.operations().len()).filter_map(|index| late_read(run, index, calm)).collect();
+    let Some(faults_ended) = end_of_faults(run) else {
+        return Verdict::Undecided(Undecided::NotYet("a fault is still active"));
+    };
+    let reads: Vec<_> = (0..run.operations().len()).filter_map(|index| late_read(run, index, faults_ended)).collect();
     if reads.is_empty() {
         return Verdict::Undecided(Undecided::NotYet("no client has read long enough after the last write"));
     }
+
     let broken = |what, operations| {
         Verdict::Broken(Proof {
             operations,
@@ -41,20 +44,25 @@ pub(super) fn convergence(run: &CheckedRun<'_>) -> Verdict<Proof> {
     Verdict::Holds
 }
 
-/// A read that began [`RECOVERY`] after the last fault and the last write of its key.
+/// A read that began at least [`RECOVERY`] after the last fault and the last write of its key.
 struct LateRead<'a> {
     index: usize,
     key: &'a Key,
     values: &'a [Value],
 }
 
-fn late_read<'a>(run: &CheckedRun<'a>, index: usize, calm: Time) -> Option<LateRead<'a>> {
+/// Returns the operation with this index, if it is a late read that got a reply.
+fn late_read<'a>(run: &CheckedRun<'a>, index: usize, faults_ended: Time) -> Option<LateRead<'a>> {
     let read = &run.operations()[index];
-    let (KVSOperation::Get(key), Outcome::Ok(reply)) = (read.op(), &run.ended(index)?.outcome) else { return None };
+    let KVSOperation::Get(key) = read.op() else { return None };
+    let Outcome::Ok(reply) = &run.ended(index)?.outcome else { return None };
+    let values = reply.values()?;
+
     let is_long_before = |time| time + RECOVERY <= read.called;
     let mut writes = run.operations().iter().rev().filter(|other| other.op().writes(key));
-    let is_late = is_long_before(calm) && writes.all(|it| it.ended.as_ref().is_some_and(|end| is_long_before(end.at)));
-    is_late.then_some(LateRead { index, key, values: reply.values()? })
+    let is_late = is_long_before(faults_ended)
+        && writes.all(|write| write.ended.as_ref().is_some_and(|ended| is_long_before(ended.at)));
+    is_late.then_some(LateRead { index, key, values })
 }
 
 /// Whether a put of the key was confirmed, and neither a delete nor a crash can have removed it.
@@ -62,13 +70,15 @@ fn must_have_value(run: &CheckedRun<'_>, key: &Key) -> bool {
     let mut writes = run.operations().iter().filter(|operation| operation.op().writes(key));
     run.world.crashes() == 0
         && writes.clone().all(|write| matches!(write.op(), KVSOperation::Put(..) | KVSOperation::Cas(..)))
-        && writes.any(crate::Operation::is_answered)
+        && writes.any(Operation::is_answered)
 }
 
-/// Returns when the last fault ended; None if one is still going on.
-fn calm_since(run: &CheckedRun<'_>) -> Option<Time> {
-    let (world, usual) = (run.world, run.config.links);
-    let (mut since, mut links, mut holds) = (Time::ZERO, usual, Vec::new());
+/// Returns when the last fault ended, or `None` if a fault is still active. Any input but a call counts as a fault.
+fn end_of_faults(run: &CheckedRun<'_>) -> Option<Time> {
+    let CheckedRun { world, config, .. } = run;
+    let mut last_change = Time::ZERO;
+    let mut links = config.links;
+    let mut holds = Vec::new();
     for (moment, input) in run.inputs {
         match input {
             Input::Call { .. } => continue,
@@ -77,13 +87,14 @@ fn calm_since(run: &CheckedRun<'_>) -> Option<Time> {
             Input::Release(pattern) => holds.retain(|held| *held != pattern),
             _ => {}
         }
-        since = moment.time;
+        last_change = moment.time;
     }
-    let is_calm = run.config.server_ids().all(|server| world.is_up(server) && !world.is_paused(server))
+
+    let is_healthy = config.server_ids().all(|server| is_running(world, server))
         && world.cuts().next().is_none()
         && holds.is_empty()
-        && world.in_flight().iter().all(|(_, status, _)| *status != MessageStatus::Held)
+        && !has_held_messages(world)
         && links.loss == Probability::NEVER
-        && links.latency_max <= usual.latency_max;
-    is_calm.then_some(since)
+        && links.latency_max <= config.links.latency_max;
+    is_healthy.then_some(last_change)
 }

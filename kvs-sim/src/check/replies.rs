@@ -1,103 +1,194 @@
-//! Checks replies to requests without keys, against the model of their object.
+//! Checks the replies of stores that hold a single set or counter instead of keys.
+//!
+//! A read may reflect any update that was sent before the read ended. It must reflect the updates that were confirmed
+//! at least [`SPREADING`] before it began, unless a fault has kept the servers from exchanging messages.
 
+use alloc::string::String;
 use alloc::vec::Vec;
+use core::ops::RangeInclusive;
 
 use kvs_process::data::SortedSet;
-use kvs_process::model::{KVSOperation, Keyless, ObjectModel, Outcome, Value, Workload};
-use kvs_process::time::Time;
+use kvs_process::model::{KVSOperation, Keyless, ObjectModel, Value, Workload};
+use kvs_process::time::{Span, Time};
 
-use super::mistake::{SPREADING, WrongRead, WrongReadKind, answered, spreading_began};
-use crate::world::{MessageStatus, Moment, World};
+use super::proof::Proof;
+use super::run::{has_held_messages, is_refused, is_running, successful_reply};
+use crate::world::{Moment, World};
 use crate::{Input, Operation};
 
-/// An addition, as far as a read can know of it.
-struct Sent<'a> {
-    index: usize,
-    value: &'a Value,
-    /// Whether it was confirmed so long before the read that the read must contain it.
-    is_old: bool,
+/// How long a write may take to appear at other servers, if nothing keeps them from exchanging messages. Jepsen's
+/// tests wait for as long before their last reads.
+pub(crate) const SPREADING: Span = Span::from_secs(10);
+
+/// A wrong reply to a read of a set or a counter.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct WrongRead {
+    /// The index of the read in the history.
+    pub read: usize,
+    /// The way in which the reply is wrong.
+    pub kind: WrongReadKind,
+    /// Set if the reply is merely out of date. A fault after this time may have delayed the missing update, and so
+    /// excuses the reply.
+    pub excused_after: Option<Time>,
+}
+
+/// The ways in which a read of a set or a counter can be wrong.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum WrongReadKind {
+    /// The set has an element that no client had sent.
+    Invented(Value),
+    /// The set has an element twice.
+    Repeated(Value),
+    /// The set lacks an element whose write was confirmed long before.
+    Lacking {
+        /// The index of the write in the history.
+        write: usize,
+        /// The missing element.
+        element: Value,
+    },
+    /// The counter has a wrong value. The text says what was expected, such as `3` or `between 1 and 4`.
+    WrongSum(String),
 }
 
 impl WrongRead {
-    /// Checks the reply to the operation with this index. None unless it is a wrong reply to a read.
-    pub(super) fn of(workload: Workload, operations: &[Operation], index: usize) -> Option<Self> {
+    /// Checks the operation with this index. Returns `None` if it is not an answered read, or if its reply is right.
+    pub(super) fn detect(workload: Workload, operations: &[Operation], index: usize) -> Option<Self> {
         let read = &operations[index];
         let KVSOperation::Keyless(Keyless::Read) = read.op() else { return None };
-        let (at, response) = answered(read)?;
-        let check = match workload.model()? {
-            ObjectModel::Set => wrong_set,
-            ObjectModel::Counter => wrong_sum,
+        let (ended, response) = successful_reply(read)?;
+        let model = workload.model()?;
+        let values = response.values()?;
+
+        let updates = possible_updates(operations, read.called, ended);
+        let spreading_began = Time::from_us(read.called.as_us().saturating_sub(SPREADING.as_us()));
+        match model {
+            ObjectModel::Set => check_set(index, values, &updates, spreading_began),
+            ObjectModel::Counter => check_counter(index, values, &updates, spreading_began),
+        }
+    }
+
+    /// Whether the reply is merely out of date, and a current or recent fault may have delayed the missing update.
+    pub(super) fn is_excused(&self, world: &World, inputs: &[(Moment, Input)]) -> bool {
+        let Some(excused_after) = self.excused_after else { return false };
+        let last_disturbance = inputs.iter().rfind(|(_, input)| !input.makes_requests());
+        has_held_messages(world)
+            || world.cuts().next().is_some()
+            || world.node_ids().any(|node| !is_running(world, node))
+            || last_disturbance.is_some_and(|(moment, _)| moment.time > excused_after)
+    }
+
+    /// Returns the operations that prove the reply wrong. The read comes last.
+    pub(super) fn operations(&self) -> Vec<usize> {
+        match self.kind {
+            WrongReadKind::Lacking { write, .. } => vec![write, self.read],
+            _ => vec![self.read],
+        }
+    }
+
+    pub(super) fn proof(&self) -> Proof {
+        let what = match &self.kind {
+            WrongReadKind::Invented(value) => format!("a read returned {value}, which no client had sent"),
+            WrongReadKind::Repeated(value) => format!("a read returned {value} twice"),
+            WrongReadKind::Lacking { element, .. } => {
+                format!("a read lacks {element}, which was confirmed long before")
+            }
+            WrongReadKind::WrongSum(sum) => format!("a read returned a wrong sum: it must be {sum}"),
         };
-        check(index, response.values()?, &sent(operations, read.called, at), spreading_began(read))
+        Proof { operations: self.operations(), what }
     }
 }
 
-/// Returns the writes that a read may contain.
-fn sent(operations: &[Operation], called: Time, at: Time) -> Vec<Sent<'_>> {
-    let known = operations.iter().enumerate().filter(|(_, operation)| operation.called <= at);
-    let sent = known.filter_map(|(index, operation)| {
-        let (_, value) = operation.op().as_update()?;
-        let (end, response) = match operation.ended.as_ref().map(|ended| (ended.at, &ended.outcome)) {
-            Some((end, Outcome::Ok(response))) => (Some(end), Some(response)),
-            _ => (None, None),
-        };
-        // A refused write has no effect.
-        let is_refused = response.is_some_and(|response| response.refusal().is_some());
-        let is_old = end.is_some_and(|end| end + SPREADING <= called);
-        (!is_refused).then_some(Sent { index, value, is_old })
-    });
-    sent.collect()
+/// An addition to the set or the counter that a certain read may have seen.
+struct PossibleUpdate<'a> {
+    /// The index of the update in the history.
+    index: usize,
+    value: &'a Value,
+    /// Whether the update was confirmed so long before the read that the read must reflect it.
+    is_required: bool,
 }
 
-fn wrong_set(read: usize, values: &[Value], sent: &[Sent<'_>], since: Time) -> Option<WrongRead> {
-    let all: SortedSet<&Value> = sent.iter().map(|write| write.value).collect();
-    if let Some(value) = values.iter().find(|value| !all.contains(value)) {
+fn possible_updates(operations: &[Operation], read_called: Time, read_ended: Time) -> Vec<PossibleUpdate<'_>> {
+    let mut updates = Vec::new();
+    for (index, operation) in operations.iter().enumerate() {
+        if operation.called > read_ended || is_refused(operation) {
+            continue;
+        }
+        let Some((_, value)) = operation.op().as_update() else { continue };
+        let is_required = successful_reply(operation).is_some_and(|(at, _)| at + SPREADING <= read_called);
+        updates.push(PossibleUpdate { index, value, is_required });
+    }
+    updates
+}
+
+fn check_set(
+    read: usize,
+    values: &[Value],
+    updates: &[PossibleUpdate<'_>],
+    spreading_began: Time,
+) -> Option<WrongRead> {
+    let sent: SortedSet<&Value> = updates.iter().map(|update| update.value).collect();
+    if let Some(value) = values.iter().find(|value| !sent.contains(value)) {
         return Some(WrongRead { read, kind: WrongReadKind::Invented(value.clone()), excused_after: None });
     }
-    let found: SortedSet<&Value> = values.iter().collect();
-    if let Some((_, value)) = values.iter().enumerate().find(|(index, value)| values[..*index].contains(value)) {
-        return Some(WrongRead { read, kind: WrongReadKind::Repeated(value.clone()), excused_after: None });
+
+    for (index, value) in values.iter().enumerate() {
+        if values[..index].contains(value) {
+            return Some(WrongRead { read, kind: WrongReadKind::Repeated(value.clone()), excused_after: None });
+        }
     }
-    let missing = sent.iter().find(|write| write.is_old && !found.contains(&write.value))?;
+
+    let found: SortedSet<&Value> = values.iter().collect();
+    let missing = updates.iter().find(|update| update.is_required && !found.contains(&update.value))?;
     Some(WrongRead {
         read,
-        kind: WrongReadKind::Lacking(missing.index, missing.value.clone()),
-        excused_after: Some(since),
+        kind: WrongReadKind::Lacking { write: missing.index, element: missing.value.clone() },
+        excused_after: Some(spreading_began),
     })
 }
 
-fn wrong_sum(read: usize, values: &[Value], sent: &[Sent<'_>], since: Time) -> Option<WrongRead> {
-    let number = |value: &Value| value.as_str().parse::<i64>().ok();
-    let found = values.first().and_then(number);
-    // Additions that need not have arrived widen the range.
-    let between = |must: &dyn Fn(&Sent<'_>) -> bool| {
-        sent.iter().fold((0_i64, 0_i64), |(least, most), write| {
-            let amount = number(write.value).unwrap_or_default();
-            let (less, more) = if must(write) { (amount, amount) } else { (amount.min(0), amount.max(0)) };
-            (least.saturating_add(less), most.saturating_add(more))
-        })
-    };
-    let is_in = |(least, most): (i64, i64)| found.is_some_and(|found| (least..=most).contains(&found));
-    let (possible, in_time) = (between(&|_| false), between(&|write| write.is_old));
-    let ((least, most), excused_after) = match (is_in(possible), is_in(in_time)) {
-        (false, _) => (possible, None),
-        (true, false) => (in_time, Some(since)),
-        (true, true) => return None,
-    };
-    let sum = if least == most { format!("{least}") } else { format!("between {least} and {most}") };
-    Some(WrongRead { read, kind: WrongReadKind::WrongSum(sum), excused_after })
+fn check_counter(
+    read: usize,
+    values: &[Value],
+    updates: &[PossibleUpdate<'_>],
+    spreading_began: Time,
+) -> Option<WrongRead> {
+    let sum = values.first().and_then(parse_amount);
+
+    let possible = range_of_sums(updates, |_| false);
+    if !sum.is_some_and(|sum| possible.contains(&sum)) {
+        return Some(WrongRead { read, kind: wrong_sum(possible), excused_after: None });
+    }
+
+    let up_to_date = range_of_sums(updates, |update| update.is_required);
+    if !sum.is_some_and(|sum| up_to_date.contains(&sum)) {
+        return Some(WrongRead { read, kind: wrong_sum(up_to_date), excused_after: Some(spreading_began) });
+    }
+    None
 }
 
-/// Whether a write is only late, and something has kept servers from exchanging messages while it had to arrive.
-pub(super) fn is_excused(mistake: &WrongRead, world: &World, inputs: &[(Moment, Input)]) -> bool {
-    let Some(since) = mistake.excused_after else { return false };
-    let is_away = |node| !world.is_up(node) || world.is_paused(node);
-    let is_held = world.in_flight().iter().any(|(_, status, _)| *status == MessageStatus::Held);
-    let last = inputs.iter().rev().find(|(_, input)| !input.makes_requests());
-    is_held
-        || world.cuts().next().is_some()
-        || world.node_ids().any(is_away)
-        || last.is_some_and(|(moment, _)| moment.time > since)
+/// Returns the bounds of the counter if it includes each update for which `has_arrived` is true, and any of the others.
+fn range_of_sums(updates: &[PossibleUpdate<'_>], has_arrived: fn(&PossibleUpdate<'_>) -> bool) -> RangeInclusive<i64> {
+    let mut min = 0_i64;
+    let mut max = 0_i64;
+    for update in updates {
+        let amount = parse_amount(update.value).unwrap_or_default();
+        if has_arrived(update) || amount < 0 {
+            min = min.saturating_add(amount);
+        }
+        if has_arrived(update) || amount > 0 {
+            max = max.saturating_add(amount);
+        }
+    }
+    min..=max
+}
+
+fn parse_amount(value: &Value) -> Option<i64> {
+    value.as_str().parse().ok()
+}
+
+fn wrong_sum(expected: RangeInclusive<i64>) -> WrongReadKind {
+    let (min, max) = expected.into_inner();
+    WrongReadKind::WrongSum(if min == max { format!("{min}") } else { format!("between {min} and {max}") })
 }
 
 #[cfg(test)]
@@ -106,15 +197,22 @@ mod tests {
 
     #[test]
     fn a_set_has_each_old_element_once_and_none_that_was_not_sent() {
-        let [old, new, other] = ["old", "new", "other"].map(Value::abridged);
-        let sent = [Sent { index: 0, value: &old, is_old: true }, Sent { index: 1, value: &new, is_old: false }];
-        let mistake = |read: &[&Value]| {
+        let old = Value::abridged("old");
+        let new = Value::abridged("new");
+        let other = Value::abridged("other");
+        let updates = [
+            PossibleUpdate { index: 0, value: &old, is_required: true },
+            PossibleUpdate { index: 1, value: &new, is_required: false },
+        ];
+        let check = |read: &[&Value]| {
             let values: Vec<Value> = read.iter().copied().cloned().collect();
-            wrong_set(2, &values, &sent, Time::ZERO).map(|mistake| mistake.kind)
+            check_set(2, &values, &updates, Time::ZERO).map(|wrong_read| wrong_read.kind)
         };
-        assert!(mistake(&[&old]).is_none() && mistake(&[&new, &old]).is_none());
-        assert!(matches!(mistake(&[&old, &other]), Some(WrongReadKind::Invented(value)) if value == other));
-        assert!(matches!(mistake(&[&old, &new, &old]), Some(WrongReadKind::Repeated(value)) if value == old));
-        assert!(matches!(mistake(&[&new]), Some(WrongReadKind::Lacking(0, _))));
+
+        assert!(check(&[&old]).is_none());
+        assert!(check(&[&new, &old]).is_none());
+        assert!(matches!(check(&[&old, &other]), Some(WrongReadKind::Invented(value)) if value == other));
+        assert!(matches!(check(&[&old, &new, &old]), Some(WrongReadKind::Repeated(value)) if value == old));
+        assert!(matches!(check(&[&new]), Some(WrongReadKind::Lacking { write: 0, .. })));
     }
 }

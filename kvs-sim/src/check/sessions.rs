@@ -1,4 +1,8 @@
-//! The operations of a run as sessions of clients, for the guarantees that don't depend on real time.
+//! Checks the guarantees that don't depend on real time: sequential consistency, causal consistency, and the session
+//! guarantees such as "read your writes".
+//!
+//! A session is the sequence of operations of one client. The checkers in [`kvs_check`] work on plain numbers, so this
+//! module numbers the sessions, keys and values of a run, and maps the checkers' proofs back to the run's history.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -14,84 +18,88 @@ use kvs_process::routing::map::ShardMap;
 use kvs_process::store::{CausalityTracking, ClusterConfig};
 
 use super::proof::Proof;
-use super::translation::{answered, called};
+use super::translation::{translate_call, translate_reply};
 use crate::world::Moment;
 use crate::{Input, Operation};
+
+/// The epoch of the view with which a cluster starts.
+const FIRST_EPOCH: u32 = 1;
 
 /// The sessions of all clients, and the checks of what they saw.
 #[derive(Clone)]
 pub(super) struct SessionChecks {
-    /// Whether these checks understand all operations so far: puts, gets and deletes of single keys, and reads of
-    /// several that aren't atomic.
-    pub(super) is_plain: bool,
+    /// Whether the checkers can model every operation so far. They support puts, gets and deletes of single keys, and
+    /// non-atomic reads of several keys. Once this is false, no more operations are recorded.
+    pub(super) supports_all_operations: bool,
     /// Whether all operations are atomic.
     is_atomic: bool,
     /// Whether a delete removes only values that its client had read or written.
-    deletes_what_it_knew: bool,
+    deletes_only_known_values: bool,
     /// Whether a read of several keys must include the dependencies of everything that it returns.
-    reads_are_closed: bool,
+    has_causally_closed_reads: bool,
     keys: Numbers<Key>,
     values: Numbers<Value>,
     sessions: Numbers<ClientId>,
     causal: CausalHistory,
     sequential: SequentialConsistency<StoreModel>,
-    /// The verdict of `sequential`, if nothing has happened since.
+    /// The cached verdict of `sequential`. Each call and each return clears it.
     sequential_verdict: Option<Verdict<Vec<u32>>>,
-    /// Map operation numbers of `causal` and `sequential` to indices into the history.
-    indices: Vec<usize>,
-    ordered: Vec<usize>,
+    /// For each operation in `causal`, its index in the run's history.
+    causal_indices: Vec<usize>,
+    /// For each operation in `sequential`, its index in the run's history.
+    sequential_indices: Vec<usize>,
     /// The shard map of each view by epoch.
     maps: SortedMap<u32, Arc<ShardMap>>,
 }
 
 impl SessionChecks {
-    /// `first` is the shard map at the start.
-    pub(super) fn new(config: &ClusterConfig, first: Arc<ShardMap>) -> Self {
+    pub(super) fn new(config: &ClusterConfig, initial_map: Arc<ShardMap>) -> Self {
         let may_evict = config.values.evicts();
         Self {
-            is_plain: !may_evict && !config.takes(OperationKind::ConditionalPut),
+            supports_all_operations: !may_evict && !config.takes(OperationKind::ConditionalPut),
             is_atomic: config.takes(OperationKind::Command),
-            deletes_what_it_knew: config.causality_tracking() == Some(CausalityTracking::Dots),
-            reads_are_closed: config.causality_tracking() == Some(CausalityTracking::Dependencies),
+            deletes_only_known_values: config.causality_tracking() == Some(CausalityTracking::Dots),
+            has_causally_closed_reads: config.causality_tracking() == Some(CausalityTracking::Dependencies),
             keys: Numbers::new(),
             values: Numbers::new(),
             sessions: Numbers::new(),
             causal: CausalHistory::default(),
             sequential: SequentialConsistency::new(StoreModel { has_one_key: true }),
             sequential_verdict: None,
-            indices: Vec::new(),
-            ordered: Vec::new(),
-            maps: SortedMap::from([(1, first)]),
+            causal_indices: Vec::new(),
+            sequential_indices: Vec::new(),
+            maps: SortedMap::from([(FIRST_EPOCH, initial_map)]),
         }
     }
 
-    /// Learns the shard maps of the announced views. `first` is the one at the start.
-    pub(super) fn learn_views(&mut self, first: &ShardMap, inputs: &[(Moment, Input)]) {
+    /// Records the shard map of each view that `inputs` announce.
+    pub(super) fn learn_views(&mut self, initial_map: &ShardMap, inputs: &[(Moment, Input)]) {
         for (_, input) in inputs {
             if let Input::View { view, .. } = input
                 && self.maps.get(&view.epoch).is_none_or(|known| **known.view() != *view)
             {
-                self.maps.insert(view.epoch, first.of(Arc::new(view.clone())).into());
+                self.maps.insert(view.epoch, initial_map.of(Arc::new(view.clone())).into());
             }
         }
     }
 
-    /// Looks for violations of a variant of causal consistency, without deciding which delete a read saw.
-    pub(super) fn judge_causes(&self, notion: Notion, budget: Budget) -> Verdict<Proof> {
-        self.proven(self.causal.find_patterns(notion, budget))
+    /// Looks for violations of causal consistency, fast enough to run after every reply. It misses violations that
+    /// depend on which delete a read has seen.
+    pub(super) fn find_causal_violation(&self, notion: Notion, budget: Budget) -> Verdict<Proof> {
+        self.with_proof(self.causal.find_patterns(notion, budget))
     }
 
-    /// Also decides that, which is too slow to do after every reply.
-    pub(super) fn confirm_causes(&self, notion: Notion, budget: Budget) -> Verdict<Proof> {
-        self.proven(self.causal.judge(notion, budget))
+    /// Judges causal consistency completely. This is too slow to run after every reply.
+    pub(super) fn judge_causal(&self, notion: Notion, budget: Budget) -> Verdict<Proof> {
+        self.with_proof(self.causal.judge(notion, budget))
     }
 
-    fn proven(&self, found: Verdict<BadPattern>) -> Verdict<Proof> {
-        found.map(|found| Proof::new(&self.indices, &found.operations, found.pattern.meaning()))
+    fn with_proof(&self, verdict: Verdict<BadPattern>) -> Verdict<Proof> {
+        verdict.map(|found| Proof::new(&self.causal_indices, &found.operations, found.pattern.meaning()))
     }
 
-    pub(super) fn judge_session(&self, which: SessionGuarantee) -> Verdict<Proof> {
-        let what = match which {
+    pub(super) fn judge_session(&self, guarantee: SessionGuarantee) -> Verdict<Proof> {
+        let what = match guarantee {
             SessionGuarantee::ReadYourWrites => {
                 "a client wrote a key and then read the value that its write had replaced"
             }
@@ -99,39 +107,47 @@ impl SessionChecks {
             SessionGuarantee::MonotonicWrites => "a client saw two writes of another client in the wrong order",
             SessionGuarantee::WritesFollowReads => "a client saw a write, but not what its writer had read before",
         };
-        self.causal.judge_sessions(which).map(|found| Proof::new(&self.indices, &found, what))
+        self.causal.judge_sessions(guarantee).map(|found| Proof::new(&self.causal_indices, &found, what))
     }
 
     /// Searches for one order of all operations that keeps the order of each session.
-    pub(super) fn judge_order(&mut self, budget: Budget) -> Verdict<Proof> {
+    pub(super) fn judge_sequential(&mut self, budget: Budget) -> Verdict<Proof> {
         let verdict = self.sequential_verdict.take().unwrap_or_else(|| self.sequential.judge(budget));
         if !matches!(verdict, Verdict::Undecided(_)) {
             self.sequential_verdict = Some(verdict.clone());
         }
         let what = "no order explains these replies, even if real time doesn't count";
-        verdict.map(|found| Proof::new(&self.ordered, &found, what))
+        verdict.map(|found| Proof::new(&self.sequential_indices, &found, what))
     }
 
-    pub(super) fn called(&mut self, index: usize, operation: &Operation) {
-        self.is_plain &= match operation.op() {
+    /// Records the call of the operation with this index in the history.
+    pub(super) fn on_call(&mut self, index: usize, operation: &Operation) {
+        self.supports_all_operations &= match operation.op() {
             KVSOperation::Put(..) | KVSOperation::Get(_) | KVSOperation::Delete(_) => true,
             KVSOperation::Cas(..) => false,
             _ => !self.is_atomic,
         };
-        if !self.is_plain {
+        if !self.supports_all_operations {
             return;
         }
+
         self.sequential_verdict = None;
         let session = number(&mut self.sessions, &operation.id.client);
         let keys: Vec<u32> = operation.op().keys().iter().map(|key| number(&mut self.keys, key)).collect();
-        let (Some(_), [key]) = (operation.op().key(), &keys[..]) else { return };
-        self.sequential.call(session, *key, called(operation.op()));
-        self.ordered.push(index);
+        if operation.op().key().is_none() {
+            return;
+        }
+        let [key] = &keys[..] else { return };
+
+        self.sequential.call(session, *key, translate_call(operation.op()));
+        self.sequential_indices.push(index);
+
+        // Writes enter the causal history when they are called, and reads when they return.
         match operation.op() {
             KVSOperation::Put(_, value) => {
                 self.causal.write(session, *key, Some(number(&mut self.values, value)));
             }
-            KVSOperation::Delete(_) if self.deletes_what_it_knew => {
+            KVSOperation::Delete(_) if self.deletes_only_known_values => {
                 self.causal.delete_known(session, *key);
             }
             KVSOperation::Delete(_) => {
@@ -139,66 +155,83 @@ impl SessionChecks {
             }
             _ => return,
         }
-        self.indices.push(index);
+        self.causal_indices.push(index);
     }
 
-    pub(super) fn returned(&mut self, index: usize, operation: &Operation) {
+    /// Records the return of the operation with this index in the history.
+    pub(super) fn on_return(&mut self, index: usize, operation: &Operation) {
         let response = match operation.ended.as_ref().map(|ended| &ended.outcome) {
-            Some(Outcome::Ok(response)) => Some(response).filter(|response| response.refusal().is_none()),
-            Some(Outcome::Unavailable) => None,
+            Some(Outcome::Ok(response)) if response.refusal().is_none() => Some(response),
+            Some(Outcome::Ok(_) | Outcome::Unavailable) => None,
             // An operation with an unknown outcome stays open.
             Some(Outcome::Maybe | Outcome::MaybeClosed) | None => return,
         };
-        // The other checks don't understand that a write had no effect.
-        self.is_plain &= response.is_some() || !operation.op().is_write();
-        if !self.is_plain {
+        if response.is_none() && operation.op().is_write() {
+            // The write had no effect, but it can't be taken out of the causal history again.
+            self.supports_all_operations = false;
+        }
+        if !self.supports_all_operations {
             return;
         }
+
         self.sequential_verdict = None;
-        if let Ok(number) = self.ordered.binary_search(&index) {
-            let op = response.map_or_else(StoreOp::nothing, |response| answered(operation.op(), response));
+        if let Ok(number) = self.sequential_indices.binary_search(&index) {
+            let op = response.map_or_else(StoreOp::nothing, |response| translate_reply(operation.op(), response));
             self.sequential.returned(u32::try_from(number).unwrap_or(u32::MAX), op);
         }
+        if let Some(response) = response {
+            self.add_causal_reads(index, operation, response);
+        }
+    }
+
+    /// Adds a read to the causal history for each key in a response.
+    ///
+    /// If several keys are read together, each value must reflect the dependencies of all the others. Such reads are
+    /// added twice, so that in the second round each key is read after every other key.
+    fn add_causal_reads(&mut self, index: usize, operation: &Operation, response: &KVSResponse) {
         match (operation.op(), response) {
-            (KVSOperation::Get(key), Some(KVSResponse::GetResult { values, .. })) => {
-                self.causally_read(index, operation, key, values);
+            (KVSOperation::Get(key), KVSResponse::GetResult { values, .. }) => {
+                self.add_causal_read(index, operation, key, values);
             }
-            // Shards answer at different moments. Their answers say something about causality only if clients make such
-            // reads causally closed.
-            (KVSOperation::MGet(_), Some(response)) if self.reads_are_closed => {
+            // Shards answer at different moments, so their answers need not be consistent with each other unless the
+            // client tracks dependencies.
+            (KVSOperation::MGet(_), _) if self.has_causally_closed_reads => {
                 for item in response.items().iter().chain(response.items()) {
-                    self.causally_read(index, operation, &item.key, &item.values);
+                    self.add_causal_read(index, operation, &item.key, &item.values);
                 }
             }
-            (KVSOperation::GetAll, Some(response)) => {
-                let read = self.read_of_all(response);
-                // Twice, because all keys are read at one moment: each read must also reflect what the others depend
-                // on.
-                for (key, values) in read.iter().chain(&read) {
-                    self.causally_read(index, operation, key, values);
+            (KVSOperation::GetAll, _) => {
+                let contents = self.shard_contents(response);
+                for (key, values) in contents.iter().chain(&contents) {
+                    self.add_causal_read(index, operation, key, values);
                 }
             }
             _ => {}
         }
     }
 
-    fn causally_read(&mut self, index: usize, operation: &Operation, key: &Key, values: &[Value]) {
+    fn add_causal_read(&mut self, index: usize, operation: &Operation, key: &Key, values: &[Value]) {
         let session = number(&mut self.sessions, &operation.id.client);
         let key = number(&mut self.keys, key);
         let values: Vec<u32> = values.iter().map(|value| number(&mut self.values, value)).collect();
         self.causal.read(session, key, values);
-        self.indices.push(index);
+        self.causal_indices.push(index);
     }
 
-    /// Returns what a read of all keys of a shard saw. Known keys that the answer doesn't name had no value.
-    fn read_of_all(&self, response: &KVSResponse) -> Vec<(Key, Vec<Value>)> {
+    /// Returns the values that a `GetAll` found for each known key of its shard. A key that is missing from the
+    /// response counts as read without a value.
+    fn shard_contents(&self, response: &KVSResponse) -> Vec<(Key, Vec<Value>)> {
         let KVSResponse::All { shard, epoch, items } = response else { return Vec::new() };
         let Some(map) = self.maps.get(epoch) else { return Vec::new() };
-        let is_of_shard = |key: &&Key| map.shard_of(key).name.as_str() == &**shard;
-        let values = |key: &Key| {
-            let item = items.iter().find(|item| item.key == *key);
-            item.map(|item| item.values.clone()).unwrap_or_default()
-        };
-        self.keys.keys().filter(is_of_shard).map(|key| (key.clone(), values(key))).collect()
+
+        self.keys
+            .keys()
+            .filter(|key| map.shard_of(key).name.as_str() == &**shard)
+            .map(|key| {
+                let item = items.iter().find(|item| item.key == *key);
+                let values = item.map(|item| item.values.clone()).unwrap_or_default();
+                (key.clone(), values)
+            })
+            .collect()
     }
 }

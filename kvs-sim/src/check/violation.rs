@@ -21,7 +21,7 @@ pub enum Property {
     Claim(Guarantee),
     /// A guarantee under all faults, whether or not the store claims it.
     Goal(Guarantee),
-    /// Liveness: after the faults, the store serves its clients, and its own conditions come true.
+    /// Liveness: once the faults end, the store serves its clients again and meets its own liveness conditions.
     Progress,
 }
 
@@ -35,7 +35,7 @@ impl Property {
         }
     }
 
-    /// Returns the guarantee, if the property is one.
+    /// Returns the guarantee of a claim or a goal, and `None` for other properties.
     pub fn guarantee(self) -> Option<Guarantee> {
         match self {
             Self::Claim(guarantee) | Self::Goal(guarantee) => Some(guarantee),
@@ -47,15 +47,16 @@ impl Property {
 /// A property that does not hold, and the evidence.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// The property. Shrinking keeps it.
+    /// The property that is violated. A shrunk run must still violate the same property.
     pub property: Property,
-    /// The node that violates it, if a single one does.
+    /// The node at fault, if the violation can be attributed to a single node.
     pub node: Option<NodeId>,
     /// The operations that prove it, as indices into the history, in no fixed order.
     pub operations: Vec<usize>,
-    /// A description, with the keys, values and requests involved. Nodes can have their IDs in it, such as `n2`.
+    /// A description, with the keys, values and requests involved. It can refer to nodes by ID, such as `n2`.
     pub what: String,
-    /// Whether a user's code has written the description. Then a word such as `n2` may be data, and stays as it is.
+    /// Whether the description comes from a user's code. If so, a word such as `n2` may be the user's data, so reports
+    /// must not replace it with the name of a node.
     pub has_users_words: bool,
 }
 
@@ -85,15 +86,16 @@ impl Violation {
         self.property.name()
     }
 
-    /// Whether both are the same failure, though maybe of other runs: they have the same name, and if code has
-    /// panicked, then at the same place.
+    /// Whether two violations, possibly from different runs, are the same failure. They must have the same name, and
+    /// panics must also have the same source location.
     pub fn is_like(&self, other: &Self) -> bool {
-        self.name() == other.name() && self.place() == other.place()
+        self.name() == other.name() && self.panic_location() == other.panic_location()
     }
 
-    /// Returns the place of a panic, which compiled and interpreted code name before its message.
-    fn place(&self) -> Option<&str> {
-        let rest = ["panicked at ", "it stops in "].iter().find_map(|start| self.what.strip_prefix(start))?;
+    /// Extracts the source location from the description of a panic. Compiled and interpreted code use different
+    /// prefixes, but both put the location before the message.
+    fn panic_location(&self) -> Option<&str> {
+        let rest = ["panicked at ", "it stops in "].iter().find_map(|prefix| self.what.strip_prefix(prefix))?;
         rest.split(": ").next()
     }
 }

@@ -76,7 +76,7 @@ impl Counterexample {
             _ => AnomalyKind::WrongAnswer,
         };
         let (runner, operations) = (Runner::until(self.recording.clone(), self.at), self.violation.operations.clone());
-        let (_, subject) = last_answer(runner.history().events(), &operations)?;
+        let subject = last_answer(runner.history().events(), &operations)?.operation;
         Some(Anomaly { kind, operations, subject, guarantee, at: self.at })
     }
 

@@ -1,4 +1,8 @@
-//! Replays variants of a run, and tells whether they have its anomaly.
+//! Replays a run on a changed store, and finds out whether its anomaly happens again.
+//!
+//! A changed store can be faster or slower, so a replay can't simply repeat each input at its original time. Inputs
+//! wait for the *witnesses* that preceded them, which are the operations that prove the anomaly. Afterward, the
+//! witnesses' replies are compared with those in the original run.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -9,237 +13,288 @@ use kvs_process::model::{KVSResponse, Outcome};
 use kvs_process::store::{ClusterConfig, Names};
 use kvs_process::time::{Span, Time};
 
-use super::contradiction::{found, signs};
-use super::record::Record;
+use super::operations::values_read;
+use super::original::OriginalRun;
+use super::stale_read::real_time_evidence;
 use super::{Contradiction, ExperimentResult, Explanation};
 use crate::Recording;
 use crate::check::{Anomaly, AnomalyKind, Judge, WrongRead, isolation, replicas};
 use crate::edit::{OperationRef, Rerun, Step};
 use crate::world::{Moment, Timing};
 
-/// The number of seeds that are tried, including that of the run.
+/// The number of seeds that are tried, including the seed of the original run.
 pub(super) const SEEDS: u64 = 9;
 /// How long a replay waits for a reply. By default, clients give up much earlier.
-const PATIENCE: Span = Span::from_secs(10);
-/// How long a replay waits for a loss that a change may only have put off.
-const CATCH_UP: Span = Span::from_secs(2);
+const REPLY_TIMEOUT: Span = Span::from_secs(10);
+/// How long a replay continues after the time of a lost write, in case the change has only delayed the loss.
+const DELAYED_LOSS_TIMEOUT: Span = Span::from_secs(2);
 /// The number of events that all replays together may take. A browser needs a few seconds for them.
 const EVENTS_MAX: u64 = 2_000_000;
-/// Judging a run compares pairs of operations. So many pairs take about as long as one event.
+/// Converts the cost of judging a replay into events: comparing this many pairs of operations takes about as long as
+/// simulating one event.
 const PAIRS_PER_EVENT: u64 = 200;
 
 /// Replays variants of a run within a budget.
-pub(super) struct Lab<'a> {
-    pub(super) record: &'a Record,
+pub(super) struct Experimenter<'a> {
+    pub(super) original: &'a OriginalRun,
     pub(super) anomaly: &'a Anomaly,
     contradiction: &'a Contradiction,
-    /// Whether the run is small. Only then are the replies of a replay compared with its own.
+    /// Whether the original run is [small](super::is_small). Replies are compared only for small runs.
     pub(super) is_small: bool,
-    /// The operations that prove the anomaly and had ended, in the order of their calls. Empty in a long run.
+    /// The indices of the finished operations that prove the anomaly, in ascending order. Empty for a long run.
     witnesses: Vec<usize>,
-    /// The steps of the run. They wait only for witnesses, so that the others keep their timing.
+    /// The inputs to replay. They wait only for witnesses, so that other slow operations don't delay them.
     pub(super) steps: Vec<Step>,
     /// The number of events that further replays may take.
-    events: u64,
-    /// Whether a replay was cut short for lack of events. No later result counts.
+    events_left: u64,
+    /// Whether a replay was cut short because the budget ran out. Results are meaningless from then on.
     pub(super) is_exhausted: bool,
 }
 
-impl<'a> Lab<'a> {
-    pub(super) fn new(record: &'a Record, outline: &'a Explanation) -> Self {
+impl<'a> Experimenter<'a> {
+    pub(super) fn new(original: &'a OriginalRun, outline: &'a Explanation) -> Self {
         let Explanation { anomaly, contradiction, is_small, .. } = outline;
-        let run = &record.run;
-        let mut witnesses = [&[anomaly.subject], &*anomaly.operations, &*contradiction.operations()].concat();
-        witnesses.retain(|index| *is_small && run.operations().get(*index).is_some_and(|it| it.ended.is_some()));
-        witnesses.sort_unstable();
-        witnesses.dedup();
-        let mut steps = record.steps.clone();
-        for step in &mut steps {
-            step.after.retain(|ended| run.index(*ended).is_some_and(|index| witnesses.contains(&index)));
+
+        let mut witnesses = Vec::new();
+        if *is_small {
+            witnesses.push(anomaly.subject);
+            witnesses.extend(&anomaly.operations);
+            witnesses.extend(contradiction.operations());
+            witnesses.retain(|index| original.operations().get(*index).is_some_and(|witness| witness.ended.is_some()));
+            witnesses.sort_unstable();
+            witnesses.dedup();
         }
-        let is_small = *is_small;
-        Self { record, anomaly, contradiction, is_small, witnesses, steps, events: EVENTS_MAX, is_exhausted: false }
+
+        let mut steps = original.steps.clone();
+        for step in &mut steps {
+            step.after.retain(|ended| original.run.index(*ended).is_some_and(|index| witnesses.contains(&index)));
+        }
+
+        Self {
+            original,
+            anomaly,
+            contradiction,
+            is_small: *is_small,
+            witnesses,
+            steps,
+            events_left: EVENTS_MAX,
+            is_exhausted: false,
+        }
     }
 
     pub(super) fn config(&self) -> &'a ClusterConfig {
-        self.record.config()
+        self.original.config()
     }
 
-    /// Whether a store has the anomaly, too. Any change also shifts when messages arrive, which alone can end an
-    /// anomaly. So the first replay keeps the random numbers of the run, and the others try some seeds.
+    /// Whether the anomaly also happens on the store with this `config`.
+    ///
+    /// Any change to a store shifts when messages arrive, which can hide an anomaly by luck. So the first replay keeps
+    /// the timing of the original run, and further replays try several seeds.
     pub(super) fn recurs(&mut self, config: &ClusterConfig) -> bool {
-        let same_timing = (0, Some(self.record.timing.clone()));
-        for (nth_seed, timing) in [same_timing].into_iter().chain((0..SEEDS).map(|nth| (nth, None))) {
-            let run = self.play(config.clone(), &[], nth_seed, timing);
-            if self.ending(&run) == ExperimentResult::Recurs {
-                return true;
-            }
-        }
-        false
+        let original_timing = self.original.timing.clone();
+        let mut recurs_with = |seed_offset, timing| {
+            let replay = self.replay(config.clone(), &[], seed_offset, timing);
+            self.compare(&replay) == ExperimentResult::Recurs
+        };
+        recurs_with(0, Some(original_timing)) || (0..SEEDS).any(|seed_offset| recurs_with(seed_offset, None))
     }
 
-    /// Repeats the steps, except for some, until the witnesses have ended and the anomaly is due. The seed is that of
-    /// the run if `nth_seed` is 0.
-    pub(super) fn play(
+    /// Replays all steps whose indices are not in `skipped`. `seed_offset` is added to the seed of the original run.
+    pub(super) fn replay(
         &mut self,
         config: ClusterConfig,
         skipped: &[usize],
-        nth_seed: u64,
+        seed_offset: u64,
         timing: Option<Arc<Timing>>,
     ) -> Rerun {
-        let seed = self.record.run.runner.recording().seed.wrapping_add(nth_seed);
-        let mut run = Rerun::new(Recording::new(config, seed), PATIENCE, self.events);
+        let seed = self.original.run.runner.recording().seed.wrapping_add(seed_offset);
+        let mut replay = Rerun::new(Recording::new(config, seed), REPLY_TIMEOUT, self.events_left);
         if let Some(timing) = timing {
-            run.runner.world_mut().follow_timing(timing);
+            replay.runner.world_mut().follow_timing(timing);
         }
+
         for (index, step) in self.steps.iter().enumerate() {
-            run.advance(step.at, &step.after);
-            if run.is_cut_short() {
+            replay.advance(step.at, &step.after);
+            if replay.is_cut_short() {
                 break;
             }
             if !skipped.contains(&index) {
-                run.apply(step);
+                replay.apply(step);
             }
         }
-        let witnesses: Vec<OperationRef> = self.witnesses.iter().map(|it| self.record.run.references[*it]).collect();
-        if self.is_small && self.anomaly.kind == AnomalyKind::WrongAnswer {
-            run.wait(&witnesses, run.world().now().max(self.anomaly.at) + PATIENCE);
-        } else {
-            run.advance(Moment { events: u32::MAX, ..self.record.run.world().moment() }, &witnesses);
-        }
-        if *self.contradiction == Contradiction::Lost && self.ending(&run) == ExperimentResult::Kept {
-            run.advance((self.anomaly.at + CATCH_UP).into(), &[]);
-        }
-        let judging = (run.operations().len() as u64).pow(2) / PAIRS_PER_EVENT;
-        self.events = self.events.saturating_sub(run.world().events() + judging);
-        self.is_exhausted |= run.is_cut_short();
-        run
+        self.advance_to_anomaly(&mut replay);
+
+        let judging_cost = (replay.operations().len() as u64).pow(2) / PAIRS_PER_EVENT;
+        self.events_left = self.events_left.saturating_sub(replay.world().events() + judging_cost);
+        self.is_exhausted |= replay.is_cut_short();
+        replay
     }
 
-    /// Compares a replay with the run.
-    pub(super) fn ending(&self, run: &Rerun) -> ExperimentResult {
-        if !self.is_small {
-            return if self.is_broken(run) { ExperimentResult::Recurs } else { ExperimentResult::Gone };
+    /// Continues a replay after its last input, until the anomaly has had its chance to happen.
+    fn advance_to_anomaly(&self, replay: &mut Rerun) {
+        let witnesses: Vec<OperationRef> =
+            self.witnesses.iter().map(|index| self.original.run.references[*index]).collect();
+        if self.is_small && self.anomaly.kind == AnomalyKind::WrongAnswer {
+            replay.wait(&witnesses, replay.world().now().max(self.anomaly.at) + REPLY_TIMEOUT);
+        } else {
+            let end_of_instant = Moment { events: u32::MAX, ..self.original.run.world().moment() };
+            replay.advance(end_of_instant, &witnesses);
         }
+
+        if *self.contradiction == Contradiction::Lost && self.compare(replay) == ExperimentResult::Kept {
+            replay.advance((self.anomaly.at + DELAYED_LOSS_TIMEOUT).into(), &[]);
+        }
+    }
+
+    /// Compares a replay with the original run.
+    pub(super) fn compare(&self, replay: &Rerun) -> ExperimentResult {
+        if !self.is_small {
+            return if self.breaks_guarantee(replay) { ExperimentResult::Recurs } else { ExperimentResult::Gone };
+        }
+
         let subject = self.anomaly.subject;
-        let Some(index) = self.index_in(run, subject) else { return ExperimentResult::Unsent(subject) };
-        let Some(outcome) = self.outcome_in(run, subject) else { return self.replies(run, &[subject]) };
+        let Some(index) = self.index_in(replay, subject) else { return ExperimentResult::Unsent(subject) };
+        let Some(outcome) = self.outcome_in(replay, subject) else { return self.replies(replay, &[subject]) };
+
         if *self.contradiction == Contradiction::Lost {
-            if self.differs(run, subject) && !outcome.is_success() {
-                return self.replies(run, &[subject]);
+            if self.differs(replay, subject) && !outcome.is_success() {
+                return self.replies(replay, &[subject]);
             }
-            return if self.is_lost(run, index) { ExperimentResult::Recurs } else { ExperimentResult::Kept };
+            return if self.is_lost(replay, index) { ExperimentResult::Recurs } else { ExperimentResult::Kept };
         }
         if self.anomaly.kind == AnomalyKind::Divergence {
-            let is_equal = replicas::convergence(&run.run(), Time::MAX) == Verdict::Holds;
+            let is_equal = replicas::convergence(&replay.checked_run(), Time::MAX) == Verdict::Holds;
             return if is_equal { ExperimentResult::Converged } else { ExperimentResult::Recurs };
         }
-        if self.has_contradiction(run, index) {
+        if self.has_contradiction(replay, index) {
             return ExperimentResult::Recurs;
         }
-        let changed: Vec<usize> = self.witnesses.iter().copied().filter(|it| self.differs(run, *it)).collect();
-        match *changed {
-            [] if self.is_broken(run) => ExperimentResult::Recurs,
-            [] => ExperimentResult::Allowed,
-            _ if self.config().has_transactions() => self.ending_of_transactions(run, &changed),
-            [first, ..] => match changed.iter().find(|it| **it != subject && self.is_unconfirmed(run, **it)) {
-                Some(write) => self.replies(run, &[*write, subject]),
-                None if changed.contains(&subject) => self.replies(run, &[subject]),
-                None => self.replies(run, &[first, subject]),
-            },
+        self.compare_replies(replay)
+    }
+
+    /// Picks the changed replies that best show why a wrong answer is gone.
+    fn compare_replies(&self, replay: &Rerun) -> ExperimentResult {
+        let changed: Vec<usize> = self.witnesses.iter().copied().filter(|index| self.differs(replay, *index)).collect();
+        let Some(&first_changed) = changed.first() else {
+            return if self.breaks_guarantee(replay) { ExperimentResult::Recurs } else { ExperimentResult::Allowed };
+        };
+        if self.config().has_transactions() {
+            return self.compare_transactions(replay, &changed);
+        }
+
+        let subject = self.anomaly.subject;
+        if let Some(&write) = changed.iter().find(|index| **index != subject && self.is_unconfirmed(replay, **index)) {
+            self.replies(replay, &[write, subject])
+        } else if changed.contains(&subject) {
+            self.replies(replay, &[subject])
+        } else {
+            self.replies(replay, &[first_changed, subject])
         }
     }
 
-    /// Picks one of the many changed replies to transactions: a refusal of the subject, or else that of a read.
-    fn ending_of_transactions(&self, run: &Rerun, changed: &[usize]) -> ExperimentResult {
+    /// Picks one of the many `changed` replies to transactions: a refusal of the subject, or else the first reply to an
+    /// operation on a key.
+    fn compare_transactions(&self, replay: &Rerun, changed: &[usize]) -> ExperimentResult {
         let subject = self.anomaly.subject;
-        if changed.contains(&subject) && self.outcome_in(run, subject).is_some_and(Outcome::is_refused) {
-            return self.replies(run, &[subject]);
+        if changed.contains(&subject) && self.outcome_in(replay, subject).is_some_and(Outcome::is_refused) {
+            return self.replies(replay, &[subject]);
         }
-        match changed.iter().find(|it| self.record.operations()[**it].op().key().is_some()) {
-            Some(index) => self.replies(run, &[*index]),
+        match changed.iter().find(|index| self.original.operations()[**index].op().key().is_some()) {
+            Some(index) => self.replies(replay, &[*index]),
             None => ExperimentResult::Gone,
         }
     }
 
-    /// Whether the subject of a replay, which has this index there, is contradicted as in the run.
-    fn has_contradiction(&self, run: &Rerun, subject: usize) -> bool {
-        let store = self.config();
+    /// Whether a replay has the same contradiction as the original run. `subject` is an index into the replay.
+    fn has_contradiction(&self, replay: &Rerun, subject: usize) -> bool {
         match self.contradiction {
-            Contradiction::Missed { key, write, .. } => {
-                self.index_in(run, *write).is_some_and(|write| !signs(run.operations(), subject, key, write).is_empty())
+            Contradiction::Missed { key, write, .. } => self
+                .index_in(replay, *write)
+                .is_some_and(|write| !real_time_evidence(replay.operations(), subject, key, write).is_empty()),
+            Contradiction::NotIsolated { phenomenon, conflicts, .. } => {
+                self.has_same_conflicts(replay, *phenomenon, conflicts)
             }
-            Contradiction::NotIsolated(kind, _, misses) => self.has_misses(run, *kind, misses),
             Contradiction::Siblings(key) => {
-                found(&run.operations()[subject], key).is_some_and(|values| values.len() > 1) && self.is_broken(run)
+                values_read(&replay.operations()[subject], key).is_some_and(|values| values.len() > 1)
+                    && self.breaks_guarantee(replay)
             }
-            Contradiction::Mistake(_) => WrongRead::of(store.workload(), run.operations(), subject).is_some(),
+            Contradiction::WrongRead(_) => {
+                WrongRead::detect(self.config().workload(), replay.operations(), subject).is_some()
+            }
             _ => false,
         }
     }
 
     /// Whether the transactions of a replay miss the same writes, and break their isolation in the same way.
-    fn has_misses(&self, run: &Rerun, kind: Phenomenon, misses: &[usize]) -> bool {
-        let now = run.run();
-        let Some((_, found)) = isolation::broken(now.history, now.events, &Names::new(self.config())) else {
+    fn has_same_conflicts(&self, replay: &Rerun, phenomenon: Phenomenon, conflicts: &[usize]) -> bool {
+        let checked = replay.checked_run();
+        let names = Names::new(self.config());
+        let Some((_, failure)) = isolation::weakest_broken_level(checked.history, checked.events, &names) else {
             return false;
         };
-        found.kind == kind && !misses.iter().any(|miss| self.differs(run, *miss))
+        failure.phenomenon == phenomenon && !conflicts.iter().any(|index| self.differs(replay, *index))
     }
 
-    /// Whether a replay has lost the subject, which has this index there.
-    fn is_lost(&self, run: &Rerun, subject: usize) -> bool {
-        if replicas::has_lost(&self.record.run.run(), self.anomaly.subject) {
-            return replicas::has_lost(&run.run(), subject);
+    /// Whether a replay has lost the write, too. `subject` is an index into the replay.
+    fn is_lost(&self, replay: &Rerun, subject: usize) -> bool {
+        if replicas::is_write_lost(&self.original.run.checked_run(), self.anomaly.subject) {
+            return replicas::is_write_lost(&replay.checked_run(), subject);
         }
-        // The check that runs while a run plays also reports writes that others may have replaced.
-        run.operations()[subject].op().puts().iter().any(|(key, value)| !replicas::is_kept(&run.run(), key, value))
+        // `LiveCheck` also reports some writes that another write may have replaced, so only look for the value.
+        replay.operations()[subject]
+            .op()
+            .puts()
+            .iter()
+            .any(|(key, value)| !replicas::has_copy(&replay.checked_run(), key, value))
     }
 
-    /// Returns the index that an operation of the run has in a replay.
-    fn index_in(&self, run: &Rerun, index: usize) -> Option<usize> {
-        run.index(self.record.run.references[index])
+    /// Returns the index that an operation of the original run has in a replay.
+    fn index_in(&self, replay: &Rerun, index: usize) -> Option<usize> {
+        replay.index(self.original.run.references[index])
     }
 
-    fn outcome_in<'b>(&self, run: &'b Rerun, index: usize) -> Option<&'b Outcome> {
-        run.outcome(self.record.run.references[index])
+    fn outcome_in<'b>(&self, replay: &'b Rerun, index: usize) -> Option<&'b Outcome> {
+        replay.outcome(self.original.run.references[index])
     }
 
     /// Whether an operation has another outcome in a replay.
-    fn differs(&self, run: &Rerun, index: usize) -> bool {
+    fn differs(&self, replay: &Rerun, index: usize) -> bool {
         let has_timestamps = self.config().clients_run_transactions();
-        !is_same_outcome(self.outcome_in(&self.record.run, index), self.outcome_in(run, index), has_timestamps)
+        !is_same_outcome(self.outcome_in(&self.original.run, index), self.outcome_in(replay, index), has_timestamps)
     }
 
-    fn is_unconfirmed(&self, run: &Rerun, index: usize) -> bool {
-        self.record.operations()[index].op().is_write() && !self.outcome_in(run, index).is_some_and(Outcome::is_success)
+    fn is_unconfirmed(&self, replay: &Rerun, index: usize) -> bool {
+        self.original.operations()[index].op().is_write()
+            && !self.outcome_in(replay, index).is_some_and(Outcome::is_success)
     }
 
-    fn replies(&self, run: &Rerun, operations: &[usize]) -> ExperimentResult {
+    fn replies(&self, replay: &Rerun, operations: &[usize]) -> ExperimentResult {
         ExperimentResult::Replies(
-            operations.iter().map(|index| (*index, self.outcome_in(run, *index).cloned())).collect(),
+            operations.iter().map(|index| (*index, self.outcome_in(replay, *index).cloned())).collect(),
         )
     }
 
-    /// Whether a replay breaks the guarantee that the anomaly breaks, with any reply.
-    pub(super) fn is_broken(&self, run: &Rerun) -> bool {
-        let (mut judge, run) = (Judge::new(run.runner.config()), run.run());
-        judge.follow(&run);
-        judge.verdict(self.anomaly.guarantee, &run, Budget::LIVE).is_broken()
+    /// Whether a replay breaks the anomaly's guarantee in any way, even with other operations.
+    pub(super) fn breaks_guarantee(&self, replay: &Rerun) -> bool {
+        let checked = replay.checked_run();
+        let mut judge = Judge::new(checked.config);
+        judge.follow(&checked);
+        judge.verdict(self.anomaly.guarantee, &checked, Budget::LIVE).is_broken()
     }
 }
 
-/// Whether a client is told the same. Causal contexts and the timestamps of transactions don't count.
+/// Whether two outcomes mean the same to a client. Ignores causal contexts and the timestamps of transactions.
 fn is_same_outcome(one: Option<&Outcome>, other: Option<&Outcome>, has_timestamps: bool) -> bool {
     let (Some(Outcome::Ok(one)), Some(Outcome::Ok(other))) = (one, other) else { return one == other };
-    let items = |response: &'_ KVSResponse| {
-        Vec::from_iter(response.items().iter().map(|it| (it.key.clone(), it.values.clone())))
-    };
     match one {
         KVSResponse::GetResult { .. } => one.values() == other.values(),
-        KVSResponse::Items(_) | KVSResponse::All { .. } => items(one) == items(other),
+        KVSResponse::Items(_) | KVSResponse::All { .. } => {
+            let items = one.items().iter().map(|item| (&item.key, &item.values));
+            let other_items = other.items().iter().map(|item| (&item.key, &item.values));
+            items.eq(other_items)
+        }
         KVSResponse::GetAt(_) | KVSResponse::PutAt(_) if has_timestamps => {
-            (one.values(), one.refusal()) == (other.values(), other.refusal())
+            one.values() == other.values() && one.refusal() == other.refusal()
         }
         _ => one == other,
     }

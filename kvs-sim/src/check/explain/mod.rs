@@ -1,24 +1,30 @@
-//! Says what is wrong with a run, and what prevents it. How it came about is told by its [story](crate::story).
+//! Explains what is wrong with a run, and what would prevent it. The run's [story](crate::story) says how it happened.
 //!
-//! - `contradiction` finds what contradicts the reply, from what clients saw.
-//! - `path` finds the few messages that show it on the stage.
-//! - `remedy` looks for an option or a store that guarantees what broke, and `experiments` replays the run there.
-//! - `words` makes the sentences. Nothing else does, and no decision depends on them.
+//! - `original` replays the run up to its anomaly, and notes which server answered each request.
+//! - `contradiction` finds what contradicts the wrong reply, with the help of `stale_read` and `operations`.
+//! - `path` finds the few messages that show the anomaly in a picture of the cluster.
+//! - `fix` looks for one of the store's `options`, or for another store, that prevents the anomaly. `experiments` tests
+//!   each candidate by replaying the run with it.
+//! - `words` turns the results into sentences. No decision depends on that text.
 //!
-//! No part knows a protocol. It reads the status and the values of servers, and the claims of the store.
+//! None of these modules knows a specific protocol. They rely on the status and the values of servers, and on the
+//! claims of the store.
 //!
-//! Only a run that [`is_small`] gets steps: shrink a longer one first.
+//! Only a run that [`is_small`] is explained in full, so shrink a longer run first.
 
 mod contradiction;
 mod experiments;
+mod fix;
+mod operations;
+mod options;
+mod original;
 mod path;
-mod record;
-mod remedy;
+mod stale_read;
 mod words;
 
 use alloc::vec::Vec;
 
-pub use contradiction::{Contradiction, KnownBy};
+pub use contradiction::{Contradiction, ReplicaValues};
 use kvs_check::Budget;
 use kvs_process::data::SortedSet;
 use kvs_process::model::Outcome;
@@ -26,9 +32,10 @@ use kvs_process::options::{OptionSpec, OptionValue};
 use kvs_process::store::{ClusterConfig, Fault, Guarantee, Names, StoreInfo};
 use kvs_process::time::Time;
 pub use path::{Hop, HopRole};
+pub use stale_read::KnownBy;
 
-use self::experiments::Lab;
-use self::record::{Record, Sightings};
+use self::experiments::Experimenter;
+use self::original::{OriginalRun, RequestRoutes};
 use super::{Anomaly, CheckedRun, Judge};
 use crate::{Fate, Input, Operation, Recording};
 
@@ -39,44 +46,45 @@ pub struct Explanation {
     pub anomaly: Anomaly,
     /// What contradicts the reply.
     pub contradiction: Contradiction,
-    /// The way from the client that wrote to the client that got the wrong answer.
+    /// The messages between the client that wrote a value and the client that got the wrong answer.
     pub path: Vec<Hop>,
     /// The option or store that prevents the anomaly, if one was found.
     pub remedy: Option<Fix>,
     /// Whether the run [is small](is_small).
     pub is_small: bool,
-    /// If the store claims the guarantee: the faults of the run that end the claim.
-    claim: Option<SortedSet<Fault>>,
-    /// Whether these faults don't excuse a lost write, because it came after them.
+    /// The faults of the run that end the store's claim to the guarantee. `None` if the store makes no such claim.
+    claim_ended_by: Option<SortedSet<Fault>>,
+    /// Whether the anomaly is a lost write that no fault excuses, because the write came after all faults.
     is_after_faults: bool,
     recording: Recording,
     names: Names,
     /// The operations of the run up to the anomaly.
     operations: Vec<Operation>,
-    seen: Sightings,
+    routes: RequestRoutes,
 }
 
 /// A change that prevents an anomaly, with the replay that shows it.
 #[derive(Clone, Debug)]
 pub struct Fix {
-    /// The change.
+    /// The option or the store to switch to.
     pub change: FixKind,
     /// The same requests and faults after the change.
     pub experiment: Experiment,
-    /// If the changed store claims the guarantee: the faults of the run that end the claim.
-    claim: Option<SortedSet<Fault>>,
+    /// The faults of the run that end the changed store's claim to the guarantee. `None` if it makes no such claim.
+    claim_ended_by: Option<SortedSet<Fault>>,
 }
 
-/// The change of a [`Fix`].
+/// What a [`Fix`] changes.
 #[derive(Clone, Debug)]
 pub enum FixKind {
-    /// An option gets this value.
+    /// Set an option to this value.
     Option(&'static OptionSpec, OptionValue),
-    /// Another store guarantees what broke.
+    /// Use another store, which has the guarantee that was broken.
     Store {
         /// The store.
         store: StoreInfo,
-        /// The number of faults that it can't have, such as the loss of a message that it doesn't send.
+        /// The number of faults that the replay omits because they don't apply to this store, such as the loss of a
+        /// message that it never sends.
         left_out: usize,
     },
 }
@@ -84,26 +92,27 @@ pub enum FixKind {
 /// A replay of the same requests with a change.
 #[derive(Clone, Debug)]
 pub struct Experiment {
-    /// The run.
+    /// The recording of the replay, with the changed store.
     pub recording: Recording,
     /// The instant that corresponds to the anomaly.
     pub at: Time,
-    /// How it ends.
+    /// How the replay compares with the original run.
     pub ending: ExperimentResult,
 }
 
 /// How an experiment ends.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ExperimentResult {
-    /// With the same anomaly.
+    /// The same anomaly happens again.
     Recurs,
-    /// These operations of the explained run have other outcomes. None: the client still waits.
+    /// The anomaly is gone because replies have changed. Each pair is the index of an operation in the original run,
+    /// and its outcome in the replay, or `None` if its client is still waiting.
     Replies(Vec<(usize, Option<Outcome>)>),
     /// The client of this operation never sends it, because it waits for an earlier reply.
     Unsent(usize),
     /// The replies are the same, but they are in an order that the guarantee allows.
     Allowed,
-    /// Without the anomaly. The replies can't be compared, because the requests differ, or end early.
+    /// The anomaly is gone, but the replies can't be compared, because the requests differ or end early.
     Gone,
     /// The write is not lost.
     Kept,
@@ -113,64 +122,75 @@ pub enum ExperimentResult {
 
 impl ExperimentResult {
     /// Whether a client is left without an answer.
-    fn is_silent(&self) -> bool {
+    fn lacks_answer(&self) -> bool {
         match self {
             Self::Replies(replies) => replies.iter().any(|(_, outcome)| !matches!(outcome, Some(Outcome::Ok(_)))),
-            ending => matches!(ending, Self::Unsent(_)),
+            Self::Unsent(_) => true,
+            _ => false,
         }
     }
 }
 
-/// The most inputs of a small run.
+/// The maximum number of inputs in a small run.
 const SMALL_INPUTS_MAX: usize = 40;
 
-/// Whether a run is small enough to be told step by step: up to an instant, it has few inputs and no random traffic.
+/// Whether a run is small enough to be described step by step: up to `until`, it has few inputs and no random traffic.
 pub fn is_small(recording: &Recording, until: Time) -> bool {
     let inputs = recording.inputs().iter().take_while(|(at, _)| at.time <= until);
-    // In a run of moves, each message that arrives is an input.
+    // Deliveries don't count, because a run whose messages are delivered by hand has an input for each of them.
     let counted = inputs.filter(|(_, input)| !matches!(input, Input::Message { fate: Fate::Deliver, .. }));
     counted.count() <= SMALL_INPUTS_MAX && !recording.has_traffic(until)
 }
 
 impl Explanation {
-    /// Explains an anomaly of a recording. Returns None if the recording has no such operation.
+    /// Explains an anomaly of a recording. Returns `None` if the anomaly's subject is not in the recording.
     pub fn new(recording: &Recording, anomaly: &Anomaly) -> Option<Self> {
-        let record = Record::new(recording, anomaly);
-        let outline = Self::observe(recording, &record, anomaly)?;
-        let remedy = remedy::find(&mut Lab::new(&record, &outline));
-        Some(Self { remedy, seen: record.seen, ..outline })
+        let original = OriginalRun::new(recording, anomaly);
+        let outline = Self::without_fix(recording, &original, anomaly)?;
+        let fix = fix::find(&mut Experimenter::new(&original, &outline));
+        Some(Self { remedy: fix, routes: original.routes, ..outline })
     }
 
-    /// Finds only what is wrong, without a remedy. Takes at most two replays.
+    /// Finds only what is wrong, without looking for a fix. Takes at most two replays.
     pub fn outline(recording: &Recording, anomaly: &Anomaly) -> Option<Self> {
-        let record = Record::new(recording, anomaly);
-        let outline = Self::observe(recording, &record, anomaly)?;
-        Some(Self { seen: record.seen, ..outline })
+        let original = OriginalRun::new(recording, anomaly);
+        let outline = Self::without_fix(recording, &original, anomaly)?;
+        Some(Self { routes: original.routes, ..outline })
     }
 
-    fn observe(recording: &Recording, record: &Record, anomaly: &Anomaly) -> Option<Self> {
-        let (config, run) = (&recording.config, record.run.run());
-        run.operations().get(anomaly.subject)?;
-        // The check that found the anomaly may have looked at one key only.
-        let same = Judge::new(config).anomaly(&run, Budget::LIVE);
-        let same = same.filter(|found| (found.subject, found.kind) == (anomaly.subject, anomaly.kind));
-        let anomaly = Anomaly { at: anomaly.at, ..same.unwrap_or_else(|| anomaly.clone()) };
+    fn without_fix(recording: &Recording, original: &OriginalRun, anomaly: &Anomaly) -> Option<Self> {
+        let config = &recording.config;
+        let run = original.run.checked_run();
+        if anomaly.subject >= run.operations().len() {
+            return None;
+        }
+
+        // The check that found the anomaly may have looked at only one key. Prefer the proof of a judge that sees the
+        // whole history, if it finds the same anomaly.
+        let anomaly = match Judge::new(config).anomaly(&run, Budget::LIVE) {
+            Some(judged) if judged.subject == anomaly.subject && judged.kind == anomaly.kind => {
+                Anomaly { at: anomaly.at, ..judged }
+            }
+            _ => anomaly.clone(),
+        };
+
         let contradiction = Contradiction::of(&run, &anomaly);
         let is_small = is_small(recording, anomaly.at);
         let is_after_faults = anomaly.guarantee == Guarantee::Durability
             && Judge::new(config)
                 .judge_only(anomaly.guarantee, &run, Budget::LIVE)
-                .is_some_and(|found| found.is_breach());
+                .is_some_and(|judgment| judgment.is_breach());
+
         Some(Self {
             is_after_faults,
-            path: path::find(record, &anomaly, &contradiction, is_small),
+            path: path::find(original, &anomaly, &contradiction, is_small),
             remedy: None,
             is_small,
-            claim: claim(&run, config, anomaly.guarantee),
+            claim_ended_by: faults_ending_claim(&run, config, anomaly.guarantee),
             recording: recording.clone(),
             names: Names::new(config),
             operations: run.operations().to_vec(),
-            seen: Sightings::default(),
+            routes: RequestRoutes::default(),
             anomaly,
             contradiction,
         })
@@ -182,9 +202,9 @@ impl Explanation {
 }
 
 /// Returns the faults of a run that end a store's claim about a guarantee. None if the store doesn't claim it.
-fn claim(run: &CheckedRun<'_>, config: &ClusterConfig, guarantee: Guarantee) -> Option<SortedSet<Fault>> {
+fn faults_ending_claim(run: &CheckedRun<'_>, config: &ClusterConfig, guarantee: Guarantee) -> Option<SortedSet<Fault>> {
     let (claim, mut ended_by) = Judge::new(config).claim(run, guarantee)?;
-    // A server that loses its disk also crashes, and that may be enough.
+    // A server that loses its disk also crashes, which by itself can end the claim.
     if ended_by.contains(&Fault::Wipe) && claim.ended_by.contains(&Fault::Crash) {
         ended_by.insert(Fault::Crash);
     }

@@ -1,21 +1,25 @@
-//! Finds the messages that show an anomaly on the stage: the write, where it didn't get to, and the wrong answer.
+//! Finds the messages that show an anomaly in a picture of the cluster.
+//!
+//! There are at most three: the request of a write, a message that should have carried the write to another server but
+//! didn't, and the wrong answer.
 
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedSet;
 use kvs_process::message::{Message, Payload};
-use kvs_process::model::{RequestId, Write};
+use kvs_process::model::{Key, RequestId, Write};
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
 use serde::{Deserialize, Serialize};
 
 use super::Contradiction;
-use super::contradiction::{shown, write_of};
-use super::record::{Record, Transit};
-use crate::Runner;
+use super::contradiction::values_at;
+use super::operations::write_of;
+use super::original::{OriginalRun, Transit};
 use crate::check::{Anomaly, AnomalyKind};
 use crate::world::Observer;
+use crate::{Operation, Runner};
 
 /// A message, sent or missing, on the way from the client that wrote to the client that got the wrong answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,79 +28,106 @@ pub struct Hop {
     pub from: NodeId,
     /// The receiver.
     pub to: NodeId,
-    /// Its role.
+    /// The part that the message plays in the anomaly.
     pub role: HopRole,
 }
 
 /// The role of a message in an explanation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum HopRole {
-    /// It was correct.
+    /// The message was correct.
     Fine,
-    /// It was never sent or never arrived.
+    /// The message was never sent or never arrived.
     Missing,
-    /// It carried a wrong answer, or confirmed a write that was lost later.
+    /// The message carried a wrong answer, or confirmed a write that was lost later.
     Wrong,
 }
 
-/// Returns the messages in order. Only in a small run is the write followed to find a missing one.
-pub(super) fn find(record: &Record, anomaly: &Anomaly, found: &Contradiction, is_small: bool) -> Vec<Hop> {
-    let write = found.operations().first().copied().unwrap_or(anomaly.subject);
-    let answer = record.seen.answer(record.operations()[anomaly.subject].id, found.key());
+/// Returns the messages in order. Looks for a missing message only in a small run, because that takes another replay.
+pub(super) fn find(
+    original: &OriginalRun,
+    anomaly: &Anomaly,
+    contradiction: &Contradiction,
+    is_small: bool,
+) -> Vec<Hop> {
+    let operations = original.operations();
+    let write = &operations[contradiction.write().unwrap_or(anomaly.subject)];
     let mut path = Vec::new();
-    if let Some(&(Transit { from, to, .. }, _)) = record.seen.requests.get(&record.operations()[write].id) {
+
+    if let Some(request) = original.routes.requests.get(&write.id) {
+        let Transit { from, to, .. } = request.transit;
         path.push(Hop { from, to, role: HopRole::Fine });
     }
-    let missing = match (found, answer) {
-        _ if !is_small => None,
-        (Contradiction::Missed { .. }, Some((answer, _))) => {
-            Spread::of(record, found, write, answer.at).and_then(|spread| spread.missing_link(answer.server))
-        }
-        (Contradiction::Diverged(_, sides), _) => Spread::of(record, found, write, anomaly.at)
-            .and_then(|spread| sides.iter().find_map(|(server, _)| spread.missing_link(*server))),
-        (Contradiction::Lost, _) => Spread::of(record, found, write, anomaly.at)
-            .and_then(|spread| spread.lost.iter().find_map(|(_, server)| spread.missing_link(*server))),
-        _ => None,
-    };
-    if let Some((from, to)) = missing {
-        path.push(Hop { from, to, role: HopRole::Missing });
+    if is_small && let Some(hop) = find_missing_hop(original, anomaly, contradiction, write) {
+        path.push(hop);
     }
-    if let Some(&(_, Transit { from, to, .. })) = answer
-        && anomaly.kind != AnomalyKind::Divergence
+    if anomaly.kind != AnomalyKind::Divergence
+        && let Some(answer) = original.routes.answer(operations[anomaly.subject].id, contradiction.key())
     {
+        let Transit { from, to, .. } = answer.transit;
         path.push(Hop { from, to, role: HopRole::Wrong });
     }
     path
 }
 
-/// How far a write has got. An equal write counts as the same, so in doubt no message is said to be missing.
-struct Spread {
-    request: RequestId,
-    write: Write,
-    /// The first server that has shown it.
-    origin: Option<NodeId>,
-    /// The nodes that have received it, or have had it in their logs or values.
-    reached: SortedSet<NodeId>,
-    /// The links on which it was lost.
-    lost: Vec<(NodeId, NodeId)>,
+/// Finds a message that should have brought `write` to a server that lacks it.
+fn find_missing_hop(
+    original: &OriginalRun,
+    anomaly: &Anomaly,
+    contradiction: &Contradiction,
+    write: &Operation,
+) -> Option<Hop> {
+    match contradiction {
+        Contradiction::Missed { key, .. } => {
+            let read = &original.operations()[anomaly.subject];
+            let answer = &original.routes.answer(read.id, Some(key))?.answer;
+            WriteSpread::trace(original, write, key, answer.at)?.missing_hop_to(answer.server)
+        }
+        Contradiction::Diverged { key, replicas } => {
+            let spread = WriteSpread::trace(original, write, key, anomaly.at)?;
+            replicas.iter().find_map(|replica| spread.missing_hop_to(replica.server))
+        }
+        Contradiction::Lost => {
+            let spread = WriteSpread::trace(original, write, write.op().key()?, anomaly.at)?;
+            spread.lost.iter().find_map(|hop| spread.missing_hop_to(hop.to))
+        }
+        _ => None,
+    }
 }
 
-impl Spread {
-    /// Follows a write from its call up to an instant. None if no server can be seen to have it.
-    fn of(record: &Record, found: &Contradiction, write: usize, until: Time) -> Option<Self> {
-        let operation = &record.operations()[write];
-        let key = found.key().or(operation.op().key())?;
-        let (request, write) = (operation.id, write_of(operation, key)?);
+/// How far a write has spread through the cluster.
+///
+/// Another write of the same value counts as this write, so when in doubt, no message is reported as missing.
+struct WriteSpread {
+    request: RequestId,
+    write: Write,
+    /// The first server that had the write in its log or its values.
+    origin: Option<NodeId>,
+    /// The nodes that have received the write, or have had it in their logs or values.
+    reached: SortedSet<NodeId>,
+    /// The messages between servers that carried the write and were lost.
+    lost: Vec<Hop>,
+}
+
+impl WriteSpread {
+    /// Replays the run, and follows the write of `key` by `operation`. Returns `None` if no server has it by `until`.
+    fn trace(original: &OriginalRun, operation: &Operation, key: &Key, until: Time) -> Option<Self> {
+        let request = operation.id;
+        let write = write_of(operation, key)?;
         let mut spread = Self { request, write, origin: None, reached: SortedSet::new(), lost: Vec::new() };
-        let mut runner = Runner::new(record.run.runner.recording().clone(), &mut ());
+
+        // Skip ahead to the call of the write.
+        let mut runner = Runner::new(original.run.runner.recording().clone(), &mut ());
         while runner.history().operations().iter().all(|begun| begun.id != request) && runner.has_step_by(until) {
             runner.step(&mut ());
         }
+
         while runner.has_step_by(until) && runner.step(&mut spread) {
-            for server in record.config().server_ids() {
-                let is_shown = shown(runner.world(), server, key).is_some_and(|values| spread.write.is_in(&values));
+            for server in original.config().server_ids() {
+                let is_stored =
+                    values_at(runner.world(), server, key).is_some_and(|values| spread.write.is_in(&values));
                 let mut log = runner.world().node(server).status().log.into_iter().flatten();
-                if is_shown || log.any(|entry| entry.has(request)) {
+                if is_stored || log.any(|entry| entry.has(request)) {
                     spread.origin.get_or_insert(server);
                     spread.reached.insert(server);
                 }
@@ -105,25 +136,28 @@ impl Spread {
         spread.origin.is_some().then_some(spread)
     }
 
-    /// If the write has not reached a server: returns the link on which it was lost, or could have come.
-    fn missing_link(&self, server: NodeId) -> Option<(NodeId, NodeId)> {
+    /// If the write has not reached `server`, returns a message to that server that was lost, or else a message that
+    /// the write's origin could have sent.
+    fn missing_hop_to(&self, server: NodeId) -> Option<Hop> {
         if self.reached.contains(&server) {
             return None;
         }
-        self.lost.iter().copied().find(|(_, to)| *to == server).or(Some((self.origin?, server)))
+        let unsent = Hop { from: self.origin?, to: server, role: HopRole::Missing };
+        Some(self.lost.iter().copied().find(|hop| hop.to == server).unwrap_or(unsent))
     }
 }
 
-impl Observer for Spread {
+impl Observer for WriteSpread {
     fn saw(&mut self, _: Time, event: WorldEvent<'_>) {
         match event {
-            WorldEvent::Delivered { to, message, .. }
-                if message.carries(&self.write) || message.as_request().is_some_and(|it| it.id == self.request) =>
-            {
-                self.reached.insert(to);
+            WorldEvent::Delivered { to, message, .. } => {
+                let is_the_request = message.as_request().is_some_and(|request| request.id == self.request);
+                if message.carries(&self.write) || is_the_request {
+                    self.reached.insert(to);
+                }
             }
             WorldEvent::Lost { from, to, message: message @ Message::Peer(_), .. } if message.carries(&self.write) => {
-                self.lost.push((from, to));
+                self.lost.push(Hop { from, to, role: HopRole::Missing });
             }
             _ => {}
         }

@@ -1,4 +1,7 @@
 //! Runs [invariants](kvs_process::store::invariant): those of the store's protocol, and those that hold for all stores.
+//!
+//! Events and replies are checked as they happen. The state of a server can only be inspected once the world has
+//! finished its step, so [`Invariants`] notes which servers were active, and checks them afterward.
 
 mod requests;
 
@@ -9,43 +12,15 @@ use kvs_process::data::SortedMap;
 use kvs_process::message::Message;
 use kvs_process::model::{KVSOperation, Outcome, RequestId, Response};
 use kvs_process::process::NodeId;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{
     Checked, ConsensusCounts, Facts, InvariantList, Step, Violated, WorldEvent, violated,
 };
-use kvs_process::store::{ClusterConfig, Role};
 use kvs_process::time::Time;
 
 use super::Violation;
 use super::replicas::catching_up_time;
 use crate::world::{Observer, World};
-
-/// Whether a store has stopped by design, because no server that may lead has the state any more.
-pub fn is_stuck(config: &ClusterConfig, world: &World) -> bool {
-    config.groups().any(|servers| config.protocol.is_stuck(config, &servers, world))
-        || lacks_damaged_server(config, world)
-}
-
-/// Whether the store needs a server whose disk was damaged: because only that one has its data, or because too few
-/// others are left.
-fn lacks_damaged_server(config: &ClusterConfig, world: &World) -> bool {
-    let has_fixed_servers = config.has_groups() || !config.has_views();
-    let are_enough = config.groups().all(|servers| servers.len() >= 3);
-    let goes_on_without = config.is_ordered() && are_enough && has_fixed_servers;
-    let is_out = |node: &NodeId| {
-        let is_only = matches!(config.role(*node), Role::ViewService | Role::TimestampServer);
-        world.disk(*node).has_rotted() && (!goes_on_without || (is_only && !world.is_up(*node)))
-    };
-    config.server_ids().any(|node| is_out(&node))
-}
-
-/// `node`: where the check was made, unless the invariant names another node.
-fn violation(violated: Violated, node: Option<NodeId>) -> Violation {
-    Violation {
-        node: violated.node.or(node).filter(|node| *node != NodeId::OUTSIDE),
-        has_users_words: violated.has_users_words,
-        ..Violation::of_invariant(violated.name, violated.what)
-    }
-}
 
 /// Watches a world and reports violated invariants.
 ///
@@ -56,11 +31,19 @@ pub struct Invariants {
     facts: Facts,
     /// Every answer that a server gave.
     answers: SortedMap<RequestId, Vec<Arc<Response>>>,
-    /// The number of nodes that are no clients. They come first.
+    /// The number of servers. They have the lowest node IDs, and the clients follow.
     servers: usize,
-    /// The nodes that have taken a step since the last check, and whether each has started in it.
-    stepped: Vec<(NodeId, bool)>,
+    /// The servers that have taken a step since the last check.
+    active_servers: Vec<ActiveServer>,
+    /// The first violation that was found during the current step.
     violation: Option<Violation>,
+}
+
+#[derive(Clone)]
+struct ActiveServer {
+    node: NodeId,
+    /// Whether one of the server's steps was its boot.
+    has_started: bool,
 }
 
 impl Invariants {
@@ -74,7 +57,7 @@ impl Invariants {
             facts: Facts { catching_up_time: catching_up_time(config), ..Facts::default() },
             answers: SortedMap::new(),
             servers: config.servers as usize,
-            stepped: Vec::new(),
+            active_servers: Vec::new(),
             violation: None,
         }
     }
@@ -89,19 +72,24 @@ impl Invariants {
         if let Some(violation) = self.violation.take() {
             return Err(violation);
         }
-        for (node, has_started) in self.stepped.drain(..).filter(|(node, _)| world.is_up(*node)) {
+
+        for ActiveServer { node, has_started } in self.active_servers.drain(..) {
+            if !world.is_up(node) {
+                continue;
+            }
             let step = Step { node, has_started, state: world.node(node), cluster: world };
             let checked = self.all.about(Some(node)).try_for_each(|invariant| invariant.on_step(&step));
-            checked.map_err(|violated| violation(violated, Some(node)))?;
+            checked.map_err(|violated| to_violation(violated, Some(node)))?;
         }
+
         let checked = self.all.about(None).try_for_each(|invariant| invariant.after_step(world, &self.facts));
-        checked.map_err(|violated| violation(violated, None))
+        checked.map_err(|violated| to_violation(violated, None))
     }
 
     /// Checks the invariants that hold once a run is quiet: no faults, all servers up, and enough time.
     pub fn when_quiet(&self, world: &World) -> Result<(), Violation> {
         let checked = self.all.iter().try_for_each(|invariant| invariant.when_quiet(world, &self.facts));
-        checked.map_err(|violated| violation(violated, None))
+        checked.map_err(|violated| to_violation(violated, None))
     }
 
     /// Whether servers agree on who belongs to the cluster, and have nothing left to do.
@@ -110,73 +98,98 @@ impl Invariants {
     }
 
     /// Keeps the first violation until the end of the step.
-    fn note(&mut self, checked: Checked, node: NodeId) {
+    fn record_result(&mut self, checked: Checked, node: NodeId) {
         if let Err(violated) = checked {
-            self.violation.get_or_insert(violation(violated, Some(node)));
+            self.violation.get_or_insert(to_violation(violated, Some(node)));
         }
     }
 
-    fn steps(&mut self, node: NodeId, starts: bool) {
-        if node.index() >= self.servers {
+    fn is_server(&self, node: NodeId) -> bool {
+        node.index() < self.servers
+    }
+
+    /// Notes that a server has taken a step, so that its state is checked afterward. Ignores clients.
+    fn mark_active(&mut self, active: ActiveServer) {
+        if !self.is_server(active.node) {
             return;
         }
-        match self.stepped.iter_mut().find(|(known, _)| *known == node) {
-            Some((_, has_started)) => *has_started |= starts,
-            None => self.stepped.push((node, starts)),
+        match self.active_servers.iter_mut().find(|known| known.node == active.node) {
+            Some(known) => known.has_started |= active.has_started,
+            None => self.active_servers.push(active),
         }
+    }
+
+    /// Remembers the request that an event introduces, if any, so that replies can be checked against it.
+    fn record_request(&mut self, event: WorldEvent<'_>) {
+        let request = match event {
+            WorldEvent::Told { message: Message::Called(request), .. } => request,
+            // A client that coordinates a transaction sends requests of its own, which are not announced as calls.
+            WorldEvent::Sent { message: Message::Request(request), .. }
+            | WorldEvent::Lost { message: Message::Request(request), .. }
+                if matches!(request.op, KVSOperation::Transaction(_)) =>
+            {
+                request
+            }
+            _ => return,
+        };
+        self.facts.requests.insert(request.id, request.clone());
     }
 
     fn on_response(&mut self, server: NodeId, response: &Arc<Response>) {
-        // Another server has asked for that, to move keys.
-        if response.id.client.node.index() < self.servers {
+        // Servers also send each other requests, to move keys. Only replies to clients are checked.
+        if self.is_server(response.id.client.node) {
             return;
         }
+
+        // Check each response only once, even if it is forwarded or sent again.
         let answers = self.answers.entry(response.id).or_default();
         if answers.iter().any(|known| Arc::ptr_eq(known, response)) {
             return;
         }
         answers.push(response.clone());
+
         let checked = match self.facts.requests.get(&response.id) {
             None => violated("valid replies", format!("{} got a reply, but was never sent", response.id)),
-            Some(request) => self.all.about(Some(server)).try_for_each(|it| it.on_reply(server, request, response)),
+            Some(request) => {
+                self.all.about(Some(server)).try_for_each(|invariant| invariant.on_reply(server, request, response))
+            }
         };
-        self.note(checked, server);
+        self.record_result(checked, server);
+    }
+}
+
+/// Attributes a violation to the node that the invariant names, or else to the node that was being checked.
+fn to_violation(violated: Violated, checked_node: Option<NodeId>) -> Violation {
+    Violation {
+        node: violated.node.or(checked_node).filter(|node| *node != NodeId::OUTSIDE),
+        has_users_words: violated.has_users_words,
+        ..Violation::of_invariant(violated.name, violated.what)
     }
 }
 
 impl Observer for Invariants {
     fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
-        match event {
-            WorldEvent::Told { message: Message::Called(request), .. } => {
-                self.facts.requests.insert(request.id, request.clone());
-            }
-            // The requests by which a client runs a transaction.
-            WorldEvent::Sent { message: Message::Request(request), .. }
-            | WorldEvent::Lost { message: Message::Request(request), .. }
-                if matches!(request.op, KVSOperation::Transaction(_)) =>
-            {
-                self.facts.requests.insert(request.id, request.clone());
-            }
-            _ => {}
-        }
+        self.record_request(event);
+
         let node = event.node();
-        let server = Some(node).filter(|node| node.index() < self.servers);
-        let checked = self.all.about(server).try_for_each(|it| it.on_event(&event, &self.facts));
-        self.note(checked, node);
+        let server = self.is_server(node).then_some(node);
+        let checked = self.all.about(server).try_for_each(|invariant| invariant.on_event(&event, &self.facts));
+        self.record_result(checked, node);
+
         match event {
             WorldEvent::Delivered { to: node, .. }
             | WorldEvent::Asked { node, .. }
             | WorldEvent::Fired { node, .. } => {
-                self.steps(node, false);
+                self.mark_active(ActiveServer { node, has_started: false });
             }
-            WorldEvent::Booted { node } => self.steps(node, true),
+            WorldEvent::Booted { node } => self.mark_active(ActiveServer { node, has_started: true }),
             WorldEvent::Told { message: Message::Returned(returned), .. } => {
                 let request = self.facts.requests.get(&returned.id);
                 if matches!(returned.outcome, Outcome::Ok(_)) && request.is_some_and(|request| request.op.is_write()) {
                     self.facts.acknowledged.insert(returned.id);
                 }
             }
-            // A lost answer was still given.
+            // A wrong reply is a violation even if the network loses it.
             WorldEvent::Sent { from, message, .. } | WorldEvent::Lost { from, message, .. } => {
                 if let Some(response) = message.as_response() {
                     self.on_response(from, response);

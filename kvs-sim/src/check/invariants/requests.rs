@@ -1,4 +1,4 @@
-//! Invariants of all stores.
+//! The invariants on requests and replies that every store must keep.
 //!
 //! - **valid replies**: every answer belongs to a request and has the right type, and every operation ends at most
 //!   once.
@@ -20,10 +20,12 @@ use kvs_process::store::{ClusterConfig, Guarantee};
 
 #[derive(Clone, Default)]
 pub(super) struct RequestInvariants {
-    /// Whether the servers run transactions, so that they can refuse any request outside one, or for a conflict.
+    /// Whether the store has transactions. If so, a server may refuse any request because of a conflict, or because the
+    /// request is not part of a transaction.
     has_transactions: bool,
     /// Whether values come back as they were written. A store that only converges may combine them.
     has_registers: bool,
+    /// Every value that a client has tried to write.
     written: SortedSet<(Key, Value)>,
     ended: SortedSet<RequestId>,
 }
@@ -37,7 +39,7 @@ impl Invariant for RequestInvariants {
                 Ok(())
             }
             WorldEvent::Told { message: Message::Returned(returned), .. } => {
-                facts.requests.get(&returned.id).map_or(Ok(()), |request| self.returned(request, returned))
+                facts.requests.get(&returned.id).map_or(Ok(()), |request| self.on_return(request, returned))
             }
             _ => Ok(()),
         }
@@ -46,10 +48,10 @@ impl Invariant for RequestInvariants {
     fn on_reply(&mut self, _server: NodeId, request: &Request, response: &Arc<Response>) -> Checked {
         let is_refused_for_transaction = self.has_transactions
             && matches!(response.result.refusal(), Some(KVStoreError::NoTransaction | KVStoreError::Conflict));
-        check(is_refused_for_transaction || is_answer(&request.op, &response.result), "valid replies", || {
+        check(is_refused_for_transaction || is_valid_reply(&request.op, &response.result), "valid replies", || {
             format!("{} was answered {}, which is not a valid reply to that request", request.op, response.result)
         })?;
-        check(!is_torn(&response.result), "atomic batches", || {
+        check(!is_partial_batch(&response.result), "atomic batches", || {
             format!("only a part of {} was executed: {}", request.op, response.result)
         })
     }
@@ -57,35 +59,43 @@ impl Invariant for RequestInvariants {
 
 impl RequestInvariants {
     pub(super) fn new(config: &ClusterConfig) -> Self {
-        let has_registers =
-            !config.has_plain_values() || config.claims().iter().any(|claim| claim.guarantee != Guarantee::Convergence);
-        // A value of a user decides for itself what a put means, and what a read returns.
-        let has_registers = has_registers && !config.has_custom_crdt();
+        let only_converges =
+            config.has_plain_values() && config.claims().iter().all(|claim| claim.guarantee == Guarantee::Convergence);
+        // A user's CRDT decides for itself what a put means and what a read returns.
+        let has_registers = !only_converges && !config.has_custom_crdt();
         Self { has_transactions: config.has_transactions(), has_registers, ..Self::default() }
     }
 
-    fn returned(&mut self, request: &Request, returned: &Return) -> Checked {
-        check(self.ended.insert(returned.id), "valid replies", || format!("{} ended twice", returned.id))?;
-        let Outcome::Ok(result) = &returned.outcome else { return Ok(()) };
-        let was_written = |(key, value): &(&Key, &Value)| self.written.contains(&((*key).clone(), (*value).clone()));
-        match read(&request.op, result).into_iter().find(|read| self.has_registers && !was_written(read)) {
-            None => Ok(()),
-            Some((key, value)) => {
-                violated("reads return written values", format!("{key} = {value} was read, but never written"))
+    fn on_return(&mut self, request: &Request, returned: &Return) -> Checked {
+        let is_first_return = self.ended.insert(returned.id);
+        check(is_first_return, "valid replies", || format!("{} ended twice", returned.id))?;
+
+        if self.has_registers
+            && let Outcome::Ok(result) = &returned.outcome
+        {
+            for (key, value) in values_read(&request.op, result) {
+                if !self.written.contains(&(key.clone(), value.clone())) {
+                    return violated(
+                        "reads return written values",
+                        format!("{key} = {value} was read, but never written"),
+                    );
+                }
             }
         }
+        Ok(())
     }
 }
 
-/// Whether an answer has the right type for the operation. Each operation has an arm, so that a new one gets one, too.
-fn is_answer(op: &KVSOperation, result: &KVSResponse) -> bool {
+/// Whether a reply has the right type for the operation.
+fn is_valid_reply(op: &KVSOperation, result: &KVSResponse) -> bool {
     use KVSOperation as Op;
     use KVSResponse as Answer;
     if matches!(result.refusal(), Some(KVStoreError::Unsupported | KVStoreError::Declined)) {
         return true;
     }
+
+    // There is no wildcard arm, so that a new operation can't be forgotten here.
     match op {
-        // Servers that run transactions give these answers.
         Op::Transaction(op) if op.is_boundary() => result.is_confirmation() || result.refusal().is_some(),
         Op::Put(..) | Op::PutFor(..) | Op::Cas(..) | Op::Keyless(Keyless::Update { .. }) => {
             matches!(result, Answer::PutOk | Answer::Refused(_))
@@ -104,30 +114,31 @@ fn is_answer(op: &KVSOperation, result: &KVSResponse) -> bool {
         Op::Size => matches!(result, Answer::Size(_)),
         Op::Batch(commands) => matches!(result, Answer::Batch(results) if commands.len() == results.len()),
         Op::Transaction(_) => matches!(result, Answer::Transaction(_) | Answer::GetAt(_) | Answer::GetResult { .. }),
-        // Only users' code answers these, and its model judges the answers.
+        // Replies to custom operations are judged by the user's own model.
         Op::Custom(_) => true,
-        // No client sends these.
+        // Only servers move keys, so a client must never get a reply to this operation.
         Op::Move(_) => false,
     }
 }
 
 /// Whether only a part of a batch was executed.
-fn is_torn(result: &KVSResponse) -> bool {
+fn is_partial_batch(result: &KVSResponse) -> bool {
     let KVSResponse::Batch(results) = result else { return false };
     let refused = results.iter().filter(|result| result.error().is_some()).count();
     refused > 0 && refused < results.len()
 }
 
 /// Returns the keys and values that a read returned.
-fn read<'a>(op: &'a KVSOperation, result: &'a KVSResponse) -> Vec<(&'a Key, &'a Value)> {
-    let of_command = |(command, result): (&'a BatchOperation, &'a BatchResult)| match (command, result) {
-        (BatchOperation::Get(key), BatchResult::Success(BatchData::Value(value))) => Some((key, value)),
-        _ => None,
-    };
+fn values_read<'a>(op: &'a KVSOperation, result: &'a KVSResponse) -> Vec<(&'a Key, &'a Value)> {
     match (op, result) {
-        (KVSOperation::Batch(commands), KVSResponse::Batch(results)) => {
-            commands.iter().zip(results.iter()).filter_map(of_command).collect()
-        }
+        (KVSOperation::Batch(commands), KVSResponse::Batch(results)) => commands
+            .iter()
+            .zip(results.iter())
+            .filter_map(|pair| match pair {
+                (BatchOperation::Get(key), BatchResult::Success(BatchData::Value(value))) => Some((key, value)),
+                _ => None,
+            })
+            .collect(),
         (KVSOperation::Get(key), result) => {
             result.values().unwrap_or_default().iter().map(|value| (key, value)).collect()
         }

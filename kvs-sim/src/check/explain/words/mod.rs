@@ -1,7 +1,10 @@
 //! Puts an explanation into sentences.
+//!
+//! [`outcome`] says what the clients saw, [`rules`] adds background on how the store works, and [`fix`] says what
+//! prevents the anomaly. This file names the broken guarantee, and has the phrases that all of them share.
 
+mod fix;
 mod outcome;
-mod remedy;
 mod rules;
 
 use alloc::string::{String, ToString};
@@ -24,11 +27,27 @@ impl Explanation {
         {
             return format!("The rule: {}", model.rule());
         }
-        let usual = self.config().with_defaults().claims();
-        let claim = match &self.claim {
-            None if usual.iter().any(|claim| claim.guarantee == guarantee) => {
-                "With these options, the store doesn't guarantee it.".into()
-            }
+
+        let what = match &self.contradiction {
+            Contradiction::Missed { .. } => "This stale read".into(),
+            Contradiction::Lost => "This lost write".into(),
+            Contradiction::NotIsolated { phenomenon, .. } => format!("This anomaly, “{}”,", phenomenon.title()),
+            _ => String::from("This"),
+        };
+        format!(
+            "{what} breaks {}. The rule: {} {}",
+            guarantee_term(guarantee),
+            guarantee.meaning(),
+            self.describe_claim()
+        )
+    }
+
+    /// Says whether the store claims the broken guarantee, and under which conditions.
+    fn describe_claim(&self) -> String {
+        let default_claims = self.config().with_defaults().claims();
+        let is_claimed_by_default = default_claims.iter().any(|claim| claim.guarantee == self.anomaly.guarantee);
+        match &self.claim_ended_by {
+            None if is_claimed_by_default => "With these options, the store doesn't guarantee it.".into(),
             None => "This store doesn't guarantee it.".into(),
             Some(ended_by) if ended_by.is_empty() => "This store should guarantee it.".into(),
             Some(ended_by) if self.is_after_faults => {
@@ -36,14 +55,7 @@ impl Explanation {
                 format!("This store should guarantee it, because the write came after {faults}, not before.")
             }
             Some(ended_by) => format!("This store guarantees it only as long as {}.", conditions(ended_by)),
-        };
-        let what = match &self.contradiction {
-            Contradiction::Missed { .. } => "This stale read".into(),
-            Contradiction::Lost => "This lost write".into(),
-            Contradiction::NotIsolated(kind, ..) => format!("This anomaly, “{}”,", kind.title()),
-            _ => String::from("This"),
-        };
-        format!("{what} breaks {}. The rule: {} {claim}", term(guarantee), guarantee.meaning())
+        }
     }
 
     fn name(&self, node: NodeId) -> &str {
@@ -55,8 +67,8 @@ impl Explanation {
         self.name(self.operations[index].client())
     }
 
-    /// Returns the key that the anomaly is about, if an operation writes it.
-    fn key_in(&self, index: usize) -> Option<&Key> {
+    /// Returns the key that the anomaly is about, if the operation with this index writes it.
+    fn anomaly_key_written_by(&self, index: usize) -> Option<&Key> {
         let key = self.contradiction.key().or(self.operations[self.anomaly.subject].op().key());
         key.filter(|key| self.operations[index].op().writes(key))
     }
@@ -64,18 +76,20 @@ impl Explanation {
     /// Returns the values that an operation stores. If it writes the anomaly's key, only that key counts.
     fn puts(&self, index: usize) -> Vec<(&Key, &Value)> {
         let puts = self.operations[index].op().puts();
-        match self.key_in(index) {
+        match self.anomaly_key_written_by(index) {
             Some(key) => Vec::from_iter(puts.into_iter().rfind(|(written, _)| *written == key)),
             None => puts,
         }
     }
 
-    /// Returns what an operation wrote: `x=1`, or `the deletion of x`.
-    fn written(&self, index: usize) -> String {
+    /// Describes what an operation wrote, such as `x=1` or `the deletion of x`.
+    fn describe_write(&self, index: usize) -> String {
         let op = self.operations[index].op();
         match (&*self.puts(index), op) {
             ([], KVSOperation::Delete(key)) => format!("the deletion of {key}"),
-            ([], KVSOperation::Batch(_)) if let Some(key) = self.key_in(index) => format!("the deletion of {key}"),
+            ([], KVSOperation::Batch(_)) if let Some(key) = self.anomaly_key_written_by(index) => {
+                format!("the deletion of {key}")
+            }
             ([], KVSOperation::Clear) => "the deletion of all keys".into(),
             ([], _) => format!("“{op}”"),
             (puts, _) => list(puts.iter().map(|(key, value)| format!("{key}={value}")).collect()),
@@ -83,30 +97,30 @@ impl Explanation {
     }
 }
 
-/// Says that these faults don't happen: `no server crashes`.
+/// Says that these faults don't happen, for example `no server crashes`.
 fn conditions(faults: &SortedSet<Fault>) -> String {
     list(faults.iter().map(|fault| fault.condition().into()).collect())
 }
 
-/// Returns the values of a key: `x=1`, `x=1 and x=2`, or `no value for x`.
-fn values(key: &Key, values: &[Value]) -> String {
+/// Describes the values of a key, such as `x=1`, `x=1 and x=2`, or `no value for x`.
+fn describe_values(key: &Key, values: &[Value]) -> String {
     match values {
         [] => format!("no value for {key}"),
         _ => list(values.iter().map(|value| format!("{key}={value}")).collect()),
     }
 }
 
-/// Returns the term for a guarantee within a sentence.
-fn term(guarantee: Guarantee) -> String {
-    String::from(match guarantee {
-        Guarantee::Linearizability => "linearizability",
-        Guarantee::SequentialConsistency => "sequential consistency",
-        Guarantee::CausalConvergence => "causal convergence",
-        Guarantee::CausalConsistency => "causal consistency",
-        Guarantee::Convergence => "eventual consistency",
-        Guarantee::Durability => "durability",
-        Guarantee::StrictSerializability => "strict serializability",
-        Guarantee::ReadYourWrites | Guarantee::WritesFollowReads => return guarantee.name(),
-        _ => return guarantee.title().to_ascii_lowercase(),
-    })
+/// Returns the name of a guarantee as it is written in the middle of a sentence.
+fn guarantee_term(guarantee: Guarantee) -> String {
+    match guarantee {
+        Guarantee::Linearizability => "linearizability".into(),
+        Guarantee::SequentialConsistency => "sequential consistency".into(),
+        Guarantee::CausalConvergence => "causal convergence".into(),
+        Guarantee::CausalConsistency => "causal consistency".into(),
+        Guarantee::Convergence => "eventual consistency".into(),
+        Guarantee::Durability => "durability".into(),
+        Guarantee::StrictSerializability => "strict serializability".into(),
+        Guarantee::ReadYourWrites | Guarantee::WritesFollowReads => guarantee.name(),
+        _ => guarantee.title().to_ascii_lowercase(),
+    }
 }

@@ -1,4 +1,7 @@
-//! Says what happened to clients.
+//! Describes an anomaly as the clients saw it, for example "C1's write of x=1 was confirmed, but a moment later C2
+//! found no value for x".
+//!
+//! Each kind of [`Contradiction`] has its own sentence. Operations are passed around as indices into the history.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -8,13 +11,15 @@ use kvs_process::model::Key;
 use kvs_process::store::Guarantee;
 use kvs_process::time::Span;
 
-use super::values;
-use crate::check::explain::contradiction::{earlier_read, found, knew, shows, write_of};
+use super::describe_values;
+use crate::check::explain::operations::{has_seen, knew_about, values_read, write_of};
+use crate::check::explain::stale_read::earlier_read;
 use crate::check::explain::{Contradiction, Explanation, KnownBy};
-use crate::check::{AnomalyKind, WrongRead, WrongReadKind, answered};
+use crate::check::run::successful_reply;
+use crate::check::{AnomalyKind, WrongRead, WrongReadKind};
 use crate::words::{span, time};
 
-/// The most operations that a sentence lists.
+/// The maximum number of operations that a sentence lists.
 const LISTED_MAX: usize = 6;
 
 impl Explanation {
@@ -22,18 +27,22 @@ impl Explanation {
     pub fn outcome(&self) -> String {
         let subject = self.anomaly.subject;
         let what = match &self.contradiction {
-            Contradiction::Missed { key, write, known } => self.missed(key, *write, *known),
-            // These allow siblings, but not all.
+            Contradiction::Missed { key, write, known } => self.describe_stale_read(key, *write, *known),
+            // These guarantees allow several values, so the number of values is not what is wrong here.
             Contradiction::Siblings(key)
                 if matches!(self.anomaly.guarantee, Guarantee::ReadYourWrites | Guarantee::MonotonicReads) =>
             {
-                format!("{}, which breaks the guarantee “{}”", self.read(subject, key), self.anomaly.guarantee.title())
+                format!(
+                    "{}, which breaks the guarantee “{}”",
+                    self.describe_read(subject, key),
+                    self.anomaly.guarantee.title()
+                )
             }
-            Contradiction::Siblings(key) => format!("{}: several values for one key", self.read(subject, key)),
-            Contradiction::Refused(key, write) => {
+            Contradiction::Siblings(key) => format!("{}: several values for one key", self.describe_read(subject, key)),
+            Contradiction::Refused { key, write } => {
                 format!(
                     "{}, although {}'s write of that value was refused",
-                    self.read(subject, key),
+                    self.describe_read(subject, key),
                     self.client(*write)
                 )
             }
@@ -43,106 +52,128 @@ impl Explanation {
             Contradiction::Lost => {
                 format!("{}, but now it is lost", self.acknowledgment(subject))
             }
-            Contradiction::Diverged(key, sides) => {
-                let [one, other] =
-                    sides.each_ref().map(|(node, it)| format!("{} has {}", self.name(*node), values(key, it)));
-                format!("{one}, but {other}, although they had time to converge")
+            Contradiction::Diverged { key, replicas: [one, other] } => format!(
+                "{} has {}, but {} has {}, although they had time to converge",
+                self.name(one.server),
+                describe_values(key, &one.values),
+                self.name(other.server),
+                describe_values(key, &other.values)
+            ),
+            Contradiction::NotIsolated { phenomenon, description, conflicts } => {
+                let heading = match phenomenon {
+                    Phenomenon::LostUpdate => "Lost update",
+                    Phenomenon::ReadSkew => "Read skew",
+                    Phenomenon::WriteSkew => "Write skew",
+                    Phenomenon::StaleRead if conflicts.len() == 1 => "Stale read",
+                    _ => "Transactions were not isolated",
+                };
+                format!("{heading}: {description}")
             }
-            Contradiction::NotIsolated(Phenomenon::LostUpdate, story, _) => format!("Lost update: {story}"),
-            Contradiction::NotIsolated(Phenomenon::ReadSkew, story, _) => format!("Read skew: {story}"),
-            Contradiction::NotIsolated(Phenomenon::WriteSkew, story, _) => format!("Write skew: {story}"),
-            Contradiction::NotIsolated(Phenomenon::StaleRead, story, misses) if misses.len() == 1 => {
-                format!("Stale read: {story}")
-            }
-            Contradiction::NotIsolated(_, story, _) => format!("Transactions were not isolated: {story}"),
-            Contradiction::Mistake(mistake) => self.wrong_read(mistake),
+            Contradiction::WrongRead(wrong_read) => self.describe_wrong_read(wrong_read),
             Contradiction::Unspecified if self.anomaly.kind == AnomalyKind::Divergence => {
                 format!(
                     "Replicas have different data after {}, although they had time to converge",
-                    self.written(subject)
+                    self.describe_write(subject)
                 )
             }
             Contradiction::Unspecified if self.anomaly.operations == [subject] => {
-                format!("{}, which a single copy could not have returned", self.listed(subject))
+                format!("{}, which a single copy could not have returned", self.describe_operation(subject))
             }
-            Contradiction::Unspecified => format!("No order of the requests explains these replies: {}", self.proof()),
+            Contradiction::Unspecified => {
+                format!("No order of the requests explains these replies: {}", self.list_proof())
+            }
         };
         format!("{what}.")
     }
 
     /// Lists the last operations of the proof.
-    fn proof(&self) -> String {
+    fn list_proof(&self) -> String {
         let all = &self.anomaly.operations;
         let last = &all[all.len().saturating_sub(LISTED_MAX)..];
-        let mut told: Vec<String> = last.iter().map(|index| self.listed(*index)).collect();
+        let mut clauses: Vec<String> = last.iter().map(|index| self.describe_operation(*index)).collect();
         if last.len() < all.len() {
-            told.insert(0, "…".into());
+            clauses.insert(0, "…".into());
         }
-        // A write without a confirmation may take effect at any time, but only once.
+
+        // If a listed read saw an unconfirmed write, mention that write, so that it is clear where the value came from.
         for (index, write) in self.operations.iter().enumerate().rev() {
             if let Some(key) = self.operations[self.anomaly.subject].op().key()
                 && write.op().writes(key)
-                && answered(write).is_none()
+                && successful_reply(write).is_none()
                 && !last.contains(&index)
-                && last.iter().any(|read| shows(&self.operations[*read], write))
+                && last.iter().any(|read| has_seen(&self.operations[*read], write))
             {
-                told.push(self.listed(index));
+                clauses.push(self.describe_operation(index));
                 break;
             }
         }
-        told.join("; ")
+        clauses.join("; ")
     }
 
-    fn missed(&self, key: &Key, write: usize, known: KnownBy) -> String {
-        let (subject, lacking) = (self.anomaly.subject, self.written(write));
-        let although = match known {
+    fn describe_stale_read(&self, key: &Key, write: usize, known: KnownBy) -> String {
+        let stale_read = self.describe_read(self.anomaly.subject, key);
+        let witness = if let KnownBy::Read(read) = known { read } else { write };
+        let order = self.order_of_writes(key, write, witness);
+        match known {
             KnownBy::Acknowledgment => {
-                let confirmed = self.acknowledgment(write);
-                let order = self.order_of_writes(key, write, write);
-                return format!("{confirmed}, but {} later {}{order}", self.time_since(write), self.read(subject, key));
+                format!("{}, but {} later {stale_read}{order}", self.acknowledgment(write), self.time_since(write))
             }
-            KnownBy::Read(read) => {
-                format!(
-                    "{} had read {lacking}{} {}",
-                    self.client(read),
-                    self.server(" from", read, Some(key)),
-                    self.before(read)
-                )
-            }
+            KnownBy::Read(read) => format!(
+                "{stale_read}, although {} had read {}{} {} earlier{order}",
+                self.client(read),
+                self.describe_write(write),
+                self.answering_server(" from", read, Some(key)),
+                self.time_since(read)
+            ),
             KnownBy::Effect { read, effect } => {
-                let author = self.client(effect);
-                let after = match knew(&self.operations, effect, write) {
-                    _ if author == self.client(write) => lacking,
-                    true => format!("reading {lacking}"),
-                    false => format!("{lacking} was saved"),
-                };
-                let reader = if read == subject {
-                    "the same read found".into()
-                } else {
-                    format!("{} had read", self.client(read))
-                };
-                format!("{reader} {}, which {author} wrote after {after}", self.written(effect))
+                format!("{stale_read}, although {}{order}", self.describe_effect(write, read, effect))
             }
-        };
-        let sign = if let KnownBy::Read(read) = known { read } else { write };
-        format!("{}, although {although}{}", self.read(subject, key), self.order_of_writes(key, write, sign))
+        }
     }
 
-    /// Says what is known about the order of the missed write and the one that was found, unless their confirmations
-    /// settle it. `sign` is the operation that has shown the missed write to a client.
-    fn order_of_writes(&self, key: &Key, write: usize, sign: usize) -> String {
-        let (subject, since) = (self.anomaly.subject, self.operations[sign].called);
-        // Without that read, a write that is still open could have taken effect last.
-        if let Some(read) = earlier_read(&self.operations, subject, key, since) {
-            let (client, found) = (self.client(read), found(&self.operations[read], key).unwrap_or_default());
-            return format!(". {} is the older value: {client} had read it {}", values(key, found), self.before(read));
+    /// Says that `read` has seen the write `effect`, which follows the missed `write`.
+    fn describe_effect(&self, write: usize, read: usize, effect: usize) -> String {
+        let author = self.client(effect);
+        let missed = self.describe_write(write);
+        let cause = if author == self.client(write) {
+            missed
+        } else if knew_about(&self.operations, &self.operations[effect], &self.operations[write]) {
+            format!("reading {missed}")
+        } else {
+            format!("{missed} was saved")
+        };
+        let reader = if read == self.anomaly.subject {
+            "the same read found".into()
+        } else {
+            format!("{} had read", self.client(read))
+        };
+        format!("{reader} {}, which {author} wrote after {cause}", self.describe_write(effect))
+    }
+
+    /// Returns an extra sentence on why the stale value can't simply be newer than the missed `write`. It is empty if
+    /// the confirmations of the two writes make that obvious.
+    ///
+    /// `witness` is the operation whose reply showed that the missed write had taken effect.
+    fn order_of_writes(&self, key: &Key, write: usize, witness: usize) -> String {
+        let subject = self.anomaly.subject;
+        let cutoff = self.operations[witness].called;
+
+        // An unconfirmed write could have taken effect last, unless a client had already read its value.
+        if let Some(read) = earlier_read(&self.operations, subject, key, cutoff) {
+            let older = describe_values(key, values_read(&self.operations[read], key).unwrap_or_default());
+            return format!(
+                ". {older} is the older value: {} had read it {} earlier",
+                self.client(read),
+                self.time_since(read)
+            );
         }
-        // If the two writes overlap, their order is open.
-        let stale = found(&self.operations[subject], key).unwrap_or_default().first();
+
+        // If the two writes overlap, either can be the newer one, but the two reads can't both be right.
+        let stale = values_read(&self.operations[subject], key).unwrap_or_default().first();
         for other in &self.operations {
-            if let Some((at, _)) = answered(other)
+            if let Some((at, _)) = successful_reply(other)
                 && self.operations[write].called < at
-                && at <= since
+                && at <= cutoff
                 && write_of(other, key).is_some_and(|write| write.value.as_ref() == stale)
             {
                 let done = match stale {
@@ -156,26 +187,22 @@ impl Explanation {
     }
 
     /// Returns the server that answered an operation, after a preposition. Empty if it is unknown.
-    fn server(&self, preposition: &str, index: usize, key: Option<&Key>) -> String {
-        let answer = self.seen.answer(self.operations[index].id, key);
-        answer.map(|(answer, _)| format!("{preposition} {}", self.name(answer.server))).unwrap_or_default()
+    fn answering_server(&self, preposition: &str, index: usize, key: Option<&Key>) -> String {
+        let received = self.routes.answer(self.operations[index].id, key);
+        received.map(|received| format!("{preposition} {}", self.name(received.answer.server))).unwrap_or_default()
     }
 
     /// Returns the time from the reply to an operation until the anomaly.
     fn time_since(&self, index: usize) -> String {
-        match answered(&self.operations[index]).map(|(at, _)| self.anomaly.at.since(at)) {
+        match successful_reply(&self.operations[index]).map(|(at, _)| self.anomaly.at.since(at)) {
             Some(elapsed) if elapsed >= Span::from_ms(1) => span(elapsed),
             _ => "a moment".into(),
         }
     }
 
-    fn before(&self, index: usize) -> String {
-        format!("{} earlier", self.time_since(index))
-    }
-
-    /// Returns `C1's write of x=1 was confirmed`.
+    /// Returns a clause such as `C1's write of x=1 was confirmed`.
     fn acknowledgment(&self, write: usize) -> String {
-        let written = self.written(write);
+        let written = self.describe_write(write);
         let what = if self.puts(write).is_empty() {
             written.trim_start_matches("the ").into()
         } else {
@@ -184,44 +211,51 @@ impl Explanation {
         format!("{}'s {what} was confirmed", self.client(write))
     }
 
-    fn read(&self, read: usize, key: &Key) -> String {
-        let (client, found) = (self.client(read), found(&self.operations[read], key).unwrap_or_default());
+    fn describe_read(&self, read: usize, key: &Key) -> String {
+        let client = self.client(read);
+        let found = values_read(&self.operations[read], key).unwrap_or_default();
         let (verb, preposition) = if found.is_empty() { ("found", " at") } else { ("read", " from") };
-        format!("{client} {verb} {}{}", values(key, found), self.server(preposition, read, Some(key)))
+        format!(
+            "{client} {verb} {}{}",
+            describe_values(key, found),
+            self.answering_server(preposition, read, Some(key))
+        )
     }
 
     fn reply(&self, index: usize) -> String {
         self.operations[index].ended.as_ref().map(|ended| ended.outcome.to_string()).unwrap_or_default()
     }
 
-    /// Tells a request with its reply. The steps of a small run say when each happened.
-    fn listed(&self, index: usize) -> String {
-        let (client, operation) = (self.client(index), &self.operations[index]);
-        match &operation.ended {
-            _ if !self.is_small => self.exchange(index),
-            Some(ended) => format!("{client} got “{}” for “{}”", ended.outcome, operation.op()),
-            None => format!("{client} got no reply to “{}”", operation.op()),
-        }
-    }
-
-    /// Tells a request with its reply and times.
-    fn exchange(&self, index: usize) -> String {
+    /// Describes a request with its reply. Times are left out for a small run, whose steps already show them.
+    fn describe_operation(&self, index: usize) -> String {
+        let client = self.client(index);
         let operation = &self.operations[index];
-        let end = operation.ended.as_ref().map(|ended| format!("“{}” at {}", ended.outcome, time(ended.at)));
-        let (client, end) = (self.client(index), end.unwrap_or_else(|| "no reply".into()));
-        format!("{client} sent “{}” at {} and got {end}", operation.op(), time(operation.called))
+        if self.is_small {
+            return match &operation.ended {
+                Some(ended) => format!("{client} got “{}” for “{}”", ended.outcome, operation.op()),
+                None => format!("{client} got no reply to “{}”", operation.op()),
+            };
+        }
+
+        let reply = match &operation.ended {
+            Some(ended) => format!("“{}” at {}", ended.outcome, time(ended.at)),
+            None => "no reply".into(),
+        };
+        format!("{client} sent “{}” at {} and got {reply}", operation.op(), time(operation.called))
     }
 
-    /// Tells a wrong read of a set or a counter.
-    fn wrong_read(&self, WrongRead { read, kind, .. }: &WrongRead) -> String {
-        let (client, at) = (self.client(*read), self.server(" at", *read, None));
+    /// Describes a wrong read of a set or a counter.
+    fn describe_wrong_read(&self, WrongRead { read, kind, .. }: &WrongRead) -> String {
+        let client = self.client(*read);
+        let at = self.answering_server(" at", *read, None);
         match kind {
             WrongReadKind::Invented(value) => format!("{client} read {value}{at}, which no client had sent"),
             WrongReadKind::Repeated(value) => format!("{client} read {value} twice in one reply{at}"),
-            WrongReadKind::Lacking(write, value) => {
-                let told = format!("{}'s write of it was confirmed {}", self.client(*write), self.before(*write));
-                format!("{client}'s read{at} is missing {value}, although {told}")
-            }
+            WrongReadKind::Lacking { write, element } => format!(
+                "{client}'s read{at} is missing {element}, although {}'s write of it was confirmed {} earlier",
+                self.client(*write),
+                self.time_since(*write)
+            ),
             WrongReadKind::WrongSum(sum) => {
                 format!("{client} read {}{at}, although the sum is {sum}", self.reply(*read))
             }

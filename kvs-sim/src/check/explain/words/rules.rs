@@ -1,6 +1,7 @@
-//! Says what the steps of a run can't show: a message that never came, or the rule by which a store keeps a value.
+//! Adds the background that the steps of a run can't show: a message that never arrived, or a rule by which the store
+//! works, such as "the later timestamp wins".
 //!
-//! A rule is true of every run of its store. It doesn't say what caused what in this one.
+//! Each rule is true of every run of its store, so stating it makes no claim about the cause of this anomaly.
 
 use alloc::string::String;
 
@@ -13,25 +14,28 @@ use crate::check::explain::{Contradiction, Explanation, HopRole};
 use crate::{Input, Runner};
 
 impl Explanation {
-    /// Says what a reader of the steps also needs to know, if anything. A long run has no steps.
+    /// Returns a fact that helps to understand the steps of the run, if there is one. Returns `None` for a long run,
+    /// whose steps are not shown.
     pub fn background(&self) -> Option<String> {
         if !self.is_small {
             return None;
         }
-        let write = self.contradiction.operations().first().copied().unwrap_or(self.anomaly.subject);
-        if let Some(rule) = self.rule_of_lost_disk().or(self.rule_of_transactions()) {
+        if let Some(rule) = self.lost_disk_rule().or(self.transaction_rule()) {
             return Some(rule.into());
         }
+
+        let write = self.contradiction.write().unwrap_or(self.anomaly.subject);
         if let Some(missing) = self.path.iter().find(|hop| hop.role == HopRole::Missing) {
-            return Some(format!("{} had not received {}.", self.name(missing.to), self.written(write)));
+            return Some(format!("{} had not received {}.", self.name(missing.to), self.describe_write(write)));
         }
-        self.rule_of_values(write)
+        self.conflict_rule(write)
     }
 
-    fn rule_of_lost_disk(&self) -> Option<&'static str> {
-        if !self.claim.as_ref()?.contains(&Fault::Wipe) {
+    fn lost_disk_rule(&self) -> Option<&'static str> {
+        if !self.claim_ended_by.as_ref()?.contains(&Fault::Wipe) {
             return None;
         }
+
         let mut inputs = self.recording.inputs().iter().take_while(|(at, _)| at.time <= self.anomaly.at);
         inputs.find_map(|(_, input)| match *input {
             Input::Wipe(node) if self.config().timestamp_server() == Some(node) => Some(
@@ -45,12 +49,12 @@ impl Explanation {
         })
     }
 
-    fn rule_of_transactions(&self) -> Option<&'static str> {
+    fn transaction_rule(&self) -> Option<&'static str> {
         if !self.config().clients_run_transactions() {
             return None;
         }
-        let Contradiction::NotIsolated(phenomenon, ..) = self.contradiction else { return None };
-        Some(match (phenomenon, &self.claim) {
+        let Contradiction::NotIsolated { phenomenon, .. } = self.contradiction else { return None };
+        Some(match (phenomenon, &self.claim_ended_by) {
             (Phenomenon::WriteSkew | Phenomenon::LostUpdate, None) => {
                 "At this isolation level, a transaction can commit even if the values it read have changed."
             }
@@ -58,14 +62,15 @@ impl Explanation {
         })
     }
 
-    /// Says how replicas choose among the writes of a key, if this write has a rival.
-    fn rule_of_values(&self, write: usize) -> Option<String> {
+    /// Says how replicas choose among the writes of a key, if `write` is not the only write of its key.
+    fn conflict_rule(&self, write: usize) -> Option<String> {
         let resolution = self.config().conflict_resolution()?;
         let op = self.operations[write].op();
         let key = self.contradiction.key().or(op.key())?;
-        if self.operations.iter().filter(|each| each.op().writes(key)).count() < 2 {
+        if self.operations.iter().filter(|operation| operation.op().writes(key)).count() < 2 {
             return None;
         }
+
         let rule = match (resolution, &self.contradiction, op) {
             (ConflictResolution::Siblings, Contradiction::Siblings(_), _) => {
                 "This store keeps values side by side until a client reads them and writes a new one."
@@ -75,7 +80,7 @@ impl Explanation {
             }
             (ConflictResolution::Timestamp, ..) => {
                 let rule = "Given two values, a server keeps the one with the later timestamp.";
-                return Some(self.clock_at(write).map_or_else(|| rule.into(), |clock| format!("{clock} {rule}")));
+                return Some(self.describe_clock(write).map_or_else(|| rule.into(), |clock| format!("{clock} {rule}")));
             }
             (ConflictResolution::LogicalOrder, ..) if self.config().causality_tracking().is_some() => {
                 "Given two values, a server keeps the one with the higher version."
@@ -85,14 +90,18 @@ impl Explanation {
         Some(rule.into())
     }
 
-    /// Says which time a write got from a wall clock. It can lose before any server stores it, so that no step has it.
-    fn clock_at(&self, write: usize) -> Option<String> {
+    /// Says which timestamp a write got from its server's wall clock. The steps may not show this, because a write can
+    /// lose to a later timestamp before any server stores it.
+    fn describe_clock(&self, write: usize) -> Option<String> {
         let operation = &self.operations[write];
         if self.config().server.timestamps != Timestamps::WallClock || !operation.op().is_write() {
             return None;
         }
-        let (request, at) = *self.seen.requests.get(&operation.id)?;
-        let clock = at.shifted(Runner::until(self.recording.clone(), at).world().clock_offset_us(request.to));
-        Some(format!("When {} got {}, its clock showed {clock}.", self.name(request.to), self.written(write)))
+
+        let request = self.routes.requests.get(&operation.id)?;
+        let server = request.transit.to;
+        let runner = Runner::until(self.recording.clone(), request.at);
+        let clock = request.at.shifted(runner.world().clock_offset_us(server));
+        Some(format!("When {} got {}, its clock showed {clock}.", self.name(server), self.describe_write(write)))
     }
 }

@@ -1,4 +1,4 @@
-//! Says what prevents the anomaly.
+//! Describes a [`Fix`]: what to change, and what happens when the run is replayed with that change.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -6,36 +6,37 @@ use alloc::vec::Vec;
 use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
 
-use super::{conditions, term, values};
-use crate::check::explain::contradiction::write_of;
+use super::{conditions, describe_values, guarantee_term};
+use crate::check::explain::operations::write_of;
 use crate::check::explain::{Contradiction, Experiment, ExperimentResult, Explanation, Fix, FixKind};
 
 impl Fix {
-    /// Returns the name of its replay: `With “Journal” on`.
+    /// Returns a title for the replay with this fix, such as `With “Journal” on`.
     pub fn title(&self) -> String {
         match &self.change {
-            FixKind::Option(option, value) => format!("With “{}” {}", option.label, label(option, *value)),
+            FixKind::Option(option, value) => format!("With “{}” {}", option.label, value_label(option, *value)),
             FixKind::Store { store, .. } => store.title.into(),
         }
     }
 }
 
 impl Explanation {
-    /// Says what to change, if a remedy was found.
+    /// Says what to change, if a fix was found.
     pub fn advice(&self) -> Option<String> {
-        let Fix { change, claim, .. } = self.remedy.as_ref()?;
+        let Fix { change, claim_ended_by, .. } = self.remedy.as_ref()?;
         let mut text = match change {
             FixKind::Option(option, value) => {
                 let change = match option.kind {
                     OptionKind::Switch => format!("turn “{}” {value}", option.label),
-                    _ => format!("set “{}” to {}", option.label, label(option, *value)),
+                    _ => format!("set “{}” to {}", option.label, value_label(option, *value)),
                 };
                 format!("To prevent the anomaly, {change} ({}={value}).", option.name)
             }
             FixKind::Store { store, .. } => format!("{} prevents the anomaly.", store.title),
         };
-        let guarantee = term(self.anomaly.guarantee);
-        match claim {
+
+        let guarantee = guarantee_term(self.anomaly.guarantee);
+        match claim_ended_by {
             None => text += &format!(" Even then, the store doesn't guarantee {guarantee}."),
             Some(ended_by) if ended_by.is_empty() => {}
             Some(ended_by) => {
@@ -45,28 +46,32 @@ impl Explanation {
         Some(text)
     }
 
-    /// Says how the replay of the remedy ends.
+    /// Says how the replay with the fix ends, if a fix was found.
     pub fn result(&self) -> Option<String> {
         let Fix { change, experiment, .. } = self.remedy.as_ref()?;
-        // Random traffic makes other requests in a changed store.
+        // A long run may have random traffic, whose individual requests differ once the store is changed.
         let requests = if self.is_small { "requests" } else { "traffic" };
         let except = match change {
-            FixKind::Store { left_out: left_out @ 1.., .. } => {
+            FixKind::Store { left_out, .. } if *left_out > 0 => {
                 let steps = if *left_out == 1 { "step" } else { "steps" };
                 format!(", except for {left_out} {steps} involving this store's own messages, timers, files or members")
             }
             _ => String::new(),
         };
-        let guarantee = term(self.anomaly.guarantee);
+
+        let guarantee = guarantee_term(self.anomaly.guarantee);
         let note = match &experiment.ending {
-            ending if ending.is_silent() => " A missing answer is not a wrong one.".into(),
+            ending if ending.lacks_answer() => " A missing answer is not a wrong one.".into(),
             ExperimentResult::Replies(replies) if replies.len() > 1 => format!(" These replies satisfy {guarantee}."),
             ExperimentResult::Replies(replies) if replies.iter().any(|reply| self.still_lacks_write(reply)) => {
                 format!(" That reply satisfies {guarantee}.")
             }
             _ => String::new(),
         };
-        Some(format!("In a replay of the same {requests} and faults{except}, {}.{note}", self.ending(experiment)))
+        Some(format!(
+            "In a replay of the same {requests} and faults{except}, {}.{note}",
+            self.describe_result(experiment)
+        ))
     }
 
     /// Says what to change, and how the replay with that change ends.
@@ -74,12 +79,13 @@ impl Explanation {
         Some(format!("{} {}", self.advice()?, self.result()?))
     }
 
-    fn ending(&self, experiment: &Experiment) -> String {
-        let guarantee = term(self.anomaly.guarantee);
+    fn describe_result(&self, experiment: &Experiment) -> String {
+        let guarantee = guarantee_term(self.anomaly.guarantee);
         match &experiment.ending {
             ExperimentResult::Recurs => "the anomaly still happens".into(),
             ExperimentResult::Replies(replies) => {
-                let replies: Vec<String> = replies.iter().map(|(index, it)| self.gets(*index, it.as_ref())).collect();
+                let replies: Vec<String> =
+                    replies.iter().map(|(index, outcome)| self.describe_reply(*index, outcome.as_ref())).collect();
                 match &*replies {
                     [one, other] if one == other => format!("{one} both times"),
                     _ => replies.join(", and "),
@@ -90,16 +96,17 @@ impl Explanation {
             }
             ExperimentResult::Allowed => format!("the replies are the same, but in an order that {guarantee} allows"),
             ExperimentResult::Unsent(index) => {
-                let (client, op) = (self.client(*index), self.operations[*index].op());
+                let client = self.client(*index);
+                let op = self.operations[*index].op();
                 format!("{client} is still waiting for an earlier reply, and has not sent this “{op}”")
             }
             ExperimentResult::Gone => "this anomaly is gone".into(),
-            ExperimentResult::Kept => format!("{} is not lost", self.written(self.anomaly.subject)),
+            ExperimentResult::Kept => format!("{} is not lost", self.describe_write(self.anomaly.subject)),
             ExperimentResult::Converged => "the replicas converge".into(),
         }
     }
 
-    /// Whether a reply in an experiment is that of the stale read, and has another value than the missing one.
+    /// Whether this is the stale read's reply in the replay, and it still doesn't contain the missed write.
     fn still_lacks_write(&self, (index, outcome): &(usize, Option<Outcome>)) -> bool {
         if let Contradiction::Missed { key, write, .. } = &self.contradiction
             && let Some(Outcome::Ok(response)) = outcome
@@ -112,38 +119,47 @@ impl Explanation {
     }
 
     /// Says what the client of an operation gets in an experiment.
-    fn gets(&self, index: usize, outcome: Option<&Outcome>) -> String {
-        let (client, op) = (self.client(index), self.operations[index].op());
-        match (outcome, op) {
-            (Some(Outcome::Ok(response)), KVSOperation::Get(key)) if let Some(found) = response.values() => {
-                format!("{client} reads {}", values(key, found))
-            }
-            (Some(Outcome::Ok(response)), KVSOperation::MGet(_))
-                if let Some(item) =
-                    response.items().iter().find(|item| Some(&item.key) == self.contradiction.key()) =>
-            {
-                format!("{client} reads {}", values(&item.key, &item.values))
-            }
-            // The client names the version that it knows, which can be another one there.
-            (Some(Outcome::Ok(response)), KVSOperation::PutIf(key, value, _)) if response.refusal().is_none() => {
-                format!("{client} gets “{response}” for its write of {key}={value}")
-            }
-            (Some(Outcome::Ok(response)), _) if response.refusal().is_some() => format!("{client}'s “{op}” is refused"),
-            (Some(Outcome::Ok(response)), _) if response.is_confirmation() => {
-                format!("{client}'s “{op}” succeeds")
-            }
-            (Some(Outcome::Ok(response)), _) => format!("{client} gets “{response}” for “{op}”"),
-            _ if op.is_write() => format!("{client} gets no confirmation for “{op}”"),
-            _ => format!("{client} gets no answer to “{op}”"),
+    fn describe_reply(&self, index: usize, outcome: Option<&Outcome>) -> String {
+        let client = self.client(index);
+        let op = self.operations[index].op();
+        let Some(Outcome::Ok(response)) = outcome else {
+            return if op.is_write() {
+                format!("{client} gets no confirmation for “{op}”")
+            } else {
+                format!("{client} gets no answer to “{op}”")
+            };
+        };
+
+        if let KVSOperation::Get(key) = op
+            && let Some(found) = response.values()
+        {
+            return format!("{client} reads {}", describe_values(key, found));
+        }
+        if let KVSOperation::MGet(_) = op
+            && let Some(item) = response.items().iter().find(|item| Some(&item.key) == self.contradiction.key())
+        {
+            return format!("{client} reads {}", describe_values(&item.key, &item.values));
+        }
+
+        if response.refusal().is_some() {
+            format!("{client}'s “{op}” is refused")
+        } else if let KVSOperation::PutIf(key, value, _) = op {
+            // Don't quote the operation, because the client may expect a different version in the replay.
+            format!("{client} gets “{response}” for its write of {key}={value}")
+        } else if response.is_confirmation() {
+            format!("{client}'s “{op}” succeeds")
+        } else {
+            format!("{client} gets “{response}” for “{op}”")
         }
     }
 }
 
-/// Returns the value of an option as the page shows it: `off`, `“Local”`.
-fn label(option: &OptionSpec, value: OptionValue) -> String {
+/// Returns the value of an option as the playground shows it, such as `off` or `“Local”`.
+fn value_label(option: &OptionSpec, value: OptionValue) -> String {
     match (option.kind, value) {
         (OptionKind::Choice(names), OptionValue::Choice(chosen)) => {
-            format!("“{}”", names.iter().find(|(name, _)| *name == chosen).map_or(chosen, |(_, label)| label))
+            let label = names.iter().find(|(name, _)| *name == chosen).map_or(chosen, |(_, label)| label);
+            format!("“{label}”")
         }
         _ => value.to_string(),
     }

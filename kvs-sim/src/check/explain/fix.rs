@@ -1,0 +1,248 @@
+//! Finds what prevents an anomaly: a change to one of the store's options, or else another store.
+//!
+//! A change must pass two tests. The anomaly must not recur in replays with several seeds, and the changed store must
+//! claim the broken guarantee under the faults of the run.
+//!
+//! A *correction* is a new value for an option that the run has moved away from its default, such as a safety rule that
+//! was switched off. For a correction, the replays can be enough, but changes that gain a guarantee are tried first.
+
+use alloc::string::ToString;
+use alloc::vec::Vec;
+
+use kvs_process::options::{OptionSpec, OptionValue};
+use kvs_process::store::{ClusterConfig, CustomParts, Guarantee, Store};
+
+use super::experiments::{Experimenter, SEEDS};
+use super::options::{SuspectOption, alternatives, is_count, suspect_options, with_option};
+use super::{Experiment, ExperimentResult, Fix, FixKind, faults_ending_claim};
+use crate::check::{AnomalyKind, CheckedRun};
+use crate::edit::Step;
+use crate::{Input, Pattern, Sim};
+
+/// Why a store may have had an anomaly.
+struct Diagnosis {
+    suspects: Vec<SuspectOption>,
+    /// The suspects that the anomaly depends on.
+    faulty: Vec<&'static OptionSpec>,
+    /// Whether the store lacks the guarantee, and no option was shown to be at fault.
+    needs_stronger_store: bool,
+}
+
+/// A change of an option that may prevent the anomaly.
+struct ProposedChange {
+    option: &'static OptionSpec,
+    value: OptionValue,
+    is_correction: bool,
+}
+
+/// Returns the first change that prevents the anomaly.
+pub(super) fn find(experimenter: &mut Experimenter<'_>) -> Option<Fix> {
+    let config = experimenter.config();
+    if !is_built_in(config) {
+        return None;
+    }
+    // If even an unchanged replay lacks the anomaly, its absence from a changed replay proves nothing.
+    if experimenter.is_small && !experimenter.recurs(config) {
+        return None;
+    }
+
+    let run = experimenter.original.run.checked_run();
+    let diagnosis = Diagnosis::new(experimenter, &run);
+    if let Some(fix) = find_option(experimenter, &run, &diagnosis) {
+        return Some(fix);
+    }
+    if diagnosis.needs_stronger_store { find_other_store(experimenter, &run) } else { None }
+}
+
+impl Diagnosis {
+    fn new(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>) -> Self {
+        let guarantee = experimenter.anomaly.guarantee;
+        let suspects = suspect_options(run.config, guarantee);
+
+        // Reset one suspect after the other, and keep each reset with which the anomaly still recurs. A long run can't
+        // be replayed that often, so all its suspects count as faulty.
+        let mut config = run.config.clone();
+        let mut faulty = Vec::new();
+        for &SuspectOption { option, default } in suspects.iter().rev() {
+            // Resetting another option may have removed this one.
+            let Some(reset) = with_option(&config, option, default) else { continue };
+            if experimenter.is_small && experimenter.recurs(&reset) {
+                config = reset;
+            } else {
+                faulty.push(option);
+            }
+        }
+
+        // If an option is known to be at fault, any other advice would distract from it.
+        let is_cause_known = experimenter.is_small && !faulty.is_empty();
+        let needs_stronger_store = !guarantees(run, run.config, guarantee) && !is_cause_known;
+        Self { suspects, faulty, needs_stronger_store }
+    }
+
+    /// Returns the changes to try, beginning with the corrections of faulty options.
+    fn proposals(&self, config: &ClusterConfig) -> Vec<ProposedChange> {
+        let should_vary_counts = self.needs_stronger_store || self.faulty.iter().any(|option| is_count(option));
+        let mut proposals = Vec::new();
+        for &SuspectOption { option, default } in &self.suspects {
+            let correction = |value| ProposedChange { option, value, is_correction: true };
+            if is_count(option) && should_vary_counts {
+                // Counts act together. For example, the default read quorum may be too small for the chosen write
+                // quorum, and raising either of them can help.
+                let current = config.option(option.name);
+                let larger = alternatives(option).into_iter().skip_while(|value| Some(*value) != current);
+                proposals.extend(larger.map(correction));
+                proposals.push(correction(default));
+            } else if self.is_faulty(option) {
+                proposals.push(correction(default));
+            }
+        }
+        proposals.sort_by_key(|proposal| !self.is_faulty(proposal.option));
+
+        if self.needs_stronger_store {
+            for (option, _) in config.options().filter(|(option, _)| !is_count(option)) {
+                for value in alternatives(option) {
+                    proposals.push(ProposedChange { option, value, is_correction: false });
+                }
+            }
+        }
+        proposals
+    }
+
+    fn is_faulty(&self, option: &OptionSpec) -> bool {
+        self.faulty.iter().any(|faulty| faulty.name == option.name)
+    }
+}
+
+fn find_option(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>, diagnosis: &Diagnosis) -> Option<Fix> {
+    let config = run.config;
+    let guarantee = experimenter.anomaly.guarantee;
+    // A store makes the same claims even if safety rules are off. With several suspects, the single replay of a long
+    // run can't show which of them is at fault.
+    let can_trust_claims = experimenter.is_small || diagnosis.faulty.len() < 2;
+
+    let mut preferred = Vec::new();
+    let mut fallbacks = Vec::new();
+    for ProposedChange { option, value, is_correction } in diagnosis.proposals(config) {
+        let Some(changed) = with_option(config, option, value).filter(|changed| changed != config) else { continue };
+        let is_guaranteed = can_trust_claims && guarantees(run, &changed, guarantee);
+        let is_testable_correction = is_correction && experimenter.is_small;
+        if is_guaranteed || (is_testable_correction && guarantees_more(run, &changed)) {
+            preferred.push((FixKind::Option(option, value), changed));
+        } else if is_testable_correction && !is_count(option) {
+            fallbacks.push((FixKind::Option(option, value), changed));
+        }
+    }
+
+    for (change, changed) in preferred.into_iter().chain(fallbacks) {
+        if let Some(experiment) = test_change(experimenter, &changed, &[]) {
+            return Some(Fix { change, experiment, claim_ended_by: faults_ending_claim(run, &changed, guarantee) });
+        }
+    }
+    None
+}
+
+fn find_other_store(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>) -> Option<Fix> {
+    let guarantee = experimenter.anomaly.guarantee;
+    let other = comparable_store(run.config).filter(|other| guarantees(run, other, guarantee))?;
+
+    // The replay may skip faults that make no sense for the other store, but it must have all the requests.
+    let sim = Sim::new(&other, 0, &mut ());
+    let mut skipped = Vec::new();
+    let mut left_out = 0;
+    for (index, step) in experimenter.steps.iter().enumerate().filter(|(_, step)| !is_portable(step, &sim)) {
+        if step.input.makes_requests() {
+            return None;
+        }
+        skipped.push(index);
+        if step.input.fault().is_some() || matches!(step.input, Input::View { .. }) {
+            left_out += 1;
+        }
+    }
+
+    let experiment = test_change(experimenter, &other, &skipped)?;
+    Some(Fix {
+        change: FixKind::Store { store: *other.info(), left_out },
+        experiment,
+        claim_ended_by: faults_ending_claim(run, &other, guarantee),
+    })
+}
+
+/// Replays the run on a changed store, without the `skipped` steps. If the change prevents the anomaly with every
+/// seed, returns the replay with the original seed.
+fn test_change(experimenter: &mut Experimenter<'_>, changed: &ClusterConfig, skipped: &[usize]) -> Option<Experiment> {
+    let anomaly = experimenter.anomaly;
+    // The budget would not be enough to replay a long run often.
+    let seeds = if experimenter.is_small { SEEDS } else { 1 };
+
+    let mut shown = None;
+    for seed_offset in 0..seeds {
+        let replay = experimenter.replay(changed.clone(), skipped, seed_offset, None);
+        let ending = experimenter.compare(&replay);
+        if experimenter.is_exhausted || ending == ExperimentResult::Recurs {
+            return None;
+        }
+
+        // A different wrong answer is tolerated if the faults of the run excuse it, except in the replay that is shown.
+        let is_shown = seed_offset == 0;
+        let must_keep_guarantee = anomaly.kind == AnomalyKind::WrongAnswer
+            && (is_shown || guarantees(&replay.checked_run(), changed, anomaly.guarantee));
+        if must_keep_guarantee && experimenter.breaks_guarantee(&replay) {
+            return None;
+        }
+        if is_shown {
+            shown = Some(Experiment { at: replay.world().now(), recording: replay.runner.finish().0, ending });
+        }
+    }
+    shown
+}
+
+/// Whether the store with this `config` claims a guarantee even under the faults of `run`.
+fn guarantees(run: &CheckedRun<'_>, config: &ClusterConfig, guarantee: Guarantee) -> bool {
+    faults_ending_claim(run, config, guarantee).is_some_and(|faults| faults.is_empty())
+}
+
+/// Whether the `changed` store has a guarantee that the store of `run` lacks.
+fn guarantees_more(run: &CheckedRun<'_>, changed: &ClusterConfig) -> bool {
+    changed
+        .claims()
+        .iter()
+        .any(|claim| guarantees(run, changed, claim.guarantee) && !guarantees(run, run.config, claim.guarantee))
+}
+
+/// Returns a recommended store that has the same nodes, links, disks and load, so that each fault hits the same node.
+fn comparable_store(config: &ClusterConfig) -> Option<ClusterConfig> {
+    let mut recommended = config.store.as_ref()?.recommended().iter().map(Store::config);
+    let defaults = recommended.find(|other| other.sharding.is_some() == config.sharding.is_some())?;
+
+    let ClusterConfig { clients, links, disks, load, .. } = *config;
+    let names = config.names.clone();
+    let mut other = ClusterConfig { clients, links, disks, load, names, ..defaults };
+    for size in ["shards", "spares", "replicas"] {
+        if let Some(value) = config.option(size)
+            && other.option(size).is_some()
+        {
+            other.set(size, &value.to_string()).ok()?;
+        }
+    }
+
+    let is_comparable = other.servers == config.servers && other.workload() == config.workload();
+    (is_comparable && !config.is_one_copy() && other.validate().is_ok()).then_some(other)
+}
+
+/// Whether a step means the same in another store.
+fn is_portable(step: &Step, other: &Sim) -> bool {
+    let applies_to_any_store =
+        |pattern: &Pattern| matches!(pattern.kind.as_deref(), None | Some("Request" | "Response"));
+    match &step.input {
+        Input::Hold(pattern) | Input::Release(pattern) | Input::DropNext(pattern) => applies_to_any_store(pattern),
+        Input::Message { .. } => step.message.as_ref().is_some_and(|message| applies_to_any_store(&message.pattern)),
+        Input::Fire { .. } | Input::FlipBit { .. } | Input::DamageFile { .. } | Input::View { .. } => false,
+        input => other.check(input).is_ok(),
+    }
+}
+
+/// Whether a store has no custom parts, so that its options fully describe its behavior.
+fn is_built_in(config: &ClusterConfig) -> bool {
+    let CustomParts { has_own_storage, router, specification, .. } = &config.custom;
+    !has_own_storage && specification.is_none() && router.is_none()
+}

@@ -1,0 +1,92 @@
+//! Finds the options that may be to blame for an anomaly, and the values that are worth trying instead.
+
+use alloc::string::ToString;
+use alloc::vec::Vec;
+
+use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
+use kvs_process::store::{ClaimChange, ClusterConfig, Guarantee};
+
+/// The maximum number of values that are tried for a count. That is enough for every quorum size.
+const COUNTS_MAX: usize = 10;
+
+/// An option that differs from its default in a way that may have weakened the store.
+pub(super) struct SuspectOption {
+    pub(super) option: &'static OptionSpec,
+    pub(super) default: OptionValue,
+}
+
+/// Returns the changed options that may be the reason why a store has broken `guarantee`.
+pub(super) fn suspect_options(config: &ClusterConfig, guarantee: Guarantee) -> Vec<SuspectOption> {
+    // Apply the changes one by one, because a change can add further options with defaults of their own.
+    let mut baseline = config.with_defaults();
+    let mut suspects = Vec::new();
+    for (option, value) in config.changes() {
+        let Some(default) = baseline.option(option.name).filter(|default| *default != value) else { continue };
+        let is_applied = baseline.set(option.name, &value.to_string()).is_ok();
+        if is_applied
+            && may_affect_safety(config, option, default)
+            && with_option(config, option, default).is_some_and(|reset| is_no_weaker(config, &reset, guarantee))
+        {
+            suspects.push(SuspectOption { option, default });
+        }
+    }
+    suspects
+}
+
+fn may_affect_safety(config: &ClusterConfig, option: &OptionSpec, default: OptionValue) -> bool {
+    match option.kind {
+        OptionKind::Switch | OptionKind::Choice(_) => true,
+        // Most sizes and times merely describe the cluster. A quorum that is too small is an exception.
+        OptionKind::Count { .. } | OptionKind::Span { .. } => {
+            option.group == "Safety" || costs_a_claim(config, option, default)
+        }
+        // A lower probability, such as that of message loss, makes an anomaly rarer but doesn't prevent it.
+        OptionKind::Percent => false,
+    }
+}
+
+/// Whether a store would guarantee more with the default of an option, or with another value.
+fn costs_a_claim(config: &ClusterConfig, option: &OptionSpec, default: OptionValue) -> bool {
+    alternatives(option)
+        .into_iter()
+        .chain([default])
+        .filter_map(|value| with_option(config, option, value))
+        .any(|other| config.changes_of_claims(&other).iter().any(ClaimChange::is_gain))
+}
+
+/// Whether resetting an option leaves all keys on their servers, and doesn't merely take guarantees away.
+fn is_no_weaker(config: &ClusterConfig, reset: &ClusterConfig, guarantee: Guarantee) -> bool {
+    if reset.first_map() != config.first_map() {
+        return false;
+    }
+
+    let claims_guarantee = |config: &ClusterConfig| config.claims().iter().any(|claim| claim.guarantee == guarantee);
+    let keeps_guarantee = claims_guarantee(config) && claims_guarantee(reset);
+    let changes = config.changes_of_claims(reset);
+    changes.is_empty() || keeps_guarantee || changes.iter().any(ClaimChange::is_gain)
+}
+
+/// Returns a copy of `config` with one option changed. Returns `None` if the result is invalid, or if it has other
+/// nodes or another workload, so that the run can't be replayed on it.
+pub(super) fn with_option(config: &ClusterConfig, option: &OptionSpec, value: OptionValue) -> Option<ClusterConfig> {
+    let mut changed = config.clone();
+    changed.set(option.name, &value.to_string()).ok()?;
+    changed.validate().ok()?;
+
+    let has_same_nodes = changed.servers == config.servers && changed.clients == config.clients;
+    (has_same_nodes && changed.workload() == config.workload()).then_some(changed)
+}
+
+/// Returns the values of an option that are worth trying.
+pub(super) fn alternatives(option: &OptionSpec) -> Vec<OptionValue> {
+    match option.kind {
+        OptionKind::Switch => vec![OptionValue::Switch(false), OptionValue::Switch(true)],
+        OptionKind::Choice(names) => names.iter().map(|(name, _)| OptionValue::Choice(name)).collect(),
+        OptionKind::Count { min, max } => (min..=max).take(COUNTS_MAX).map(OptionValue::Count).collect(),
+        OptionKind::Span { .. } | OptionKind::Percent => Vec::new(),
+    }
+}
+
+pub(super) fn is_count(option: &OptionSpec) -> bool {
+    matches!(option.kind, OptionKind::Count { .. })
+}

@@ -1,0 +1,195 @@
+//! Finds the write that a stale read should have returned.
+//!
+//! It is not enough that the read lacks some write, because that write may not have taken effect yet. There must be
+//! evidence that it had, which is a [`KnownBy`], and the value that was read must be provably older.
+
+use alloc::vec::Vec;
+
+use kvs_process::model::{KVSOperation, Key, Value};
+use kvs_process::store::Guarantee;
+use kvs_process::time::Time;
+
+use super::operations::{has_seen, is_answered_by, is_same_client, knew_about, values_read, write_of, writers};
+use crate::Operation;
+use crate::check::Anomaly;
+use crate::check::run::{is_refused, successful_reply};
+
+/// How many of the most recent writes of a key, and reads of each write, are examined. Each takes a pass over the
+/// history. The writes in the anomaly's proof are always examined.
+const RECENT_OPERATIONS: usize = 32;
+
+/// The evidence that a write had taken effect before a stale read. Operations are indices into the history.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum KnownBy {
+    /// The write was acknowledged before the stale read began.
+    Acknowledgment,
+    /// This earlier read had already returned the written value.
+    Read(usize),
+    /// The reading client has seen a later write, either in the stale read itself or in an earlier read.
+    Effect {
+        /// The read that found the later write.
+        read: usize,
+        /// The later write.
+        effect: usize,
+    },
+}
+
+/// A write that a read should have returned.
+pub(super) struct MissedWrite<'a> {
+    pub(super) key: &'a Key,
+    pub(super) write: usize,
+    pub(super) known: KnownBy,
+}
+
+/// Finds the most convincing write of one of the `keys` that the subject of the anomaly has missed.
+pub(super) fn find_missed_write<'a>(
+    operations: &[Operation],
+    anomaly: &Anomaly,
+    keys: &[&'a Key],
+) -> Option<MissedWrite<'a>> {
+    let mut best = None;
+    let mut best_rank = None;
+    for &key in keys {
+        let newest_first = (0..operations.len()).rev().filter(|index| operations[*index].op().writes(key));
+        for (newer_writes, write) in newest_first.enumerate() {
+            let is_in_proof = anomaly.operations.contains(&write);
+            if newer_writes >= RECENT_OPERATIONS && !is_in_proof {
+                continue;
+            }
+
+            let mut evidence = real_time_evidence(operations, anomaly.subject, key, write);
+            if let Some(known) = causal_evidence(operations, anomaly, key, write) {
+                evidence.push(known);
+            }
+            for known in evidence {
+                // Prefer evidence that fits the broken guarantee, then a write from the proof, then the newest write.
+                let rank = (fits_guarantee(operations, anomaly, write, known), is_in_proof, write);
+                if best_rank.is_none_or(|best_rank| rank > best_rank) {
+                    best_rank = Some(rank);
+                    best = Some(MissedWrite { key, write, known });
+                }
+            }
+        }
+    }
+    best
+}
+
+/// Whether the evidence shows a violation of the very guarantee that the anomaly names. For example, "read your writes"
+/// calls for an acknowledged write by the reading client.
+fn fits_guarantee(operations: &[Operation], anomaly: &Anomaly, write: usize, known: KnownBy) -> bool {
+    let witness = match (anomaly.guarantee, known) {
+        (Guarantee::Linearizability, _) => return known == KnownBy::Acknowledgment,
+        (Guarantee::ReadYourWrites, KnownBy::Acknowledgment) => write,
+        (Guarantee::MonotonicReads, KnownBy::Read(read)) => read,
+        (Guarantee::ReadYourWrites | Guarantee::MonotonicReads, _) => return false,
+        (_, KnownBy::Acknowledgment) => write,
+        (_, KnownBy::Read(read)) => read,
+        (_, KnownBy::Effect { .. }) => return true,
+    };
+    is_same_client(&operations[witness], &operations[anomaly.subject])
+}
+
+/// Returns the replies which showed, before `read` began, that `write` had replaced the value that `read` found.
+pub(super) fn real_time_evidence(operations: &[Operation], read: usize, key: &Key, write: usize) -> Vec<KnownBy> {
+    let stale_read = &operations[read];
+    let write = &operations[write];
+    let is_evidence = |witness: &Operation| {
+        is_answered_by(witness, stale_read.called) && is_stale(operations, stale_read, key, write, witness.called)
+    };
+
+    let mut evidence = Vec::new();
+    if is_evidence(write) {
+        evidence.push(KnownBy::Acknowledgment);
+    }
+
+    let earlier_reads = operations[..read]
+        .iter()
+        .enumerate()
+        .rev()
+        .filter(|(_, earlier)| values_read(earlier, key).is_some() && has_seen(earlier, write))
+        .take(RECENT_OPERATIONS);
+    for (index, earlier) in earlier_reads {
+        // A read that ended before the write began must have seen another write of the same value.
+        if !is_answered_by(earlier, write.called) && is_evidence(earlier) {
+            evidence.push(KnownBy::Read(index));
+        }
+    }
+    evidence
+}
+
+/// Searches the anomaly's proof for a write that follows `write`, and that the client of the stale read has seen.
+fn causal_evidence(operations: &[Operation], anomaly: &Anomaly, key: &Key, write: usize) -> Option<KnownBy> {
+    let stale_read = &operations[anomaly.subject];
+    let missed = &operations[write];
+    if !is_stale(operations, stale_read, key, missed, missed.called) {
+        return None;
+    }
+
+    for &read in &anomaly.operations {
+        for &effect in &anomaly.operations {
+            if !is_same_client(&operations[read], stale_read) || !has_seen(&operations[read], &operations[effect]) {
+                continue;
+            }
+            // A snapshot must respect the order of writes in real time. Otherwise, only causality counts.
+            let follows_missed_write = if anomaly.guarantee == Guarantee::SnapshotReads {
+                read == anomaly.subject && is_answered_by(missed, operations[effect].called)
+            } else {
+                effect > write && knew_about(operations, &operations[effect], missed)
+            };
+            if follows_missed_write {
+                return Some(KnownBy::Effect { read, effect });
+            }
+        }
+    }
+    None
+}
+
+/// Whether `read` lacks `write`, and found only what had already been written by the `cutoff`.
+fn is_stale(operations: &[Operation], read: &Operation, key: &Key, write: &Operation, cutoff: Time) -> bool {
+    let Some((read_ended, _)) = successful_reply(read) else { return false };
+    let Some(values) = values_read(read, key) else { return false };
+    if is_refused(write) || write_of(write, key).is_none_or(|write| write.is_in(values)) {
+        return false;
+    }
+    if !values.is_empty() {
+        return values.iter().all(|value| was_written_by(operations, key, value, cutoff, read_ended));
+    }
+
+    // Finding nothing is legitimate if the value may have expired, or may have been deleted after the cutoff.
+    if matches!(write.op(), KVSOperation::PutFor(_, _, ttl) if write.called + *ttl <= read_ended) {
+        return false;
+    }
+    operations
+        .iter()
+        .filter(|operation| write_of(operation, key).is_some_and(|write| write.value.is_none()))
+        .all(|delete| is_refused(delete) || delete.called >= read_ended || is_answered_by(delete, cutoff))
+}
+
+/// Whether a value that was read at `read_ended` is known to have been written by the `cutoff`.
+fn was_written_by(operations: &[Operation], key: &Key, value: &Value, cutoff: Time, read_ended: Time) -> bool {
+    let possible_writers: Vec<&Operation> = writers(operations, key, value)
+        .map(|index| &operations[index])
+        .filter(|write| write.called < read_ended)
+        .collect();
+
+    // If only one write has this value, a read of the value is as good as an acknowledgment.
+    if let [writer] = *possible_writers
+        && operations.iter().any(|read| is_answered_by(read, cutoff) && has_seen(read, writer))
+    {
+        return true;
+    }
+    possible_writers.iter().all(|writer| is_answered_by(writer, cutoff))
+}
+
+/// Finds another read which proves that the value of `read` existed by the `cutoff`. Returns `None` if no such proof
+/// is needed, because the write of that value was already acknowledged.
+pub(super) fn earlier_read(operations: &[Operation], read: usize, key: &Key, cutoff: Time) -> Option<usize> {
+    let [value] = values_read(&operations[read], key)? else { return None };
+    let write = &operations[writers(operations, key, value).next()?];
+    if is_answered_by(write, cutoff) {
+        return None;
+    }
+    operations
+        .iter()
+        .position(|other| is_answered_by(other, cutoff) && values_read(other, key).is_some() && has_seen(other, write))
+}

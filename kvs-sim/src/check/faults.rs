@@ -1,0 +1,171 @@
+//! Finds the faults of a run that release a store from its claims.
+//!
+//! A store claims each guarantee only as long as certain faults don't happen. Most faults are simply inputs of the run,
+//! such as a crash. Others have to be inferred, such as a client that switches servers, or two writes that may have
+//! the same timestamp.
+
+use kvs_process::data::{SortedMap, SortedSet};
+use kvs_process::model::Key;
+use kvs_process::process::NodeId;
+use kvs_process::routing::map::ShardMap;
+use kvs_process::store::{ClusterConfig, Fault, Role};
+use kvs_process::time::{Span, go_alike};
+
+use super::run::CheckedRun;
+use crate::world::World;
+use crate::{Fate, Input};
+
+/// The speed of a clock that doesn't drift.
+const NORMAL_SPEED_PERCENT: u32 = 100;
+/// The size of the smallest group that still has a majority without one of its servers.
+const FAULT_TOLERANT_GROUP_MIN: usize = 3;
+
+impl CheckedRun<'_> {
+    /// Returns the faults so far that can end a claim.
+    pub(super) fn faults(&self, initial_map: &ShardMap) -> SortedSet<Fault> {
+        let mut faults = SortedSet::new();
+        let mut clock_speeds: SortedMap<NodeId, u32> =
+            self.config.server_ids().map(|server| (server, NORMAL_SPEED_PERCENT)).collect();
+        for (_, input) in self.inputs {
+            let fault = match input {
+                // A crash of the view service loses nothing: it stores no values, and its view is on disk.
+                Input::Crash(node) if self.config.role(*node) == Role::ViewService => continue,
+                Input::Crash(_) => Fault::Crash,
+                Input::Wipe(_) => Fault::Wipe,
+                Input::FlipBit { .. } | Input::DamageFile { .. } => Fault::DamagedDisk,
+                Input::Clock { offset_us, .. } if *offset_us != 0 => Fault::Skew,
+                Input::ClockSpeed { node, percent } => {
+                    clock_speeds.insert(*node, *percent);
+                    if go_alike(clock_speeds.values().copied()) {
+                        continue;
+                    }
+                    Fault::Drift
+                }
+                Input::View { .. } => Fault::Resharding,
+                _ => continue,
+            };
+            faults.insert(fault);
+        }
+
+        if self.may_have_tie() {
+            faults.insert(Fault::Tie);
+        }
+        if self.has_roaming_client(initial_map) {
+            faults.insert(Fault::Roaming);
+        }
+        if faults.contains(&Fault::Crash) && is_stuck(self.config, self.world) {
+            faults.insert(Fault::LostMemory);
+        }
+        faults
+    }
+
+    /// Whether wall clocks may have given two writes of a key the same timestamp, although one followed the other. For
+    /// that, the reply to the first and the request of the second must both take no time.
+    pub(super) fn may_have_tie(&self) -> bool {
+        // Ties matter only to stores that order writes by their clocks, and those list the fault in their claims.
+        if !self.config.claims().iter().any(|claim| claim.ended_by.contains(&Fault::Tie)) {
+            return false;
+        }
+
+        // A message can take no time if its link has no latency, or if it is delivered by hand.
+        let mut has_instant_links = self.config.links.latency_min == Span::ZERO;
+        let mut manual_deliveries = SortedSet::new();
+        for (at, input) in self.inputs {
+            match input {
+                Input::LinksEverywhere(links) | Input::LinksBetween(_, links) => {
+                    has_instant_links |= links.latency_min == Span::ZERO;
+                }
+                Input::Message { fate: Fate::Deliver, .. } => {
+                    manual_deliveries.insert(at.time);
+                }
+                _ => {}
+            }
+        }
+
+        let mut instant_replies = SortedSet::new();
+        for write in self.operations().iter().filter(|operation| operation.op().is_write()) {
+            let key = write.op().key();
+            if instant_replies.contains(&(write.called, key)) {
+                return true;
+            }
+            if let Some(ended) = &write.ended
+                && (has_instant_links || manual_deliveries.contains(&ended.at))
+            {
+                instant_replies.insert((ended.at, key));
+            }
+        }
+        false
+    }
+
+    /// Whether a client has switched servers.
+    fn has_roaming_client(&self, initial_map: &ShardMap) -> bool {
+        if self.config.sharding.is_some() {
+            self.has_call_past_router(initial_map)
+        } else {
+            // If the servers act as a single copy, it doesn't matter which of them a client asks.
+            !self.config.is_one_copy() && self.has_client_with_several_servers()
+        }
+    }
+
+    /// Whether a client of a sharded store has asked a server other than the proxy or its default server for the key.
+    fn has_call_past_router(&self, map: &ShardMap) -> bool {
+        self.inputs.iter().any(|(_, input)| {
+            let Input::Call { client, call } = input else { return false };
+            let default = self.default_server_in_shard(map, *client, call.op.keys().first());
+            call.to.is_some_and(|server| server != default && Some(server) != self.config.proxy())
+        })
+    }
+
+    /// Whether a client of an unsharded store has sent requests to more than one server.
+    fn has_client_with_several_servers(&self) -> bool {
+        let mut servers_by_client: SortedMap<NodeId, SortedSet<NodeId>> = SortedMap::new();
+        for (_, input) in self.inputs {
+            match input {
+                Input::Call { client, call } => {
+                    let server = call.to.unwrap_or(self.default_server(*client));
+                    servers_by_client.entry(*client).or_default().insert(server);
+                }
+                // Random traffic goes to each client's default server.
+                Input::Traffic(Some(_)) | Input::OpenTraffic(Some(_)) | Input::Fill(_) => {
+                    for client in self.config.client_ids() {
+                        servers_by_client.entry(client).or_default().insert(self.default_server(client));
+                    }
+                }
+                _ => {}
+            }
+        }
+        servers_by_client.values().any(|servers| servers.len() > 1)
+    }
+
+    fn default_server(&self, client: NodeId) -> NodeId {
+        NodeId(self.client_index(client) % self.config.servers.max(1))
+    }
+
+    fn default_server_in_shard(&self, map: &ShardMap, client: NodeId, key: Option<&Key>) -> NodeId {
+        let shard = key.map_or(&map.view().shards[0], |key| map.shard_of(key));
+        shard.nodes[self.client_index(client) as usize % shard.nodes.len().max(1)]
+    }
+
+    fn client_index(&self, client: NodeId) -> u32 {
+        client.0.saturating_sub(self.config.servers)
+    }
+}
+
+/// Whether a store has stopped by design, because no server that may lead has the state any more.
+pub fn is_stuck(config: &ClusterConfig, world: &World) -> bool {
+    config.groups().any(|servers| config.protocol.is_stuck(config, &servers, world))
+        || needs_damaged_server(config, world)
+}
+
+/// Whether the store can't continue without a server whose disk was damaged, either because no other server has that
+/// data, or because too few servers are left.
+fn needs_damaged_server(config: &ClusterConfig, world: &World) -> bool {
+    let has_fixed_servers = config.has_groups() || !config.has_views();
+    let has_enough_servers = config.groups().all(|servers| servers.len() >= FAULT_TOLERANT_GROUP_MIN);
+    let can_spare_replica = config.is_ordered() && has_enough_servers && has_fixed_servers;
+
+    config.server_ids().filter(|node| world.disk(*node).has_rotted()).any(|node| {
+        let is_unreplicated = matches!(config.role(node), Role::ViewService | Role::TimestampServer);
+        !can_spare_replica || (is_unreplicated && !world.is_up(node))
+    })
+}

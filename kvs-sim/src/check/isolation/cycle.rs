@@ -1,0 +1,152 @@
+//! Relates an anomaly of the isolation checker to the transactions of a run, and simplifies it.
+//!
+//! Most anomalies are cycles: each step says why one transaction must come before the next, so no serial order exists.
+//! A long cycle is hard to follow. If one of its steps is an anomaly by itself, such as a stale read, the cycle is
+//! reduced to the two transactions of that step.
+
+use alloc::vec::Vec;
+
+use kvs_check::numbers::Numbers;
+use kvs_check::transactions::{CommitStatus, CycleStep, Dependency, IsolationAnomaly, IsolationLevel, Phenomenon};
+use kvs_process::model::Key;
+use kvs_process::store::Names;
+
+use crate::check::observed::{Access, ObservedTransaction};
+
+/// An anomaly, together with the transactions and keys that its numbers refer to.
+pub(super) struct DependencyCycle<'a> {
+    pub(super) anomaly: IsolationAnomaly,
+    /// The numbers of the transactions in the anomaly, before it was simplified.
+    pub(super) involved: Vec<u32>,
+    /// All transactions of the run, indexed by their numbers.
+    pub(super) transactions: &'a [ObservedTransaction<'a>],
+    keys: &'a Numbers<&'a Key>,
+    pub(super) names: &'a Names,
+}
+
+/// A read, and another transaction's write of the same key that the read did not see.
+pub(super) struct ReadWriteConflict<'a> {
+    pub(super) read: &'a Access<'a>,
+    pub(super) write: &'a Access<'a>,
+}
+
+impl<'a> DependencyCycle<'a> {
+    pub(super) fn new(
+        anomaly: IsolationAnomaly,
+        transactions: &'a [ObservedTransaction<'a>],
+        keys: &'a Numbers<&'a Key>,
+        names: &'a Names,
+    ) -> Self {
+        Self { involved: anomaly.transactions(), anomaly, transactions, keys, names }
+    }
+
+    /// Reduces the cycle to two transactions, if those are enough to break `level`.
+    pub(super) fn simplify(&mut self, level: IsolationLevel) {
+        if level.implies(IsolationLevel::StrongSnapshot) {
+            self.reduce_to_stale_read();
+            self.reduce_to_wrong_order();
+        }
+        if level.implies(IsolationLevel::Snapshot) {
+            self.reduce_to_lost_update();
+        }
+    }
+
+    /// Looks for a read that missed a write which was committed before the reading transaction began.
+    fn reduce_to_stale_read(&mut self) {
+        // These anomalies have well-known names, which say more than "stale read".
+        if matches!(self.anomaly.kind, Phenomenon::LostUpdate | Phenomenon::WriteSkew) {
+            return;
+        }
+        let is_stale = |step: &CycleStep| self.missed_write(step).is_some() && self.contradicts_real_time(step);
+        if let Some(step) = self.anomaly.steps.iter().copied().find(is_stale) {
+            self.reduce_to(Phenomenon::StaleRead, step, Dependency::Time);
+        }
+    }
+
+    /// Looks for two writes of a key where the earlier write has the newer version.
+    fn reduce_to_wrong_order(&mut self) {
+        if self.anomaly.steps.len() <= 2 {
+            return;
+        }
+        let is_inverted =
+            |step: &CycleStep| matches!(step.why, Dependency::Changed(_)) && self.contradicts_real_time(step);
+        if let Some(step) = self.anomaly.steps.iter().copied().find(is_inverted) {
+            self.reduce_to(Phenomenon::WrongOrder, step, Dependency::Time);
+        }
+    }
+
+    /// Looks for a transaction that missed a write, and then overwrote it.
+    fn reduce_to_lost_update(&mut self) {
+        if matches!(self.anomaly.kind, Phenomenon::LostUpdate | Phenomenon::StaleRead | Phenomenon::WrongOrder) {
+            return;
+        }
+        if let Some(&step) = self.anomaly.steps.iter().find(|step| self.is_lost_update(step))
+            && let Dependency::Missed(key) = step.why
+        {
+            self.reduce_to(Phenomenon::LostUpdate, step, Dependency::Changed(key));
+        }
+    }
+
+    /// Replaces the cycle with `step` and a step in the opposite direction.
+    fn reduce_to(&mut self, phenomenon: Phenomenon, step: CycleStep, opposite: Dependency) {
+        self.anomaly.kind = phenomenon;
+        self.anomaly.steps = vec![step, CycleStep { from: step.to, to: step.from, why: opposite }];
+    }
+
+    /// Whether the transaction that must come second had already committed when the first one began.
+    fn contradicts_real_time(&self, step: &CycleStep) -> bool {
+        let first = self.transaction(step.from);
+        let second = self.transaction(step.to);
+        matches!(second.outcome, CommitStatus::Committed { ended } if ended < first.began)
+    }
+
+    fn is_lost_update(&self, step: &CycleStep) -> bool {
+        let reader = self.transaction(step.from);
+        let writer = self.transaction(step.to);
+        let reader_writes_too = self.key(step).is_some_and(|key| reader.last_write(key).is_some());
+        let reader_commits_later = writer.timestamp.is_some() && writer.timestamp < reader.timestamp;
+        self.missed_write(step).is_some() && reader_writes_too && reader_commits_later
+    }
+
+    /// Returns all operations of the involved transactions, as indices into the history.
+    pub(super) fn operations(&self) -> Vec<usize> {
+        self.involved.iter().flat_map(|number| &self.transaction(*number).operations).copied().collect()
+    }
+
+    /// Returns the operations that missed or overwrote another transaction's write, as indices into the history.
+    pub(super) fn conflicts(&self) -> Vec<usize> {
+        let accesses = self.anomaly.steps.iter().filter_map(|step| match step.why {
+            Dependency::Changed(_) => self.transaction(step.to).last_write(self.key(step)?),
+            _ => Some(self.missed_write(step)?.read),
+        });
+        accesses.map(|access| access.operation).collect()
+    }
+
+    pub(super) fn transaction(&self, number: u32) -> &ObservedTransaction<'_> {
+        &self.transactions[number as usize]
+    }
+
+    /// Returns the key that causes a dependency, or `None` if the transactions are ordered only by real time.
+    pub(super) fn key(&self, step: &CycleStep) -> Option<&Key> {
+        let (Dependency::Changed(key) | Dependency::Read(key) | Dependency::Missed(key)) = step.why else {
+            return None;
+        };
+        self.keys.iter().find(|(_, number)| **number == key).map(|(key, _)| *key)
+    }
+
+    /// Returns the read and the write behind a [`Dependency::Missed`], or `None` for any other step.
+    pub(super) fn missed_write(&self, step: &CycleStep) -> Option<ReadWriteConflict<'_>> {
+        let Dependency::Missed(_) = step.why else { return None };
+        let key = self.key(step)?;
+        let reader = self.transaction(step.from);
+        let writer = self.transaction(step.to);
+        let write = writer.last_write(key)?;
+
+        // A transaction can read a key twice. The clearest evidence is a read that returned an older version.
+        let read = reader
+            .external_reads(key)
+            .find(|read| read.timestamp.is_some() && read.timestamp < writer.timestamp)
+            .or_else(|| reader.external_reads(key).min_by_key(|read| read.timestamp))?;
+        Some(ReadWriteConflict { read, write })
+    }
+}
