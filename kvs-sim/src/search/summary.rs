@@ -213,7 +213,7 @@ fn untested(hunt: &RandomRuns, tally: &Tally) -> Vec<Untested> {
         let hint = match hunt.demanded_progress() {
             _ if !config.has_clients() && hunt.checks_progress => "see `Servers::eventually`",
             _ if config.protocol.survives(config).is_none() => "the store promises none; see `Servers::surviving`",
-            Err(why) => why,
+            Err(why) => why.as_str(),
             Ok(_) => "every run lost more than the store must survive",
         };
         add("progress", hint);

@@ -1,211 +1,250 @@
-//! Runs that aim at the leader.
+//! Runs that aim their faults at the leader.
 //!
-//! Most mistakes of protocols with a leader need several leaders in a row, each of which leaves some work unfinished.
-//! So an *epoch* strikes the leader, gives it a few requests, waits until it is replaced, and gives a few requests to
-//! its successor. Epochs follow time and the servers' statuses, so a protocol with a fast tick gets as many as any
-//! other.
+//! Most bugs of leader-based protocols need several leaders in a row, each of which leaves some work unfinished. So an
+//! *epoch* hits the leader with a fault, sends it a few requests, waits until it is replaced, and sends a few requests
+//! to its successor. Meanwhile, a [`MessagePicker`] selects single messages for further faults.
+//!
+//! Epochs are paced by simulated time and by the servers' statuses, not by counting events. So a protocol with a fast
+//! tick gets as many leader changes as any other.
 
 use alloc::vec::Vec;
 
-use kvs_process::client::ClientNode;
 use kvs_process::message::Call;
-use kvs_process::model::KVSOperation;
+use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::process::NodeId;
 use kvs_process::random::Probability;
-use kvs_process::store::{Fault, Faults, LinkOptions};
+use kvs_process::store::{Fault, Faults};
 use kvs_process::time::Span;
 
 use super::RandomRun;
-use super::ambush::{Ambush, Target};
-use super::leaders::Leader;
+use super::leaders::LeaderClaim;
+use super::message_picker::{MessagePicker, PickedMessage};
 use crate::check::Violation;
 use crate::{Fate, Input, Links, Operation, Pattern, Runner};
 
-/// An epoch has about as many requests as so many moves of other runs.
+/// Converts the workload's length from [moves](super::RequestMix::moves) to epochs with about as many requests.
 const MOVES_PER_EPOCH: u32 = 6;
+/// The kinds of fault that epochs aim at chosen servers, and therefore don't also inject at random.
+const TARGETED_FAULTS: Faults =
+    Faults::of(&[Fault::Partition, Fault::CutLink, Fault::Crash, Fault::Pause, Fault::Delay]);
+/// The message loss on a very bad network.
+const HEAVY_LOSS: Probability = Probability::from_percent(40);
 
 /// Runs the fault phase.
 pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
-    let count = run.workload.moves.div_ceil(MOVES_PER_EPOCH);
+    let count_min = run.workload.moves.div_ceil(MOVES_PER_EPOCH);
     let mut epochs = Epochs::new(run);
     epochs.change_network()?;
     if !epochs.run.random.one_in(3) {
         epochs.await_successor(None)?;
     }
-    for _ in 0..count + epochs.run.random.below(count) {
+
+    let count = count_min + epochs.run.random.below(count_min);
+    for _ in 0..count {
         if epochs.has_enough_requests() {
             break;
         }
-        epochs.epoch()?;
+        epochs.play_epoch()?;
     }
     Ok(())
 }
 
 struct Epochs<'r, 'a> {
     run: &'r mut RandomRun<'a>,
-    /// The servers that elect a leader together: all, or those of one shard.
+    /// The servers that elect a leader together: the whole cluster, or one of its shards.
     servers: Vec<NodeId>,
-    shows_terms: bool,
-    ambush: Ambush,
+    /// Whether servers report terms in their status. If not, the run has to guess which server leads.
+    has_terms: bool,
+    picker: MessagePicker,
     /// The messages that are held back, to arrive in a later epoch.
-    held: Vec<Target>,
+    held: Vec<PickedMessage>,
 }
 
 impl<'r, 'a> Epochs<'r, 'a> {
     fn new(run: &'r mut RandomRun<'a>) -> Self {
-        let member = run.random.pick(&run.servers, NodeId(0));
+        let member = run.any_server();
         let mut servers = run.servers.clone();
-        if let Some(group) = run.hunt.config.groups().find(|group| group.contains(&member.0)) {
+        if let Some(group) = run.config.groups().find(|group| group.contains(&member.0)) {
             servers.retain(|server| group.contains(&server.0));
         }
-        let ambush = Ambush::new(run.random.below(u32::MAX).into(), run.random.pick(&[0, 15, 40, 80], 0));
-        Self { shows_terms: run.shows_terms(), run, servers, ambush, held: Vec::new() }
+
+        let picker = MessagePicker::new(run.random.next_seed(), run.random.one_of([0, 15, 40, 80]));
+        Self { has_terms: run.has_terms(), run, servers, picker, held: Vec::new() }
     }
 
-    fn epoch(&mut self) -> Result<(), Violation> {
-        self.ambush.renew();
+    fn play_epoch(&mut self) -> Result<(), Violation> {
+        self.picker.reset();
         let leader = self.leader();
-        let victim = match self.serving() {
-            Some(serving) if !self.run.random.one_in(5) => serving,
+        let target = match self.presumed_leader() {
+            Some(server) if !self.run.random.one_in(5) => server,
             _ => self.any_server(),
         };
-        if !self.run.random.one_in(6) {
-            self.run.repair()?;
-        }
-        if self.run.random.one_in(8) {
-            self.change_network()?;
-        }
-        self.strike(victim)?;
-        if self.run.random.one_in(3) {
-            let other = self.any_server();
-            self.strike(other)?;
-        }
-        self.ask(Some(victim))?;
+        self.replace_faults(target)?;
+
+        // Give the target some work that it probably can't finish.
+        self.send_requests(Some(target))?;
         if self.run.swarm.faults.contains(Fault::Pause) && self.run.random.one_in(3) {
-            self.run.act(Input::Pause(victim))?;
+            self.run.act(Input::Pause(target))?;
         }
+
         self.release_some()?;
-        if leader.is_none_or(|leader| leader.node == victim) && !self.run.random.one_in(6) {
+        let expects_election = leader.is_none_or(|leader| leader.node == target);
+        if expects_election && !self.run.random.one_in(6) {
             self.await_successor(leader)?;
         } else {
             self.wait_a_while()?;
         }
         self.release_some()?;
-        // A new leader may fall before it has done anything.
-        for _ in 0..self.run.random.pick(&[0, 1, 1, 1, 2, 3], 1) {
-            self.ask(self.serving())?;
+
+        // The successor sometimes gets no requests, so that it is replaced before it has done anything.
+        for _ in 0..self.run.random.one_of([0, 1, 1, 1, 2, 3]) {
+            self.send_requests(self.presumed_leader())?;
             self.wait_a_while()?;
             self.add_other_fault()?;
         }
-        if self.run.runner().world().is_paused(victim) || self.run.random.one_in(4) {
-            // It may still take itself for the leader, and not know what its successor has done.
-            self.ask(Some(victim))?;
-            self.run.act(Input::Resume(victim))?;
+
+        // Go back to the target, which may still believe that it leads, unaware of what its successor has done.
+        if self.run.runner.world().is_paused(target) || self.run.random.one_in(4) {
+            self.send_requests(Some(target))?;
+            self.run.act(Input::Resume(target))?;
             self.wait_a_while()?;
         }
         Ok(())
     }
 
-    /// Whether more requests would make the history too hard to judge. Many get no reply, and the search for an order
-    /// of a user's commands can bear only a few of these. With terms, the invariants make up for that.
+    /// Whether the workload is used up, or more requests would make the history too expensive to check.
     fn has_enough_requests(&self) -> bool {
         const UNANSWERED_COMMANDS_MAX: usize = 3;
-        let is_command = |operation: &&Operation| matches!(operation.op(), KVSOperation::Custom(_));
-        let is_hard = !self.shows_terms
-            && !self.run.hunt.config.has_custom_crdt()
-            && self.run.unanswered().filter(is_command).count() >= UNANSWERED_COMMANDS_MAX;
-        is_hard || self.run.runner().history().operations().len() >= self.run.workload.moves as usize
+
+        // The checker can only find an order for custom commands if few of them are unanswered. Stores with terms are
+        // exempt from the limit, because their invariants find bugs even if the checker gives up.
+        let operations = self.run.runner.history().operations();
+        let unanswered = operations.iter().filter(|operation| is_unanswered_command(operation));
+        let is_limited = !self.has_terms && !self.run.config.has_custom_crdt();
+        if is_limited && unanswered.count() >= UNANSWERED_COMMANDS_MAX {
+            return true;
+        }
+        operations.len() >= self.run.workload.moves as usize
     }
 
-    fn leader(&self) -> Option<Leader> {
-        Leader::among(&self.servers, self.run.runner())
+    fn leader(&self) -> Option<LeaderClaim> {
+        LeaderClaim::latest(&self.servers, &self.run.runner)
     }
 
-    /// Returns the leader, or else the server that has last served a request.
-    fn serving(&self) -> Option<NodeId> {
-        self.leader().map(|leader| leader.node).or(self.ambush.serving.filter(|_| !self.shows_terms))
+    /// Returns the leader. If servers report no terms, falls back on the server that most recently served a request.
+    fn presumed_leader(&self) -> Option<NodeId> {
+        match self.leader() {
+            Some(leader) => Some(leader.node),
+            None if self.has_terms => None,
+            None => self.picker.last_responder,
+        }
     }
 
     fn any_server(&mut self) -> NodeId {
         self.run.random.pick(&self.servers, NodeId(0))
     }
 
-    // ---- faults
+    /// Usually ends the faults of earlier epochs. Then disrupts `target`, and sometimes a second server.
+    fn replace_faults(&mut self, target: NodeId) -> Result<(), Violation> {
+        if !self.run.random.one_in(6) {
+            self.run.repair()?;
+        }
+        if self.run.random.one_in(8) {
+            self.change_network()?;
+        }
 
-    /// Hits a server with a fault that this run has, if one is found in a few draws.
-    fn strike(&mut self, victim: NodeId) -> Result<(), Violation> {
-        for _ in 0..8 {
-            if let Some(inputs) = self.draw_strike(victim) {
-                return inputs.into_iter().try_for_each(|input| self.run.act(input));
+        self.disrupt_server(target)?;
+        if self.run.random.one_in(3) {
+            let other = self.any_server();
+            self.disrupt_server(other)?;
+        }
+        Ok(())
+    }
+
+    /// Hits a server with a fault. Gives up after a few attempts, because the run may have no suitable kind of fault.
+    fn disrupt_server(&mut self, target: NodeId) -> Result<(), Violation> {
+        const ATTEMPTS: u32 = 8;
+
+        for _ in 0..ATTEMPTS {
+            if let Some(inputs) = self.draw_server_fault(target) {
+                return self.run.act_all(inputs);
             }
         }
         Ok(())
     }
 
-    fn draw_strike(&mut self, victim: NodeId) -> Option<Vec<Input>> {
-        let has = self.run.swarm.faults;
-        let others: Vec<NodeId> = self.servers.iter().copied().filter(|server| *server != victim).collect();
-        let other = self.run.random.pick(&others, victim);
-        let rest: Vec<NodeId> = others.iter().copied().filter(|server| *server != other).collect();
-        let cut = |some: Vec<NodeId>, others: Vec<NodeId>| Input::Cut(Links::Between(vec![some, others]));
-        let may_cut = has.contains(Fault::Partition) && !others.is_empty();
-        let may_cut_links = has.contains(Fault::CutLink) && !others.is_empty();
+    /// Draws the inputs of a fault that affects `target`. Returns `None` if this run can't have the drawn fault.
+    fn draw_server_fault(&mut self, target: NodeId) -> Option<Vec<Input>> {
+        let peers = without(&self.servers, target);
+        let peer = self.run.random.pick(&peers, target);
+        let rest = without(&peers, peer);
+
+        let faults = self.run.swarm.faults;
+        let may_partition = faults.contains(Fault::Partition) && !peers.is_empty();
+        let may_cut_links = faults.contains(Fault::CutLink) && !peers.is_empty();
+
         Some(match self.run.random.below(18) {
-            0..=1 if may_cut && rest.len() > 2 => vec![cut(vec![victim, other], rest)],
-            0..=7 if may_cut => vec![cut(vec![victim], others)],
-            8 if may_cut && may_cut_links => {
-                let (from, to) =
-                    if self.run.random.one_in(2) { (vec![victim], others) } else { (others, vec![victim]) };
-                vec![Input::Cut(Links::OneWay { from, to })]
+            // In a large cluster, the target can keep one peer and still be in the minority.
+            0..=1 if may_partition && rest.len() > 2 => vec![cut(&[target, peer], &rest)],
+            0..=7 if may_partition => vec![cut(&[target], &peers)],
+            8 if may_partition && may_cut_links => {
+                let links = if self.run.random.one_in(2) {
+                    Links::OneWay { from: vec![target], to: peers }
+                } else {
+                    Links::OneWay { from: peers, to: vec![target] }
+                };
+                vec![Input::Cut(links)]
             }
-            9 if may_cut_links => vec![cut(vec![victim], vec![other])],
-            // Only the victim still reaches both sides, so every majority depends on its memory.
-            10 | 11 if may_cut && may_cut_links && !rest.is_empty() => {
-                let (some, others) = others.split_at(others.len() / 2);
-                let mut inputs = vec![cut(some.to_vec(), others.to_vec())];
-                if has.contains(Fault::Crash) {
-                    inputs.extend([Input::Crash(victim), Input::Restart(victim)]);
+            9 if may_cut_links => vec![cut(&[target], &[peer])],
+            // Only the target still reaches both sides, so every majority depends on what it remembers.
+            10 | 11 if may_partition && may_cut_links && !rest.is_empty() => {
+                let (left, right) = peers.split_at(peers.len() / 2);
+                let mut inputs = vec![cut(left, right)];
+                if faults.contains(Fault::Crash) {
+                    inputs.extend([Input::Crash(target), Input::Restart(target)]);
                 }
                 inputs
             }
-            12 if has.contains(Fault::Crash) => vec![Input::Crash(victim)],
-            13 if has.contains(Fault::Crash) => vec![Input::Crash(victim), Input::Restart(victim)],
-            14 if has.contains(Fault::Pause) => vec![Input::Pause(victim)],
-            15 | 16 if has.contains(Fault::Delay) => {
-                let (from, to) =
-                    self.run.random.pick(&[(Some(victim), None), (Some(other), Some(victim))], (None, None));
-                let pattern = Pattern { kind: None, from, to };
-                self.run.delayed.push(pattern.clone());
+            12 if faults.contains(Fault::Crash) => vec![Input::Crash(target)],
+            13 if faults.contains(Fault::Crash) => vec![Input::Crash(target), Input::Restart(target)],
+            14 if faults.contains(Fault::Pause) => vec![Input::Pause(target)],
+            15 | 16 if faults.contains(Fault::Delay) => {
+                let pattern = if self.run.random.one_in(2) {
+                    Pattern { kind: None, from: Some(target), to: None }
+                } else {
+                    Pattern { kind: None, from: Some(peer), to: Some(target) }
+                };
+                self.run.held_patterns.push(pattern.clone());
                 vec![Input::Hold(pattern)]
             }
-            17 if has.contains(Fault::EarlyTimer) => vec![self.run.draw_early_timer(other)?],
+            17 if faults.contains(Fault::EarlyTimer) => vec![self.run.draw_early_timer(peer)?],
             _ => return None,
         })
     }
 
-    /// Hits a message that has just been sent, or one of its two servers.
-    fn spring(&mut self, target: Target) -> Result<(), Violation> {
-        let (has, Target { id, from, to }) = (self.run.swarm.faults, target);
+    /// Applies a fault to a message that has just been sent, or to its sender.
+    fn disrupt_message(&mut self, message: PickedMessage) -> Result<(), Violation> {
+        let PickedMessage { id, from, to } = message;
+        let faults = self.run.swarm.faults;
+
+        // The ranges overlap on purpose: if this run doesn't have a fault, the next arm takes over its range.
         match self.run.random.below(10) {
-            0..=3 if has.contains(Fault::Crash) => {
-                self.run.act(Input::Crash(from))?;
-                self.run.act(Input::Restart(from))
-            }
-            0..=5 if has.contains(Fault::Delay) => self.hold(target),
-            0..=7 if has.contains(Fault::Duplicate) => {
+            0..=3 if faults.contains(Fault::Crash) => self.run.reboot(from),
+            0..=5 if faults.contains(Fault::Delay) => self.hold(message),
+            0..=7 if faults.contains(Fault::Duplicate) => {
                 self.run.act(Input::Message { id, fate: Fate::Duplicate })?;
-                self.hold(target)
+                self.hold(message)
             }
-            8 if has.contains(Fault::Loss) => self.run.act(Input::Message { id, fate: Fate::Drop }),
-            // Old messages do the most harm when they look like the reply to a new one.
+            8 if faults.contains(Fault::Loss) => self.run.act(Input::Message { id, fate: Fate::Drop }),
+            // Old messages are most dangerous when they look like the reply to a new one.
             9 => self.release(|held| held.from == to && held.to == from),
             _ => Ok(()),
         }
     }
 
-    fn hold(&mut self, target: Target) -> Result<(), Violation> {
-        self.held.push(target);
-        self.run.act(Input::Message { id: target.id, fate: Fate::Hold })
+    fn hold(&mut self, message: PickedMessage) -> Result<(), Violation> {
+        self.held.push(message);
+        self.run.act(Input::Message { id: message.id, fate: Fate::Hold })
     }
 
     /// Releases the messages that are held for a random server.
@@ -214,54 +253,54 @@ impl<'r, 'a> Epochs<'r, 'a> {
         self.release(|held| held.to == server)
     }
 
-    fn release(&mut self, is_due: impl Fn(&Target) -> bool) -> Result<(), Violation> {
-        let world = self.run.runner().world();
-        let can_arrive = |held: &Target| world.is_up(held.to) && !world.is_cut(held.from, held.to);
-        let due: Vec<Target> = self.held.extract_if(.., |held| is_due(held) && can_arrive(held)).collect();
+    /// Releases the held messages that `is_due` selects, unless their receiver is down or their link is cut.
+    fn release(&mut self, is_due: impl Fn(&PickedMessage) -> bool) -> Result<(), Violation> {
+        let world = self.run.runner.world();
+        let can_arrive = |held: &PickedMessage| world.is_up(held.to) && !world.is_cut(held.from, held.to);
+        let due: Vec<PickedMessage> = self.held.extract_if(.., |held| is_due(held) && can_arrive(held)).collect();
         due.into_iter().try_for_each(|held| self.run.act(Input::Message { id: held.id, fate: Fate::Release }))
     }
 
-    /// Adds what other runs have, such as a wrong clock, a change of members or a user's action.
+    /// Applies random inputs as other styles do, such as a wrong clock, a membership change or a custom action.
     fn add_other_fault(&mut self) -> Result<(), Violation> {
-        let aimed = Faults::of(&[Fault::Partition, Fault::CutLink, Fault::Crash, Fault::Pause, Fault::Delay]);
-        let all = self.run.swarm.faults;
-        self.run.swarm.faults = all.iter().filter(|fault| !aimed.contains(*fault)).collect();
-        let inputs = self
-            .run
-            .draw_sequence()
-            .unwrap_or_else(|| [self.run.draw(), self.run.draw()].into_iter().flatten().collect());
-        self.run.swarm.faults = all;
-        inputs.into_iter().try_for_each(|input| self.run.act(input))
+        let all_faults = self.run.swarm.faults;
+        self.run.swarm.faults = all_faults.difference(TARGETED_FAULTS);
+        let inputs = match self.run.draw_sequence() {
+            Some(sequence) => sequence,
+            None => (0..2).filter_map(|_| self.run.draw_input()).collect(),
+        };
+        self.run.swarm.faults = all_faults;
+
+        self.run.act_all(inputs)
     }
 
-    /// Draws a network between the usual one and one on which hardly an election succeeds.
+    /// Draws new options for all links. They range from normal to so bad that elections rarely succeed.
     fn change_network(&mut self) -> Result<(), Violation> {
         if !self.run.swarm.faults.contains(Fault::BadLinks) {
             return Ok(());
         }
+
         let mut links = self.run.draw_links();
         if self.run.random.one_in(4) {
-            let loss =
-                if self.run.swarm.allowed.contains(Fault::Loss) { Probability::from_percent(40) } else { links.loss };
-            let latency_max = links.latency_max.max(Span::from_ms(self.run.random.pick(&[200, 1_000], 200)));
-            links = LinkOptions { loss: loss.max(links.loss), latency_max, ..links };
+            if self.run.swarm.allowed.contains(Fault::Loss) {
+                links.loss = links.loss.max(HEAVY_LOSS);
+            }
+            let high_latency = Span::from_ms(self.run.random.one_of([200, 1_000]));
+            links.latency_max = links.latency_max.max(high_latency);
         }
         self.run.act(Input::LinksEverywhere(links))
     }
 
-    // ---- requests and time
-
-    /// Lets up to three idle clients send a request, to this server if they may. A follower gets fewer.
-    fn ask(&mut self, server: Option<NodeId>) -> Result<(), Violation> {
-        let leads = server.is_some_and(|server| Leader::at(server, self.run.runner()).is_some());
-        if self.shows_terms && !leads && !self.run.random.one_in(3) {
+    /// Lets up to three idle clients send a request, directly to `server` if they may bypass their routers. Usually
+    /// sends nothing if that server is known not to lead.
+    fn send_requests(&mut self, server: Option<NodeId>) -> Result<(), Violation> {
+        let leads = server.is_some_and(|server| LeaderClaim::from_status(server, &self.run.runner).is_some());
+        if self.has_terms && !leads && !self.run.random.one_in(3) {
             return Ok(());
         }
-        let count = self.run.random.pick(&[0, 0, 1, 1, 1, 2, 2, 3], 1);
-        let world = self.run.runner().world();
-        let is_idle = |client: &NodeId| world.node(*client).as_client().is_some_and(ClientNode::is_idle);
-        let idle: Vec<NodeId> = self.run.clients.iter().copied().filter(is_idle).take(count).collect();
-        for client in idle {
+
+        let count = self.run.random.one_of([0, 0, 1, 1, 1, 2, 2, 3]);
+        for client in self.run.idle_clients().into_iter().take(count) {
             let Some(op) = self.run.draw_operation() else { continue };
             let to = server.and_then(|server| self.run.addressable(server));
             self.run.act(Input::Call { client, call: Call { op, to }.into() })?;
@@ -269,42 +308,65 @@ impl<'r, 'a> Epochs<'r, 'a> {
         Ok(())
     }
 
-    /// Waits until another leader has taken over. Without statuses, clients look for one meanwhile.
-    fn await_successor(&mut self, leader: Option<Leader>) -> Result<(), Violation> {
+    /// Waits until a new leader has taken over from `leader`, but no longer than an election should take.
+    fn await_successor(&mut self, leader: Option<LeaderClaim>) -> Result<(), Violation> {
         let limit = self.run.election_time();
-        if !self.shows_terms {
+        if !self.has_terms {
+            // An election can't be observed, so wait for a random time while clients look for a server that answers.
             for _ in 0..=self.run.random.below(6) {
                 self.wait(Span::from_us(limit.as_us() / 10), |_, _| false)?;
-                self.ask(None)?;
+                self.send_requests(None)?;
             }
             return Ok(());
         }
+
         let servers = self.servers.clone();
         self.wait(limit, |runner, stepped| {
-            servers.contains(&stepped) && Leader::at(stepped, runner).is_some_and(|new| new.succeeds(leader))
+            servers.contains(&stepped)
+                && LeaderClaim::from_status(stepped, runner).is_some_and(|new| new.succeeds(leader))
         })
     }
 
-    /// Waits for one to thirty message delays: a request is then on its way, at a majority, or long done.
+    /// Waits for one to thirty message delays. After that, a request may still be in flight, may have reached a
+    /// majority, or may be long done.
     fn wait_a_while(&mut self) -> Result<(), Violation> {
-        let delay = self.run.hunt.config.links.latency_max.max(Span::from_ms(1));
-        let tenths = self.run.random.pick(&[10, 20, 40, 40, 80, 150], 10);
-        let tenths = tenths + self.run.random.below(tenths);
+        let delay = self.run.config.links.latency_max.max(Span::from_ms(1));
+        let tenths_min = self.run.random.one_of([10, 20, 40, 40, 80, 150]);
+        let tenths = tenths_min + self.run.random.below(tenths_min);
         self.wait(Span::from_us(delay.as_us() * u64::from(tenths) / 10), |_, _| false)
     }
 
-    /// Runs until the condition holds for the node of a step, or up to the limit. Springs the ambushes on the way.
+    /// Runs until `is_done` holds for a node that has just taken a step, but no longer than `limit`. Disrupts each
+    /// message that the picker selects on the way.
     fn wait(&mut self, limit: Span, is_done: impl Fn(&Runner, NodeId) -> bool) -> Result<(), Violation> {
-        let until = self.run.now() + limit;
-        let is_done = |runner: &Runner, ambush: &Ambush| ambush.stepped.is_some_and(|node| is_done(runner, node));
-        self.ambush.stepped = None;
-        while self.run.now() < until && !is_done(self.run.runner(), &self.ambush) {
-            let left = until.since(self.run.now());
-            self.run.run_until(left, &mut self.ambush, |runner, it| !it.targets.is_empty() || is_done(runner, it))?;
-            for target in core::mem::take(&mut self.ambush.targets) {
-                self.spring(target)?;
+        let deadline = self.run.now() + limit;
+        let is_over =
+            |runner: &Runner, picker: &MessagePicker| picker.last_stepped.is_some_and(|node| is_done(runner, node));
+
+        self.picker.last_stepped = None;
+        while self.run.now() < deadline && !is_over(&self.run.runner, &self.picker) {
+            let remaining = deadline.since(self.run.now());
+            self.run.run_until(remaining, &mut self.picker, |runner, picker| {
+                !picker.picked.is_empty() || is_over(runner, picker)
+            })?;
+            for message in core::mem::take(&mut self.picker.picked) {
+                self.disrupt_message(message)?;
             }
         }
         Ok(())
     }
+}
+
+fn is_unanswered_command(operation: &Operation) -> bool {
+    let has_reply = operation.ended.as_ref().is_some_and(|ended| matches!(ended.outcome, Outcome::Ok(_)));
+    !has_reply && matches!(operation.op(), KVSOperation::Custom(_))
+}
+
+fn without(servers: &[NodeId], excluded: NodeId) -> Vec<NodeId> {
+    servers.iter().copied().filter(|server| *server != excluded).collect()
+}
+
+/// Returns the input that cuts all links between two groups of servers.
+fn cut(left: &[NodeId], right: &[NodeId]) -> Input {
+    Input::Cut(Links::Between(vec![left.to_vec(), right.to_vec()]))
 }

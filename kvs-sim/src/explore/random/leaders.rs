@@ -1,4 +1,7 @@
-//! Finds the server that leads, for the faults and requests that aim at it.
+//! Finds the current leader, so that faults and requests can be aimed at it.
+//!
+//! The simulator knows no protocol, so it relies on the status that each server reports. Several servers can claim to
+//! lead at once, for example when an old leader is cut off from its successor.
 
 use alloc::vec::Vec;
 
@@ -11,65 +14,73 @@ use super::RandomRun;
 use crate::Runner;
 use crate::check::Violation;
 
-/// A server that takes itself for the leader. One of a later term is greater.
+/// A server's belief that it is the leader. Claims are ordered by term first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Leader {
+pub(crate) struct LeaderClaim {
     term: Option<Term>,
     pub(crate) node: NodeId,
 }
 
-impl Leader {
-    /// Returns the server if its status says that it leads.
-    pub(super) fn at(node: NodeId, runner: &Runner) -> Option<Self> {
+impl LeaderClaim {
+    /// Returns a server's claim, or `None` if its status doesn't say that it leads.
+    pub(super) fn from_status(node: NodeId, runner: &Runner) -> Option<Self> {
         let status = runner.world().node(node).status();
         status.leads.then_some(Self { term: status.term, node })
     }
 
-    /// Returns the leader of the latest term.
-    pub(crate) fn among(servers: &[NodeId], runner: &Runner) -> Option<Self> {
-        servers.iter().filter_map(|server| Self::at(*server, runner)).max()
+    /// Returns the claim with the highest term among these servers.
+    pub(crate) fn latest(servers: &[NodeId], runner: &Runner) -> Option<Self> {
+        servers.iter().filter_map(|server| Self::from_status(*server, runner)).max()
     }
 
-    /// Whether this leader has taken over from another one, or from itself in an earlier term.
-    pub(super) fn succeeds(self, other: Option<Self>) -> bool {
-        other.is_none_or(|other| self != other && self.term >= other.term)
+    /// Whether this leader has taken over from `previous`, which may be the same server in an earlier term.
+    pub(super) fn succeeds(self, previous: Option<Self>) -> bool {
+        previous.is_none_or(|previous| self != previous && self.term >= previous.term)
     }
 }
 
 impl RandomRun<'_> {
     /// Returns how long an election may take on a good network.
     pub(super) fn election_time(&self) -> Span {
-        self.hunt.config.reacts_within().map_or(Span::from_secs(3), |timeout| timeout.saturating_mul(3))
+        /// For stores that don't declare how quickly they react to a failure.
+        const DEFAULT: Span = Span::from_secs(3);
+
+        self.config.reacts_within().map_or(DEFAULT, |timeout| timeout.saturating_mul(3))
     }
 
-    /// Whether servers show terms, so that one of them can be expected to lead.
-    pub(super) fn shows_terms(&self) -> bool {
+    /// Whether any server reports a term in its status. If so, the protocol is assumed to elect a leader.
+    pub(super) fn has_terms(&self) -> bool {
         self.servers.iter().any(|server| self.runner.world().node(*server).status().term.is_some())
     }
 
     /// Waits for the first leader. Until then, requests would only be refused.
     pub(super) fn await_leader(&mut self) -> Result<(), Violation> {
         let servers = self.servers.clone();
-        self.run_until(self.election_time(), &mut (), |runner, ()| Leader::among(&servers, runner).is_some())
+        self.run_until(self.election_time(), &mut (), |runner, ()| LeaderClaim::latest(&servers, runner).is_some())
     }
 
-    /// Returns this server if a request may be sent to it past the router.
+    /// Returns `server` if a client may send requests directly to it. `None` leaves the choice to the client's router.
     pub(super) fn addressable(&self, server: NodeId) -> Option<NodeId> {
-        (self.swarm.allowed.contains(Fault::Roaming) && self.hunt.config.takes_requests(server)).then_some(server)
+        (self.swarm.allowed.contains(Fault::Roaming) && self.config.takes_requests(server)).then_some(server)
     }
 
-    /// Returns the servers that take themselves for the leader.
+    /// Returns all servers that claim to lead.
     pub(super) fn leaders(&self) -> Vec<NodeId> {
-        self.servers.iter().copied().filter(|server| Leader::at(*server, &self.runner).is_some()).collect()
+        self.servers
+            .iter()
+            .copied()
+            .filter(|server| LeaderClaim::from_status(*server, &self.runner).is_some())
+            .collect()
     }
 
-    /// Mostly draws a server that takes itself for the leader, which it may no longer be.
+    /// Draws the destination of a request: usually a server that claims to lead, even if it has been replaced. `None`
+    /// leaves the choice to the client's router.
     pub(super) fn draw_leader(&mut self) -> Option<NodeId> {
         let leaders = self.leaders();
         if leaders.is_empty() || self.random.one_in(4) {
             return None;
         }
-        let leader = self.random.pick(&leaders, leaders[0]);
+        let leader = *self.random.choose(&leaders)?;
         self.addressable(leader)
     }
 }

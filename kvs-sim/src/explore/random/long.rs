@@ -1,14 +1,17 @@
-//! Long runs. Faults make requests time out, so other runs end before a log is compacted or a table is full.
+//! Long runs, with hundreds of requests and almost no faults.
+//!
+//! Faults make requests time out, so runs of other styles end before a log is compacted or a table is full.
 
 use kvs_process::message::Call;
 use kvs_process::store::Fault;
 use kvs_process::time::Span;
 
 use super::RandomRun;
+use super::operations::ReadOrWrite::{Read, Write};
 use crate::Input;
 use crate::check::Violation;
 
-/// The number of requests for each move of a usual run, and the most requests.
+/// How many requests a long run sends for each [move](super::RequestMix::moves) of the workload.
 const REQUESTS_PER_MOVE: u32 = 12;
 const REQUESTS_MAX: u32 = 500;
 /// Half of these keys are written only at the start, so that no later write hides their loss.
@@ -17,38 +20,39 @@ const KEYS: u32 = 8;
 /// Runs the fault phase. Servers restart only near its end: a restart could empty what the run is meant to fill.
 pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     let usual = run.workload.moves.saturating_mul(REQUESTS_PER_MOVE).min(REQUESTS_MAX);
-    let requests = u64::from(usual) / run.hunt.config.protocol.testability().step_cost;
+    let requests = u64::from(usual) / run.config.protocol.testability().step_cost;
     send(run, requests / 10, KEYS)?;
     send(run, requests - requests / 10, KEYS / 2)?;
     read_all_keys(run)?;
+
     if run.swarm.allowed.contains(Fault::Crash) {
         for server in run.servers.clone() {
-            run.act(Input::Crash(server))?;
-            run.act(Input::Restart(server))?;
-            run.let_pass(run.election_time())?;
+            run.reboot(server)?;
+            run.wait(run.election_time())?;
         }
         read_all_keys(run)?;
     }
     Ok(())
 }
 
-/// Sends random requests for these first keys, each after the end of the one before it.
+/// Sends random requests for the first `keys` keys, one at a time.
 fn send(run: &mut RandomRun<'_>, requests: u64, keys: u32) -> Result<(), Violation> {
     run.workload.keys = keys;
     let mut sent = 0;
     while sent < requests {
-        let calls = if run.hunt.config.has_transactions() {
-            let writes = [run.random.one_in(2), true];
-            run.draw_transaction(writes)
+        let calls = if run.config.has_transactions() {
+            let first = run.random.one_of([Write, Read]);
+            run.draw_transaction([first, Write])
         } else {
             let client = run.any_client();
             run.draw_operation().map(|op| vec![Input::Call { client, call: Call { op, to: None }.into() }])
         };
+
         sent += calls.as_ref().map_or(1, |calls| calls.len() as u64);
         match calls {
-            Some(calls) => calls.into_iter().try_for_each(|call| run.act(call))?,
-            // A protocol without clients gets the time instead.
-            None => run.let_pass(Span::from_ms(200))?,
+            Some(calls) => run.act_all(calls)?,
+            // A protocol without clients takes no requests, so let it run for a while instead.
+            None => run.wait(Span::from_ms(200))?,
         }
         run.await_idle_clients()?;
     }

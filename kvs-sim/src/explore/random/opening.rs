@@ -1,146 +1,215 @@
-//! Begins a run with restarts that are aimed at the protocol's rounds.
+//! Begins a run with a few precisely timed restarts.
 //!
-//! Many mistakes show only if a server forgets what it has just told another one, while a round is still open. Often
-//! that must be the first round of a key. Faults at random times hardly ever hit that moment.
+//! Many bugs show only if a server forgets what it has just told another server, while their exchange of messages is
+//! still under way. Often, that must happen during the first request for a key. Faults at random times hardly ever hit
+//! that moment, so the opening plays short *scenarios* that aim at it: clients send requests for one key, and a server
+//! restarts right after it has sent a message.
 
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedSet;
 use kvs_process::message::Call;
-use kvs_process::model::{KVSOperation as Op, Key};
+use kvs_process::model::{KVSOperation, Key};
 use kvs_process::process::NodeId;
-use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::store::Fault;
 use kvs_process::store::invariant::Sequence;
-use kvs_process::store::{Fault, Faults};
 
-use super::RandomRun;
+use super::{RandomRun, RunRng};
 use crate::check::Violation;
 use crate::world::MessageStatus;
 use crate::{Fate, Input, Links};
 
-const ROUNDS: u32 = 3;
-/// The most events of a round. It ends earlier when all its requests have ended.
+const SCENARIOS: u32 = 3;
+/// The maximum number of events in one wait. A wait ends earlier if all requests have ended.
 const EVENTS_MAX: u32 = 200;
+/// How many requests other clients send when they interfere with a retry.
+const INTERFERING_REQUESTS: u32 = 6;
 
-/// Plays a few rounds. In each, clients ask for one key, and a server restarts right after it has sent something.
+/// Plays the opening of a run.
 pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
-    let (faults, seed) = (run.swarm.allowed, run.runner().world().seed());
-    let mut opening = Opening { run, faults, random: Stream::new(seed.rotate_left(32), Purpose::Workload), calls: 0 };
-    for _ in 0..ROUNDS {
-        match opening.random.choose(2) {
-            0 => opening.race()?,
-            _ => opening.comeback()?,
+    // The seed is rotated so that this generator doesn't repeat the numbers of the run's own generator.
+    let random = RunRng::new(run.runner.world().seed().rotate_left(32));
+    let mut opening = TimedRestarts { run, random, calls: 0, key: None, held: SortedSet::default() };
+
+    for _ in 0..SCENARIOS {
+        opening.key = None;
+        if opening.random.one_in(2) {
+            opening.restart_during_race()?;
+        } else {
+            opening.restart_between_requests()?;
         }
     }
     Ok(())
 }
 
-struct Opening<'r, 'a> {
+struct TimedRestarts<'r, 'a> {
     run: &'r mut RandomRun<'a>,
-    faults: Faults,
-    random: Stream,
+    random: RunRng,
+    /// The number of operations that clients have called so far.
     calls: usize,
+    /// The key of the current scenario's latest request, which the next request tries to use as well.
+    key: Option<Key>,
+    /// The messages that are held back until the end of the current scenario.
+    held: SortedSet<Sequence>,
 }
 
-impl Opening<'_, '_> {
-    /// Two or three clients ask at about the same time. Often the server that restarts is the only one that reaches all
-    /// others, so that every majority depends on its memory.
-    fn race(&mut self) -> Result<(), Violation> {
-        let config = self.run.runner().config();
-        let (mut clients, mut servers): (Vec<_>, Vec<_>) =
-            (config.client_ids().collect(), config.server_ids().collect());
-        let (mut key, mut asked) = (None, Vec::new());
-        for _ in 0..2 + self.random.choose(2) {
-            let Some(client) = self.take(&mut clients) else { break };
-            for _ in 0..1 + self.random.choose(3) {
-                asked.extend(self.ask(client, &mut key)?);
+impl TimedRestarts<'_, '_> {
+    /// Restarts a server while the requests of two or three clients compete.
+    fn restart_during_race(&mut self) -> Result<(), Violation> {
+        let asked = self.send_competing_requests()?;
+
+        // Prefer to restart a server that no client is waiting for.
+        let mut servers = self.run.servers.clone();
+        let mut idle = servers.iter().copied().filter(|server| !asked.contains(server)).collect();
+        let target = self.remove_any(&mut idle).or_else(|| self.remove_any(&mut servers));
+        let Some(target) = target else { return Ok(()) };
+
+        // Usually, split the other servers into two halves that only the target connects. Then every majority
+        // depends on what the target remembers.
+        servers.retain(|server| *server != target);
+        let (left, right) = servers.split_at(servers.len() / 2);
+        let may_partition = self.run.swarm.allowed.contains(Fault::Partition) && !left.is_empty();
+        let is_partitioned = may_partition && !self.random.one_in(4);
+        if is_partitioned {
+            self.run.act(Input::Cut(Links::Between(vec![left.to_vec(), right.to_vec()])))?;
+        }
+
+        let holds_messages = !is_partitioned && self.random.one_in(2);
+        let sent = self.await_messages_from(target)?;
+        if holds_messages {
+            self.hold(sent)?;
+        }
+        self.run.reboot(target)?;
+
+        self.finish_scenario()?;
+        if is_partitioned {
+            self.run.act(Input::HealAll)?;
+        }
+        Ok(())
+    }
+
+    /// Restarts the server that handles a client's request, and lets the client send another request. The messages
+    /// that the server sent before its restart arrive last.
+    fn restart_between_requests(&mut self) -> Result<(), Violation> {
+        let mut clients = self.run.clients.clone();
+        let Some(client) = self.remove_any(&mut clients) else { return Ok(()) };
+        let Some(target) = self.send_request(client)? else { return Ok(()) };
+
+        let sent = self.await_messages_from(target)?;
+        self.hold(sent)?;
+        self.run.reboot(target)?;
+        self.send_request(client)?;
+
+        // Requests of other clients may come between the interrupted request and its retry.
+        for _ in 0..self.random.one_of([0, INTERFERING_REQUESTS]) {
+            let Some(&other) = clients.get(self.random.below_len(clients.len())) else { break };
+            self.send_request(other)?;
+        }
+        self.finish_scenario()
+    }
+
+    /// Lets two or three clients call up to three operations each. Returns the servers that they contact.
+    fn send_competing_requests(&mut self) -> Result<Vec<NodeId>, Violation> {
+        let mut clients = self.run.clients.clone();
+        let mut asked = Vec::new();
+        for _ in 0..self.random.one_of([2, 3]) {
+            let Some(client) = self.remove_any(&mut clients) else { break };
+            for _ in 0..self.random.one_of([1, 2, 3]) {
+                if let Some(server) = self.send_request(client)? {
+                    asked.push(server);
+                }
             }
         }
-        let mut idle = servers.iter().copied().filter(|server| !asked.contains(server)).collect();
-        let Some(victim) = self.take(&mut idle).or_else(|| self.take(&mut servers)) else { return Ok(()) };
-        servers.retain(|server| *server != victim);
-        let others = servers.split_off(servers.len() / 2);
-        let is_cut = self.faults.contains(Fault::Partition) && !servers.is_empty() && self.random.choose(4) > 0;
-        if is_cut {
-            self.run.act(Input::Cut(Links::Between(vec![servers, others])))?;
-        }
-        let holds = !is_cut && self.random.choose(2) == 0;
-        let held = self.restart_after_sending(victim, holds)?;
-        self.finish(&held)?;
-        if is_cut { self.run.act(Input::HealAll) } else { Ok(()) }
+        Ok(asked)
     }
 
-    /// One client asks a server that restarts, and then asks again. What the server had sent arrives only after that.
-    fn comeback(&mut self) -> Result<(), Violation> {
-        let mut clients = self.run.runner().config().client_ids().collect();
-        let (Some(client), mut key) = (self.take(&mut clients), None) else { return Ok(()) };
-        let Some(victim) = self.ask(client, &mut key)? else { return Ok(()) };
-        let held = self.restart_after_sending(victim, true)?;
-        self.ask(client, &mut key)?;
-        // Others may come between a request and its repetition.
-        for _ in 0..self.random.choose(2) * 6 {
-            let Some(other) = self.take(&mut clients.clone()) else { break };
-            self.ask(other, &mut key)?;
-        }
-        self.finish(&held)
-    }
-
-    /// Removes a random node from a list.
-    fn take(&mut self, nodes: &mut Vec<NodeId>) -> Option<NodeId> {
-        let index = self.random.choose(u32::try_from(nodes.len()).ok()?) as usize;
-        (index < nodes.len()).then(|| nodes.remove(index))
-    }
-
-    /// Lets a client call an operation, if possible on this key, which the first call chooses. Returns the server that
-    /// the client asks now.
-    fn ask(&mut self, client: NodeId, key: &mut Option<Key>) -> Result<Option<NodeId>, Violation> {
-        let has_key = |op: &Op| key.as_ref().is_none_or(|key| op.key() == Some(key));
-        let found = (0..16).filter_map(|_| self.run.draw_operation()).find(has_key);
-        let Some(op) = found.or_else(|| self.run.draw_operation()) else { return Ok(None) };
-        *key = op.key().cloned();
+    /// Lets a client call an operation. Returns the server to which the client has a message in flight, if any.
+    fn send_request(&mut self, client: NodeId) -> Result<Option<NodeId>, Violation> {
+        let Some(op) = self.draw_operation() else { return Ok(None) };
+        self.key = op.key().cloned();
         self.run.act(Input::Call { client, call: Call { op, to: None }.into() })?;
         self.calls += 1;
-        let messages = self.run.runner().world().in_flight();
-        Ok(messages.iter().find(|(.., it)| it.from == client).map(|(.., it)| it.to))
+
+        let messages = self.run.runner.world().in_flight();
+        let request = messages.iter().find(|(.., envelope)| envelope.from == client);
+        Ok(request.map(|(.., envelope)| envelope.to))
     }
 
-    /// Restarts a server after one of the next steps in which it sends. Returns its messages that are held back.
-    fn restart_after_sending(&mut self, server: NodeId, holds: bool) -> Result<SortedSet<Sequence>, Violation> {
-        let (mut sent, mut steps_left) = (self.travelling_from(server), 1 + self.random.choose(3));
+    /// Tries to draw an operation on the scenario's key, and settles for any operation if that fails.
+    fn draw_operation(&mut self) -> Option<KVSOperation> {
+        const ATTEMPTS: u32 = 16;
+
+        for _ in 0..ATTEMPTS {
+            if let Some(op) = self.run.draw_operation()
+                && (self.key.is_none() || op.key() == self.key.as_ref())
+            {
+                return Some(op);
+            }
+        }
+        self.run.draw_operation()
+    }
+
+    /// Runs until `server` has sent messages in one to three more steps. Returns its messages that are then in transit.
+    fn await_messages_from(&mut self, server: NodeId) -> Result<SortedSet<Sequence>, Violation> {
+        let mut in_transit = self.in_transit_from(server);
+        let mut sends_left = 1 + self.random.below(3);
         for _ in 0..EVENTS_MAX {
-            if steps_left == 0 || !self.step()? {
+            if sends_left == 0 || !self.step()? {
                 break;
             }
-            let before = core::mem::replace(&mut sent, self.travelling_from(server));
-            steps_left -= u32::from(!sent.is_subset(&before));
+            let before = in_transit;
+            in_transit = self.in_transit_from(server);
+            if !in_transit.is_subset(&before) {
+                sends_left -= 1;
+            }
         }
-        sent.retain(|_| holds && self.faults.contains(Fault::Loss));
-        sent.iter().try_for_each(|id| self.run.act(Input::Message { id: *id, fate: Fate::Hold }))?;
-        self.run.act(Input::Crash(server))?;
-        self.run.act(Input::Restart(server))?;
-        Ok(sent)
+        Ok(in_transit)
     }
 
-    fn travelling_from(&self, server: NodeId) -> SortedSet<Sequence> {
-        let messages = self.run.runner().world().in_flight().into_iter();
-        let own =
-            messages.filter(|(_, status, it)| it.from == server && matches!(status, MessageStatus::Travelling(_)));
-        own.map(|(id, ..)| id).collect()
+    fn in_transit_from(&self, server: NodeId) -> SortedSet<Sequence> {
+        let messages = self.run.runner.world().in_flight();
+        messages
+            .into_iter()
+            .filter(|(_, status, envelope)| envelope.from == server && matches!(status, MessageStatus::Travelling(_)))
+            .map(|(id, ..)| id)
+            .collect()
     }
 
-    /// Executes the next event, unless all requests have ended.
-    fn step(&mut self) -> Result<bool, Violation> {
-        let ended = self.run.runner().history().operations().iter().filter(|operation| operation.ended.is_some());
-        Ok(ended.count() < self.calls && self.run.step()?)
+    /// Holds messages back until the end of the scenario. Does nothing in a run that may not lose messages.
+    fn hold(&mut self, messages: SortedSet<Sequence>) -> Result<(), Violation> {
+        if !self.run.swarm.allowed.contains(Fault::Loss) {
+            return Ok(());
+        }
+        self.held = messages;
+        self.held.iter().try_for_each(|&id| self.run.act(Input::Message { id, fate: Fate::Hold }))
     }
 
-    /// Waits for the end of the round, and releases the messages that were held back.
-    fn finish(&mut self, held: &SortedSet<Sequence>) -> Result<(), Violation> {
+    /// Waits for the requests to end, and releases the messages that were held back.
+    fn finish_scenario(&mut self) -> Result<(), Violation> {
         for _ in 0..EVENTS_MAX {
             if !self.step()? {
                 break;
             }
         }
-        held.iter().try_for_each(|id| self.run.act(Input::Message { id: *id, fate: Fate::Release }))
+        for id in core::mem::take(&mut self.held) {
+            self.run.act(Input::Message { id, fate: Fate::Release })?;
+        }
+        Ok(())
+    }
+
+    /// Executes the next event, unless all requests have ended. Returns whether an event was executed.
+    fn step(&mut self) -> Result<bool, Violation> {
+        let operations = self.run.runner.history().operations();
+        let ended = operations.iter().filter(|operation| operation.ended.is_some()).count();
+        if ended >= self.calls {
+            return Ok(false);
+        }
+        self.run.step()
+    }
+
+    /// Removes a random node from a list, and returns it.
+    fn remove_any(&mut self, nodes: &mut Vec<NodeId>) -> Option<NodeId> {
+        let index = self.random.below_len(nodes.len());
+        (index < nodes.len()).then(|| nodes.remove(index))
     }
 }

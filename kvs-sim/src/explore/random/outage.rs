@@ -14,29 +14,28 @@ use super::RandomRun;
 use crate::check::Violation;
 use crate::{Input, Links, Pattern};
 
-/// An outage lasts one of these multiples of the longest timer. Servers often count the rounds of a short timer.
-const LENGTHS: [u64; 3] = [2, 32, 256];
-/// The most events of a wait, unless the longest timer hasn't fired by then.
-const EVENTS_MAX: u64 = 1_000;
-/// The most events of any wait.
-const EVENTS_LIMIT: u64 = 10_000;
+/// An outage lasts one of these multiples of the longest timer. The large multiples are for servers that measure a
+/// long timeout by counting the ticks of a short timer.
+const TIMER_MULTIPLES: [u64; 3] = [2, 32, 256];
+/// An outage is cut short after this many events, provided that the longest timer has had time to fire.
+const EVENTS_SOFT_LIMIT: u64 = 1_000;
+/// An outage is cut short after this many events in any case.
+const EVENTS_HARD_LIMIT: u64 = 10_000;
 
-/// Runs the fault phase.
+/// Runs the fault phase: one or two outages, each followed by reads that reveal what it has lost.
 pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     for _ in 0..=run.random.below(2) {
-        // A delete would leave the outage nothing to lose.
-        send_a_few(run, |op| !matches!(op, KVSOperation::Delete(_)))?;
-        let spreading =
-            run.hunt.config.links.latency_max.saturating_mul(4) + longest_timer(run).min(Span::from_secs(1));
-        run.let_pass(spreading)?;
+        // Write some data first. Deletes are skipped, because they would leave the outage nothing to lose.
+        send_requests(run, |op| !matches!(op, KVSOperation::Delete(_)))?;
+        let replication_time = replication_time(run);
+        run.wait(replication_time)?;
 
-        strike(run)?;
-        send_a_few(run, |_| true)?;
-        let length = run.random.pick(&LENGTHS, 1);
-        outlast_timers(run, length)?;
+        isolate_server(run)?;
+        send_requests(run, |_| true)?;
+        outlast_timers(run)?;
 
         run.repair()?;
-        run.let_pass(spreading.saturating_mul(2))?;
+        run.wait(replication_time.saturating_mul(2))?;
         for client in run.clients.clone() {
             run.read_keys(client, run.workload.keys)?;
         }
@@ -44,8 +43,8 @@ pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     Ok(())
 }
 
-/// Sends up to three requests, each after the end of the one before it.
-fn send_a_few(run: &mut RandomRun<'_>, is_wanted: fn(&KVSOperation) -> bool) -> Result<(), Violation> {
+/// Sends up to three requests, one at a time. Skips the drawn operations that `is_wanted` rejects.
+fn send_requests(run: &mut RandomRun<'_>, is_wanted: fn(&KVSOperation) -> bool) -> Result<(), Violation> {
     for _ in 0..=run.random.below(3) {
         let client = run.any_client();
         if let Some(op) = run.draw_operation().filter(is_wanted) {
@@ -55,41 +54,55 @@ fn send_a_few(run: &mut RandomRun<'_>, is_wanted: fn(&KVSOperation) -> bool) -> 
     Ok(())
 }
 
-/// Keeps one server from hearing of the others.
-fn strike(run: &mut RandomRun<'_>) -> Result<(), Violation> {
-    let victim = run.random.pick(&run.servers, NodeId(0));
-    let others: Vec<NodeId> = run.servers.iter().copied().filter(|server| *server != victim).collect();
+/// Takes a random server out of the cluster: cuts it off, crashes it, pauses it, or holds back its messages.
+fn isolate_server(run: &mut RandomRun<'_>) -> Result<(), Violation> {
+    let target = run.any_server();
+    let others: Vec<NodeId> = run.servers.iter().copied().filter(|server| *server != target).collect();
     let mut kinds = vec![Fault::Partition, Fault::Partition, Fault::Crash, Fault::Pause, Fault::Delay];
     kinds.retain(|kind| run.swarm.allowed.contains(*kind));
+
     match run.random.choose(&kinds) {
-        Some(Fault::Partition) => run.act(Input::Cut(Links::Between(vec![vec![victim], others]))),
-        Some(Fault::Crash) => run.act(Input::Crash(victim)),
-        Some(Fault::Pause) => run.act(Input::Pause(victim)),
-        Some(_) => {
-            let pattern = Pattern { kind: None, from: Some(victim), to: None };
-            run.delayed.push(pattern.clone());
+        Some(Fault::Partition) => run.act(Input::Cut(Links::Between(vec![vec![target], others]))),
+        Some(Fault::Crash) => run.act(Input::Crash(target)),
+        Some(Fault::Pause) => run.act(Input::Pause(target)),
+        Some(Fault::Delay) => {
+            let pattern = Pattern { kind: None, from: Some(target), to: None };
+            run.held_patterns.push(pattern.clone());
             run.act(Input::Hold(pattern))
         }
-        None => Ok(()),
+        _ => Ok(()),
     }
 }
 
-fn outlast_timers(run: &mut RandomRun<'_>, times: u64) -> Result<(), Violation> {
+/// Waits for a random multiple of the longest timer, or until the outage has used up its events.
+fn outlast_timers(run: &mut RandomRun<'_>) -> Result<(), Violation> {
+    let multiple = run.random.one_of(TIMER_MULTIPLES);
     let longest = longest_timer(run);
-    let start = run.runner.world().events();
+    let events_before = run.runner.world().events();
     let has_fired_by = run.now() + longest + Span::from_secs(1);
-    run.run_until(longest.saturating_mul(times), &mut (), |runner, ()| {
-        let budget = if runner.now() < has_fired_by { EVENTS_LIMIT } else { EVENTS_MAX };
-        runner.world().events() - start > budget
+
+    run.run_until(longest.saturating_mul(multiple), &mut (), |runner, ()| {
+        let budget = if runner.now() < has_fired_by { EVENTS_HARD_LIMIT } else { EVENTS_SOFT_LIMIT };
+        runner.world().events() - events_before > budget
     })
 }
 
-/// Returns the longest time that a server waits for, as far as that is known.
+/// Estimates how long a write takes to reach all replicas: two round trips, plus a timer that may have to fire first.
+fn replication_time(run: &RandomRun<'_>) -> Span {
+    let round_trips = run.config.links.latency_max.saturating_mul(4);
+    round_trips + longest_timer(run).min(Span::from_secs(1))
+}
+
+/// Estimates the longest timeout of any server, from the pending timers and from what the store declares.
 fn longest_timer(run: &RandomRun<'_>) -> Span {
-    /// A timer that has almost run out says little about its length.
-    const SHORTEST: Span = Span::from_ms(500);
-    let config = &run.hunt.config;
-    let timers = run.servers.iter().flat_map(|server| run.runner.world().timers(*server));
-    let remaining = timers.map(|(_, due)| due.since(run.now()));
-    remaining.chain(config.reacts_within()).chain(config.replication().tombstone_lifetime()).fold(SHORTEST, Span::max)
+    /// The lowest estimate. Only the remaining time of a pending timer is known, and that may be close to zero.
+    const MINIMUM: Span = Span::from_ms(500);
+
+    run.servers
+        .iter()
+        .flat_map(|server| run.runner.world().timers(*server))
+        .map(|(_, due)| due.since(run.now()))
+        .chain(run.config.reacts_within())
+        .chain(run.config.replication().tombstone_lifetime())
+        .fold(MINIMUM, Span::max)
 }

@@ -1,20 +1,270 @@
-//! The phase without faults, after which the store must have recovered.
+//! The second phase of a random run, in which all faults end and the store must recover.
+//!
+//! A lost write or a diverged replica can go unnoticed while faults last. So this phase repairs the servers and the
+//! network, gives replicas time to catch up, and sends some final requests that bring such damage to light.
 
 use alloc::vec::Vec;
 
+use kvs_process::client::ClientNode;
 use kvs_process::message::Call;
 use kvs_process::model::transaction::TransactionOp;
-use kvs_process::model::{KVSOperation, Outcome, numbered_key};
+use kvs_process::model::{KVSOperation, numbered_key};
 use kvs_process::process::NodeId;
 use kvs_process::random::Probability;
 use kvs_process::store::{ClusterConfig, Fault, Guarantee, LinkOptions};
 use kvs_process::time::Span;
 
 use super::RandomRun;
+use super::operations::ReadOrWrite;
 use crate::check::{CheckedRun, RECOVERY, SPREADING, Violation, catching_up_time, is_stuck};
 use crate::explore::CheckTarget;
 use crate::world::{MessageStatus, World};
-use crate::{Fate, Input, Operation};
+use crate::{Fate, Input};
+
+/// How much simulated time clients get to finish their operations.
+const IDLE_TIMEOUT: Span = Span::from_secs(600);
+
+/// The sender and the destination of some of the final requests.
+#[derive(Clone, Copy)]
+struct RequestRoute {
+    client: NodeId,
+    /// `None` leaves the choice to the client's router.
+    to: Option<NodeId>,
+}
+
+impl RandomRun<'_> {
+    /// Runs the recovery phase, and checks the guarantees.
+    pub fn recover(&mut self) -> Result<(), Violation> {
+        let can_recover = self.end_faults()?;
+        if can_recover {
+            self.settle()?;
+            self.send_final_requests()?;
+        }
+        self.judge()
+    }
+
+    /// Checks the guarantees on the run so far.
+    pub fn judge(&mut self) -> Result<(), Violation> {
+        self.checks.judge(&self.runner)
+    }
+
+    /// Ends all faults, and waits until every client is idle. Returns false if the store can't be expected to recover,
+    /// for example because crashes have erased every copy of its state.
+    pub fn end_faults(&mut self) -> Result<bool, Violation> {
+        self.act(Input::Traffic(None))?;
+        if self.swarm.faults.contains(Fault::Overload) {
+            self.act(Input::OpenTraffic(None))?;
+        }
+
+        self.release_held_patterns()?;
+        self.act(Input::HealAll)?;
+        for server in self.servers.clone() {
+            self.act_all(repairs_of(server, self.runner.world()))?;
+        }
+
+        self.act(Input::LinksEverywhere(reliable_links(self.config)))?;
+        if self.swarm.faults.contains(Fault::BadLinks)
+            && let Some(usual) = self.config.protocol.packet_loss()
+        {
+            self.act(Input::PacketLoss(usual))?;
+        }
+        self.act_all(releases(self.runner.world()))?;
+
+        // Announce the current members to all servers. A server that has missed the last view would otherwise learn
+        // of it only if a peer happened to contact it.
+        if self.is_partly_announced
+            && let Ok(view) = self.runner.sim().change_of_members(&[], true)
+        {
+            self.act(view)?;
+        }
+
+        if is_stuck(self.config, self.runner.world()) {
+            return Ok(false);
+        }
+        self.await_idle_clients()?;
+        if self.config.is_one_copy() {
+            self.announce_all_servers()?;
+        }
+        Ok(true)
+    }
+
+    /// Ends the current cuts, crashes, pauses and delays, in the middle of the fault phase.
+    pub(super) fn repair(&mut self) -> Result<(), Violation> {
+        if self.has_cut_links() {
+            self.act(Input::HealAll)?;
+        }
+        for server in self.servers.clone() {
+            // The simulator ignores these inputs if the server is already running.
+            self.act(Input::Restart(server))?;
+            self.act(Input::Resume(server))?;
+        }
+        self.release_held_patterns()
+    }
+
+    fn release_held_patterns(&mut self) -> Result<(), Violation> {
+        for pattern in core::mem::take(&mut self.held_patterns) {
+            self.act(Input::Release(pattern))?;
+        }
+        Ok(())
+    }
+
+    /// Gives replicas the time to catch up, and checks the guarantees.
+    pub fn settle(&mut self) -> Result<(), Violation> {
+        self.catch_up()?;
+        if !self.config.workload().has_keys() {
+            self.read_object_everywhere()?;
+        }
+        self.judge()
+    }
+
+    /// Waits for all operations, including queued ones.
+    pub(super) fn await_idle_clients(&mut self) -> Result<(), Violation> {
+        let deadline = self.now() + IDLE_TIMEOUT;
+        while !self.clients_are_idle() && self.now() < deadline {
+            if !self.step()? {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads two keys on each of the [final routes](Self::final_routes) to reveal lost writes, and then writes on each.
+    fn send_final_requests(&mut self) -> Result<(), Violation> {
+        let config = self.config;
+        // If the checks have inspected the replicas' states, reads can't reveal anything new, and further writes would
+        // only leave the verdict undecided.
+        let has_compared_states = (self.must_converge() && config.has_comparable_replicas())
+            || self.settings.target == CheckTarget::Goal(Guarantee::Durability);
+        if has_compared_states || !config.workload().has_keys() {
+            return Ok(());
+        }
+
+        let quiet_for = self.now().since(CheckedRun::so_far(&self.runner).quiet_since);
+        self.wait(RECOVERY - quiet_for.min(RECOVERY))?;
+
+        let routes = self.final_routes();
+        for route in &routes {
+            for key in [1, 2] {
+                let op = self.custom_request().unwrap_or(KVSOperation::Get(numbered_key(key)));
+                self.call(route.client, op, route.to)?;
+            }
+        }
+
+        let has_puts = config.custom.specification.is_none() && self.settings.workload.reads_percent < 100;
+        for route in routes {
+            let Some(value) = self.new_value() else { continue };
+            if has_puts {
+                self.call(route.client, KVSOperation::Put(numbered_key(1), value), route.to)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns a route from one client to each server if clients may roam, and otherwise each client's usual route.
+    fn final_routes(&self) -> Vec<RequestRoute> {
+        if !self.config.has_clients() {
+            return Vec::new();
+        }
+
+        // Testing convergence takes reads at each server. But if this run has excluded roaming in order to test
+        // another claim, that claim takes precedence.
+        let allows_roaming = self.swarm.allowed.contains(Fault::Roaming);
+        let has_excluded_roaming = self.settings.faults.contains(Fault::Roaming) && !allows_roaming;
+        let tests_convergence = self.must_converge() && !has_excluded_roaming;
+        let may_roam = tests_convergence || (allows_roaming && self.config.sharding.is_none());
+
+        if may_roam && let Some(&client) = self.clients.first() {
+            self.config.asked_ids().map(|server| RequestRoute { client, to: Some(server) }).collect()
+        } else {
+            self.clients.iter().map(|&client| RequestRoute { client, to: None }).collect()
+        }
+    }
+
+    fn must_converge(&self) -> bool {
+        self.settings.guarantees().contains(&Guarantee::Convergence)
+    }
+
+    /// Reads the first `count` keys. Does nothing if the store doesn't take plain gets.
+    pub(super) fn read_keys(&mut self, client: NodeId, count: u32) -> Result<(), Violation> {
+        if !self.settings.may_have_traffic() || !self.config.workload().has_keys() {
+            return Ok(());
+        }
+        (1..=count).try_for_each(|key| self.call(client, KVSOperation::Get(numbered_key(key)), None))
+    }
+
+    /// Sends a request, in a transaction if the servers need one, and waits for its end.
+    pub(super) fn call(&mut self, client: NodeId, op: KVSOperation, to: Option<NodeId>) -> Result<(), Violation> {
+        let mut ops = vec![op];
+        if self.config.servers_run_transactions() {
+            ops.insert(0, KVSOperation::Transaction(TransactionOp::Begin));
+            ops.push(KVSOperation::Transaction(TransactionOp::Commit));
+        }
+        for op in ops {
+            self.act(Input::Call { client, call: Call { op, to }.into() })?;
+            self.await_idle_clients()?;
+        }
+        Ok(())
+    }
+
+    /// Waits until all replicas have the same data, but no longer than the store is allowed to take.
+    fn catch_up(&mut self) -> Result<(), Violation> {
+        let until = self.now() + catching_up_time(self.config) + Span::from_ms(1);
+        let round_trip = self.config.links.latency_max.saturating_mul(2) + Span::from_ms(1);
+
+        let mut were_equal = false;
+        while self.now() < until {
+            let next_check = (self.now() + round_trip).min(until);
+            while self.now() < next_check {
+                if !self.step()? {
+                    self.checks.has_caught_up = self.checks.have_caught_up(&self.runner);
+                    return Ok(());
+                }
+            }
+
+            // Messages in flight may still change something, so replicas must be equal in two checks in a row.
+            let are_equal = self.checks.have_caught_up(&self.runner);
+            if are_equal && were_equal {
+                self.checks.has_caught_up = true;
+                return Ok(());
+            }
+            were_equal = are_equal;
+        }
+        Ok(())
+    }
+
+    /// Reads the single object of a store without keys at each server, once all writes have had time to spread.
+    fn read_object_everywhere(&mut self) -> Result<(), Violation> {
+        self.wait(SPREADING)?;
+        let Some(client) = self.clients.first().copied() else { return Ok(()) };
+        for server in self.servers.clone() {
+            let Some(op) = self.keyless_request(ReadOrWrite::Read) else { continue };
+            self.act(Input::Call { client, call: Call { op, to: Some(server) }.into() })?;
+        }
+        self.await_idle_clients()
+    }
+
+    /// Makes all servers members, in stores whose membership an administrator announces.
+    fn announce_all_servers(&mut self) -> Result<(), Violation> {
+        let config = self.config;
+        // Half of the runs keep the current members instead, to test that removed servers don't disrupt them.
+        let can_change_members = config.membership().spares.is_some() && !config.has_groups();
+        if !config.has_views() || (can_change_members && self.random.one_in(2)) {
+            return Ok(());
+        }
+
+        match self.runner.sim().change_of_members(&self.servers, true) {
+            Ok(view) => self.act(view),
+            Err(_) => Ok(()),
+        }
+    }
+
+    /// Whether no client has an open or queued operation.
+    pub fn clients_are_idle(&self) -> bool {
+        let world = self.runner.world();
+        let mut clients = self.clients.iter().filter_map(|node| world.node(*node).as_client());
+        clients.all(ClientNode::is_idle)
+    }
+}
 
 /// Returns the inputs that end the faults of one server.
 pub(crate) fn repairs_of(server: NodeId, world: &World) -> Vec<Input> {
@@ -46,220 +296,4 @@ pub(crate) fn releases(world: &World) -> Vec<Input> {
 /// Returns the usual links of a store, without loss and duplication.
 pub(crate) fn reliable_links(config: &ClusterConfig) -> LinkOptions {
     LinkOptions { loss: Probability::NEVER, duplication: Probability::NEVER, ..config.links }
-}
-
-impl RandomRun<'_> {
-    /// Runs the phase without faults: ends all faults, waits until every client is idle and replicas had time to catch
-    /// up, and checks the guarantees.
-    pub fn recover(&mut self) -> Result<(), Violation> {
-        if self.end_faults()? {
-            self.settle()?;
-            self.read_and_write()?;
-        }
-        self.judge()
-    }
-
-    /// Checks the guarantees on the run so far.
-    pub fn judge(&mut self) -> Result<(), Violation> {
-        self.watch.judge(&self.runner)
-    }
-
-    /// Ends all faults, and waits until every client is idle. Returns false if the store has stopped by design.
-    pub fn end_faults(&mut self) -> Result<bool, Violation> {
-        self.act(Input::Traffic(None))?;
-        if self.swarm.faults.contains(Fault::Overload) {
-            self.act(Input::OpenTraffic(None))?;
-        }
-        for pattern in core::mem::take(&mut self.delayed) {
-            self.act(Input::Release(pattern))?;
-        }
-        self.act(Input::HealAll)?;
-        for server in self.servers.clone() {
-            for repair in repairs_of(server, self.runner.world()) {
-                self.act(repair)?;
-            }
-        }
-        let links = reliable_links(&self.hunt.config);
-        self.act(Input::LinksEverywhere(links))?;
-        if let Some(usual) =
-            self.hunt.config.protocol.packet_loss().filter(|_| self.swarm.faults.contains(Fault::BadLinks))
-        {
-            self.act(Input::PacketLoss(usual))?;
-        }
-        for release in releases(self.runner.world()) {
-            self.act(release)?;
-        }
-        if self.is_partly_announced
-            && let Ok(view) = self.runner.sim().change_of_members(&[], true)
-        {
-            // A server that no other one contacts would never learn of the last view.
-            self.act(view)?;
-        }
-        if is_stuck(&self.hunt.config, self.runner.world()) {
-            return Ok(false);
-        }
-        self.await_idle_clients()?;
-        if self.hunt.config.is_one_copy() {
-            self.announce_all_servers()?;
-        }
-        Ok(true)
-    }
-
-    /// Ends the cuts, crashes, pauses and delays so far.
-    pub(super) fn repair(&mut self) -> Result<(), Violation> {
-        if self.runner.world().cuts().next().is_some() {
-            self.act(Input::HealAll)?;
-        }
-        for server in self.servers.clone() {
-            // The simulator refuses these if the server is running.
-            self.act(Input::Restart(server))?;
-            self.act(Input::Resume(server))?;
-        }
-        for pattern in core::mem::take(&mut self.delayed) {
-            self.act(Input::Release(pattern))?;
-        }
-        Ok(())
-    }
-
-    /// Gives replicas the time to catch up, and checks the guarantees.
-    pub fn settle(&mut self) -> Result<(), Violation> {
-        self.catch_up()?;
-        if !self.hunt.config.workload().has_keys() {
-            self.read_everywhere()?;
-        }
-        self.judge()
-    }
-
-    /// Waits for all operations, including queued ones.
-    pub(super) fn await_idle_clients(&mut self) -> Result<(), Violation> {
-        let deadline = self.now() + Span::from_secs(600);
-        while !self.clients_are_idle() && self.now() < deadline && self.step()? {}
-        Ok(())
-    }
-
-    /// Reads two keys at each server, so that a lost write shows. Then asks each for a write.
-    fn read_and_write(&mut self) -> Result<(), Violation> {
-        let config = &self.hunt.config;
-        let must_converge = self.hunt.guarantees().contains(&Guarantee::Convergence);
-        // States have shown all that reads could, and further writes would only leave their verdict open.
-        let has_compared_states = (must_converge && config.has_comparable_replicas())
-            || self.hunt.target == CheckTarget::Goal(Guarantee::Durability);
-        if has_compared_states || !config.workload().has_keys() {
-            return Ok(());
-        }
-        let quiet = self.now().since(CheckedRun::so_far(&self.runner).quiet_since);
-        self.let_pass(RECOVERY - quiet.min(RECOVERY))?;
-        // Without reads at each server, convergence isn't tested. That is all right if this run is for another claim.
-        let is_meant_to_stay =
-            self.hunt.faults.contains(Fault::Roaming) && !self.swarm.allowed.contains(Fault::Roaming);
-        let may_roam = (must_converge && !is_meant_to_stay)
-            || (self.swarm.allowed.contains(Fault::Roaming) && config.sharding.is_none());
-        let routes: Vec<(NodeId, Option<NodeId>)> = match self.clients.first() {
-            _ if !config.has_clients() => Vec::new(),
-            Some(client) if may_roam => config.asked_ids().map(|server| (*client, Some(server))).collect(),
-            _ => self.clients.iter().map(|client| (*client, None)).collect(),
-        };
-        for &(client, to) in &routes {
-            for key in [1, 2] {
-                let op = self.custom_request().unwrap_or(KVSOperation::Get(numbered_key(key)));
-                self.call(client, op, to)?;
-            }
-        }
-        let has_puts = config.custom.specification.is_none() && self.hunt.workload.reads_percent < 100;
-        for (client, to) in routes {
-            if let Some(value) = self.new_value().filter(|_| has_puts) {
-                self.call(client, KVSOperation::Put(numbered_key(1), value), to)?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Reads the first keys, if the store has keys that clients can get.
-    pub(super) fn read_keys(&mut self, client: NodeId, count: u32) -> Result<(), Violation> {
-        if !self.hunt.may_have_traffic() || !self.hunt.config.workload().has_keys() {
-            return Ok(());
-        }
-        (1..=count).try_for_each(|key| self.call(client, KVSOperation::Get(numbered_key(key)), None))
-    }
-
-    /// Sends a request, in a transaction if the servers need one, and waits for its end.
-    pub(super) fn call(&mut self, client: NodeId, op: KVSOperation, to: Option<NodeId>) -> Result<(), Violation> {
-        let mut ops = vec![op];
-        if self.hunt.config.servers_run_transactions() {
-            ops.insert(0, KVSOperation::Transaction(TransactionOp::Begin));
-            ops.push(KVSOperation::Transaction(TransactionOp::Commit));
-        }
-        for op in ops {
-            self.act(Input::Call { client, call: Call { op, to }.into() })?;
-            self.await_idle_clients()?;
-        }
-        Ok(())
-    }
-
-    pub(super) fn let_pass(&mut self, span: Span) -> Result<(), Violation> {
-        self.run_until(span, &mut (), |_, ()| false)
-    }
-
-    /// Waits until all servers have the same data, up to the time that they may take.
-    fn catch_up(&mut self) -> Result<(), Violation> {
-        let until = self.now() + catching_up_time(&self.hunt.config) + Span::from_ms(1);
-        let pause = self.hunt.config.links.latency_max.saturating_mul(2) + Span::from_ms(1);
-        let mut were_equal = false;
-        while self.now() < until {
-            // Messages in flight may still change something, so check twice.
-            let next = (self.now() + pause).min(until);
-            while self.now() < next {
-                if !self.step()? {
-                    self.watch.has_caught_up = self.watch.have_caught_up(&self.runner);
-                    return Ok(());
-                }
-            }
-            let are_equal = self.watch.have_caught_up(&self.runner);
-            if are_equal && were_equal {
-                self.watch.has_caught_up = true;
-                return Ok(());
-            }
-            were_equal = are_equal;
-        }
-        Ok(())
-    }
-
-    /// Reads at each server, after the time that writes may take to arrive there.
-    fn read_everywhere(&mut self) -> Result<(), Violation> {
-        self.let_pass(SPREADING)?;
-        let Some(client) = self.clients.first().copied() else { return Ok(()) };
-        for server in self.servers.clone() {
-            let Some(op) = self.request(true) else { continue };
-            self.act(Input::Call { client, call: Call { op, to: Some(server) }.into() })?;
-        }
-        self.await_idle_clients()
-    }
-
-    /// Announces a view with all servers, in stores that get their views from outside.
-    fn announce_all_servers(&mut self) -> Result<(), Violation> {
-        let (config, servers) = (&self.hunt.config, &self.servers);
-        // The store must work with the current members, too: servers that were removed must not disrupt them. So half
-        // of the runs keep the view.
-        let has_members = config.membership().spares.is_some() && !config.has_groups();
-        if !config.has_views() || (has_members && self.random.one_in(2)) {
-            return Ok(());
-        }
-        match self.runner.sim().change_of_members(servers, true) {
-            Ok(view) => self.act(view),
-            Err(_) => Ok(()),
-        }
-    }
-
-    /// Returns the operations without a reply.
-    pub(super) fn unanswered(&self) -> impl Iterator<Item = &Operation> {
-        let asked = self.runner.history().operations().iter();
-        asked.filter(|operation| !operation.ended.as_ref().is_some_and(|ended| matches!(ended.outcome, Outcome::Ok(_))))
-    }
-
-    /// Whether no client has an open or queued operation.
-    pub fn clients_are_idle(&self) -> bool {
-        let world = self.runner.world();
-        let mut clients = self.clients.iter().filter_map(|node| world.node(*node).as_client());
-        clients.all(kvs_process::client::ClientNode::is_idle)
-    }
 }

@@ -1,81 +1,91 @@
 //! Runs that aim at the rounds of a protocol without a leader.
 //!
-//! In a *round*, a server sends one kind of message to several servers, and collects their replies. Most mistakes of
-//! such protocols need rounds that overlap in as few servers as they can. So each round gets a [`Plan`]: it reaches a
-//! bare majority, breaks off, waits for other rounds, or gets the replies to an earlier one. Between rounds, servers
-//! restart, and the messages that were held back arrive. None of this needs a server's status.
+//! In a *round*, a server sends one kind of message to several servers, and collects their replies. Most bugs of such
+//! protocols need rounds that overlap in as few servers as possible. So each round is intercepted and gets a
+//! [`RoundPlan`], which decides how many of its messages arrive. Between rounds, servers restart, and the messages that
+//! were held back arrive late.
+//!
+//! The fault phase is a series of *episodes*: a few writes with disturbed rounds, and then reads that reveal the
+//! result. Rounds are recognized by their messages, so servers don't have to report a status.
 
 use alloc::borrow::Cow;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
-use kvs_process::client::ClientNode;
 use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::store::Fault;
 use kvs_process::time::Span;
 
-use super::last_step::{LastStep, Sent};
-use super::{Random, RandomRun};
+use super::operations::ReadOrWrite;
+use super::step_observer::{SentMessage, StepObserver};
+use super::{RandomRun, RunRng};
 use crate::check::Violation;
 use crate::{Fate, Input};
 
-/// The most events after a request or a late message. Servers that keep each other busy must not use up the run.
-const EVENTS_MAX: u32 = 60;
-/// The most events of a wait for a client's timeout.
-const WAITING_EVENTS_MAX: u32 = 300;
-/// An episode has about as many requests as so many moves of other runs.
+/// The maximum number of events after a request or a late message, in case servers keep each other busy forever.
+const SETTLE_EVENTS_MAX: u32 = 60;
+/// The maximum number of events to wait for a client to become idle.
+const CLIENT_WAIT_EVENTS_MAX: u32 = 300;
+/// Converts the workload's length from [moves](super::RequestMix::moves) to episodes with about as many requests.
 const MOVES_PER_EPISODE: u32 = 8;
+/// The maximum number of rounds that wait at once. Each of them can begin further rounds when it continues.
 const WAITING_ROUNDS_MAX: usize = 3;
 
 /// Runs the fault phase.
 pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     let episodes = run.workload.moves.div_ceil(MOVES_PER_EPISODE);
     let mut rounds = Rounds::new(run);
-    (0..episodes).try_for_each(|_| rounds.episode())
+    (0..episodes).try_for_each(|_| rounds.play_episode())
 }
 
-/// The fate of a round.
+/// What the network does to a round.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Plan {
-    /// It reaches a bare majority, which need not include its own server.
+enum RoundPlan {
+    /// The round reaches a bare majority, which need not include the sender.
     Majority,
-    /// It reaches one server.
+    /// The round reaches only one server.
     BreakOff,
-    /// It reaches none before other rounds have had their turn.
+    /// The round is held back until the end of the episode's writes, so that other rounds overtake it.
     Wait,
-    /// It reaches one server, and gets the replies to earlier rounds.
+    /// The round reaches only one server, and its sender receives replies to earlier rounds.
     StaleReplies,
 }
 
-/// A reply that is held back.
-struct Reply {
-    message: Sent,
+/// A reply that is held back for [`RoundPlan::StaleReplies`].
+struct HeldReply {
+    message: SentMessage,
     /// The kind of message that it answers.
     answers: Cow<'static, str>,
 }
 
+/// A round whose plan has been carried out.
+struct PastRound {
+    sender: NodeId,
+    plan: RoundPlan,
+    /// The servers that the round has reached.
+    receivers: Vec<NodeId>,
+}
+
 struct Rounds<'r, 'a> {
     run: &'r mut RandomRun<'a>,
-    /// The plans for each kind of message. Each occurs as often as its weight says.
-    plans: BTreeMap<Cow<'static, str>, Vec<Plan>>,
-    /// The sender and the receivers of the last round. The next one mostly avoids them, if it is another server's or
-    /// if this one broke off.
-    last_round: Option<(NodeId, Plan, Vec<NodeId>)>,
+    /// For each kind of message, the plans from which its rounds draw. A plan that is repeated is more likely.
+    plans: BTreeMap<Cow<'static, str>, Vec<RoundPlan>>,
+    last_round: Option<PastRound>,
     /// The chance that servers restart after a request.
     restart_percent: u32,
     /// The chance that messages of old rounds arrive before a read.
     late_percent: u32,
-    /// Whether the episode has come to its reads, whose rounds go on to their end.
+    /// Whether the episode has reached its reads. From then on, no round breaks off or waits.
     is_reading: bool,
-    last_step: LastStep,
-    /// The messages of the rounds that wait.
-    waiting: Vec<Vec<Sent>>,
-    /// The messages of other rounds that haven't arrived.
-    late: Vec<Sent>,
-    replies: Vec<Reply>,
-    /// The messages of rounds that have arrived, until their receivers reply.
-    questions: Vec<Sent>,
+    last_step: StepObserver,
+    /// The messages of each round that is held back by [`RoundPlan::Wait`]. No inner list is empty.
+    waiting: Vec<Vec<SentMessage>>,
+    /// The messages that were left out when their round was released, oldest first.
+    late: Vec<SentMessage>,
+    held_replies: Vec<HeldReply>,
+    /// The released messages whose receivers haven't replied yet.
+    awaiting_reply: Vec<SentMessage>,
     /// The server that the last request has gone to.
     coordinator: NodeId,
 }
@@ -86,66 +96,71 @@ impl<'r, 'a> Rounds<'r, 'a> {
         Self {
             plans: BTreeMap::new(),
             last_round: None,
-            restart_percent: if may_crash { run.random.pick(&[0, 40, 90, 90], 0) } else { 0 },
-            late_percent: run.random.pick(&[0, 30, 70], 0),
+            restart_percent: if may_crash { run.random.one_of([0, 40, 90, 90]) } else { 0 },
+            late_percent: run.random.one_of([0, 30, 70]),
             is_reading: false,
-            last_step: LastStep::default(),
+            last_step: StepObserver::default(),
             waiting: Vec::new(),
             late: Vec::new(),
-            replies: Vec::new(),
-            questions: Vec::new(),
+            held_replies: Vec::new(),
+            awaiting_reply: Vec::new(),
             coordinator: NodeId(0),
             run,
         }
     }
 
-    /// Sends a few requests that are mostly writes, and disturbs their rounds. Then reads what has become of them,
-    /// because the next write would cover it up.
-    fn episode(&mut self) -> Result<(), Violation> {
+    /// Sends a few requests, mostly writes, and disturbs their rounds. Then reads the result before another write can
+    /// cover it up.
+    fn play_episode(&mut self) -> Result<(), Violation> {
         self.is_reading = false;
-        for _ in 0..2 + self.run.random.below(2) {
-            let writes = !self.run.random.one_in(4);
-            self.request(writes)?;
+        for _ in 0..self.run.random.one_of([2, 3]) {
+            let kind = if self.run.random.one_in(4) { ReadOrWrite::Read } else { ReadOrWrite::Write };
+            self.send_request(kind)?;
             if self.run.random.percent(self.restart_percent) {
                 self.restart()?;
             }
         }
+
         self.is_reading = true;
-        for round in take_some(&mut self.waiting, WAITING_ROUNDS_MAX, &mut self.run.random) {
-            self.reach(round, Plan::Majority)?;
+        for round in remove_random(&mut self.waiting, WAITING_ROUNDS_MAX, &mut self.run.random) {
+            self.release_round(round, RoundPlan::Majority)?;
             self.settle()?;
         }
-        for _ in 0..=self.run.random.below(3) {
+
+        for _ in 0..self.run.random.one_of([1, 2, 3]) {
             if self.run.random.percent(self.late_percent) {
                 self.deliver_late_messages()?;
             }
-            self.request(false)?;
+            self.send_request(ReadOrWrite::Read)?;
         }
         Ok(())
     }
 
-    fn request(&mut self, writes: bool) -> Result<(), Violation> {
+    fn send_request(&mut self, kind: ReadOrWrite) -> Result<(), Violation> {
         let Some(client) = self.await_idle_client()? else { return Ok(()) };
-        let Some(op) = self.run.draw_read_or_write(writes) else { return Ok(()) };
+        let Some(op) = self.run.draw_preferring(kind) else { return Ok(()) };
         self.coordinator = self.draw_coordinator();
         let to = self.run.addressable(self.coordinator);
         self.act(Input::Call { client, call: Call { op, to }.into() })?;
         self.settle()
     }
 
-    /// Draws another server than those whose rounds wait, so that they compete. Otherwise, it often stays the same.
+    /// Draws the server for the next request. If rounds are waiting, it differs from their senders, so that the rounds
+    /// compete. Otherwise, consecutive writes often go to the same server.
     fn draw_coordinator(&mut self) -> NodeId {
-        let has_broken_off = matches!(self.last_round, Some((_, Plan::BreakOff, _)));
-        if self.waiting.is_empty() && !self.is_reading && (has_broken_off || self.run.random.one_in(3)) {
+        let may_stay = self.waiting.is_empty() && !self.is_reading;
+        let has_broken_off = self.last_round.as_ref().is_some_and(|round| round.plan == RoundPlan::BreakOff);
+        if may_stay && (has_broken_off || self.run.random.one_in(3)) {
             return self.coordinator;
         }
-        let free = self.servers_without_rounds();
+        let free = self.servers_without_waiting_round();
         self.run.random.pick(&free, self.coordinator)
     }
 
-    /// Delivers about half of the latest messages that their rounds have done without.
+    /// Delivers about half of the most recent late messages.
     fn deliver_late_messages(&mut self) -> Result<(), Violation> {
         const LATEST: usize = 8;
+
         for message in self.late.split_off(self.late.len().saturating_sub(LATEST)) {
             if self.run.random.one_in(2) {
                 self.deliver(message)?;
@@ -156,31 +171,29 @@ impl<'r, 'a> Rounds<'r, 'a> {
         self.settle()
     }
 
-    /// Restarts the last coordinator, or else all servers but those whose rounds wait.
+    /// Restarts either the last coordinator, or all servers that have no waiting round.
     fn restart(&mut self) -> Result<(), Violation> {
-        let victims = if self.waiting.is_empty() && self.run.random.one_in(2) {
+        let targets = if self.waiting.is_empty() && self.run.random.one_in(2) {
             vec![self.coordinator]
         } else {
-            self.servers_without_rounds()
+            self.servers_without_waiting_round()
         };
-        for server in victims {
+        for server in targets {
             self.act(Input::Crash(server))?;
             self.act(Input::Restart(server))?;
         }
         Ok(())
     }
 
-    fn servers_without_rounds(&self) -> Vec<NodeId> {
+    fn servers_without_waiting_round(&self) -> Vec<NodeId> {
         let mut servers = self.run.servers.clone();
         servers.retain(|server| self.waiting.iter().all(|round| round[0].from != *server));
         servers
     }
 
     fn await_idle_client(&mut self) -> Result<Option<NodeId>, Violation> {
-        for _ in 0..WAITING_EVENTS_MAX {
-            let world = self.run.runner.world();
-            let mut idle = self.run.clients.clone();
-            idle.retain(|client| world.node(*client).as_client().is_some_and(ClientNode::is_idle));
+        for _ in 0..CLIENT_WAIT_EVENTS_MAX {
+            let idle = self.run.idle_clients();
             if let Some(client) = self.run.random.choose(&idle) {
                 return Ok(Some(*client));
             }
@@ -189,10 +202,10 @@ impl<'r, 'a> Rounds<'r, 'a> {
         Ok(None)
     }
 
-    /// Runs until only timeouts are left.
+    /// Runs until the next event is further away than a message delay, which means that only timeouts are left.
     fn settle(&mut self) -> Result<(), Violation> {
-        let soon = self.run.hunt.config.links.latency_max + Span::from_ms(10);
-        for _ in 0..EVENTS_MAX {
+        let soon = self.run.config.links.latency_max + Span::from_ms(10);
+        for _ in 0..SETTLE_EVENTS_MAX {
             if !self.run.runner.has_step_by(self.run.now() + soon) {
                 break;
             }
@@ -211,122 +224,148 @@ impl<'r, 'a> Rounds<'r, 'a> {
         self.intercept()
     }
 
-    /// Decides the fate of the messages between servers that were just sent.
+    /// Decides the fate of the messages that servers have just sent to each other. Messages of one kind to several
+    /// receivers begin a round. Any other message may be a reply.
     fn intercept(&mut self) -> Result<(), Violation> {
-        let config = &self.run.hunt.config;
+        let config = self.run.config;
         let mut sent = core::mem::take(&mut self.last_step).sent;
         sent.retain(|message| config.is_server(message.from) && config.is_server(message.to));
+
         while let Some(first) = sent.first().cloned() {
-            let alike: Vec<Sent> = sent.extract_if(.., |message| message.kind == first.kind).collect();
-            if alike.iter().any(|message| message.to != first.to) {
-                self.begin_round(alike)?;
+            let same_kind: Vec<SentMessage> = sent.extract_if(.., |message| message.kind == first.kind).collect();
+            if same_kind.iter().any(|message| message.to != first.to) {
+                self.begin_round(same_kind)?;
             } else {
-                alike.into_iter().try_for_each(|message| self.keep_copy_of_reply(message))?;
+                same_kind.into_iter().try_for_each(|message| self.maybe_hold_reply(message))?;
             }
         }
         Ok(())
     }
 
-    fn begin_round(&mut self, round: Vec<Sent>) -> Result<(), Violation> {
+    /// Holds all messages of a new round, draws its plan, and carries it out.
+    fn begin_round(&mut self, round: Vec<SentMessage>) -> Result<(), Violation> {
         for message in &round {
             self.run.act(Input::Message { id: message.id, fate: Fate::Hold })?;
         }
+
         let random = &mut self.run.random;
         let plans = self.plans.entry(round[0].kind.clone()).or_insert_with(|| draw_plans(random));
         let plan = match &self.waiting[..] {
-            // Two rounds that wait in the same phase can go on in either order.
-            [other] if other[0].kind == round[0].kind && !random.one_in(4) => Plan::Wait,
-            _ => random.pick(plans, Plan::Majority),
+            // Prefer a second waiting round of the same kind, because the two can then continue in either order.
+            [other] if other[0].kind == round[0].kind && !random.one_in(4) => RoundPlan::Wait,
+            _ => random.pick(plans, RoundPlan::Majority),
         };
+
         match plan {
-            Plan::BreakOff | Plan::Wait if self.is_reading => self.reach(round, Plan::Majority)?,
-            // Each round that goes on can begin further ones, so their number needs a bound.
-            Plan::Wait if self.waiting.len() < WAITING_ROUNDS_MAX => self.waiting.push(round),
-            plan => self.reach(round, plan)?,
+            RoundPlan::BreakOff | RoundPlan::Wait if self.is_reading => {
+                self.release_round(round, RoundPlan::Majority)?;
+            }
+            RoundPlan::Wait if self.waiting.len() < WAITING_ROUNDS_MAX => self.waiting.push(round),
+            plan => self.release_round(round, plan)?,
         }
         Ok(())
     }
 
-    /// Releases those messages of a round that its plan lets arrive.
-    fn reach(&mut self, mut round: Vec<Sent>, plan: Plan) -> Result<(), Violation> {
-        let Sent { from, kind, .. } = round[0].clone();
-        let counts_itself = round.iter().all(|message| message.to != from);
-        let reached = match plan {
-            Plan::Majority if counts_itself => round.len().div_ceil(2),
-            Plan::Majority => round.len() / 2 + 1,
-            Plan::StaleReplies if counts_itself => 0,
-            Plan::BreakOff | Plan::Wait | Plan::StaleReplies => 1,
+    /// Releases as many messages of a round as its plan allows. The rest may arrive late.
+    fn release_round(&mut self, mut round: Vec<SentMessage>, plan: RoundPlan) -> Result<(), Violation> {
+        let sender = round[0].from;
+        let kind = round[0].kind.clone();
+
+        // A server that sends no message to itself is assumed to count its own vote.
+        let counts_itself = round.iter().all(|message| message.to != sender);
+        let arriving_count = match plan {
+            RoundPlan::Majority if counts_itself => round.len().div_ceil(2),
+            RoundPlan::Majority => round.len() / 2 + 1,
+            RoundPlan::StaleReplies if counts_itself => 0,
+            RoundPlan::BreakOff | RoundPlan::Wait | RoundPlan::StaleReplies => 1,
         };
-        let avoided = match &self.last_round {
-            Some((sender, last_plan, receivers)) if *sender != from || *last_plan == Plan::BreakOff => {
-                receivers.clone()
-            }
-            _ => Vec::new(),
-        };
-        let mut arriving = take_some(&mut round, usize::MAX, &mut self.run.random);
+
+        // Shuffle the messages, and usually move those for avoided servers to the end, where they are cut off.
+        let mut arriving = remove_random(&mut round, usize::MAX, &mut self.run.random);
         if !self.run.random.one_in(4) {
+            let avoided = self.receivers_to_avoid(sender);
             arriving.sort_by_key(|message| avoided.contains(&message.to));
         }
-        let round = arriving.split_off(reached.min(arriving.len()));
-        self.last_round = Some((from, plan, arriving.iter().map(|message| message.to).collect()));
+        let late = arriving.split_off(arriving_count.min(arriving.len()));
+
+        let receivers = arriving.iter().map(|message| message.to).collect();
+        self.last_round = Some(PastRound { sender, plan, receivers });
         for message in arriving {
             self.run.act(Input::Message { id: message.id, fate: Fate::Release })?;
-            self.questions.push(message);
+            self.awaiting_reply.push(message);
         }
-        self.late.extend(round);
-        if plan == Plan::StaleReplies {
-            self.deliver_stale_replies(from, &kind)?;
+        self.late.extend(late);
+
+        if plan == RoundPlan::StaleReplies {
+            self.deliver_stale_replies(sender, &kind)?;
         }
         Ok(())
     }
 
-    /// Delivers replies that a server would have got after earlier messages of this kind.
+    /// Returns the servers that a new round of `sender` should miss, to minimize its overlap with the previous round.
+    /// The overlap only matters if that round came from another server or broke off.
+    fn receivers_to_avoid(&self, sender: NodeId) -> &[NodeId] {
+        match &self.last_round {
+            Some(last) if last.sender != sender || last.plan == RoundPlan::BreakOff => &last.receivers,
+            _ => &[],
+        }
+    }
+
+    /// Delivers some of the held replies to a server's earlier rounds of this kind.
     fn deliver_stale_replies(&mut self, server: NodeId, kind: &str) -> Result<(), Violation> {
-        let mut stale: Vec<Reply> =
-            self.replies.extract_if(.., |reply| reply.message.to == server && reply.answers == kind).collect();
+        let mut stale: Vec<HeldReply> =
+            self.held_replies.extract_if(.., |reply| reply.message.to == server && reply.answers == kind).collect();
         let count = 1 + self.run.random.index(self.run.servers.len()).unwrap_or_default();
-        for reply in take_some(&mut stale, count, &mut self.run.random) {
+        for reply in remove_random(&mut stale, count, &mut self.run.random) {
             self.act(Input::Message { id: reply.message.id, fate: Fate::Deliver })?;
         }
-        self.replies.extend(stale);
+        self.held_replies.extend(stale);
         Ok(())
     }
 
-    fn deliver(&mut self, message: Sent) -> Result<(), Violation> {
+    fn deliver(&mut self, message: SentMessage) -> Result<(), Violation> {
         let id = message.id;
-        self.questions.push(message);
+        self.awaiting_reply.push(message);
         self.act(Input::Message { id, fate: Fate::Deliver })
     }
 
-    /// Holds a reply back, in a run that has a use for it. If it may be duplicated, a copy goes on its way.
-    fn keep_copy_of_reply(&mut self, message: Sent) -> Result<(), Violation> {
-        let is_question = |question: &Sent| question.from == message.to && question.to == message.from;
-        let Some(index) = self.questions.iter().rposition(is_question) else { return Ok(()) };
-        let question = self.questions.remove(index);
-        if !self.plans.get(&question.kind).is_some_and(|plans| plans.contains(&Plan::StaleReplies)) {
+    /// Holds a message back if it is a reply that a later round can use for [`RoundPlan::StaleReplies`].
+    fn maybe_hold_reply(&mut self, message: SentMessage) -> Result<(), Violation> {
+        let is_answered = |request: &SentMessage| request.from == message.to && request.to == message.from;
+        let Some(index) = self.awaiting_reply.iter().rposition(is_answered) else { return Ok(()) };
+        let request = self.awaiting_reply.remove(index);
+        if !self.plans.get(&request.kind).is_some_and(|plans| plans.contains(&RoundPlan::StaleReplies)) {
             return Ok(());
         }
+
+        // With a duplicate, the current round still gets its reply. Without one, it loses the reply, so few are held.
         if self.run.swarm.allowed.contains(Fault::Duplicate) {
             self.run.act(Input::Message { id: message.id, fate: Fate::Duplicate })?;
         } else if !self.run.random.one_in(4) {
             return Ok(());
         }
         self.run.act(Input::Message { id: message.id, fate: Fate::Hold })?;
-        self.replies.push(Reply { message, answers: question.kind });
+        self.held_replies.push(HeldReply { message, answers: request.kind });
         Ok(())
     }
 }
 
-/// Draws the plans for one kind of message. Mostly one plan stands out, because a mistake may need it several times.
-fn draw_plans(random: &mut Random) -> Vec<Plan> {
-    let mut plans = vec![Plan::Majority; 4];
-    for plan in [Plan::BreakOff, Plan::Wait, Plan::Wait, Plan::StaleReplies] {
-        plans.extend(core::iter::repeat_n(plan, random.pick(&[0, 0, 0, 1, 4], 0)));
+/// Draws the plans for one kind of message. The weights are uneven, because a bug may need the same plan several times.
+fn draw_plans(random: &mut RunRng) -> Vec<RoundPlan> {
+    let mut plans = vec![RoundPlan::Majority; 4];
+    for plan in [RoundPlan::BreakOff, RoundPlan::Wait, RoundPlan::Wait, RoundPlan::StaleReplies] {
+        let weight = random.one_of([0, 0, 0, 1, 4]);
+        plans.extend(core::iter::repeat_n(plan, weight));
     }
     plans
 }
 
-/// Removes up to `count` random items from a list.
-fn take_some<T>(items: &mut Vec<T>, count: usize, random: &mut Random) -> Vec<T> {
-    (0..count).map_while(|_| Some(items.swap_remove(random.index(items.len())?))).collect()
+/// Removes up to `count` random items from a list, and returns them in random order.
+fn remove_random<T>(items: &mut Vec<T>, count: usize, random: &mut RunRng) -> Vec<T> {
+    let mut removed = Vec::new();
+    while removed.len() < count {
+        let Some(index) = random.index(items.len()) else { break };
+        removed.push(items.swap_remove(index));
+    }
+    removed
 }

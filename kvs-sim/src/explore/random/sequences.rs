@@ -1,6 +1,8 @@
-//! Draws inputs that matter only together. Drawn one by one, they would hardly ever follow each other.
+//! Draws sequences of inputs that matter only together: disk damage followed by a restart, or the steps of a
+//! transaction. Drawn one by one, these inputs would hardly ever follow each other.
 
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use kvs_process::disk::FileDamage;
 use kvs_process::message::Call;
@@ -9,74 +11,111 @@ use kvs_process::model::{KVSOperation, numbered_key};
 use kvs_process::store::Fault;
 
 use super::RandomRun;
+use super::operations::ReadOrWrite::{self, Read, Write};
 use crate::Input;
 
+/// The bound for the random byte number that decides where a file is damaged.
+const DAMAGED_BYTE_BOUND: u32 = 1 << 20;
+/// A bit flip within this many bytes of the end of a log probably hits its last record.
+const LAST_RECORD_BYTES: u32 = 128;
+/// A bit flip within this many bytes of the end of a log probably hits the *seal*, which marks a record as complete.
+const SEAL_BYTES: u32 = 16;
+
 impl RandomRun<'_> {
-    /// Sometimes returns inputs for one instant, in place of a single one.
+    /// Occasionally draws several inputs to apply at the same instant. On `None`, the caller draws a single input.
     pub(super) fn draw_sequence(&mut self) -> Option<Vec<Input>> {
-        if !self.runner.world().disk(self.damaged).has_rotted() {
+        let is_disk_intact = !self.runner.world().disk(self.damage_target).has_rotted();
+        if is_disk_intact {
             if self.swarm.faults.contains(Fault::FlippedBit) && self.random.one_in(16) {
-                return self.draw_flips();
+                return self.draw_bit_flips();
             }
             if self.swarm.faults.contains(Fault::DamagedFile) && self.random.one_in(16) {
-                let (node, how) = (self.damaged, self.random.pick(&FileDamage::ALL, FileDamage::Cut));
-                let damage = Input::DamageFile { node, how, byte: self.random.below(1 << 20) };
-                return Some([Input::Crash(node), damage, Input::Restart(node)].into());
+                return Some(self.draw_file_damage());
             }
         }
-        if self.hunt.config.clients_run_transactions() && self.random.one_in(12) {
-            return self.draw_transaction([false, true]);
+
+        if self.config.clients_run_transactions() && self.random.one_in(12) {
+            return self.draw_transaction([Read, Write]);
         }
-        // Such servers refuse the requests outside of transactions, so fewer single ones are of use.
-        if self.hunt.config.servers_run_transactions() && self.random.one_in(3) {
-            let writes = self.random.pick(&[[false, true], [false, false], [true, true]], [false, true]);
-            return self.draw_transaction(writes);
+        // Servers that run transactions refuse any request outside of one, so they get whole transactions more often.
+        if self.config.servers_run_transactions() && self.random.one_in(3) {
+            let accesses = self.random.one_of([[Read, Write], [Read, Read], [Write, Write]]);
+            return self.draw_transaction(accesses);
         }
         None
     }
 
-    /// Flips one to three bits in a file. A server reads its disk only when it starts, so mostly it also restarts.
-    fn draw_flips(&mut self) -> Option<Vec<Input>> {
-        let node = self.damaged;
-        let disk = self.runner.world().disk(node);
-        let (mut files, mut start) = (Vec::new(), 0);
-        for content in disk.files_on_medium().filter_map(|file| disk.read_medium(file)).filter(|it| !it.is_empty()) {
-            let length = u32::try_from(content.len()).ok()?;
-            files.push((start + length, length));
-            start += length;
+    /// Draws damage to a file, between a crash and a restart of its server.
+    fn draw_file_damage(&mut self) -> Vec<Input> {
+        let node = self.damage_target;
+        let how = self.random.one_of(FileDamage::ALL);
+        let byte = self.random.below(DAMAGED_BYTE_BOUND);
+        vec![Input::Crash(node), Input::DamageFile { node, how, byte }, Input::Restart(node)]
+    }
+
+    /// Draws one to three bit flips in one file. Returns `None` if the disk is empty.
+    fn draw_bit_flips(&mut self) -> Option<Vec<Input>> {
+        let node = self.damage_target;
+        let file = self.draw_file()?;
+        let length = file.end - file.start;
+
+        // Each flip has a maximum distance from the end of the file. Flips in both the last record and its seal are a
+        // hard case, because they look like a write that a crash has torn.
+        let choices: [&[u32]; 4] =
+            [&[length], &[length, length], &[LAST_RECORD_BYTES, SEAL_BYTES], &[length, LAST_RECORD_BYTES, SEAL_BYTES]];
+        let mut inputs = Vec::new();
+        for &distance_max in self.random.one_of(choices) {
+            let distance = self.random.below(distance_max.min(length));
+            inputs.push(Input::FlipBit { node, byte: file.end - 1 - distance });
         }
-        let (end, length) = self.random.pick(&files, *files.first()?);
-        // Flips in the last record and in its seal look like a write that a crash has torn.
-        let choices: [&[u32]; 4] = [&[length], &[length, length], &[128, 16], &[length, 128, 16]];
-        let distances = self.random.pick(&choices, &[]);
-        let bytes: Vec<u32> = distances.iter().map(|most| end - 1 - self.random.below(length.min(*most))).collect();
-        let mut inputs: Vec<Input> = bytes.into_iter().map(|byte| Input::FlipBit { node, byte }).collect();
+
+        // Most servers read their disk only when they start, and wouldn't notice the flips without a restart.
         if self.swarm.allowed.contains(Fault::Crash) && !self.random.one_in(4) {
             inputs.extend([Input::Crash(node), Input::Restart(node)]);
         }
         Some(inputs)
     }
 
-    /// Returns a transaction that uses two keys, and `writes` or reads each. Two that read one key and write the other
-    /// can be a write skew. One that reads both and one that writes both can be a read skew.
-    pub(super) fn draw_transaction(&mut self, writes: [bool; 2]) -> Option<Vec<Input>> {
+    /// Draws a non-empty file to damage, and returns the range of its bytes. As in [`Input::FlipBit`], bytes are
+    /// numbered consecutively across all files of the disk.
+    fn draw_file(&mut self) -> Option<Range<u32>> {
+        let disk = self.runner.world().disk(self.damage_target);
+        let mut files = Vec::new();
+        let mut start = 0;
+        for content in disk.files_on_medium().filter_map(|file| disk.read_medium(file)) {
+            let end = start + u32::try_from(content.len()).ok()?;
+            if !content.is_empty() {
+                files.push(start..end);
+            }
+            start = end;
+        }
+        self.random.choose(&files).cloned()
+    }
+
+    /// Draws a transaction that accesses two different keys. Returns `None` if the drawn client has queued operations.
+    ///
+    /// Two `[Read, Write]` transactions can show write skew. `[Read, Read]` and `[Write, Write]` can show read skew.
+    pub(super) fn draw_transaction(&mut self, accesses: [ReadOrWrite; 2]) -> Option<Vec<Input>> {
         let client = self.any_client();
-        if self.queued(client) > 0 {
+        if self.queued_operations(client) > 0 {
             return None;
         }
-        let keys = self.workload.keys.max(2);
-        let first = self.random.below(keys);
-        let second = (first + 1 + self.random.below(keys - 1)) % keys;
-        let mut access = |number: u32, writes: bool| {
-            let key = numbered_key(number + 1);
-            Some(if writes { KVSOperation::Put(key, self.new_value()?) } else { KVSOperation::Get(key) })
-        };
+
+        let (first, second) = self.random.two_below(self.workload.keys.max(2));
         let ops = [
             KVSOperation::Transaction(TransactionOp::Begin),
-            access(first, writes[0])?,
-            access(second, writes[1])?,
+            self.get_or_put(accesses[0], first)?,
+            self.get_or_put(accesses[1], second)?,
             KVSOperation::Transaction(TransactionOp::Commit),
         ];
         Some(ops.map(|op| Input::Call { client, call: Call { op, to: None }.into() }).into())
+    }
+
+    fn get_or_put(&mut self, access: ReadOrWrite, key_index: u32) -> Option<KVSOperation> {
+        let key = numbered_key(key_index + 1);
+        match access {
+            Read => Some(KVSOperation::Get(key)),
+            Write => Some(KVSOperation::Put(key, self.new_value()?)),
+        }
     }
 }

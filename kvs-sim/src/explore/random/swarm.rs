@@ -1,39 +1,41 @@
-//! Swarm testing: each run leaves out some kinds of fault and of request.
+//! Swarm testing: each run leaves out some kinds of faults and requests.
 //!
-//! One feature can hide the mistakes of another. A put covers up a delete that was lost, and a crash ends a guarantee
-//! that a partition would have broken. Groce et al., *Swarm Testing*, ISSTA 2012.
+//! One feature can hide the bugs of another. For example, a put covers up a lost delete, and a crash voids a guarantee
+//! that a partition would have broken. See Groce et al., *Swarm Testing*, ISSTA 2012.
 
 use kvs_process::random::Choose;
 use kvs_process::store::{Claim, Fault, Faults};
 
-use super::{Random, RandomRuns, Style};
+use super::{RandomRuns, RunRng, Style};
 use crate::explore::CheckTarget;
 
-/// One of so many runs may have the faults that end a claim. Invariants and progress are still checked after them.
+/// One in this many runs may have even the faults that void the store's claims. Such a run still tests invariants and
+/// progress.
 const RUNS_PER_UNRESTRICTED_RUN: u32 = 5;
 
 /// The features of one run.
 #[derive(Clone, Copy)]
 pub(super) struct Swarm {
-    /// The kinds of fault that fit the style, and don't end the claim that the run is meant to test.
+    /// The kinds of fault that fit the style, and don't void the claim that the run is meant to test.
     pub(super) allowed: Faults,
-    /// Those among them that occur at random moments.
+    /// The subset of `allowed` that this run injects at random moments.
     pub(super) faults: Faults,
     pub(super) has_deletes: bool,
     /// Whether there are compare-and-sets and puts with a version.
     pub(super) has_conditional_writes: bool,
     /// Whether there are reads of several keys, and the commands of a state machine.
     pub(super) has_commands: bool,
-    /// The requests of a user's type.
+    /// Restricts the requests that a custom specification generates.
     pub(super) choices: ChoiceFilter,
 }
 
 impl Swarm {
-    pub(super) fn draw(hunt: &RandomRuns, style: Style, random: &mut Random) -> Self {
-        let allowed = style.faults(hunt.faults).difference(faults_that_end_a_claim(hunt, random));
+    pub(super) fn draw(settings: &RandomRuns, style: Style, random: &mut RunRng) -> Self {
+        let excluded = draw_excluded_faults(settings, random);
+        let allowed = style.faults(settings.faults).difference(excluded);
         Self {
             allowed,
-            faults: draw_faults(hunt, style, allowed, random),
+            faults: draw_faults(settings, style, allowed, random),
             has_deletes: !random.one_in(4),
             has_conditional_writes: !random.one_in(4),
             has_commands: !random.one_in(4),
@@ -42,27 +44,32 @@ impl Swarm {
     }
 }
 
-/// Draws the claim that a run is meant to test, and returns the faults that would end it.
-fn faults_that_end_a_claim(hunt: &RandomRuns, random: &mut Random) -> Faults {
-    if hunt.target != CheckTarget::Claims || random.one_in(RUNS_PER_UNRESTRICTED_RUN) {
+/// Draws the claim that a run is meant to test, and returns the faults that would void that claim.
+fn draw_excluded_faults(settings: &RandomRuns, random: &mut RunRng) -> Faults {
+    if settings.target != CheckTarget::Claims || random.one_in(RUNS_PER_UNRESTRICTED_RUN) {
         return Faults::NONE;
     }
-    let claims = hunt.config.own_claims();
+    let claims = settings.config.own_claims();
     let Some(Claim { ended_by, .. }) = random.choose(&claims) else { return Faults::NONE };
-    // The drift of a search stays within what a claim allows.
+
+    // Drift needn't be excluded, because a search keeps it within the bounds that claims tolerate.
     let faults = ended_by.iter().copied().collect::<Faults>().without(&[Fault::Drift]);
+    // `DamagedDisk` is never injected directly. It stands for two more specific faults.
     if faults.contains(Fault::DamagedDisk) { faults.with(&[Fault::FlippedBit, Fault::DamagedFile]) } else { faults }
 }
 
-fn draw_faults(hunt: &RandomRuns, style: Style, allowed: Faults, random: &mut Random) -> Faults {
+/// Draws a subset of `allowed`. Each group of faults in the table is kept with its own probability, and the kinds that
+/// are not listed are always kept.
+fn draw_faults(settings: &RandomRuns, style: Style, allowed: Faults, random: &mut RunRng) -> Faults {
     use Fault::{
         BadLinks, Crash, CutLink, DamagedFile, Delay, Drift, Duplicate, EarlyTimer, FlippedBit, Loss, Overload,
         Partition, Pause, Resharding, Skew, Wipe,
     };
+
     // With gossip, an overloaded run takes three times as long, and no server has a timeout to miss.
-    let overload = if hunt.config.replication().gossips() { 6 } else { 25 };
+    let overload = if settings.config.replication().gossips() { 6 } else { 25 };
     let crash = if style == Style::Crashes { 100 } else { 50 };
-    // No other fault replaces a leader and also lets it go on.
+    // Epochs rely on partitions: no other fault gets a leader replaced while it keeps running.
     let partition = if style == Style::Epochs { 85 } else { 50 };
     let percentages: [(&[Fault], u32); 14] = [
         (&[Crash], crash),
@@ -80,6 +87,7 @@ fn draw_faults(hunt: &RandomRuns, style: Style, allowed: Faults, random: &mut Ra
         (&[Partition], partition),
         (&[EarlyTimer], 50),
     ];
+
     let mut faults = allowed;
     for (kinds, percent) in percentages {
         if !random.percent(percent) {
@@ -89,51 +97,60 @@ fn draw_faults(hunt: &RandomRuns, style: Style, allowed: Faults, random: &mut Ra
     faults
 }
 
-/// Leaves out kinds of request without knowing them: of each choice among a few alternatives that a user's code
-/// makes, some alternatives are never taken.
+/// Applies swarm testing to a user's request generator, without knowing its kinds of request.
+///
+/// Whenever the generator chooses among a few alternatives, the filter lets it reach only a fixed subset of them.
 #[derive(Clone, Copy)]
 pub(super) struct ChoiceFilter {
+    /// Determines which alternatives are kept.
     seed: u32,
-    /// The share of alternatives that are kept, besides two that always are.
+    /// The chance of each alternative to be kept. Two alternatives are kept in any case.
     kept_percent: u32,
-    /// The number of requests after which others are first kept. Then some data lies untouched, and grows old.
-    phase: u32,
+    /// The number of requests after which the filter first switches to another subset. After a switch, some data
+    /// stays untouched and grows old.
+    first_switch: u32,
 }
 
 impl ChoiceFilter {
-    fn draw(random: &mut Random) -> Self {
+    const EARLY_SWITCH: u32 = 8;
+    const NO_SWITCH: u32 = u32::MAX;
+
+    fn draw(random: &mut RunRng) -> Self {
         let seed = random.below(u32::MAX);
-        let phase = if seed.is_multiple_of(2) { 8 } else { u32::MAX };
-        Self { seed, kept_percent: random.pick(&[100, 100, 50, 25], 100), phase }
+        let first_switch = if seed.is_multiple_of(2) { Self::EARLY_SWITCH } else { Self::NO_SWITCH };
+        Self { seed, kept_percent: random.one_of([100, 100, 50, 25]), first_switch }
     }
 
-    /// Returns a source that draws only the alternatives that are kept for the request with this index.
-    pub(super) fn apply(self, request: u32, source: &mut Random) -> impl Choose {
-        // Phases get longer and longer.
-        let phases = (request / self.phase).checked_ilog(4).map_or(0, |phases| phases + 1);
-        Filtered { filter: Self { seed: self.seed.wrapping_add(phases << 16), ..self }, source }
+    /// Wraps `source` so that it draws only the alternatives that are kept for the request with this index.
+    pub(super) fn apply(self, request_index: u32, source: &mut RunRng) -> impl Choose {
+        // Switches get rarer over time: they come after 8, 32, 128, … requests.
+        let switches = (request_index / self.first_switch).checked_ilog(4).map_or(0, |log| log + 1);
+        FilteredRng { seed: self.seed.wrapping_add(switches << 16), kept_percent: self.kept_percent, source }
     }
 }
 
-struct Filtered<'a> {
-    filter: ChoiceFilter,
-    source: &'a mut Random,
+/// A [`ChoiceFilter`] applied to the choices of one request.
+struct FilteredRng<'a> {
+    seed: u32,
+    kept_percent: u32,
+    source: &'a mut RunRng,
 }
 
-impl Choose for Filtered<'_> {
+impl Choose for FilteredRng<'_> {
     fn choose(&mut self, bound: u32) -> u32 {
-        /// A choice among more is taken for a number.
+        /// With a larger bound, the generator probably wants a number rather than a kind of request.
         const ALTERNATIVES_MAX: u32 = 32;
+
         if !(3..=ALTERNATIVES_MAX).contains(&bound) {
             return self.source.below(bound);
         }
-        // Each choice with this bound gets the same stream, and so the same alternatives.
-        let mut fixed = Random::new(u64::from(self.filter.seed) + u64::from(bound));
-        let first = fixed.below(bound);
-        let second = (first + 1 + fixed.below(bound - 1)) % bound;
+
+        // All choices with the same bound use the same seed, so they keep the same alternatives.
+        let mut subset_rng = RunRng::new(u64::from(self.seed) + u64::from(bound));
+        let (first, second) = subset_rng.two_below(bound);
         let mut kept = vec![first, second];
         for alternative in 0..bound {
-            if !kept.contains(&alternative) && fixed.percent(self.filter.kept_percent) {
+            if !kept.contains(&alternative) && subset_rng.percent(self.kept_percent) {
                 kept.push(alternative);
             }
         }

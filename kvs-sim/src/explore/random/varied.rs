@@ -1,77 +1,105 @@
-//! Gives some runs other values of the options that a store has [marked](OptionSpec::varied) for this.
+//! Varies the store's options and its number of servers from seed to seed.
+//!
+//! Some bugs need an unusual configuration. A store [lists](OptionSpec::varied) the values that are worth trying for
+//! each option, and some seeds draw from these lists. If such a run fails, the changes that the failure doesn't need
+//! are undone, and the report names the rest.
 
 use alloc::borrow::Cow;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use kvs_process::options::OptionSpec;
+use kvs_process::store::ClusterConfig;
 
-use super::{Counterexample, Random, RandomRuns};
+use super::{Counterexample, RandomRuns, RunRng};
 use crate::explore::{RunCheck, first_found, without_needless_inputs};
 
-/// From seed 1 on, this many seeds use the store as it is, then as many vary it, and so on. So a mistake that is easy
-/// to find is reported with the options that the user knows.
-const SEEDS_PER_TURN: u64 = 100;
+/// Seeds alternate in blocks of this size between the original options and varied ones. The first block has the
+/// original options, so a bug that is easy to find is reported with the configuration that the user knows.
+const SEEDS_PER_BLOCK: u64 = 100;
 
 impl RandomRuns {
-    /// Lets the search vary the marked options of its store, except for those that the user has set.
+    /// Lets the search vary each option that has values to try, except for the options that the user has set.
     #[must_use]
     pub fn varying_all_but(mut self, set_by_user: &[&str]) -> Self {
         let config = &self.config;
-        let is_free = |option: &&OptionSpec| {
+        let may_vary = |option: &&OptionSpec| {
             !option.varied.is_empty()
                 && config.has_effect(option)
                 && !set_by_user.iter().any(|name| name.eq_ignore_ascii_case(option.name))
         };
-        self.varied = config.options().map(|(option, _)| option).filter(is_free).collect();
+        self.varied = config.options().map(|(option, _)| option).filter(may_vary).collect();
         self
     }
 
-    /// Returns the search with the options that the runs of this seed have.
+    /// Returns these settings with the store options and the number of servers that `seed` uses.
     pub fn with_options_of(&self, seed: u64) -> Cow<'_, Self> {
-        let varies_options = !self.varied.is_empty() && !(seed.saturating_sub(1) / SEEDS_PER_TURN).is_multiple_of(2);
+        let block = seed.saturating_sub(1) / SEEDS_PER_BLOCK;
+        let varies_options = !self.varied.is_empty() && !block.is_multiple_of(2);
         if !varies_options && self.sizes.is_empty() {
             return Cow::Borrowed(self);
         }
-        // The run itself draws from the stream of `seed`.
-        let mut random = Random::new(seed.reverse_bits());
-        let mut hunt = self.clone();
+
+        // The seed is reversed so that this generator doesn't repeat the numbers of the run's own generator.
+        let mut random = RunRng::new(seed.reverse_bits());
+        let mut settings = self.clone();
         if let Some(&servers) = random.choose(&self.sizes)
             && random.one_in(2)
         {
-            hunt.config = self.config.with_servers(servers).unwrap_or(hunt.config);
+            settings.config = self.config.with_servers(servers).unwrap_or(settings.config);
         }
-        for option in self.varied.iter().filter(|_| varies_options) {
+        if varies_options {
+            self.vary_options(&mut settings.config, &mut random);
+        }
+        Cow::Owned(settings)
+    }
+
+    /// Draws new values for about three quarters of the varied options.
+    fn vary_options(&self, config: &mut ClusterConfig, random: &mut RunRng) {
+        for option in &self.varied {
             if random.one_in(4) {
                 continue;
             }
-            let mut config = hunt.config.clone();
-            // A value need not fit the other options.
-            if config.set(option.name, random.pick(option.varied, "")).is_ok() && config.validate().is_ok() {
-                hunt.config = config;
+            let value = random.pick(option.varied, "");
+
+            // The value may conflict with other options, so try it on a copy.
+            let mut changed = config.clone();
+            let is_set = changed.set(option.name, value).is_ok();
+            if is_set && changed.validate().is_ok() {
+                *config = changed;
             }
         }
-        Cow::Owned(hunt)
     }
 
-    /// Gives a run the store's own value of each varied option that its violation of safety doesn't depend on.
+    /// Resets each varied option of a counterexample to its original value, if the safety violation stays the same.
     pub(crate) fn with_own_options(&self, mut found: Counterexample) -> Counterexample {
-        let varied = found.recording.config.clone();
+        let varied_config = found.recording.config.clone();
         for option in &self.varied {
-            let Some(own) = self.config.option(option.name) else { continue };
-            let mut run = found.recording.clone();
-            let store = &mut run.config;
-            if store.option(option.name) == Some(own) || store.set(option.name, &own.to_string()).is_err() {
-                continue;
+            if let Some(replayed) = self.replay_with_original(option, &found)
+                && replayed.violation == found.violation
+                && replayed.at == found.at
+            {
+                found = replayed;
             }
-            let mut check = RunCheck::for_property(found.violation.property, store);
-            let again = first_found(&mut check, &run, found.at);
-            found = again.filter(|it| it.violation == found.violation && it.at == found.at).unwrap_or(found);
         }
-        if found.recording.config == varied { found } else { without_needless_inputs(&found) }
+        if found.recording.config == varied_config { found } else { without_needless_inputs(&found) }
     }
 
-    /// Says which options the search has changed in a run that it has found. None if it has changed none.
+    /// Replays a counterexample with the original value of one option. Returns `None` if the run then passes, or if the
+    /// option already has that value or can't be set to it.
+    fn replay_with_original(&self, option: &OptionSpec, found: &Counterexample) -> Option<Counterexample> {
+        let original = self.config.option(option.name)?;
+        if found.recording.config.option(option.name) == Some(original) {
+            return None;
+        }
+
+        let mut recording = found.recording.clone();
+        recording.config.set(option.name, &original.to_string()).ok()?;
+        let mut check = RunCheck::for_property(found.violation.property, &recording.config);
+        first_found(&mut check, &recording, found.at)
+    }
+
+    /// Returns a sentence that lists the options that the search has changed in a counterexample, if any.
     pub fn varied_in(&self, counterexample: &Counterexample) -> Option<String> {
         let mut changes = Vec::new();
         for (option, value) in counterexample.recording.config.changes_since(&self.config) {

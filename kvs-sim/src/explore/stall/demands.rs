@@ -1,4 +1,7 @@
-//! Lists the requests that a trial insists on: a read, a write, and one of each other kind that the store takes.
+//! Lists the requests that a store must serve to pass a progress check.
+//!
+//! A store can stall on one kind of request while it serves all others. So the list has a read, a write, and one
+//! request of each other kind that the store takes. It also tests that a client's retry succeeds after a lost reply.
 
 use alloc::vec::Vec;
 
@@ -12,14 +15,14 @@ use kvs_process::time::Span;
 use super::site::HealthySite;
 use crate::Runner;
 use crate::explore::custom;
-use crate::explore::random::{Random, reads_several_keys};
+use crate::explore::random::{RunRng, reads_several_keys};
 
 /// A request that must succeed if a client tries long enough.
 #[derive(Clone)]
 pub(super) struct Demand {
     pub(super) client: NodeId,
-    pub(super) request: Request,
-    /// The servers that are asked in turn. One of them must serve it.
+    pub(super) request: DemandedRequest,
+    /// The servers that the client tries in turn. One of them must serve the request.
     pub(super) asked: Vec<NodeId>,
     pub(super) first_reply: FirstReply,
 }
@@ -28,27 +31,28 @@ pub(super) struct Demand {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum FirstReply {
     Arrives,
-    /// So only a retry can succeed.
+    /// The first reply is dropped, so only the client's retry can succeed.
     IsLost,
 }
 
 /// The operation of a [`Demand`].
 #[derive(Clone)]
-pub(super) enum Request {
-    /// A get, or a read of the store's object.
+pub(super) enum DemandedRequest {
+    /// A get. In a store without keys, a read of its single object.
     Read(Key),
-    /// A put of a new value, or an update of the store's object.
+    /// A put of a new value. In a store without keys, an update of its single object.
     Write(Key),
-    /// The request of a user's type that this seed draws. With another one for each attempt, a kind that is served
-    /// would hide one that isn't.
+    /// The request that the store's custom specification generates from this seed. All attempts use the same seed, or
+    /// else a kind of request that works could hide a kind that stalls.
     Custom(u64),
+    /// An operation that is sent unchanged in each attempt.
     Other(KVSOperation),
 }
 
-impl Request {
-    /// Replaces a read or a write by any request of a user's type, if the store has such a type.
-    fn fitted(self, config: &ClusterConfig, random: &mut Random) -> Self {
-        if config.custom.specification.is_some() { Self::Custom(random.below(u32::MAX).into()) } else { self }
+impl DemandedRequest {
+    /// Replaces this request with a random custom one if the store has a custom specification.
+    fn or_custom(self, config: &ClusterConfig, random: &mut RunRng) -> Self {
+        if config.custom.specification.is_some() { Self::Custom(random.next_seed()) } else { self }
     }
 
     /// Returns the operation of an attempt. `number` is unique in the run.
@@ -66,46 +70,63 @@ impl Request {
     }
 }
 
-/// Returns the demands on these servers, of which the first leads if any does.
-pub(super) fn of_cluster(servers: &[NodeId], runner: &Runner) -> Vec<Demand> {
+/// Returns the demands on a cluster in which `servers` remain. If there is a leader, it should be listed first.
+pub(super) fn for_cluster(servers: &[NodeId], runner: &Runner) -> Vec<Demand> {
     let config = runner.config();
     let Some(client) = config.client_ids().next() else { return Vec::new() };
-    let mut random = Random::new(runner.recording().seed);
+    let mut random = RunRng::new(runner.recording().seed);
     let key = recent_keys(runner).remove(0);
-    // Other clients stay with their server, or ask all in turn. So each server must serve them.
+
+    // If clients can find the right server, it is enough that one server answers. Otherwise, a client may be tied to
+    // any of the servers, so each server gets demands of its own.
     let one_is_enough =
         config.routing == RoutingOptions::Leader || config.custom.router.is_some() || config.has_views();
-    let targets: Vec<&[NodeId]> = servers.chunks(if one_is_enough { usize::MAX } else { 1 }).collect();
-    let one_target = random.pick(&targets, servers);
-    // The read comes first, because it must not depend on a write that happens to follow.
-    let mut read_and_write =
-        || [Request::Read, Request::Write].map(|kind| kind(key.clone()).fitted(config, &mut random));
-    let demand = |request, asked: &[NodeId], first_reply| Demand { client, request, asked: asked.into(), first_reply };
+    let group_size = if one_is_enough { usize::MAX } else { 1 };
+    let groups: Vec<&[NodeId]> = servers.chunks(group_size).collect();
+    let sampled_group = random.pick(&groups, servers);
 
     let mut demands = Vec::new();
-    for asked in &targets {
-        demands.extend(read_and_write().map(|request| demand(request, asked, FirstReply::Arrives)));
+    for group in groups {
+        for request in read_and_write(&key, config, &mut random) {
+            demands.push(Demand { client, request, asked: group.to_vec(), first_reply: FirstReply::Arrives });
+        }
     }
-    // Other runs ask the other servers for these.
-    let others = other_operations(config, &key).into_iter().map(Request::Other);
-    demands.extend(others.map(|request| demand(request, one_target, FirstReply::Arrives)));
+
+    // The less common operations go to only one group. Runs with other seeds cover the other groups.
+    for op in other_operations(config, &key) {
+        let request = DemandedRequest::Other(op);
+        demands.push(Demand { client, request, asked: sampled_group.to_vec(), first_reply: FirstReply::Arrives });
+    }
+
     if config.client.retries > 0 && !config.has_transactions() {
-        demands.extend(read_and_write().map(|request| demand(request, servers, FirstReply::IsLost)));
+        for request in read_and_write(&key, config, &mut random) {
+            demands.push(Demand { client, request, asked: servers.to_vec(), first_reply: FirstReply::IsLost });
+        }
     }
     demands
 }
 
-/// Lets each client of a site read and write the recent keys there. None if the site lacks one of the keys.
-pub(super) fn of_site(site: &HealthySite, runner: &Runner) -> Option<Vec<Demand>> {
+/// Returns a read and a write of `key`. The read comes first, because it must succeed without the help of a new write.
+fn read_and_write(key: &Key, config: &ClusterConfig, random: &mut RunRng) -> [DemandedRequest; 2] {
+    let read = DemandedRequest::Read(key.clone()).or_custom(config, random);
+    let write = DemandedRequest::Write(key.clone()).or_custom(config, random);
+    [read, write]
+}
+
+/// Returns the demands on a site that is cut off: each of its clients reads and writes the recently used keys there.
+/// Returns `None` if no server of the site owns one of these keys.
+pub(super) fn for_site(site: &HealthySite, runner: &Runner) -> Option<Vec<Demand>> {
     let map = runner.config().first_map();
-    let mut random = Random::new(runner.recording().seed);
+    let mut random = RunRng::new(runner.recording().seed);
     let mut demands = Vec::new();
-    // A read can make its client depend on a key that it has read before, so it reads each key twice.
-    for kind in [Request::Read, Request::Read, Request::Write] {
+
+    // Each key is read twice, because reading one key can make a client depend on a newer version of a key that it has
+    // already read.
+    for kind in [DemandedRequest::Read, DemandedRequest::Read, DemandedRequest::Write] {
         for key in recent_keys(runner) {
             let owner = *site.servers.iter().find(|server| map.owns(**server, &key))?;
             for &client in &site.clients {
-                let request = kind(key.clone()).fitted(runner.config(), &mut random);
+                let request = kind(key.clone()).or_custom(runner.config(), &mut random);
                 demands.push(Demand { client, request, asked: vec![owner], first_reply: FirstReply::Arrives });
             }
         }
@@ -118,10 +139,12 @@ fn other_operations(config: &ClusterConfig, key: &Key) -> Vec<KVSOperation> {
     use kvs_process::model::OperationOf::{
         Batch, Cas, Clear, Delete, Exists, GetAll, ListKeys, MGet, PutFor, PutIf, Size,
     };
+
     let mut operations = Vec::new();
     if config.custom.specification.is_some() || !config.workload().has_keys() {
         return operations;
     }
+
     let value = Value::abridged("last");
     if reads_several_keys(config) {
         operations.extend([MGet((1..=4).map(numbered_key).collect()), GetAll]);
@@ -143,9 +166,10 @@ fn other_operations(config: &ClusterConfig, key: &Key) -> Vec<KVSOperation> {
     operations
 }
 
-/// Returns the keys that were used last, the latest first. There is at least one.
+/// Returns the most recently used keys, latest first. The list is never empty.
 fn recent_keys(runner: &Runner) -> Vec<Key> {
     const KEYS_MAX: usize = 4;
+
     let mut keys = Vec::new();
     for key in runner.history().operations().iter().rev().filter_map(|operation| operation.op().key()) {
         if keys.len() < KEYS_MAX && !keys.contains(key) {

@@ -1,145 +1,168 @@
-//! Finds stalls: runs after which a store serves no client, although it has as many servers as it needs.
+//! Checks liveness by looking for *stalls*: runs after which a store makes no progress, although it has all the servers
+//! that it needs.
 //!
-//! A [trial](trial::Trial) continues a copy of a run. It ends all faults, except that some [victims](Victims) stay down
-//! or cut off. Then it demands the protocol's own conditions and [each kind of request](demands), and that the
-//! [messages of each request](aftermath) come to an end. So the run itself is the same with and without this check.
+//! A [`Trial`] continues a copy of a run, so the run itself is the same with and without this check. The trial ends all
+//! faults, except that some [`LostServers`] stay down or cut off. Then the protocol's own liveness conditions must
+//! become true, [each kind of request](demands) must succeed, and the [messages that a request causes](caused_messages)
+//! must come to an end. If any of this times out, [`report`] describes the stall.
 
-mod aftermath;
+mod caused_messages;
 mod demands;
+mod lost_servers;
 mod report;
 mod site;
 mod trial;
-mod victims;
 
 use kvs_process::model::OperationKind;
 use kvs_process::store::{ClusterConfig, Survives};
 
-use self::trial::{End, Trial};
-use self::victims::Victims;
+use self::lost_servers::LostServers;
+use self::trial::{Trial, TrialError};
 use super::{Counterexample, RandomRuns, Shrinking, Tally};
 use crate::shrink::Shrinker;
 use crate::{Recording, Runner};
 
-/// The most events of a replay or a trial. Servers that send ever more messages must not hang the search.
+/// The maximum number of events in a replay or a trial. Servers that send ever more messages must not hang the search.
 const EVENTS_MAX: u64 = 300_000;
 
+/// The reason why a search doesn't check progress.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", self.as_str())]
+pub enum NoProgressCheck {
+    /// [`RandomRuns::checks_progress`] is false.
+    Disabled,
+    /// The store doesn't declare which faults it survives.
+    NoPromise,
+    /// Clients may time out even if the store works correctly: see [`has_long_timeouts`].
+    ShortTimeouts,
+}
+
+impl NoProgressCheck {
+    /// Returns the reason as it appears in the summary of a search.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Disabled => "its check is switched off",
+            Self::NoPromise => "the store doesn't say what it survives",
+            Self::ShortTimeouts => "clients give up too soon for this latency",
+        }
+    }
+}
+
 impl RandomRuns {
-    /// Returns the losses under which the search demands progress, or the reason why it demands none.
-    pub fn demanded_progress(&self) -> Result<Survives, &'static str> {
-        if self.checks_progress { promise(&self.config) } else { Err("its check is switched off") }
+    /// Returns how many servers the store may lose and still have to make progress, or why progress is not checked.
+    pub fn demanded_progress(&self) -> Result<Survives, NoProgressCheck> {
+        if self.checks_progress { testable_promise(&self.config) } else { Err(NoProgressCheck::Disabled) }
     }
 
-    /// Demands progress after the fault phase of a run. Returns the stall, or a panic on the way there.
+    /// Checks progress after the fault phase of a run. Returns a counterexample if the store stalls or its code panics.
     pub fn find_stall(&self, after_faults: Runner, tally: &mut Tally) -> Option<Counterexample> {
-        let victims = Victims::draw(&after_faults, self.demanded_progress().ok()?, self.faults);
-        judge(after_faults, victims, tally)
+        let survives = self.demanded_progress().ok()?;
+        let lost = LostServers::draw(&after_faults, survives, self.faults);
+        judge(Trial::new(after_faults, lost), tally)
     }
 }
 
 /// Whether clients wait long enough for a reply to arrive. If they don't, an unanswered request is not the store's
 /// fault.
 pub fn has_long_timeouts(config: &ClusterConfig) -> bool {
-    /// The messages before an agreement: a redirect, then some to elect a leader.
-    const ELECTION: u64 = 8;
-    /// The messages of an agreement.
-    const AGREEMENT: u64 = 4;
-    // Rabia agrees on one request after the other. If that takes longer than clients wait, it only ever executes
-    // requests that have timed out.
+    /// The message delays before servers can begin to agree on a request: a redirect, and the election of a leader.
+    const ELECTION_DELAYS: u64 = 8;
+    /// The message delays that servers need to agree on one request.
+    const AGREEMENT_DELAYS: u64 = 4;
+
+    // A request may have to wait for those of all other clients: Rabia agrees on one request at a time. If that takes
+    // longer than clients wait, it only ever executes requests that have already timed out.
     let requests = if config.takes(OperationKind::Command) { u64::from(config.clients) } else { 1 };
     let client = &config.client;
     let timeout = client.retry_after.saturating_mul(u64::from(client.retries) + 1);
-    timeout >= config.links.latency_max.saturating_mul(ELECTION + AGREEMENT * requests)
+    timeout >= config.links.latency_max.saturating_mul(ELECTION_DELAYS + AGREEMENT_DELAYS * requests)
 }
 
-/// Demands progress after the last input of a recording, without the servers that are down or cut off by then.
+/// Checks progress after the last input of a recording. Servers that are down or cut off by then stay that way.
 pub fn stall_after(recording: &Recording, tally: &mut Tally) -> Option<Counterexample> {
-    let (runner, victims) = replay_inputs(recording)?;
-    judge(runner, victims, tally)
+    judge(trial_after(recording)?, tally)
 }
 
 /// Shrinks the inputs that lead to a stall. Each attempt ends with a whole trial, so that shrinking can't turn a stall
 /// into a request that merely had bad luck.
 pub(super) fn shrink(counterexample: &Counterexample, may_go_on: &mut dyn FnMut(&Shrinking) -> bool) -> Counterexample {
-    /// The most events of all attempts. They take a few seconds. Removing single inputs at the end gets as many again.
+    /// The number of steps for all attempts together, which amounts to a few seconds. Once it is used up, a final pass
+    /// that only removes inputs gets the same budget again.
     const BUDGET: u64 = 1_000_000;
+
     let mut shrinker = Shrinker::new(counterexample.recording.clone(), counterexample.at);
-    let mut events = 0;
     let step_cost = counterexample.recording.config.testability().step_cost;
+    let mut steps = 0;
     let mut is_finishing = false;
-    while !shrinker.is_done() && events * step_cost < 2 * BUDGET {
-        if events * step_cost >= BUDGET && !is_finishing {
+    while !shrinker.is_done() && steps < 2 * BUDGET {
+        if steps >= BUDGET && !is_finishing {
             is_finishing = true;
             shrinker = shrinker.removing_only();
         }
+
         shrinker.attempt(&mut |recording, _| {
-            let Some((runner, victims)) = replay_inputs(recording) else {
-                events += EVENTS_MAX;
+            let Some(mut trial) = trial_after(recording) else {
+                steps += EVENTS_MAX * step_cost;
                 return None;
             };
-            let last_input = runner.now();
-            let mut trial = Trial::new(runner, victims);
-            let end = trial.run();
-            events += trial.runner.world().events();
-            matches!(end, Err(End::Stall(_))).then_some(last_input)
+            let last_input_at = trial.runner.now();
+            let result = trial.run();
+            steps += trial.runner.world().events() * step_cost;
+            matches!(result, Err(TrialError::Stall(_))).then_some(last_input_at)
         });
-        if !may_go_on(&Shrinking {
-            tried: shrinker.replays,
-            steps: events * step_cost,
-            inputs: shrinker.best.inputs().len(),
-        }) {
+
+        let progress = Shrinking { tried: shrinker.replays, steps, inputs: shrinker.best.inputs().len() };
+        if !may_go_on(&progress) {
             break;
         }
     }
     shortest_stall(&shrinker.best).unwrap_or_else(|| counterexample.clone())
 }
 
-/// Like [`stall_after`], but leaves out the requests that are served before the stall, unless it needs them.
+/// Like [`stall_after`], but skips the trial's successful requests if the store also stalls without them.
 fn shortest_stall(recording: &Recording) -> Option<Counterexample> {
     let trial_with = |only_demand| {
-        let (runner, victims) = replay_inputs(recording)?;
-        let mut trial = Trial::new(runner, victims);
+        let mut trial = trial_after(recording)?;
         trial.only_demand = only_demand;
-        let Err(End::Stall(stall)) = trial.run() else { return None };
+        let Err(TrialError::Stall(stall)) = trial.run() else { return None };
         Some((trial, stall))
     };
-    let whole = trial_with(None)?;
-    let (trial, stall) = trial_with(Some(whole.0.demand)).unwrap_or(whole);
+
+    let (trial, stall) = trial_with(None)?;
+    let (trial, stall) = trial_with(Some(trial.current_demand)).unwrap_or((trial, stall));
     Some(report::counterexample(&trial, &stall))
 }
 
-/// Returns what a store survives, if a trial can hold it to that.
-fn promise(config: &ClusterConfig) -> Result<Survives, &'static str> {
-    let survives = config.protocol.survives(config).ok_or("the store doesn't say what it survives")?;
-    if !config.has_clients() || has_long_timeouts(config) {
-        Ok(survives)
-    } else {
-        Err("clients give up too soon for this latency")
-    }
+/// Returns the losses that a store promises to survive, provided that a trial can test the promise fairly.
+fn testable_promise(config: &ClusterConfig) -> Result<Survives, NoProgressCheck> {
+    let survives = config.protocol.survives(config).ok_or(NoProgressCheck::NoPromise)?;
+    if !config.has_clients() || has_long_timeouts(config) { Ok(survives) } else { Err(NoProgressCheck::ShortTimeouts) }
 }
 
-/// Plays a recording up to its last input. None if the store promises no progress, or if the run never gets there.
-fn replay_inputs(recording: &Recording) -> Option<(Runner, Victims)> {
-    let survives = promise(&recording.config).ok()?;
+/// Replays a recording up to its last input, and sets up a trial from there. Returns `None` if the store's progress
+/// can't be tested, or if the replay never reaches the last input.
+fn trial_after(recording: &Recording) -> Option<Trial> {
+    let survives = testable_promise(&recording.config).ok()?;
     let mut runner = Runner::new(recording.clone(), &mut ());
     while runner.inputs().len() < recording.inputs().len() {
         if runner.world().events() > EVENTS_MAX || !runner.step(&mut ()) {
             return None;
         }
     }
-    let victims = Victims::present(&runner, survives);
-    Some((runner, victims))
+    let lost = LostServers::current(&runner, survives);
+    Some(Trial::new(runner, lost))
 }
 
-fn judge(runner: Runner, victims: Victims, tally: &mut Tally) -> Option<Counterexample> {
-    let mut trial = Trial::new(runner, victims);
+/// Runs a trial. Counts a success in `tally`, and turns a failure into a counterexample.
+fn judge(mut trial: Trial, tally: &mut Tally) -> Option<Counterexample> {
     match trial.run() {
         Ok(()) => {
-            tally.served_without = tally.served_without.max(Some(trial.victims.count()));
+            tally.served_without = tally.served_without.max(Some(trial.lost.count()));
             tally.with_progress += 1;
             None
         }
-        Err(End::Undecided) => None,
-        Err(End::Violation(violation)) => Some(Counterexample::new(violation, &trial.runner)),
-        Err(End::Stall(stall)) => Some(report::counterexample(&trial, &stall)),
+        Err(TrialError::Undecided) => None,
+        Err(TrialError::Violation(violation)) => Some(Counterexample::new(violation, &trial.runner)),
+        Err(TrialError::Stall(stall)) => Some(report::counterexample(&trial, &stall)),
     }
 }

@@ -1,4 +1,8 @@
-//! Puts a stall into words: who waits for what, what each server repeats meanwhile, and what none sends any more.
+//! Turns a stall into a counterexample with a readable description.
+//!
+//! A stall has no single step at which things go wrong. So the description says what never happens, which servers are
+//! lost, which messages each remaining server keeps sending, and which kinds of message have stopped. The messages are
+//! counted in a replay of the trial.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -10,166 +14,242 @@ use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::{Span, Time};
 
 use super::demands::FirstReply;
-use super::trial::{STABLE, Stall, Trial};
+use super::trial::{STABLE_TIME, Stall, Trial};
 use crate::check::{Property, Violation};
 use crate::explore::Counterexample;
 use crate::words::list;
 use crate::world::{Observer, World};
 use crate::{Operation, Runner};
 
-/// The last part of a stall, which the report describes. What servers do only once is over by then.
-const WATCHED: Span = Span::from_secs(30);
-/// How much a run shows of messages that never end.
-const SHOWN_NOISE: Span = Span::from_ms(200);
+/// The report describes what servers do in this final part of a stall, when their one-time reactions are over.
+const WINDOW: Span = Span::from_secs(30);
+/// How long a counterexample continues after the reply to a request whose messages never end.
+const ENDLESS_MESSAGES_SHOWN: Span = Span::from_ms(200);
 
-/// Returns the run of a stall. It ends when each server has been asked once: the rest would repeat that.
+/// Builds the counterexample for a trial that has ended in `stall`.
 pub(super) fn counterexample(trial: &Trial, stall: &Stall) -> Counterexample {
-    let (runner, names) = (&trial.runner, Names::new(trial.runner.config()));
-    let (waits, details, at) = match stall {
-        Stall::Requests { asked, failed, first_reply } => {
-            let failed: Vec<&Operation> = failed.iter().map(|index| &runner.history().operations()[*index]).collect();
-            let waits = format!("{}'s `{}` never succeeds", names.name(failed[0].client()), failed[0].op());
-            let at = failed[asked.len() - 1].ended.as_ref().map_or(runner.now(), |ended| ended.at);
-            (waits, requests(&failed, asked, *first_reply, runner.now(), &names), at)
-        }
-        Stall::Noise(index) => {
-            let request = &runner.history().operations()[*index];
-            let ended = request.ended.as_ref().map_or(request.called, |ended| ended.at);
-            let waits = format!("the network never goes quiet after `{}`", request.op());
-            let length = seconds(runner.now().since(ended));
-            (waits, format!("For {length} after the reply, each message causes another one."), ended + SHOWN_NOISE)
-        }
-        Stall::Condition { since, at, why, has_held } => {
-            let how = if *has_held { format!("never stays true for {STABLE}") } else { "never becomes true".into() };
-            let details = format!("For {}, the condition of `eventually` {how}.", seconds(runner.now().since(*since)));
-            (why.clone(), details, *at)
-        }
-    };
+    let runner = &trial.runner;
+    let names = Names::new(runner.config());
+    let summary = StallSummary::new(stall, runner, &names);
 
-    let (mut earlier, mut lately) = (Sent::new(runner), Sent::new(runner));
-    let mut replay = Runner::new(runner.recording().clone(), &mut earlier);
-    replay.advance_to(Time::ZERO + runner.now().since(Time::ZERO + WATCHED), &mut earlier);
-    let before = replay.world().clone();
-    replay.advance_to(runner.now(), &mut lately);
-
-    let mut lines = vec![format!("no progress: {waits}"), situation(trial, stall, &names)];
-    lines.push(format!("{details} In the last {WATCHED}:"));
-    for server in &trial.healthy {
-        let mut state = state(*server, &before, runner.world());
-        if state.is_empty() && matches!(stall, Stall::Condition { .. }) && runner.world().timers(*server).is_empty() {
-            state = "has no timer set, and ".into();
-        }
-        let mut line = format!("  {} {state}sends {}.", names.name(*server), lately.describe(*server, &names));
-        let mut silent = trial.healthy.clone();
-        silent.retain(|other| lately.has(*server, *other) && !lately.has(*other, *server));
-        if !silent.is_empty() {
-            line = format!("{line} Nothing comes back from {}.", names_of(&silent, &names));
-        }
-        lines.push(line);
-    }
-    let (mut missing, present) = (earlier.kinds(), lately.kinds());
-    missing.retain(|kind| !present.contains(kind));
-    if !missing.is_empty() {
-        lines.push(format!("  Sent earlier, but no longer: {}.", list(missing)));
-    }
+    let mut lines = vec![
+        format!("no progress: {}", summary.headline),
+        describe_faults(trial, stall, &names),
+        format!("{} In the last {WINDOW}:", summary.details),
+    ];
+    lines.extend(describe_activity(trial, stall, &names));
 
     let has_answer = runner.history().operations().iter().any(Operation::is_answered);
-    if matches!(stall, Stall::Requests { .. }) && !has_answer && matches!(trial.check_conditions(), Ok(Some(_))) {
+    if matches!(stall, Stall::Requests { .. }) && !has_answer && trial.has_conditions() {
         lines.push("If the protocol has no clients, say so with `Servers::without_clients()`.".into());
     }
-    let mut recording = runner.recording().clone();
-    recording.truncate(at.into());
+
     let mut violation = Violation::new(Property::Progress, lines.join("\n  "));
     match stall {
         Stall::Requests { failed, .. } => violation.operations.push(failed[0]),
-        Stall::Noise(index) => violation.operations.push(*index),
+        Stall::EndlessMessages(index) => violation.operations.push(*index),
         Stall::Condition { .. } => violation.has_users_words = true,
     }
-    Counterexample::with_history(violation, recording, at, runner.history())
+
+    let mut recording = runner.recording().clone();
+    recording.truncate(summary.ends_at.into());
+    Counterexample::with_history(violation, recording, summary.ends_at, runner.history())
 }
 
-fn situation(Trial { victims, healthy, .. }: &Trial, stall: &Stall, names: &Names) -> String {
-    let mut losses = Vec::new();
-    for (servers, how) in [(&victims.down, "down"), (&victims.cut_off, "cut off")] {
-        if !servers.is_empty() {
-            let verb = if servers.len() == 1 { "is" } else { "are" };
-            losses.push(format!("{} {verb} {how}", names_of(servers, names)));
+/// The parts of a report that depend on the kind of stall.
+struct StallSummary {
+    /// What never happens.
+    headline: String,
+    /// How long the trial has waited, and what it has seen meanwhile.
+    details: String,
+    /// When the counterexample ends. The rest of the trial would only repeat what it shows.
+    ends_at: Time,
+}
+
+impl StallSummary {
+    fn new(stall: &Stall, runner: &Runner, names: &Names) -> Self {
+        let operations = runner.history().operations();
+        let now = runner.now();
+
+        match stall {
+            Stall::Requests { asked, failed, first_reply } => {
+                let failed: Vec<&Operation> = failed.iter().map(|index| &operations[*index]).collect();
+                let first = failed[0];
+                // The counterexample ends when each server has been asked once.
+                let last_shown = failed[asked.len() - 1];
+                Self {
+                    headline: format!("{}'s `{}` never succeeds", names.name(first.client()), first.op()),
+                    details: format!(
+                        "For {}, the client sends {} such requests to {}. {}.",
+                        whole_seconds(now.since(first.called)),
+                        failed.len(),
+                        list_names(asked, names),
+                        describe_outcomes(&failed, *first_reply),
+                    ),
+                    ends_at: last_shown.ended.as_ref().map_or(now, |ended| ended.at),
+                }
+            }
+            Stall::EndlessMessages(index) => {
+                let request = &operations[*index];
+                let replied_at = request.ended.as_ref().map_or(request.called, |ended| ended.at);
+                let duration = whole_seconds(now.since(replied_at));
+                Self {
+                    headline: format!("the network never goes quiet after `{}`", request.op()),
+                    details: format!("For {duration} after the reply, each message causes another one."),
+                    ends_at: replied_at + ENDLESS_MESSAGES_SHOWN,
+                }
+            }
+            Stall::Condition { since, at, why, has_held } => {
+                let duration = whole_seconds(now.since(*since));
+                let failure =
+                    if *has_held { format!("never stays true for {STABLE_TIME}") } else { "never becomes true".into() };
+                Self {
+                    headline: why.clone(),
+                    details: format!("For {duration}, the condition of `eventually` {failure}."),
+                    ends_at: *at,
+                }
+            }
         }
     }
-    if losses.is_empty() && matches!(stall, Stall::Requests { first_reply: FirstReply::IsLost, .. }) {
-        return "All servers are up, and only the first reply is lost.".into();
-    }
-    if losses.is_empty() {
-        return "All servers are up, and no fault is active.".into();
-    }
-    format!("{}, but {} should be enough.", list(losses), names_of(healthy, names))
 }
 
-fn requests(failed: &[&Operation], asked: &[NodeId], first_reply: FirstReply, end: Time, names: &Names) -> String {
-    let refused = failed.iter().filter(|it| it.ended.as_ref().is_some_and(|ended| ended.outcome.is_refused())).count();
-    let outcome = match refused {
-        _ if first_reply == FirstReply::IsLost => "The first reply to each is lost, and no retry succeeds",
-        0 => "All time out",
-        _ if refused == failed.len() => "All are refused",
-        _ => "Each is refused or times out",
-    };
-    let length = seconds(end.since(failed[0].called));
-    format!("For {length}, the client sends {} such requests to {}. {outcome}.", failed.len(), names_of(asked, names))
+fn describe_outcomes(failed: &[&Operation], first_reply: FirstReply) -> &'static str {
+    let refused = failed
+        .iter()
+        .filter_map(|operation| operation.ended.as_ref())
+        .filter(|ended| ended.outcome.is_refused())
+        .count();
+
+    if first_reply == FirstReply::IsLost {
+        "The first reply to each is lost, and no retry succeeds"
+    } else if refused == 0 {
+        "All time out"
+    } else if refused == failed.len() {
+        "All are refused"
+    } else {
+        "Each is refused or times out"
+    }
 }
 
-fn seconds(span: Span) -> Span {
+/// Describes the faults that remain during the stall.
+fn describe_faults(trial: &Trial, stall: &Stall, names: &Names) -> String {
+    let mut losses = Vec::new();
+    for (servers, state) in [(&trial.lost.down, "down"), (&trial.lost.cut_off, "cut off")] {
+        if !servers.is_empty() {
+            let verb = if servers.len() == 1 { "is" } else { "are" };
+            losses.push(format!("{} {verb} {state}", list_names(servers, names)));
+        }
+    }
+
+    if !losses.is_empty() {
+        format!("{}, but {} should be enough.", list(losses), list_names(&trial.healthy, names))
+    } else if matches!(stall, Stall::Requests { first_reply: FirstReply::IsLost, .. }) {
+        "All servers are up, and only the first reply is lost.".into()
+    } else {
+        "All servers are up, and no fault is active.".into()
+    }
+}
+
+/// Describes the final [`WINDOW`]: a line for each healthy server, and one for the kinds of message that have stopped.
+fn describe_activity(trial: &Trial, stall: &Stall, names: &Names) -> Vec<String> {
+    let runner = &trial.runner;
+    let window_start = Time::ZERO + runner.now().since(Time::ZERO + WINDOW);
+
+    let mut earlier = ServerTraffic::new(runner);
+    let mut recent = ServerTraffic::new(runner);
+    let mut replay = Runner::new(runner.recording().clone(), &mut earlier);
+    replay.advance_to(window_start, &mut earlier);
+    let before = replay.world().clone();
+    replay.advance_to(runner.now(), &mut recent);
+
+    let mut lines = Vec::new();
+    for &server in &trial.healthy {
+        let awaits_condition = matches!(stall, Stall::Condition { .. });
+        let state = match describe_term_and_role(server, &before, runner.world()) {
+            Some(state) => format!("{state}, and "),
+            None if awaits_condition && runner.world().timers(server).is_empty() => "has no timer set, and ".into(),
+            None => String::new(),
+        };
+        let mut line = format!("  {} {state}sends {}.", names.name(server), recent.describe(server, names));
+
+        let mut silent = trial.healthy.clone();
+        silent.retain(|&peer| recent.has_message(server, peer) && !recent.has_message(peer, server));
+        if !silent.is_empty() {
+            line = format!("{line} Nothing comes back from {}.", list_names(&silent, names));
+        }
+        lines.push(line);
+    }
+
+    let recent_kinds = recent.kinds();
+    let mut stopped_kinds = earlier.kinds();
+    stopped_kinds.retain(|kind| !recent_kinds.contains(kind));
+    if !stopped_kinds.is_empty() {
+        lines.push(format!("  Sent earlier, but no longer: {}.", list(stopped_kinds)));
+    }
+    lines
+}
+
+/// Returns a phrase such as "stays in term 3, ends as follower", or `None` if the server reports no term or role.
+fn describe_term_and_role(server: NodeId, before: &World, after: &World) -> Option<String> {
+    let status = after.node(server).status();
+    let first = before.node(server).status().term?;
+    let last = status.term?;
+    let role: &str = status.role?.into();
+
+    let terms = if first == last { format!("stays in {last}") } else { format!("goes from {first} to {last}") };
+    let timers = if after.timers(server).is_empty() { " with no timer set" } else { "" };
+    Some(format!("{terms}, ends as {role}{timers}"))
+}
+
+fn whole_seconds(span: Span) -> Span {
     Span::from_secs(span.as_us() / 1_000_000)
 }
 
-/// Describes a server's term and role, as the beginning of a list of predicates. Empty if it has no term.
-fn state(server: NodeId, before: &World, after: &World) -> String {
-    let status = after.node(server).status();
-    let (Some(first), Some(last), Some(role)) = (before.node(server).status().term, status.term, status.role) else {
-        return String::new();
-    };
-    let terms = if first == last { format!("stays in {last}") } else { format!("goes from {first} to {last}") };
-    let timers = if after.timers(server).is_empty() { " with no timer set" } else { "" };
-    format!("{terms}, ends as {}{timers}, and ", <&str>::from(role))
-}
-
-fn names_of(servers: &[NodeId], names: &Names) -> String {
-    list(servers.iter().collect::<SortedSet<_>>().iter().map(|server| names.name(**server).into()).collect())
+/// Lists the names of these servers in the order of their IDs, without duplicates.
+fn list_names(servers: &[NodeId], names: &Names) -> String {
+    let distinct: SortedSet<NodeId> = servers.iter().copied().collect();
+    list(distinct.iter().map(|server| names.name(*server).into()).collect())
 }
 
 /// Records the messages between servers.
-struct Sent {
-    servers: u32,
-    /// By sender and kind: the receiver of each message.
+struct ServerTraffic {
+    /// Nodes with an ID below this number are servers.
+    server_count: u32,
+    /// For each sender and kind of message, the receivers, with one entry per message.
     receivers: SortedMap<(NodeId, String), Vec<NodeId>>,
 }
 
-impl Sent {
+impl ServerTraffic {
     fn new(runner: &Runner) -> Self {
-        Self { servers: runner.config().servers, receivers: SortedMap::new() }
+        Self { server_count: runner.config().servers, receivers: SortedMap::new() }
     }
 
-    fn has(&self, from: NodeId, to: NodeId) -> bool {
+    fn has_message(&self, from: NodeId, to: NodeId) -> bool {
         self.receivers.iter().any(|((sender, _), receivers)| *sender == from && receivers.contains(&to))
     }
 
+    /// Returns the distinct kinds of message, sorted and in backticks.
     fn kinds(&self) -> Vec<String> {
-        self.receivers.keys().map(|(_, kind)| format!("`{kind}`")).collect::<SortedSet<_>>().into_iter().collect()
+        let kinds: SortedSet<String> = self.receivers.keys().map(|(_, kind)| format!("`{kind}`")).collect();
+        kinds.into_iter().collect()
     }
 
+    /// Describes how many messages of each kind a server has sent, and to whom.
     fn describe(&self, server: NodeId, names: &Names) -> String {
         let mut kinds = Vec::new();
         for ((_, kind), receivers) in self.receivers.iter().filter(|((from, _), _)| *from == server) {
-            kinds.push(format!("{} × `{kind}` to {}", receivers.len(), names_of(receivers, names)));
+            kinds.push(format!("{} × `{kind}` to {}", receivers.len(), list_names(receivers, names)));
         }
         if kinds.is_empty() { "nothing to any server".into() } else { kinds.join("; ") }
     }
 }
 
-impl Observer for Sent {
+impl Observer for ServerTraffic {
     fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
-        // Each message ends in one of these ways. One on a link that is cut has no event `Sent`.
+        // Count messages when they arrive or get lost, because a message on a cut link has no `Sent` event.
         if let WorldEvent::Delivered { from, to, message, .. } | WorldEvent::Lost { from, to, message, .. } = event
-            && from.0.max(to.0) < self.servers
+            && from.0 < self.server_count
+            && to.0 < self.server_count
         {
             self.receivers.entry((from, message.kind().to_string())).or_default().push(to);
         }

@@ -1,5 +1,8 @@
-//! Finds the sites that must serve their clients alone, in a store that survives
-//! [the loss of all others](kvs_process::store::Survives::AllButOwnSite).
+//! Finds the sites that must be able to serve their clients on their own.
+//!
+//! A *site* is a group of servers with one replica of each shard, like a data center. A store can
+//! [promise](kvs_process::store::Survives::AllButOwnSite) that each site keeps serving its own clients while it is cut
+//! off from all other sites. The promise is only tested on a [`HealthySite`].
 
 use alloc::vec::Vec;
 
@@ -8,49 +11,71 @@ use kvs_process::store::Sites;
 
 use crate::{Input, Links, Runner};
 
-/// A site at which no server has crashed, with the clients that have never left it.
+/// A site at which no server has crashed.
 #[derive(Clone)]
 pub(super) struct HealthySite {
     pub(super) servers: Vec<NodeId>,
-    /// There is at least one.
+    /// The site's clients that have never sent a request to another site. Never empty.
     pub(super) clients: Vec<NodeId>,
-    /// The servers of all other sites. There is at least one.
+    /// The servers of all other sites. Never empty.
     pub(super) others: Vec<NodeId>,
 }
 
 impl HealthySite {
-    /// Returns all such sites of a run. There are none once the shard map has changed.
+    /// Returns all healthy sites of a run. There are none once the shard map has changed.
     pub(super) fn all(runner: &Runner) -> Vec<Self> {
         let config = runner.config();
-        let has_input = |is_it: &dyn Fn(&Input) -> bool| runner.inputs().iter().any(|(_, input)| is_it(input));
-        let (count, mut healthy) = (config.sites() as usize, Vec::new());
-        for (index, servers) in Sites::new(config, count).servers().iter().enumerate() {
-            let is_harmed = has_input(&|input| match input {
-                Input::Crash(server) | Input::Wipe(server) => servers.contains(server),
-                input => matches!(input, Input::View { .. } | Input::Lost(_)),
-            });
-            let mut clients: Vec<NodeId> = config.client_ids().skip(index).step_by(count).collect();
-            clients.retain(|own| {
-                !has_input(&|input| match input {
-                    Input::Call { client, call } => client == own && call.to.is_some_and(|to| !servers.contains(&to)),
-                    _ => false,
-                })
-            });
-            if count > 1 && !is_harmed && !clients.is_empty() {
-                let others = config.server_ids().filter(|server| !servers.contains(server)).collect();
-                healthy.push(Self { servers: servers.clone(), clients, others });
+        let site_count = config.sites() as usize;
+        if site_count < 2 || has_shard_map_changed(runner) {
+            return Vec::new();
+        }
+
+        let mut healthy = Vec::new();
+        for (index, servers) in Sites::new(config, site_count).servers().iter().enumerate() {
+            // Clients are assigned to sites round-robin.
+            let mut clients: Vec<NodeId> = config.client_ids().skip(index).step_by(site_count).collect();
+            clients.retain(|client| !has_left_site(*client, servers, runner));
+            if clients.is_empty() || has_any_crashed(servers, runner) {
+                continue;
             }
+
+            let others = config.server_ids().filter(|server| !servers.contains(server)).collect();
+            healthy.push(Self { servers: servers.clone(), clients, others });
         }
         healthy
     }
 
     /// Returns the input that cuts the site and its clients off from all other servers.
     pub(super) fn cut(&self) -> Input {
-        Input::Cut(Links::Between(vec![[&self.servers[..], &self.clients].concat(), self.others.clone()]))
+        Input::Cut(Links::Between(vec![self.nodes().collect(), self.others.clone()]))
     }
 
+    /// Whether all links between the site and the other servers are cut, in both directions.
     pub(super) fn is_cut_off(&self, runner: &Runner) -> bool {
-        let (mut nodes, world) = (self.servers.iter().chain(&self.clients), runner.world());
-        nodes.all(|own| self.others.iter().all(|other| world.is_cut(*own, *other) && world.is_cut(*other, *own)))
+        let world = runner.world();
+        self.nodes().all(|own| self.others.iter().all(|&other| world.is_cut(own, other) && world.is_cut(other, own)))
     }
+
+    fn nodes(&self) -> impl Iterator<Item = NodeId> {
+        self.servers.iter().chain(&self.clients).copied()
+    }
+}
+
+fn has_shard_map_changed(runner: &Runner) -> bool {
+    runner.inputs().iter().any(|(_, input)| matches!(input, Input::View { .. } | Input::Lost(_)))
+}
+
+fn has_any_crashed(servers: &[NodeId], runner: &Runner) -> bool {
+    runner.inputs().iter().any(|(_, input)| match input {
+        Input::Crash(server) | Input::Wipe(server) => servers.contains(server),
+        _ => false,
+    })
+}
+
+/// Whether a client has ever addressed a request to a server outside of `site`.
+fn has_left_site(client: NodeId, site: &[NodeId], runner: &Runner) -> bool {
+    runner.inputs().iter().any(|(_, input)| match input {
+        Input::Call { client: caller, call } if *caller == client => call.to.is_some_and(|to| !site.contains(&to)),
+        _ => false,
+    })
 }

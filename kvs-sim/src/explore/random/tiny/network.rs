@@ -1,4 +1,7 @@
-//! The network of tiny runs. It holds messages back in place of losing them, so that they can still arrive later.
+//! The network of tiny runs, which holds messages back instead of losing them, so that they can still arrive later.
+//!
+//! After each step, [`Delays`] decides which of the new messages to hold. They wait in [`HeldMessages`] until the run
+//! chooses to deliver them.
 
 use alloc::vec::Vec;
 
@@ -7,82 +10,87 @@ use kvs_process::store::invariant::Sequence;
 use kvs_process::store::{ClusterConfig, Fault, Faults};
 
 use crate::check::Violation;
-use crate::explore::random::last_step::Sent;
-use crate::explore::{Random, RandomRun};
+use crate::explore::random::step_observer::SentMessage;
+use crate::explore::random::{RandomRun, RunRng};
 use crate::{Fate, Input};
 
 /// The messages that are held back, oldest first.
 #[derive(Clone, Default)]
-pub(super) struct HeldMessages(Vec<Sent>);
+pub(super) struct HeldMessages(Vec<SentMessage>);
 
 impl HeldMessages {
-    fn hold(&mut self, message: Sent, run: &mut RandomRun<'_>) -> Result<(), Violation> {
+    fn hold(&mut self, message: SentMessage, run: &mut RandomRun<'_>) -> Result<(), Violation> {
         let id = message.id;
         self.0.push(message);
         run.act(Input::Message { id, fate: Fate::Hold })
     }
 
-    /// Removes a message: often a recent one, and often one for the server that has just taken a step.
-    pub(super) fn take(&mut self, active: NodeId, random: &mut Random) -> Option<Sequence> {
+    /// Removes a random message, and returns its ID. Prefers recent messages, and messages to the `active` server.
+    pub(super) fn take(&mut self, active: NodeId, random: &mut RunRng) -> Option<Sequence> {
         const RECENT: usize = 8;
+
         let first = if random.one_in(3) { 0 } else { self.0.len().saturating_sub(RECENT) };
-        let mut candidates: Vec<&Sent> = self.0[first..].iter().collect();
+        let mut candidates: Vec<&SentMessage> = self.0[first..].iter().collect();
         if random.one_in(2) && candidates.iter().any(|message| message.to == active) {
             candidates.retain(|message| message.to == active);
         }
-        // Each kind has the same chance, or heartbeats would drown the votes.
+
+        // Draw the kind first, so that rare messages such as votes have the same chance as heartbeats.
         let mut kinds: Vec<&str> = Vec::new();
         for message in &candidates {
-            if !kinds.contains(&&*message.kind) {
+            if !kinds.contains(&message.kind.as_ref()) {
                 kinds.push(&message.kind);
             }
         }
         let kind = *random.choose(&kinds)?;
         candidates.retain(|message| message.kind == kind);
+
         let id = random.choose(&candidates)?.id;
         self.0.retain(|message| message.id != id);
         Some(id)
     }
 }
 
-/// Decides which messages are held back during one leg.
+/// Decides which messages are held back during one stretch of a run.
 ///
-/// Most broadcasts reach a bare majority. Then each round succeeds, and yet two rounds share as few servers as they
-/// can. If messages were held independently, most rounds would either reach all servers or fail.
+/// Most broadcasts reach a bare majority. Then each round succeeds, and yet two rounds share as few servers as
+/// possible. If messages were held independently, most rounds would either reach all servers or fail.
 pub(super) struct Delays {
     /// The percentage of broadcasts that reach no other server.
-    whole_broadcasts: u32,
+    held_broadcast_percent: u32,
     /// The percentage of the other broadcasts that reach a bare majority.
-    bare_majorities: u32,
+    bare_majority_percent: u32,
     /// If set, each sender reaches the same majority in all its broadcasts.
-    seed_of_majorities: Option<u64>,
+    majority_seed: Option<u64>,
     /// The percentage of single messages between servers that are held.
-    between_servers: u32,
-    /// The same for requests, replies, and a server's messages to itself.
-    others: u32,
-    /// The percentage of messages that go on their way while a copy is held.
-    copies: u32,
+    held_peer_percent: u32,
+    /// The percentage of all other messages that are held: requests, replies, and a server's messages to itself.
+    held_other_percent: u32,
+    /// The percentage of the remaining messages that are delivered normally while a copy is held.
+    duplicate_percent: u32,
 }
 
 impl Delays {
-    pub(super) fn draw(allowed: Faults, has_leader: bool, random: &mut Random) -> Self {
+    pub(super) fn draw(allowed: Faults, has_leader: bool, random: &mut RunRng) -> Self {
         let usual = Self {
-            whole_broadcasts: random.pick(&[0, 10, 25], 0),
-            bare_majorities: random.pick(&[60, 100, 100], 0),
-            seed_of_majorities: random.one_in(2).then(|| random.below(u32::MAX).into()),
-            between_servers: random.pick(&[0, 0, 15], 0),
-            others: if random.one_in(5) { 25 } else { 0 },
-            copies: if allowed.contains(Fault::Duplicate) { random.pick(&[0, 20], 0) } else { 0 },
+            held_broadcast_percent: random.one_of([0, 10, 25]),
+            bare_majority_percent: random.one_of([60, 100, 100]),
+            majority_seed: random.one_in(2).then(|| random.next_seed()),
+            held_peer_percent: random.one_of([0, 0, 15]),
+            held_other_percent: if random.one_in(5) { 25 } else { 0 },
+            duplicate_percent: if allowed.contains(Fault::Duplicate) { random.one_of([0, 20]) } else { 0 },
         };
         if !has_leader {
             return usual;
         }
-        // A leader repeats its messages. A run that holds most of them has so many inputs that it can hardly be shrunk.
+
+        // A leader keeps resending its messages. Holding most of them would add so many inputs that the run could
+        // hardly be shrunk.
         Self {
-            whole_broadcasts: usual.whole_broadcasts / 3,
-            bare_majorities: usual.bare_majorities / 4,
-            between_servers: usual.between_servers / 3,
-            copies: usual.copies / 3,
+            held_broadcast_percent: usual.held_broadcast_percent / 3,
+            bare_majority_percent: usual.bare_majority_percent / 4,
+            held_peer_percent: usual.held_peer_percent / 3,
+            duplicate_percent: usual.duplicate_percent / 3,
             ..usual
         }
     }
@@ -90,23 +98,27 @@ impl Delays {
     /// Holds some of the messages of one step, or copies of them.
     pub(super) fn apply(
         &self,
-        sent: Vec<Sent>,
+        sent: Vec<SentMessage>,
         run: &mut RandomRun<'_>,
         held: &mut HeldMessages,
     ) -> Result<(), Violation> {
-        let config = &run.hunt.config;
-        // In a partition, hardly more than a bare majority is left anyway.
-        let is_cut = run.runner().world().cuts().next().is_some();
-        let late = if is_cut { Vec::new() } else { self.late_part_of_broadcast(&sent, config, &mut run.random) };
+        // During a partition, a broadcast reaches hardly more than a bare majority anyway.
+        let late = if run.has_cut_links() {
+            Vec::new()
+        } else {
+            self.draw_late_part_of_broadcast(&sent, run.config, &mut run.random)
+        };
+
         for message in sent {
-            let percent = match message.is_between_servers(config) {
-                true => self.between_servers,
-                false if self.others == 0 => continue,
-                false => self.others,
-            };
+            let is_between_servers = message.is_between_servers(run.config);
+            if !is_between_servers && self.held_other_percent == 0 {
+                continue;
+            }
+
+            let percent = if is_between_servers { self.held_peer_percent } else { self.held_other_percent };
             if late.contains(&message.id) || run.random.percent(percent) {
                 held.hold(message, run)?;
-            } else if run.random.percent(self.copies) {
+            } else if run.random.percent(self.duplicate_percent) {
                 run.act(Input::Message { id: message.id, fate: Fate::Duplicate })?;
                 held.hold(message, run)?;
             }
@@ -114,22 +126,31 @@ impl Delays {
         Ok(())
     }
 
-    /// If a step ends with messages of one kind to several servers, draws those that are held.
-    fn late_part_of_broadcast(&self, sent: &[Sent], config: &ClusterConfig, random: &mut Random) -> Vec<Sequence> {
+    /// If a step ends with a broadcast (messages of one kind to several servers), draws which of its messages to hold.
+    fn draw_late_part_of_broadcast(
+        &self,
+        sent: &[SentMessage],
+        config: &ClusterConfig,
+        random: &mut RunRng,
+    ) -> Vec<Sequence> {
         let to_servers = sent.iter().filter(|message| message.is_between_servers(config));
         let Some(last) = to_servers.clone().next_back() else { return Vec::new() };
-        let mut late: Vec<Sequence> = to_servers.filter(|it| it.kind == last.kind).map(|it| it.id).collect();
+        let mut late: Vec<Sequence> =
+            to_servers.filter(|message| message.kind == last.kind).map(|message| message.id).collect();
         if late.len() < 2 {
             return Vec::new();
         }
-        if random.percent(self.whole_broadcasts) {
+
+        if random.percent(self.held_broadcast_percent) {
             return late;
         }
-        if !random.percent(self.bare_majorities) {
+        if !random.percent(self.bare_majority_percent) {
             return Vec::new();
         }
-        let random = match self.seed_of_majorities {
-            Some(seed) => &mut Random::new(seed + u64::from(last.from.0)),
+
+        // Let random messages through until only a minority of the servers misses the broadcast.
+        let random = match self.majority_seed {
+            Some(seed) => &mut RunRng::new(seed + u64::from(last.from.0)),
             None => random,
         };
         let minority = late.len() / 2;

@@ -1,7 +1,8 @@
-//! Decides which states are alike.
+//! Reduces the state of a cluster to its *shape*, a hash that similar states share.
 //!
-//! The *shape* of a state says who leads, and which entries or values each server has. It leaves out the names of the
-//! servers, and keeps only the order of terms and of requests.
+//! The shape is computed from a few [facts](StateFact): who leads, and which log entries or values each server has. It
+//! ignores the identity of servers, and keeps only the relative order of terms and of requests. For example, logs with
+//! the terms 1, 3 and with the terms 2, 7 can have the same shape.
 
 use alloc::rc::Rc;
 use alloc::vec::Vec;
@@ -15,48 +16,53 @@ use crate::{Operation, Runner};
 
 /// A fact about a server, or about the clients.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Fact {
+enum StateFact {
     /// The server leads this term.
     Leads(Option<Term>),
-    /// Begins a stretch of the log whose entries have one term, and are all committed or all not.
+    /// The start of a series of log entries with the same term and the same commit state.
     Entries { are_committed: bool },
-    /// The term of such entries, or one in a field, such as a promise.
+    /// The term of the preceding `Entries`, or a term in the server's status, such as a promised ballot.
     Term(Term),
-    /// A field names a server, as a vote does.
+    /// A field of the server's status names a server, as a vote does.
     NamesServer,
-    /// A request or its value, by its index in the history.
+    /// The history index of the request behind a log entry, a value or a reply. `None` if there is no such request.
     Request(Option<usize>),
 }
 
-/// The facts of each server, and then those of the clients.
+/// The current facts about all nodes of a run.
 #[derive(Clone)]
-pub(super) struct Outline {
-    rows: Vec<Rc<[Fact]>>,
+pub(super) struct ClusterFacts {
+    /// One row for each server, and a last row for all clients together. Copies of a run share unchanged rows.
+    rows: Vec<Rc<[StateFact]>>,
     has_logs: bool,
 }
 
-impl Outline {
+impl ClusterFacts {
     pub(super) fn new(runner: &Runner) -> Self {
         let config = runner.config();
-        let mut rows: Vec<Rc<[Fact]>> = config.server_ids().map(|node| facts_of_server(node, runner).into()).collect();
-        rows.push(facts_of_clients(runner.history().operations()).into());
-        Self { rows, has_logs: config.server_ids().any(|node| runner.world().node(node).status().log.is_some()) }
+        let mut rows: Vec<Rc<[StateFact]>> =
+            config.server_ids().map(|node| server_facts(node, runner).into()).collect();
+        rows.push(client_facts(runner.history().operations()).into());
+        let has_logs = config.server_ids().any(|node| runner.world().node(node).status().log.is_some());
+        Self { rows, has_logs }
     }
 
+    /// Whether servers report a replicated log in their status.
     pub(super) fn has_logs(&self) -> bool {
         self.has_logs
     }
 
-    /// Looks at a node that has taken a step. Returns whether a fact has changed.
+    /// Recomputes the facts of a node that has taken a step. Returns whether they have changed.
     pub(super) fn update(&mut self, node: NodeId, runner: &Runner) -> bool {
         let (row, facts) = if runner.config().is_server(node) {
-            (node.index(), facts_of_server(node, runner))
+            (node.index(), server_facts(node, runner))
         } else if self.has_logs {
-            // The logs already say what is committed.
+            // The clients' facts would add nothing, because the logs already show what is committed.
             return false;
         } else {
-            (self.rows.len() - 1, facts_of_clients(runner.history().operations()))
+            (self.rows.len() - 1, client_facts(runner.history().operations()))
         };
+
         let has_changed = *self.rows[row] != *facts;
         if has_changed {
             self.rows[row] = facts.into();
@@ -66,26 +72,30 @@ impl Outline {
 
     /// Returns a hash of the shape.
     pub(super) fn shape(&self) -> u64 {
-        let (mut terms, mut requests, mut last_led) = (Vec::new(), Vec::new(), None);
+        let mut terms = Vec::new();
+        let mut requests = Vec::new();
+        let mut latest_leader_term = None;
         for fact in self.rows.iter().flat_map(|row| row.iter()) {
             match *fact {
-                Fact::Leads(term) => last_led = last_led.max(term),
-                Fact::Term(term) if !terms.contains(&term) => terms.push(term),
-                Fact::Request(Some(request)) if !requests.contains(&request) => requests.push(request),
+                StateFact::Leads(term) => latest_leader_term = latest_leader_term.max(term),
+                StateFact::Term(term) if !terms.contains(&term) => terms.push(term),
+                StateFact::Request(Some(request)) if !requests.contains(&request) => requests.push(request),
                 _ => {}
             }
         }
+
         let mut shape = 0_u64;
         for row in &self.rows {
             let mut hash = 0;
             for fact in row.iter() {
+                // Each fact is encoded as a tag and a value. Terms and requests are replaced by their ranks.
                 let bytes = match *fact {
-                    Fact::Leads(term) => [0, u8::from(term == last_led)],
-                    Fact::Entries { are_committed } => [1, u8::from(are_committed)],
-                    Fact::Term(term) => [2, rank(&term, &terms)],
-                    Fact::NamesServer => [3, 0],
-                    Fact::Request(None) => [4, 0],
-                    Fact::Request(Some(request)) => [5, rank(&request, &requests)],
+                    StateFact::Leads(term) => [0, u8::from(term == latest_leader_term)],
+                    StateFact::Entries { are_committed } => [1, u8::from(are_committed)],
+                    StateFact::Term(term) => [2, rank(&term, &terms)],
+                    StateFact::NamesServer => [3, 0],
+                    StateFact::Request(None) => [4, 0],
+                    StateFact::Request(Some(request)) => [5, rank(&request, &requests)],
                 };
                 hash = xxh64(&bytes, hash);
             }
@@ -96,66 +106,79 @@ impl Outline {
     }
 }
 
+/// Returns the position that `item` would have if `all` were sorted.
 fn rank<T: Ord>(item: &T, all: &[T]) -> u8 {
     u8::try_from(all.iter().filter(|other| *other < item).count()).unwrap_or(u8::MAX)
 }
 
-fn facts_of_server(node: NodeId, runner: &Runner) -> Vec<Fact> {
+fn server_facts(node: NodeId, runner: &Runner) -> Vec<StateFact> {
     let Some(server) = runner.world().node(node).as_server() else { return Vec::new() };
-    let (mut status, operations) = (server.status(), runner.history().operations());
+    let mut status = server.status();
+    let operations = runner.history().operations();
+
     let mut facts = Vec::new();
     if status.leads {
-        facts.push(Fact::Leads(status.term));
+        facts.push(StateFact::Leads(status.term));
     }
     let Some(log) = status.log.take() else {
+        // Without a log, describe the server by its value for the first key that the run has used.
         let key = operations.iter().find_map(|operation| operation.op().key());
-        facts.push(Fact::Request(key.and_then(|key| write_of(&server.storage().read(key), operations))));
+        let write = key.and_then(|key| observed_write(&server.storage().read(key), operations));
+        facts.push(StateFact::Request(write));
         return facts;
     };
-    add_log(&mut facts, log, operations);
+
+    add_log_facts(&mut facts, log, operations);
     for field in status.into_fields() {
         match field.value {
-            Some(FieldValue::Term(term)) => facts.push(Fact::Term(term)),
-            Some(FieldValue::Server(_)) => facts.push(Fact::NamesServer),
+            Some(FieldValue::Term(term)) => facts.push(StateFact::Term(term)),
+            Some(FieldValue::Server(_)) => facts.push(StateFact::NamesServer),
             _ => {}
         }
     }
     facts
 }
 
-fn add_log(facts: &mut Vec<Fact>, log: impl Iterator<Item = LogEntry>, operations: &[Operation]) {
-    let mut stretch = None;
+/// Describes a log. Consecutive entries with the same term and the same commit state count as one.
+fn add_log_facts(facts: &mut Vec<StateFact>, log: impl Iterator<Item = LogEntry>, operations: &[Operation]) {
+    let mut previous = None;
     for entry in log {
         let are_committed = entry.state >= EntryState::Chosen;
-        if stretch == Some((entry.term, are_committed)) {
+        if previous == Some((entry.term, are_committed)) {
             continue;
         }
-        stretch = Some((entry.term, are_committed));
-        facts.push(Fact::Entries { are_committed });
-        facts.extend(entry.term.map(Fact::Term));
+        previous = Some((entry.term, are_committed));
+
+        facts.push(StateFact::Entries { are_committed });
+        if let Some(term) = entry.term {
+            facts.push(StateFact::Term(term));
+        }
+        // A Raft term identifies an entry, but a Paxos ballot doesn't. In that case, the request tells entries apart.
         if !entry.term.is_some_and(Term::identifies_entries) {
-            facts.push(Fact::Request(operations.iter().position(|operation| entry.has(operation.id))));
+            facts.push(StateFact::Request(operations.iter().position(|operation| entry.has(operation.id))));
         }
     }
 }
 
-/// Returns the last write that was confirmed, the one that was last read, and the last one that is pending.
-fn facts_of_clients(operations: &[Operation]) -> Vec<Fact> {
-    let (mut confirmed, mut read, mut pending) = (None, None, None);
+/// Returns three writes: the latest confirmed write, the write that the latest read saw, and the latest pending write.
+fn client_facts(operations: &[Operation]) -> Vec<StateFact> {
+    let mut confirmed = None;
+    let mut read = None;
+    let mut pending = None;
     for (index, operation) in operations.iter().enumerate() {
         let is_write = operation.op().is_write();
         match operation.ended.as_ref().map(|ended| &ended.outcome) {
             Some(Outcome::Ok(_)) if is_write => confirmed = Some(index),
-            Some(Outcome::Ok(response)) => read = write_of(response, operations),
+            Some(Outcome::Ok(response)) => read = observed_write(response, operations),
             None if is_write => pending = Some(index),
             _ => {}
         }
     }
-    [confirmed, read, pending].map(Fact::Request).into()
+    vec![StateFact::Request(confirmed), StateFact::Request(read), StateFact::Request(pending)]
 }
 
 /// Returns the index of the put whose value a read has found.
-fn write_of(response: &KVSResponse, operations: &[Operation]) -> Option<usize> {
+fn observed_write(response: &KVSResponse, operations: &[Operation]) -> Option<usize> {
     let found = response.values()?.first()?;
     operations.iter().position(|operation| matches!(operation.op(), KVSOperation::Put(_, value) if value == found))
 }

@@ -1,4 +1,4 @@
-//! Observes the messages of a step, for the styles that decide their fates one by one.
+//! Records what happens in a simulation step, so that a run can then hold back or duplicate the messages it has sent.
 
 use alloc::borrow::Cow;
 use alloc::vec::Vec;
@@ -10,40 +10,43 @@ use kvs_process::time::Time;
 
 use crate::world::Observer;
 
-/// A message that was sent.
+/// The ID, the endpoints and the kind of a message, without its content.
 #[derive(Clone)]
-pub(super) struct Sent {
+pub(super) struct SentMessage {
     pub(super) id: Sequence,
     pub(super) from: NodeId,
     pub(super) to: NodeId,
     pub(super) kind: Cow<'static, str>,
 }
 
-impl Sent {
+impl SentMessage {
+    /// Whether the message goes from one server to a different server.
     pub(super) fn is_between_servers(&self, config: &ClusterConfig) -> bool {
         self.from != self.to && config.is_server(self.from) && config.is_server(self.to)
     }
 }
 
-/// Observes which node takes a step, and what it sends.
+/// Records which node takes a step, and what is sent. Its owner resets it after each step, with [`core::mem::take`].
 #[derive(Default)]
-pub(super) struct LastStep {
+pub(super) struct StepObserver {
+    /// The node that has received a message, handled a timer or booted.
     pub(super) node: Option<NodeId>,
-    pub(super) sent: Vec<Sent>,
+    pub(super) sent: Vec<SentMessage>,
 }
 
-impl LastStep {
-    /// Returns the node that has sent something. It has taken no step if the messages have waited for its disk.
+impl StepObserver {
+    /// Returns the sender of the last message. There can be a sender even if `node` is `None`, because a message that
+    /// has waited for a disk write leaves without a step of its node.
     pub(super) fn sender(&self) -> Option<NodeId> {
         self.sent.last().map(|message| message.from)
     }
 }
 
-impl Observer for LastStep {
+impl Observer for StepObserver {
     fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Sent { id, from, to, message, .. } => {
-                self.sent.push(Sent { id, from, to, kind: message.kind() });
+                self.sent.push(SentMessage { id, from, to, kind: message.kind() });
             }
             WorldEvent::Delivered { to: node, .. } | WorldEvent::Fired { node, .. } | WorldEvent::Booted { node } => {
                 self.node = Some(node);

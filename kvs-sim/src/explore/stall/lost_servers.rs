@@ -1,4 +1,7 @@
-//! Chooses the servers that stay down or cut off, and ends all other faults.
+//! Chooses the servers that stay down or cut off during a progress check, and ends all other faults.
+//!
+//! A store declares how many servers it [survives](Survives) losing, such as any minority. That limit applies to each
+//! *peer group* separately: the servers that have the same role in the same shard.
 
 use alloc::vec::Vec;
 
@@ -7,73 +10,79 @@ use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Fault, Faults, Survives};
 
 use super::site::HealthySite;
-use crate::explore::random::{Leader, Random, releases, reliable_links, repairs_of};
+use crate::explore::random::{LeaderClaim, RunRng, releases, reliable_links, repairs_of};
 use crate::{Input, Links, Runner};
 
 /// The servers that a store must do without.
 #[derive(Default)]
-pub(super) struct Victims {
+pub(super) struct LostServers {
     pub(super) down: Vec<NodeId>,
-    /// These run, but the remaining servers don't reach them.
+    /// The servers that are running, but that the remaining servers can't reach.
     pub(super) cut_off: Vec<NodeId>,
-    /// The only site that remains, if the victims are all others. Then its clients don't reach them either.
+    /// The one site that remains, if all other sites are lost. Its clients can't reach the lost servers either.
     pub(super) site: Option<HealthySite>,
 }
 
-impl Victims {
-    /// Mostly draws as many victims as the store survives, with the leader among them.
+impl LostServers {
+    /// Draws the servers to lose: usually as many as the store survives, and preferably the leader.
     pub(super) fn draw(runner: &Runner, survives: Survives, faults: Faults) -> Self {
-        // A stream of its own leaves the rest of the run as it is.
-        let mut random = Random::new(runner.recording().seed.reverse_bits());
-        let (may_crash, may_cut) = (faults.contains(Fault::Crash), faults.contains(Fault::Partition));
-        let mut victims = Self::default();
-        // Some stalls need all servers, such as one in which a server that lags disrupts the others.
+        // A separate generator keeps these draws from affecting the rest of the run.
+        let mut random = RunRng::new(runner.recording().seed.reverse_bits());
+        let may_crash = faults.contains(Fault::Crash);
+        let may_cut = faults.contains(Fault::Partition);
+
+        // Sometimes keep all servers. Some stalls need them all, as when a lagging server disrupts the others.
         if !(may_crash || may_cut) || random.one_in(8) {
-            return victims;
+            return Self::default();
         }
         if survives == Survives::AllButOwnSite && may_cut {
             let sites = HealthySite::all(runner);
-            return random.choose(&sites).map_or(victims, Self::outside);
+            return random.choose(&sites).map(Self::outside).unwrap_or_default();
         }
+
+        let mut lost = Self::default();
         for mut peers in peer_groups(runner.config()) {
-            for _ in 0..losses(survives, &peers, runner) {
-                let victim = match Leader::among(&peers, runner) {
+            for _ in 0..tolerated_losses(survives, &peers, runner) {
+                let server = match LeaderClaim::latest(&peers, runner) {
                     Some(leader) if !random.one_in(3) => leader.node,
                     _ => random.pick(&peers, peers[0]),
                 };
-                peers.retain(|peer| *peer != victim);
+                peers.retain(|peer| *peer != server);
                 if may_crash && (!may_cut || random.one_in(2)) {
-                    victims.down.push(victim);
+                    lost.down.push(server);
                 } else {
-                    victims.cut_off.push(victim);
+                    lost.cut_off.push(server);
                 }
             }
         }
-        victims
+        lost
     }
 
     /// Returns the servers that are down or cut off now, but no more than the store survives.
-    pub(super) fn present(runner: &Runner, survives: Survives) -> Self {
-        let mut victims = Self::default();
+    pub(super) fn current(runner: &Runner, survives: Survives) -> Self {
         if survives == Survives::AllButOwnSite {
-            return HealthySite::all(runner).iter().find(|site| site.is_cut_off(runner)).map_or(victims, Self::outside);
+            let sites = HealthySite::all(runner);
+            return sites.iter().find(|site| site.is_cut_off(runner)).map(Self::outside).unwrap_or_default();
         }
+
+        let mut lost = Self::default();
         for peers in peer_groups(runner.config()) {
-            let most = victims.count() + losses(survives, &peers, runner);
+            let limit = lost.count() + tolerated_losses(survives, &peers, runner);
             for server in peers {
-                if victims.count() == most {
+                if lost.count() == limit {
                     break;
                 }
                 if !runner.world().is_up(server) {
-                    victims.down.push(server);
+                    lost.down.push(server);
                 } else if is_cut_off(server, runner) {
-                    victims.cut_off.push(server);
+                    lost.cut_off.push(server);
                 }
             }
         }
-        victims
+        lost
     }
 
+    /// Returns all servers outside of `site`, as cut off.
     fn outside(site: &HealthySite) -> Self {
         Self { down: Vec::new(), cut_off: site.others.clone(), site: Some(site.clone()) }
     }
@@ -88,8 +97,11 @@ impl Victims {
 
     /// Returns the inputs after which the loss of these servers is the only fault.
     pub(super) fn inputs(&self, runner: &Runner) -> Vec<Input> {
-        let (store, world) = (runner.config(), runner.world());
+        let config = runner.config();
+        let world = runner.world();
         let mut inputs = Vec::new();
+
+        // `HealAll` also reconnects the lost servers, so they have to be cut off again after it.
         let must_heal = world.cuts().any(|(from, to)| !self.contains(from) && !self.contains(to));
         if must_heal {
             inputs.push(Input::HealAll);
@@ -99,51 +111,62 @@ impl Victims {
         {
             inputs.push(site.cut());
         }
-        for server in store.server_ids() {
+
+        for server in config.server_ids() {
             if !self.down.contains(&server) {
                 inputs.extend(repairs_of(server, world));
             } else if world.is_up(server) {
                 inputs.push(Input::Crash(server));
             }
-            if self.site.is_none() && self.cut_off.contains(&server) && (must_heal || !is_cut_off(server, runner)) {
-                let others = store.server_ids().filter(|other| *other != server).collect();
+
+            let needs_own_cut = self.site.is_none() && self.cut_off.contains(&server);
+            if needs_own_cut && (must_heal || !is_cut_off(server, runner)) {
+                let others = config.server_ids().filter(|other| *other != server).collect();
                 inputs.push(Input::Cut(Links::Between(vec![vec![server], others])));
             }
         }
-        let links = reliable_links(store);
+
+        let links = reliable_links(config);
         if world.node_ids().any(|from| world.node_ids().any(|to| *world.link_options(from, to) != links)) {
             inputs.push(Input::LinksEverywhere(links));
         }
-        inputs.extend(missing_ends(runner));
+        inputs.extend(ends_of_ongoing_faults(runner));
         inputs.extend(releases(world));
-        inputs.extend(missing_view(runner));
+        if let Some(view) = missing_view(runner) {
+            inputs.push(view);
+        }
         inputs
     }
 }
 
-/// Returns how many of these peers may be lost. If the members change, the servers can be anywhere between two views.
-/// So only those count that are members in all.
-fn losses(survives: Survives, peers: &[NodeId], runner: &Runner) -> usize {
+/// Returns how many of these peers the store must survive losing.
+///
+/// After a membership change, servers may still follow any of the views. So only the peers that are members in all
+/// views count toward the size of the group.
+fn tolerated_losses(survives: Survives, peers: &[NodeId], runner: &Runner) -> usize {
     let views = if runner.config().sharding.is_some() { &[] } else { runner.sim().views() };
-    let is_member = |peer: &&NodeId| views.iter().all(|view| view.shards.iter().any(|it| it.nodes.contains(peer)));
+    let is_member =
+        |peer: &&NodeId| views.iter().all(|view| view.shards.iter().any(|shard| shard.nodes.contains(peer)));
     survives.losses(peers.iter().filter(is_member).count())
 }
 
-/// Returns the view that an administrator has to announce, if the store waits for one.
+/// Returns the announcement of a membership view, if the store needs one from its administrator in order to recover.
 fn missing_view(runner: &Runner) -> Option<Input> {
     let config = runner.config();
     let membership = config.membership();
     if membership.takes_views && membership.spares.is_none() {
-        // Only a new view lets a server back in that has crashed.
-        return runner.sim().change_of_members(&config.server_ids().collect::<Vec<_>>(), true).ok();
+        // In such a store, a server that has crashed can only rejoin through a new view.
+        let all_servers: Vec<NodeId> = config.server_ids().collect();
+        return runner.sim().change_of_members(&all_servers, true).ok();
     }
-    // A server that no other one contacts would never learn of a view that it wasn't told.
+
+    // If only some servers were told of the last view, the others may never hear of it, so announce the members again.
     let last = runner.inputs().iter().rfind(|(_, input)| matches!(input, Input::View { .. }));
     let is_partial = matches!(last, Some((_, Input::View { to, .. })) if !to.is_empty());
-    runner.sim().change_of_members(&[], true).ok().filter(|_| is_partial)
+    if is_partial { runner.sim().change_of_members(&[], true).ok() } else { None }
 }
 
-/// Returns the sets of servers that can stand in for each other: those with one role in one shard.
+/// Returns the sets of servers that can stand in for each other: those with the same role in the same shard.
 fn peer_groups(config: &ClusterConfig) -> Vec<Vec<NodeId>> {
     let mut groups = Vec::new();
     for shard in config.groups() {
@@ -155,13 +178,15 @@ fn peer_groups(config: &ClusterConfig) -> Vec<Vec<NodeId>> {
     groups
 }
 
+/// Whether the links between `server` and all other servers are cut, in both directions.
 fn is_cut_off(server: NodeId, runner: &Runner) -> bool {
-    let (mut servers, world) = (runner.config().server_ids(), runner.world());
+    let world = runner.world();
+    let mut servers = runner.config().server_ids();
     servers.all(|other| other == server || (world.is_cut(server, other) && world.is_cut(other, server)))
 }
 
 /// Returns the inputs that end the holds, the packet loss and the random traffic that are still on.
-fn missing_ends(runner: &Runner) -> Vec<Input> {
+fn ends_of_ongoing_faults(runner: &Runner) -> Vec<Input> {
     let mut ends = Vec::new();
     for (_, input) in runner.inputs() {
         match input {
@@ -171,6 +196,7 @@ fn missing_ends(runner: &Runner) -> Vec<Input> {
             }
             Input::Traffic(Some(_)) => ends.push(Input::Traffic(None)),
             Input::OpenTraffic(Some(_)) => ends.push(Input::OpenTraffic(None)),
+            // If the run has already ended a fault, it need not be ended again.
             _ => ends.retain(|end| end != input),
         }
     }

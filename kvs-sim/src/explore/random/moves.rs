@@ -1,0 +1,80 @@
+//! The fault phase of most styles: a series of random *moves*, with a few simulated events between them.
+//!
+//! A move is usually a single request or fault. The styles that share this phase differ mainly in their workloads and
+//! in the kinds of fault that they allow.
+
+use kvs_process::message::Traffic;
+use kvs_process::store::Fault;
+use kvs_process::time::Span;
+
+use super::{RandomRun, Style, opening};
+use crate::check::Violation;
+use crate::{Fate, Input};
+
+/// The *pace* of a steady run: the exclusive upper bound on the number of events between two moves.
+const STEADY_PACE: u32 = 12;
+/// The paces from which all other runs draw. No single pace fits all protocols: if a protocol sends few messages, too
+/// many events between moves keep its requests and faults from overlapping.
+const PACES: [u32; 5] = [3, 3, 6, 12, 24];
+
+/// Runs the fault phase.
+pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
+    if run.style.has_opening() && run.swarm.allowed.contains(Fault::Crash) {
+        opening::play(run)?;
+    }
+    if run.swarm.faults.contains(Fault::BadLinks) {
+        let links = run.draw_links();
+        run.act(Input::LinksEverywhere(links))?;
+    }
+
+    let is_steady = run.style == Style::Steady;
+    if is_steady && run.random.one_in(3) && run.settings.may_have_traffic() {
+        start_background_traffic(run)?;
+    }
+
+    let pace = if is_steady { STEADY_PACE } else { run.random.one_of(PACES) };
+    let moves = run.workload.moves + run.random.below(run.workload.moves);
+    for _ in 0..moves {
+        for _ in 0..run.random.below(pace) {
+            if !run.step()? {
+                break;
+            }
+        }
+        make_move(run)?;
+    }
+    Ok(())
+}
+
+fn start_background_traffic(run: &mut RandomRun<'_>) -> Result<(), Violation> {
+    let traffic = Traffic {
+        every: Span::from_ms(run.random.one_of([20, 100, 400])),
+        keys: run.workload.keys.clamp(1, Traffic::KEYS_MAX),
+        reads_percent: run.workload.reads_percent,
+    };
+    run.act(Input::Traffic(Some(traffic)))
+}
+
+/// Draws and applies one move. Except in steady runs, some faults get a follow-up that makes them more dangerous.
+fn make_move(run: &mut RandomRun<'_>) -> Result<(), Violation> {
+    if let Some(inputs) = run.draw_sequence() {
+        return run.act_all(inputs);
+    }
+    let Some(input) = run.draw_input() else { return Ok(()) };
+    if run.style == Style::Steady {
+        return run.act(input);
+    }
+
+    match input {
+        // A copy that arrives right after the original is usually harmless, so one of the two is often held back.
+        Input::Message { id, fate: Fate::Duplicate } => {
+            run.act(input)?;
+            if run.random.one_in(2) {
+                run.act(Input::Message { id, fate: Fate::Hold })?;
+            }
+            Ok(())
+        }
+        // Most recovery bugs show only if the server comes back quickly.
+        Input::Crash(server) if run.random.one_in(2) => run.reboot(server),
+        _ => run.act(input),
+    }
+}
