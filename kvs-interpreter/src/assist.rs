@@ -6,7 +6,7 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use crate::check::{Checker, Findings, Purpose};
+use crate::check::{CheckMode, EditorAnalysis, TypeChecker};
 use crate::error::{Error, Position, Span};
 use crate::suggestion::Completion;
 use crate::syntax::{File, Origin, after};
@@ -21,7 +21,7 @@ pub(crate) fn complete(files: &[File], text: &str, offset: usize) -> Option<Vec<
     let (before, rest) = text.split_at_checked(offset)?;
     let file = File::parse_around_cursor(before, rest)?;
     let function = file.function_at(after(Position::START, before))?;
-    Some(Checker::examine(files, &file, function, Purpose::Complete)?.completions)
+    Some(TypeChecker::analyze(files, &file, function, CheckMode::Complete)?.completions)
 }
 
 /// Returns an error of the text with a place in it, and with its fix if a small change mends it.
@@ -36,29 +36,30 @@ pub(crate) fn with_advice(files: &[File], text: &str, mut error: Error) -> Error
 fn advice(files: &[File], text: &str, error: &Error) -> Option<String> {
     let file = File::parse(text, Origin::Reader).ok()?;
     let function = file.function_at(error.position())?;
-    let findings = Checker::examine(files, &file, function, Purpose::Advise)?;
-    if findings.error.as_ref() != Some(error) {
+    let analysis = TypeChecker::analyze(files, &file, function, CheckMode::Advise)?;
+    if analysis.error.as_ref() != Some(error) {
         return None;
     }
-    let proven = findings.fixes.iter().take(GUESSES_MAX).find_map(|fix| {
+    let proven = analysis.fixes.iter().take(GUESSES_MAX).find_map(|fix| {
         let ([before, _, rest], [_, kept, _]) = (split(text, fix.replaced)?, split(text, fix.kept)?);
         let new = fix.template.replace('…', kept);
         let changed = [before, &new, rest].concat();
-        let next = Checker::examine(files, &File::parse(&changed, Origin::Reader).ok()?, function, Purpose::Advise)?;
+        let next =
+            TypeChecker::analyze(files, &File::parse(&changed, Origin::Reader).ok()?, function, CheckMode::Advise)?;
         let untouched = rest.len().min(text.len() - offset(text, error.position())?);
         let is_short = kept.len() <= QUOTE_MAX && !kept.contains('\n');
         gets_past(&next, after(Position::START, changed.get(..changed.len() - untouched)?))
             .then(|| fix.advice.replace('…', if is_short { &new } else { &fix.template }))
     });
     proven.or_else(|| {
-        let fix = findings.fixes.iter().find(|fix| fix.is_likely)?;
+        let fix = analysis.fixes.iter().find(|fix| fix.is_likely)?;
         let [_, kept, _] = split(text, fix.kept)?;
         Some(format!("; did you mean `{}`?", fix.template.replace('…', kept)))
     })
 }
 
 /// Whether a check has got past a place. An error later in the same line must look like a slip of its own.
-fn gets_past(Findings { error, fixes, .. }: &Findings, at: Position) -> bool {
+fn gets_past(EditorAnalysis { error, fixes, .. }: &EditorAnalysis, at: Position) -> bool {
     error.as_ref().is_none_or(|next| next.line > at.line || (next.position() > at && !fixes.is_empty()))
 }
 

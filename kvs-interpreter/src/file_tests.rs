@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use kvs_process::store::FileNotes;
 
-use crate::check::Checker;
+use crate::check::TypeChecker;
 use crate::error::{Error, Result, Trap, Trapping};
 use crate::machine::{self, NoHost};
 use crate::program::{FunctionId, Program};
@@ -73,7 +73,7 @@ impl Suite {
     fn new(library: &[File], mut file: File) -> Result<Self> {
         file.stands_alone = true;
         let tests = core::mem::take(&mut file.tests);
-        let checker = Checker::new(&library.iter().chain([&file]).collect::<Vec<_>>())?;
+        let checker = TypeChecker::new(&library.iter().chain([&file]).collect::<Vec<_>>())?;
         let with_function = |test: Test| {
             let function = checker.function_named_at(test.at);
             (test, function)

@@ -13,7 +13,7 @@ use kvs_process::store::{FileNotes, Names};
 use once_cell::race::OnceBox;
 
 use crate::assist;
-use crate::check::{Checker, library};
+use crate::check::{TypeChecker, library};
 use crate::error::{Error, Position, Result, Trap};
 use crate::file_tests::file_notes;
 use crate::layout::Layout;
@@ -405,7 +405,7 @@ impl Code {
         }
         let callers = File::parse(&text, Origin::Library)?;
 
-        let mut checker = Checker::new(&files()?.iter().chain([&callers, file]).collect::<Vec<_>>())?;
+        let mut checker = TypeChecker::new(&files()?.iter().chain([&callers, file]).collect::<Vec<_>>())?;
         checker.observe(own_lines, is_traced);
         let entries = names.iter().map(|name| checker.entry(name)).collect::<Result<_>>()?;
         Ok(Self { entries, layout: checker.layout_of("CrdtState")?, program: checker.finish()? })

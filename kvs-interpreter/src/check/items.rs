@@ -1,53 +1,112 @@
-//! The items of all files, and the checks of those that have no code.
+//! An index of the items of all files: types, aliases, functions, traits and modules.
+//!
+//! [`Items`] knows what each module defines directly. Following paths and imports is left to `lookup`. The items of the
+//! library, which stands in for `std` and `kvs-zoo`, all share the one module [`LIBRARY`].
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
-use super::Checker;
-use super::lookup::Named;
-use super::traits::{Trait, TraitImpl};
-use super::types::{BOOL, DefinitionId, Head, OPTION, RESULT, Type};
+use super::types::{BOOL, DefinitionId, OPTION, RESULT, TypeHead};
 use crate::error::{Position, Result, Span};
-use crate::syntax::{Alias, Definition, File, Function, Impl, ImplKind, Import, Module, ModuleId, Origin, ROOT};
+use crate::syntax::{
+    self, Alias, Definition, File, Function, Impl, ImplKind, Import, Module, ModuleId, Origin, ROOT, Variant,
+};
 
-/// The most types and `impl` blocks in a file. Some lookups go through all of them.
+/// The maximum number of types, modules and `impl` blocks in a file. Some lookups scan all of them.
 const TYPES_MAX: usize = 400;
-
-/// Each derive that needs another trait, with that trait.
-const SUPERTRAITS: [(&str, &str); 5] =
-    [("Copy", "Clone"), ("Eq", "PartialEq"), ("PartialOrd", "PartialEq"), ("Ord", "Eq"), ("Ord", "PartialOrd")];
 
 /// The module that has all items of the library.
 pub(super) const LIBRARY: ModuleId = Position::HIDDEN;
 
-pub(super) struct Item<'a, T> {
+/// The syntax of an item, and whether it comes from the library or from user code.
+pub(super) struct ItemRef<'a, T> {
     pub(super) syntax: &'a T,
     pub(super) is_library: bool,
 }
 
-impl<T> Clone for Item<'_, T> {
+// A derive would require `T: Clone`.
+impl<T> Clone for ItemRef<'_, T> {
     fn clone(&self) -> Self {
         *self
     }
 }
 
-impl<T> Copy for Item<'_, T> {}
+impl<T> Copy for ItemRef<'_, T> {}
 
-/// The items of the library, and then those of the store.
+/// What a name refers to.
+#[derive(Clone, Copy)]
+pub(super) enum Resolution<'a> {
+    Definition(DefinitionId),
+    Alias(ItemRef<'a, Alias>),
+    Function(ItemRef<'a, Function>),
+    Trait(Trait<'a>),
+    Variant(DefinitionId, &'a Variant),
+    Module(ModuleId),
+    /// A module of another crate, identified by the last segment of its path.
+    ForeignModule(&'a str),
+    /// An item of another crate that the library lacks.
+    Foreign(&'a str),
+}
+
+/// The declaration of a trait. Two traits with the same name in different modules are not equal.
+#[derive(Clone, Copy)]
+pub(super) struct Trait<'a> {
+    pub(super) name: &'a str,
+    pub(super) block: &'a Impl,
+    pub(super) is_library: bool,
+}
+
+impl PartialEq for Trait<'_> {
+    fn eq(&self, other: &Self) -> bool {
+        core::ptr::eq(self.block, other.block)
+    }
+}
+
+impl<'a> Trait<'a> {
+    /// Returns the trait that declares a function.
+    pub(super) fn declaring(function: ItemRef<'a, Function>) -> Option<Self> {
+        let block = function.syntax.owner.as_deref()?;
+        let ImplKind::Trait { name, .. } = &block.kind else { return None };
+        Some(Self { name, block, is_library: function.is_library })
+    }
+
+    /// Returns the name of a library trait, or `""` for a user trait. This keeps the built-in rules for a trait such as
+    /// `Clone` from applying to a user trait with the same name.
+    pub(super) fn library_name(self) -> &'a str {
+        if self.is_library { self.name } else { "" }
+    }
+
+    /// Returns the number of type parameters, not counting `Self`.
+    pub(super) fn arity(self) -> usize {
+        self.block.generics.names.len() - 1
+    }
+}
+
+/// An `impl` of a trait.
+#[derive(Clone, Copy)]
+pub(super) struct TraitImpl<'a> {
+    pub(super) block: ItemRef<'a, Impl>,
+    pub(super) trait_ref: Trait<'a>,
+    /// The type arguments of the trait, such as the `u8` in `impl From<u8> for Id`.
+    pub(super) arguments: &'a [syntax::Type],
+}
+
+/// The items of all files. In each list, the library's items come first.
 #[derive(Default)]
 pub(super) struct Items<'a> {
-    pub(super) definitions: Vec<Item<'a, Definition>>,
-    pub(super) aliases: Vec<Item<'a, Alias>>,
-    pub(super) functions: Vec<Item<'a, Function>>,
+    pub(super) definitions: Vec<ItemRef<'a, Definition>>,
+    pub(super) aliases: Vec<ItemRef<'a, Alias>>,
+    pub(super) functions: Vec<ItemRef<'a, Function>>,
     /// The `impl` blocks of traits.
     pub(super) impls: Vec<TraitImpl<'a>>,
     pub(super) modules: Vec<&'a Module>,
-    /// Those of the reader's file.
+    /// The imports of the file that the reader edits.
     pub(super) imports: &'a [Import],
+    /// The `pub` items of the file that the reader edits, each with its module.
     public_items: &'a [(ModuleId, Span)],
-    /// See [`File::stands_alone`].
-    pub(super) is_whole: bool,
-    names: BTreeMap<(ModuleId, &'a str), Named<'a>>,
+    /// Whether the reader's file is all that cargo would compile, and so must have every import and derive it needs.
+    pub(super) is_standalone: bool,
+    names: BTreeMap<(ModuleId, &'a str), Resolution<'a>>,
 }
 
 impl<'a> Items<'a> {
@@ -56,10 +115,12 @@ impl<'a> Items<'a> {
         for file in files {
             items.add(file)?;
         }
+
+        // `true`, `Some`, `Ok` and their counterparts can be named without their enum.
         for head in [BOOL, OPTION, RESULT] {
-            let Head::Named(id) = head else { continue };
+            let TypeHead::Named(id) = head else { continue };
             for variant in &items.definitions[id].syntax.variants {
-                items.names.insert((LIBRARY, &variant.name), Named::Variant(id, variant));
+                items.names.insert((LIBRARY, &variant.name), Resolution::Variant(id, variant));
             }
         }
         Ok(items)
@@ -74,83 +135,86 @@ impl<'a> Items<'a> {
         if file.origin == Origin::Reader {
             self.imports = &file.imports;
             self.public_items = &file.public_items;
-            self.is_whole = file.stands_alone;
+            self.is_standalone = file.stands_alone;
         }
         self.modules.extend(&file.modules);
+
         let module_of = |module| if is_library { LIBRARY } else { module };
         for syntax in &file.types {
-            self.define(module_of(syntax.module), &syntax.name, Named::Definition(self.definitions.len()), syntax.at)?;
-            self.definitions.push(Item { syntax, is_library });
+            let id = self.definitions.len();
+            self.define(module_of(syntax.module), &syntax.name, Resolution::Definition(id), syntax.at)?;
+            self.definitions.push(ItemRef { syntax, is_library });
         }
         for syntax in &file.aliases {
-            let alias = Item { syntax, is_library };
+            let alias = ItemRef { syntax, is_library };
             self.aliases.push(alias);
             if syntax.owner.is_none() {
-                self.define(module_of(syntax.module), &syntax.name, Named::Alias(alias), syntax.at)?;
+                self.define(module_of(syntax.module), &syntax.name, Resolution::Alias(alias), syntax.at)?;
             }
         }
         for syntax in &file.functions {
-            let function = Item { syntax, is_library };
+            let function = ItemRef { syntax, is_library };
             self.functions.push(function);
             if syntax.owner.is_none() {
-                self.define(module_of(syntax.module), &syntax.name, Named::Function(function), syntax.at)?;
+                self.define(module_of(syntax.module), &syntax.name, Resolution::Function(function), syntax.at)?;
             }
         }
         for block in &file.impls {
             if let ImplKind::Trait { name, module, .. } = &block.kind {
-                self.define(module_of(*module), name, Named::Trait(Trait { name, block, is_library }), block.at)?;
+                self.define(module_of(*module), name, Resolution::Trait(Trait { name, block, is_library }), block.at)?;
             }
         }
         Ok(())
     }
 
-    fn define(&mut self, module: ModuleId, name: &'a str, named: Named<'a>, at: Position) -> Result<()> {
-        match self.names.insert((module, name), named) {
+    fn define(&mut self, module: ModuleId, name: &'a str, resolution: Resolution<'a>, at: Position) -> Result<()> {
+        match self.names.insert((module, name), resolution) {
             Some(_) => Err(at.not_covered(&format!("two items with the name `{name}`"))),
             None => Ok(()),
         }
     }
 
     /// Returns the item that a module itself defines under this name.
-    pub(super) fn named(&self, module: ModuleId, name: &str) -> Option<Named<'a>> {
-        let names: &BTreeMap<(ModuleId, &str), Named<'a>> = &self.names;
+    pub(super) fn get(&self, module: ModuleId, name: &str) -> Option<Resolution<'a>> {
+        // Shorten the lifetime of the keys, so that `name` doesn't have to live for `'a`.
+        let names: &BTreeMap<(ModuleId, &str), Resolution<'a>> = &self.names;
         names.get(&(module, name)).copied()
     }
 
-    /// Returns the modules and the blocks with items that have this place, innermost first.
+    /// Returns the modules that enclose a position, innermost first. A block with items counts as a module.
     pub(super) fn modules_around(&self, at: Position) -> impl Iterator<Item = &'a Module> {
         self.modules.iter().copied().filter(move |module| module.span.contains(at))
     }
 
-    /// Whether code at `user` may use the item at `item`, which is in this module.
-    pub(super) fn is_visible(&self, module: ModuleId, item: Position, user: Position) -> bool {
+    /// Whether code at `use_site` may use the item that `module` defines at `item`.
+    pub(super) fn is_visible(&self, module: ModuleId, item: Position, use_site: Position) -> bool {
         module == ROOT
-            || self.modules_around(user).any(|around| around.id == module)
+            || self.modules_around(use_site).any(|around| around.id == module)
             || self.public_items.iter().any(|(parent, span)| *parent == module && span.contains(item))
     }
 
-    /// Returns all functions with this name, those of the store first.
-    pub(super) fn functions(&self, name: &str) -> impl Iterator<Item = Item<'a, Function>> {
+    /// Returns all functions and methods with this name, starting with those of user code.
+    pub(super) fn functions_named(&self, name: &str) -> impl Iterator<Item = ItemRef<'a, Function>> {
         self.functions.iter().rev().filter(move |function| function.syntax.name == name).copied()
     }
 
-    /// Returns a function of the library that is in no `impl`.
-    pub(super) fn library_function(&self, name: &str) -> Result<Item<'a, Function>> {
-        match self.named(LIBRARY, name) {
-            Some(Named::Function(function)) => Ok(function),
+    /// Returns a free function of the library.
+    pub(super) fn library_function(&self, name: &str) -> Result<ItemRef<'a, Function>> {
+        match self.get(LIBRARY, name) {
+            Some(Resolution::Function(function)) => Ok(function),
             _ => Err(Position::HIDDEN.error(format!("the library has no function `{name}`"))),
         }
     }
 
-    /// Whether this is the library's type with that name.
-    pub(super) fn is_library_type(&self, head: Head, name: &str) -> bool {
-        !self.is_own(head) && self.definition(head).is_some_and(|definition| definition.name == name)
+    /// Whether `head` is the library's type called `name`.
+    pub(super) fn is_library_type(&self, head: TypeHead, name: &str) -> bool {
+        !self.is_user_type(head) && self.definition(head).is_some_and(|definition| definition.name == name)
     }
 
-    /// Returns an alias such as `Process::Message`.
-    pub(super) fn exported(&self, name: &str) -> Option<Item<'a, Alias>> {
-        match self.named(ROOT, name).or_else(|| self.named(LIBRARY, name))? {
-            Named::Alias(alias) => Some(alias),
+    /// Returns an alias such as `Process::Message`, which the parser adds so that the library can name a user type.
+    pub(super) fn exported_alias(&self, name: &str) -> Option<ItemRef<'a, Alias>> {
+        match self.get(ROOT, name).or_else(|| self.get(LIBRARY, name))? {
+            Resolution::Alias(alias) => Some(alias),
             _ => None,
         }
     }
@@ -161,18 +225,22 @@ impl<'a> Items<'a> {
         self.aliases.iter().map(|alias| alias.syntax).find(|alias| is_in_block(alias) && alias.name == name)
     }
 
-    pub(super) fn definition(&self, head: Head) -> Option<&'a Definition> {
-        if let Head::Named(id) = head { Some(self.definitions[id].syntax) } else { None }
+    pub(super) fn definition(&self, head: TypeHead) -> Option<&'a Definition> {
+        if let TypeHead::Named(id) = head { Some(self.definitions[id].syntax) } else { None }
     }
 
-    /// Whether the store defines this type. Then all of its methods are known.
-    pub(super) fn is_own(&self, head: Head) -> bool {
-        matches!(head, Head::Named(id) if !self.definitions[id].is_library)
+    /// Whether `head` is a struct or an enum that user code defines.
+    pub(super) fn is_user_type(&self, head: TypeHead) -> bool {
+        matches!(head, TypeHead::Named(id) if !self.definitions[id].is_library)
     }
 
+    /// Returns the position of the type that implements `Process` or `Crdt`, or else the start of the file.
     pub(super) fn process_position(&self) -> Position {
-        let aliases = ["Process::Self", "Crdt::Self"].map(|name| self.exported(name));
-        aliases.into_iter().flatten().find(|alias| !alias.is_library).map_or(Position::START, |alias| alias.syntax.at)
+        ["Process::Self", "Crdt::Self"]
+            .into_iter()
+            .filter_map(|name| self.exported_alias(name))
+            .find(|alias| !alias.is_library)
+            .map_or(Position::START, |alias| alias.syntax.at)
     }
 }
 
@@ -183,63 +251,21 @@ fn expect_few_types(file: &File) -> Result<()> {
     Ok(())
 }
 
-/// Checks that no method hides another one of the same type.
+/// Rejects two methods with the same name in one block, or in two unconditional inherent `impl` blocks of one type.
 fn expect_distinct_methods(file: &File) -> Result<()> {
-    let is_inherent = |block: &Impl| {
+    let is_unconditional = |block: &Impl| {
         matches!(block.kind, ImplKind::Inherent) && block.generics.bounds.is_empty() && !block.ty.has_arguments()
     };
     for (index, function) in file.functions.iter().enumerate() {
         let Some(block) = &function.owner else { continue };
-        let is_rival = |earlier: &Function| {
+        let conflicts_with = |earlier: &Function| {
             let has_same_type = earlier.module == function.module && earlier.owner_name() == function.owner_name();
             earlier.is_in(block)
-                || (has_same_type && is_inherent(block) && earlier.owner.as_deref().is_some_and(is_inherent))
+                || (has_same_type && is_unconditional(block) && earlier.owner.as_deref().is_some_and(is_unconditional))
         };
-        if file.functions[..index].iter().any(|earlier| earlier.name == function.name && is_rival(earlier)) {
+        if file.functions[..index].iter().any(|earlier| earlier.name == function.name && conflicts_with(earlier)) {
             return Err(function.at.error(format!("duplicate definitions with name `{}`", function.name)));
         }
     }
     Ok(())
-}
-
-impl Checker<'_> {
-    /// Checks that the store's types are finite, and that their fields allow their derives.
-    pub(super) fn check_definitions(&mut self) -> Result<()> {
-        for id in 0..self.items.definitions.len() {
-            if !self.items.definitions[id].is_library {
-                self.check_definition(id)?;
-            }
-        }
-        Ok(())
-    }
-
-    fn check_definition(&mut self, id: DefinitionId) -> Result<()> {
-        let definition = self.items.definitions[id].syntax;
-        let ty = Head::Named(id).of(&self.types.several(definition.generics.names.len()));
-        // A generic type may need other arguments than `()`. It is checked again wherever a value of it is made.
-        let example = Head::Named(id).of(&vec![Type::unit(); definition.generics.names.len()]);
-        if let Err(error) = self.layout(&example)
-            && (definition.generics.names.is_empty() || self.types.is_exhausted())
-        {
-            return Err(error.or_at(definition.at));
-        }
-        let has_default = definition.variants.iter().any(|variant| variant.is_default);
-        if definition.derives("Default") && !has_default {
-            return Err(definition.at.error("to derive `Default`, mark one variant with `#[default]`"));
-        }
-        for (derive, needed) in SUPERTRAITS {
-            if definition.derives(derive) {
-                self.expect_trait(&ty, self.library_trait(needed)?, definition.at)?;
-            }
-        }
-        for variant in &definition.variants {
-            let types = self.field_types(&ty, variant)?;
-            for name in definition.derives.iter().filter(|name| *name != "Default" || variant.is_default) {
-                for (field, ty) in variant.fields.iter().zip(&types) {
-                    self.expect_trait(ty, self.library_trait(name)?, field.ty.at)?;
-                }
-            }
-        }
-        Ok(())
-    }
 }

@@ -1,20 +1,20 @@
 //! Finds the item that a path names, through modules and imports (The Rust Reference, "Name resolution").
 //!
-//! The library is one module behind all others, like Rust's prelude. So a name of the file hides the library's, and the
-//! modules of `std` count only where two of them have the same name: the library writes `fmt::Result` as `fmt_Result`.
+//! The library, which stands in for `std` and `kvs-zoo`, is a single flat module that is searched last, like Rust's
+//! prelude. A user item therefore shadows a library item, and the modules in a path such as `std::cmp::max` are mostly
+//! ignored. Where two items of `std` share a name, the library adds a prefix: it calls `fmt::Result` `fmt_Result`.
 
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::Checker;
-use super::items::{Item, Items, LIBRARY};
-use super::traits::Trait;
-use super::types::{DefinitionId, Unifier};
+use super::TypeChecker;
+use super::items::{Items, LIBRARY, Resolution};
+use super::types::{Type, Unifier};
 use crate::error::{Position, Result};
-use crate::syntax::{Alias, Function, Import, Module, ModuleId, Path, ROOT, Root, Variant};
+use crate::syntax::{Import, ModuleId, Path, ROOT, Root, Variant};
 
-/// The library's names that a whole file has to import, by their modules.
-const HOMES: [(&str, &[&str]); 11] = [
+/// The library's names that a standalone file has to import, grouped by the module to import them from.
+const REQUIRED_IMPORTS: [(&str, &[&str]); 11] = [
     ("kvs_zoo::lattice", &["DomPair", "Dot", "MapUnion", "Max", "Pair", "ReplicaId", "SetUnion"]),
     (
         "kvs_zoo::status",
@@ -43,8 +43,8 @@ const HOMES: [(&str, &[&str]); 11] = [
     ("std::str", &["FromStr"]),
 ];
 
-/// The names in the preludes of `std` and of the zoo that the library lacks.
-const MISSING: [&str; 12] = [
+/// The names in the preludes of `std` and `kvs-zoo` that the library lacks.
+const UNSUPPORTED_PRELUDE: [&str; 12] = [
     "Cluster",
     "Drop",
     "Error",
@@ -58,27 +58,13 @@ const MISSING: [&str; 12] = [
     "hunt",
     "size_of",
 ];
-/// The modules of `std` whose items only share their names with the library's.
-const FOREIGN_MODULES: [&str; 4] = ["atomic", "io", "ptr", "sync"];
 
-/// The meaning of a name.
-#[derive(Clone, Copy)]
-pub(super) enum Named<'a> {
-    Definition(DefinitionId),
-    Alias(Item<'a, Alias>),
-    Function(Item<'a, Function>),
-    Trait(Trait<'a>),
-    Variant(DefinitionId, &'a Variant),
-    Module(ModuleId),
-    /// A module of another crate, by its last name.
-    ForeignModule(&'a str),
-    /// An item of another crate that the library lacks.
-    Foreign(&'a str),
-}
+/// The modules of `std` that must not resolve to the library. For example, `atomic::Ordering` is not its `Ordering`.
+const UNSUPPORTED_MODULES: [&str; 4] = ["atomic", "io", "ptr", "sync"];
 
-/// The kind of item that can stand at a place. Rust allows one name for several kinds.
+/// The kind of item that the context of a name calls for. In Rust, items of different kinds can share a name.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Wanted {
+pub(super) enum NameKind {
     Module,
     /// A type or a trait.
     Type,
@@ -89,49 +75,71 @@ pub(super) enum Wanted {
     Function,
 }
 
-impl Wanted {
-    /// Returns the kind of a name that is followed by `::`.
+impl NameKind {
+    /// Guesses from its capitalization whether a name before `::` is a type or a module.
     fn before_colons(name: &str) -> Self {
         if name.starts_with(char::is_uppercase) { Self::Type } else { Self::Module }
     }
 }
 
-impl<'a> Checker<'a> {
-    /// Finds `name`, which follows the modules of a path that is written at `at`.
-    pub(super) fn find(
+/// The set of names that a failed lookup searched. The editor draws its suggestions from the same set.
+#[derive(Clone, Copy)]
+pub(super) enum Namespace<'t, 'a> {
+    /// The variables and items that an expression can name without a prefix.
+    Scope,
+    /// The types in scope.
+    Types,
+    /// The fields and methods that can follow a `.`.
+    Members(&'t Type),
+    /// The variants and associated items that can follow a `::`.
+    Associated(&'t Type),
+    /// The fields between the braces of a struct literal or a struct pattern.
+    Fields(&'t Type, &'a Variant),
+}
+
+impl<'a> TypeChecker<'a> {
+    /// Resolves `name`, the first segment of `path` after its modules, in the scope at `at`.
+    ///
+    /// Returns `None` for an unknown name, or an error if there is more to say, such as which import is missing.
+    pub(super) fn lookup_name(
         &self,
         path: &'a Path,
         name: &'a str,
-        wanted: Wanted,
+        kind: NameKind,
         is_in_library: bool,
         at: Position,
-    ) -> Result<Option<Named<'a>>> {
-        let mut search = Search { items: &self.items, types: &self.types, open_imports: Vec::new() };
+    ) -> Result<Option<Resolution<'a>>> {
         if path.root == Root::Expansion || (is_in_library && path.modules.is_empty()) {
-            return Ok(self.items.named(LIBRARY, name));
+            return Ok(self.items.get(LIBRARY, name));
         }
-        if let Some(named) = search.path(&path.modules, name, wanted, at) {
-            return match named {
-                Named::Foreign(name) => Err(at.not_covered(&format!("`{name}`"))),
-                named => Ok(Some(named)),
+
+        let mut resolver = NameResolver { items: &self.items, types: &self.types, import_stack: Vec::new() };
+        if let Some(resolution) = resolver.resolve_path(&path.modules, name, kind, at) {
+            return match resolution {
+                Resolution::Foreign(name) => Err(at.not_covered(&format!("`{name}`"))),
+                resolution => Ok(Some(resolution)),
             };
         }
         if !path.modules.is_empty() {
             return Ok(None);
         }
-        if self.items.is_whole
-            && let Some(home) = home_of(name)
+
+        // User code neither defines nor imports the name, so only the prelude is left.
+        if self.items.is_standalone
+            && let Some(source) = import_path(name)
         {
-            return Err(at.error(format!("cannot find `{name}` in this scope; add `use {home}::{name};`")));
+            return Err(at.error(format!("cannot find `{name}` in this scope; add `use {source}::{name};`")));
         }
-        if MISSING.contains(&name) {
+        if UNSUPPORTED_PRELUDE.contains(&name) {
             return Err(at.not_covered(&format!("`{name}`")));
         }
-        let found = search.in_library(name);
-        let may_be_of_std = wanted == Wanted::Type && is_camel_case(name);
+        let found = resolver.find_in_library(name);
+
+        // An import such as `std::rc::*` may provide a type that the library lacks.
+        let may_be_std_type = kind == NameKind::Type && is_camel_case(name);
         let is_std_glob =
             |import: &Import| import.name.is_none() && import.path.first().is_some_and(|root| root == "std");
-        if found.is_none() && may_be_of_std && self.items.imports.iter().any(is_std_glob) {
+        if found.is_none() && may_be_std_type && self.items.imports.iter().any(is_std_glob) {
             return Err(at.error(format!("cannot find `{name}` in this scope, or the interpreter doesn't cover it")));
         }
         Ok(found)
@@ -142,95 +150,115 @@ fn is_camel_case(name: &str) -> bool {
     name.starts_with(char::is_uppercase) && name.contains(char::is_lowercase) && !name.contains('_')
 }
 
-fn home_of(name: &str) -> Option<&'static str> {
-    let (home, _) = HOMES.iter().find(|(_, names)| names.contains(&name))?;
-    Some(home)
+/// Returns the module from which a library item has to be imported, if it needs an import.
+fn import_path(name: &str) -> Option<&'static str> {
+    let (source, _) = REQUIRED_IMPORTS.iter().find(|(_, names)| names.contains(&name))?;
+    Some(source)
 }
 
-struct Search<'s, 'a> {
+/// The state of one search through modules and imports.
+struct NameResolver<'s, 'a> {
     items: &'s Items<'a>,
-    /// It counts the work, and so ends a search through a tangle of imports.
+    /// Holds the work budget, which ends the search if the imports are too tangled.
     types: &'s Unifier,
-    /// The imports whose own paths are being followed. None of them can depend on itself.
-    open_imports: Vec<&'a Import>,
+    /// The imports that are being resolved, innermost last. The search skips them, so that it can't run in a cycle.
+    import_stack: Vec<&'a Import>,
 }
 
-impl<'a> Search<'_, 'a> {
-    fn path(&mut self, prefix: &'a [String], name: &'a str, wanted: Wanted, at: Position) -> Option<Named<'a>> {
-        let Some((last, before)) = prefix.split_last() else { return self.first_name(name, wanted, at) };
-        let owner = self.owner(before, last, at)?;
-        self.member(owner, name, wanted)
+impl<'a> NameResolver<'_, 'a> {
+    /// Resolves `prefix::name`.
+    fn resolve_path(
+        &mut self,
+        prefix: &'a [String],
+        name: &'a str,
+        kind: NameKind,
+        at: Position,
+    ) -> Option<Resolution<'a>> {
+        let Some((last, before)) = prefix.split_last() else { return self.resolve_first_segment(name, kind, at) };
+        let owner = self.resolve_owner(before, last, at)?;
+        self.resolve_member(owner, name, kind)
     }
 
-    /// Finds a module or an enum.
-    fn owner(&mut self, prefix: &'a [String], name: &'a str, at: Position) -> Option<Named<'a>> {
-        match (self.path(prefix, name, Wanted::before_colons(name), at), Wanted::before_colons(name)) {
-            (None, Wanted::Module) => Some(Named::ForeignModule(name)),
-            (None, _) => self.in_library(name),
+    /// Resolves `prefix::name` as the module or enum before another `::`. An unknown module is assumed to be foreign.
+    fn resolve_owner(&mut self, prefix: &'a [String], name: &'a str, at: Position) -> Option<Resolution<'a>> {
+        let kind = NameKind::before_colons(name);
+        match (self.resolve_path(prefix, name, kind, at), kind) {
+            (None, NameKind::Module) => Some(Resolution::ForeignModule(name)),
+            (None, _) => self.find_in_library(name),
             (found, _) => found,
         }
     }
 
-    /// Looks in the blocks around a place, and then in its module.
-    fn first_name(&mut self, name: &'a str, wanted: Wanted, at: Position) -> Option<Named<'a>> {
-        match (name, wanted) {
-            ("crate", _) => return Some(Named::Module(ROOT)),
-            ("self", Wanted::Module) => return Some(Named::Module(self.enclosing_module(at, 0))),
-            ("super", _) => return Some(Named::Module(self.enclosing_module(at, 1))),
-            ("std" | "core" | "alloc" | "kvs_zoo", Wanted::Module) => return Some(Named::ForeignModule(name)),
+    /// Resolves the first segment of a path: in the blocks around `at`, and then in the enclosing module.
+    fn resolve_first_segment(&mut self, name: &'a str, kind: NameKind, at: Position) -> Option<Resolution<'a>> {
+        match (name, kind) {
+            ("crate", _) => return Some(Resolution::Module(ROOT)),
+            ("self", NameKind::Module) => return Some(Resolution::Module(self.enclosing_module(at, 0))),
+            ("super", _) => return Some(Resolution::Module(self.enclosing_module(at, 1))),
+            ("std" | "core" | "alloc" | "kvs_zoo", NameKind::Module) => return Some(Resolution::ForeignModule(name)),
             _ => {}
         }
+
         for module in self.items.modules_around(at) {
-            let found = self.in_module(module.id, name, wanted);
+            let found = self.find_in_module(module.id, name, kind);
+            // A block sees the names around it, but a `mod` doesn't.
             if found.is_some() || module.name.is_some() {
                 return found;
             }
         }
-        self.in_module(ROOT, name, wanted)
+        self.find_in_module(ROOT, name, kind)
     }
 
-    /// Returns the `mod` that has this place, or the one that is so many levels further out.
+    /// Returns the `mod` around a position, after going up `levels` times as `super` does.
     fn enclosing_module(&self, at: Position, levels: usize) -> ModuleId {
-        let mut named = self.items.modules_around(at).filter(|module| module.name.is_some());
-        named.nth(levels).map_or(ROOT, |module| module.id)
+        self.items
+            .modules_around(at)
+            .filter(|module| module.name.is_some())
+            .nth(levels)
+            .map_or(ROOT, |module| module.id)
     }
 
-    fn member(&mut self, owner: Named<'a>, name: &'a str, wanted: Wanted) -> Option<Named<'a>> {
+    /// Resolves `owner::name`.
+    fn resolve_member(&mut self, owner: Resolution<'a>, name: &'a str, kind: NameKind) -> Option<Resolution<'a>> {
         match owner {
-            Named::Module(id) if name == "super" => Some(Named::Module(self.enclosing_module(id, 1))),
-            Named::Module(id) => self.in_module(id, name, wanted),
-            Named::Definition(id) if !matches!(wanted, Wanted::Module | Wanted::Type) => {
+            Resolution::Module(id) if name == "super" => Some(Resolution::Module(self.enclosing_module(id, 1))),
+            Resolution::Module(id) => self.find_in_module(id, name, kind),
+            Resolution::Definition(id) if !matches!(kind, NameKind::Module | NameKind::Type) => {
                 let variants = &self.items.definitions[id].syntax.variants;
                 self.types.charge_for_search(variants.len());
-                Some(Named::Variant(id, variants.iter().find(|variant| variant.name == name)?))
+                Some(Resolution::Variant(id, variants.iter().find(|variant| variant.name == name)?))
             }
-            Named::ForeignModule(_) if wanted == Wanted::Module => Some(Named::ForeignModule(name)),
-            Named::ForeignModule(module) if FOREIGN_MODULES.contains(&module) => Some(Named::Foreign(name)),
-            Named::ForeignModule(module) => {
-                let found = self.in_library(&format!("{module}_{name}")).or_else(|| self.in_library(name));
-                found.or(Some(Named::Foreign(name)))
+            Resolution::ForeignModule(_) if kind == NameKind::Module => Some(Resolution::ForeignModule(name)),
+            Resolution::ForeignModule(module) if UNSUPPORTED_MODULES.contains(&module) => {
+                Some(Resolution::Foreign(name))
             }
-            Named::Foreign(_) => Some(owner),
+            Resolution::ForeignModule(module) => {
+                let found = self.find_in_library(&format!("{module}_{name}")).or_else(|| self.find_in_library(name));
+                found.or(Some(Resolution::Foreign(name)))
+            }
+            Resolution::Foreign(_) => Some(owner),
             _ => None,
         }
     }
 
-    fn in_library(&self, name: &str) -> Option<Named<'a>> {
-        match self.items.named(LIBRARY, name)? {
-            Named::Function(function) if !function.syntax.is_public => None,
-            named => Some(named),
+    fn find_in_library(&self, name: &str) -> Option<Resolution<'a>> {
+        match self.items.get(LIBRARY, name)? {
+            Resolution::Function(function) if !function.syntax.is_public => None,
+            resolution => Some(resolution),
         }
     }
 
-    /// An item of the module hides an import by name, and that hides an import with `*`.
-    fn in_module(&mut self, id: ModuleId, name: &'a str, wanted: Wanted) -> Option<Named<'a>> {
-        // Privacy decides what a `*` imports. Elsewhere it only forbids, which is left to rustc.
-        let glob = self.open_imports.last().filter(|import| import.name.is_none()).map(|import| import.at);
+    /// Looks for a name in a module. The module's own items shadow named imports, which shadow glob imports.
+    fn find_in_module(&mut self, id: ModuleId, name: &'a str, kind: NameKind) -> Option<Resolution<'a>> {
+        // Privacy is checked only for glob imports, where it affects what a name means. Other privacy errors
+        // are left to rustc.
+        let glob = self.import_stack.last().filter(|import| import.name.is_none()).map(|import| import.at);
         let items = self.items;
         let is_visible = move |item| glob.is_none_or(|glob| items.is_visible(id, item, glob));
-        if let Some((item, at)) = self.item(id, name, wanted) {
+        if let Some((item, at)) = self.find_item(id, name, kind) {
             return is_visible(at).then_some(item);
         }
+
         self.types.charge_for_search(items.imports.len());
         let imports = || items.imports.iter().filter(move |import| import.module == id);
         let by_name = imports().filter(|import| import.name.as_deref() == Some(name));
@@ -238,66 +266,70 @@ impl<'a> Search<'_, 'a> {
         by_name
             .chain(globs)
             .filter(|import| is_visible(import.at))
-            .find_map(|import| self.through(import, name, wanted))
+            .find_map(|import| self.follow_import(import, name, kind))
     }
 
-    /// Returns an item of the module itself, and its place.
-    fn item(&self, id: ModuleId, name: &str, wanted: Wanted) -> Option<(Named<'a>, Position)> {
-        if wanted == Wanted::Module {
-            let is_meant = |module: &&&Module| module.parent == id && module.name.as_deref() == Some(name);
-            let module = self.items.modules.iter().find(is_meant)?;
-            return Some((Named::Module(module.id), module.span.start));
+    /// Returns an item that the module itself defines, and its position.
+    fn find_item(&self, id: ModuleId, name: &str, kind: NameKind) -> Option<(Resolution<'a>, Position)> {
+        if kind == NameKind::Module {
+            let module =
+                self.items.modules.iter().find(|module| module.parent == id && module.name.as_deref() == Some(name))?;
+            return Some((Resolution::Module(module.id), module.span.start));
         }
-        let named = self.items.named(id, name)?;
-        let wants_value = matches!(wanted, Wanted::Value | Wanted::Function);
-        let (fits, at) = match named {
-            Named::Function(function) => (wants_value, function.syntax.at),
-            Named::Definition(id) => {
+
+        let resolution = self.items.get(id, name)?;
+        let wants_value = matches!(kind, NameKind::Value | NameKind::Function);
+        let (fits, at) = match resolution {
+            Resolution::Function(function) => (wants_value, function.syntax.at),
+            Resolution::Definition(id) => {
                 let definition = self.items.definitions[id].syntax;
                 (!wants_value || definition.is_value(), definition.at)
             }
-            Named::Alias(alias) => (!wants_value, alias.syntax.at),
-            Named::Trait(found) => (!wants_value, found.block.at),
+            Resolution::Alias(alias) => (!wants_value, alias.syntax.at),
+            Resolution::Trait(found) => (!wants_value, found.block.at),
             _ => return None,
         };
-        fits.then_some((named, at))
+        fits.then_some((resolution, at))
     }
 
-    fn through(&mut self, import: &'a Import, name: &'a str, wanted: Wanted) -> Option<Named<'a>> {
-        let is_open = self.open_imports.iter().any(|open| core::ptr::eq(*open, import));
-        if is_open || !self.types.may_visit(self.open_imports.len().try_into().ok()?) {
+    /// Looks for a name through one import.
+    fn follow_import(&mut self, import: &'a Import, name: &'a str, kind: NameKind) -> Option<Resolution<'a>> {
+        let is_open = self.import_stack.iter().any(|open| core::ptr::eq(*open, import));
+        if is_open || !self.types.may_visit(self.import_stack.len().try_into().ok()?) {
             return None;
         }
+
         let (last, prefix) = import.path.split_last()?;
-        self.open_imports.push(import);
+        self.import_stack.push(import);
         let found = match import.name {
-            Some(_) => self.path(prefix, last, wanted, import.at),
-            None => self.through_glob(prefix, last, name, wanted, import.at),
+            Some(_) => self.resolve_path(prefix, last, kind, import.at),
+            None => self.follow_glob(prefix, last, name, kind, import.at),
         };
-        self.open_imports.pop();
+        self.import_stack.pop();
         found
     }
 
-    fn through_glob(
+    /// Looks for a name through `use prefix::last::*`.
+    fn follow_glob(
         &mut self,
         prefix: &'a [String],
         last: &'a str,
         name: &'a str,
-        wanted: Wanted,
+        kind: NameKind,
         at: Position,
-    ) -> Option<Named<'a>> {
-        // No enum has a module or a type inside, and skipping them keeps the search short.
-        if Wanted::before_colons(last) == Wanted::Type && matches!(wanted, Wanted::Module | Wanted::Type) {
+    ) -> Option<Resolution<'a>> {
+        // An enum contains no modules or types. Skipping its import keeps the search short.
+        if NameKind::before_colons(last) == NameKind::Type && matches!(kind, NameKind::Module | NameKind::Type) {
             return None;
         }
-        match self.owner(prefix, last, at)? {
-            // The library has one namespace, so a `*` finds only the names that are known to be in its module.
-            Named::ForeignModule(module) if home_of(name).is_some_and(|home| home.ends_with(module)) => {
-                self.in_library(name)
+        match self.resolve_owner(prefix, last, at)? {
+            // The library is flat, so a glob finds only the names that are known to belong to the imported module.
+            Resolution::ForeignModule(module) if import_path(name).is_some_and(|source| source.ends_with(module)) => {
+                self.find_in_library(name)
             }
-            Named::ForeignModule(module) => self.in_library(&format!("{module}_{name}")),
-            Named::Foreign(_) => None,
-            owner => self.member(owner, name, wanted),
+            Resolution::ForeignModule(module) => self.find_in_library(&format!("{module}_{name}")),
+            Resolution::Foreign(_) => None,
+            owner => self.resolve_member(owner, name, kind),
         }
     }
 }

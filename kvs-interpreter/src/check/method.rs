@@ -1,138 +1,267 @@
-//! The lookup of methods and associated functions (The Rust Reference, "Method-call expressions").
+//! Looks up methods and associated functions (The Rust Reference, "Method-call expressions").
+//!
+//! A lookup first collects all visible functions with the right name as candidates, inherent methods before trait
+//! methods. It then dereferences the receiver step by step, and picks the first candidate whose `self` fits.
+//!
+//! Generic code is checked with concrete types, but must call the same methods as under rustc, which sees only the
+//! bounds of a type parameter. So several rules differ if the receiver's type stands for a type parameter.
 
 use alloc::vec::Vec;
 
 use super::call::Callee;
-use super::items::Item;
-use super::names::Namespace;
-use super::place::{Access, Typed};
-use super::traits::{OWN_ITERATOR, Trait};
-use super::types::{Head, ITERATOR, MUTABLE, RANGE, SHARED, SLICE, STR, Type};
-use super::{Checker, Instance};
+use super::items::{ItemRef, Trait};
+use super::lookup::Namespace;
+use super::place::{PlaceBase, TypedExpr};
+use super::types::{ITERATOR, MUT_REF, RANGE, SLICE, STR, Type, TypeHead};
+use super::{FnInstance, TypeChecker};
 use crate::error::{Position, Result};
 use crate::program::Expr;
 use crate::syntax::{self, ExprKind, Function, FunctionKind, ImplKind, Mutability, Segment};
 
-/// The adapters after which an iterator doesn't know its length.
+/// The adapters whose result is not an `ExactSizeIterator`, and so has no `len`.
 const INEXACT_ADAPTERS: [&str; 8] =
     ["chain", "filter", "filter_map", "flat_map", "flatten", "map_while", "skip_while", "take_while"];
 
-/// A function that a call may mean, with fresh type variables.
-struct Candidate<'a> {
-    instance: Instance<'a>,
-    /// The type of its `self` in a method call, and otherwise that of its block.
+/// The syntax with which a call names its function.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum LookupMode {
+    /// `receiver.name(…)`
+    MethodCall,
+    /// `Type::name(…)`
+    Path,
+}
+
+/// A function that a call may refer to, with fresh inference variables as its type arguments.
+struct MethodCandidate<'a> {
+    instance: FnInstance<'a>,
+    /// The type to match: the type of the `self` parameter for a method call, or `Self` for a path.
     ty: Type,
 }
 
-/// The order in which kinds of function are tried.
+/// The kinds of candidates, in the order in which they are tried.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Rank {
+enum MethodRank {
     /// A method of `Process` or `Crdt`, if the library calls it.
     Handler,
     Inherent,
-    OfTrait,
+    Trait,
 }
 
-/// Whether a function is in a trait, or in an `impl<T> T`.
-pub(super) fn is_blanket(function: &Function) -> bool {
-    function.generics.names.iter().any(|name| Some(name.as_str()) == function.owner_name())
-}
+/// Method calls and lookup.
+impl<'a> TypeChecker<'a> {
+    /// Checks `receiver_syntax.method(given…)`.
+    pub(super) fn check_method_call(
+        &mut self,
+        receiver_syntax: &'a syntax::Expr,
+        method: &'a Segment,
+        given: &'a [syntax::Expr],
+        hint: &Type,
+        at: Position,
+    ) -> Result<TypedExpr<'a>> {
+        let receiver = self.infer_expr(receiver_syntax)?;
+        let owner = self.resolve_type(&self.types.peel_shared_refs(&receiver.ty), at)?;
 
-/// Candidates.
-impl<'a> Checker<'a> {
-    /// Returns None if the current function can't call this one. `is_generic` says that the type is a type parameter.
-    fn rank(&self, Item { syntax, is_library }: Item<'a, Function>, is_generic: bool) -> Option<Rank> {
-        let is_in_library = self.body.scope.is_library;
-        let (rank, is_visible) = match (&syntax.owner.as_ref()?.kind, is_library) {
-            // The call names the function of the trait, and is dispatched later.
-            (ImplKind::Of(_), _) => return None,
-            (ImplKind::Entry(_), _) => (if is_in_library { Rank::Handler } else { Rank::OfTrait }, true),
-            (ImplKind::Inherent, true) => (Rank::Inherent, syntax.is_public || is_in_library),
-            (ImplKind::Trait { .. }, true) => (Rank::OfTrait, syntax.is_public || is_in_library),
-            // Where generic code calls `max` or `merge`, it means that of the trait.
-            (ImplKind::Inherent, false) => (Rank::Inherent, self.body.is_entry || !(is_in_library || is_generic)),
-            (ImplKind::Trait { .. }, false) => (Rank::OfTrait, !is_in_library),
-        };
-        is_visible.then_some(rank)
+        // `into_iter` has built-in rules, except on a user type that isn't an iterator itself.
+        let is_user_type = self.items.is_user_type(self.types.peel_refs(&owner).head);
+        if method.name == "into_iter"
+            && given.is_empty()
+            && (!is_user_type || self.is_user_iterator(&self.types.peel_refs(&owner)))
+        {
+            return self.iterator_over(receiver, at);
+        }
+        // All iterators share one type in the interpreter, so only the syntax shows whether rustc would allow `len`.
+        if method.name == "len" && owner.head == ITERATOR && has_inexact_adapter(receiver_syntax) {
+            return Err(at.error("no method named `len` found for this iterator; write `.count()`"));
+        }
+
+        let (callee, receiver) = self.lookup_method(receiver, &method.name, at).inspect_err(|_| {
+            self.suggest_for_method(receiver_syntax, &owner, method);
+            self.note_unknown_name(&method.name, at, Namespace::Members(&owner));
+        })?;
+        let callee = self.with_turbofish(callee, method)?;
+        // The receiver may determine the type of a parameter through a bound, as a map does for the key in `get`.
+        if !given.is_empty() {
+            self.solve_pending()?;
+        }
+
+        self.apply_hint(&callee.result, hint);
+        let mut arguments = self.check_arguments(given, &callee.parameters[1..], at)?;
+        arguments.insert(0, receiver);
+        self.finish_call(callee, arguments, at)
     }
 
-    fn candidates(&mut self, owner: &Type, name: &str, by_receiver: bool, at: Position) -> Result<Vec<Candidate<'a>>> {
-        self.types.charge_for_search(self.items.functions.len());
-        let is_generic = self.is_generic(owner);
-        let mut ranked: Vec<(Rank, Item<'a, Function>)> = Vec::new();
-        for function in self.items.functions(name) {
-            if let Some(rank) = self.rank(function, is_generic)
-                && (function.syntax.kind == FunctionKind::Method || !by_receiver)
-            {
-                ranked.insert(ranked.partition_point(|(earlier, _)| *earlier <= rank), (rank, function));
+    /// Emits the method call that an operator or a `for` loop stands for.
+    pub(super) fn call_operator_method(
+        &mut self,
+        receiver: TypedExpr<'a>,
+        name: &str,
+        operand: Option<TypedExpr<'a>>,
+        at: Position,
+    ) -> Result<TypedExpr<'a>> {
+        let (callee, receiver) = self.lookup_method(receiver, name, at)?;
+        self.solve_pending()?;
+        let arguments = match (operand, &callee.parameters[1..]) {
+            (None, []) => vec![receiver],
+            (Some(operand), [ty]) => vec![receiver, self.coerce(operand, ty, at)?],
+            _ => return Err(at.error(format!("`{name}` of this type takes other arguments"))),
+        };
+        self.finish_call(callee, arguments, at)
+    }
+
+    /// Looks up `owner::name`.
+    pub(super) fn lookup_associated_function(
+        &mut self,
+        owner: &Type,
+        name: &str,
+        at: Position,
+    ) -> Result<Option<Callee<'a>>> {
+        let candidates = self.collect_candidates(owner, name, LookupMode::Path, at)?;
+        let instance = self.pick_candidate(&candidates, &self.types.shallow_resolve(owner), LookupMode::Path)?;
+        instance.map(|instance| self.instantiate(instance)).transpose()
+    }
+
+    /// Looks up `receiver.name`, and returns the method with the code for its `self` argument.
+    ///
+    /// Tries `receiver`, `&receiver` and `&mut receiver`, then dereferences the receiver and starts over.
+    pub(super) fn lookup_method(
+        &mut self,
+        mut receiver: TypedExpr<'a>,
+        name: &str,
+        at: Position,
+    ) -> Result<(Callee<'a>, Expr)> {
+        let candidates = self.collect_candidates(&receiver.ty, name, LookupMode::MethodCall, at)?;
+        // An error names the first type on the way that isn't a reference.
+        let mut owner = None;
+        let mut is_range_in_place = false;
+        loop {
+            let ty = self.resolve_type(&receiver.ty, at)?;
+            for borrow in [None, Some(Mutability::Shared), Some(Mutability::Mutable)] {
+                let adjusted = match borrow {
+                    Some(mutability) => TypeHead::Reference(mutability).wrap(&ty),
+                    None => ty.clone(),
+                };
+                let Some(instance) = self.pick_candidate(&candidates, &adjusted, LookupMode::MethodCall)? else {
+                    continue;
+                };
+                // A `&mut self` method would advance a temporary iterator, and leave the range itself unchanged.
+                if is_range_in_place && borrow == Some(Mutability::Mutable) {
+                    return Err(at.not_covered("advancing a range in a variable: add `.into_iter()` to the range"));
+                }
+                match borrow {
+                    Some(mutability) => receiver = self.borrow(receiver, mutability, at)?,
+                    None => self.consume(&receiver),
+                }
+                return Ok((self.instantiate(instance)?, receiver.expr));
+            }
+
+            if !matches!(ty.head, TypeHead::Reference(_)) {
+                owner.get_or_insert(ty.clone());
+            }
+            if ty.head == RANGE {
+                is_range_in_place = receiver.base != PlaceBase::Temporary;
+                // In Rust, a range is an iterator by itself, so this step moves nothing.
+                receiver = self.iterator_over(TypedExpr { place: None, ..receiver }, at)?;
+            } else if self.is_user_iterator(&ty) {
+                // A method such as `find` takes `&mut self`, so it must advance the original iterator, and not a copy.
+                let borrows = |candidate: &MethodCandidate<'a>| {
+                    candidate.ty.head == MUT_REF && candidate.ty.inner().head == ITERATOR
+                };
+                if candidates.iter().any(borrows) || receiver.base == PlaceBase::Deref(Mutability::Mutable) {
+                    receiver = self.borrow(receiver, Mutability::Mutable, at)?;
+                }
+                receiver = self.iterator_over(receiver, at)?;
+            } else if !self.dereference(&mut receiver) {
+                return Err(self.missing_item_error(&owner.unwrap_or(ty), "method", name, at));
             }
         }
-        // A bound with a trait of the store means that trait's function, and no namesake in the library.
-        let is_of_bound = |function| Trait::declaring(function).is_some_and(|of| !of.is_library && self.is_assumed(of));
-        if is_generic && ranked.iter().any(|(_, function)| is_of_bound(*function)) {
+    }
+}
+
+/// Collecting and choosing candidates.
+impl<'a> TypeChecker<'a> {
+    /// Returns the visible functions called `name`, in the order in which to try them for the type `owner`.
+    fn collect_candidates(
+        &mut self,
+        owner: &Type,
+        name: &str,
+        mode: LookupMode,
+        at: Position,
+    ) -> Result<Vec<MethodCandidate<'a>>> {
+        self.types.charge_for_search(self.items.functions.len());
+        let is_generic = self.is_generic(owner);
+        let mut ranked: Vec<(MethodRank, ItemRef<'a, Function>)> = Vec::new();
+        for function in self.items.functions_named(name) {
+            if let Some(rank) = self.rank(function, is_generic)
+                && (function.syntax.kind == FunctionKind::Method || mode == LookupMode::Path)
+            {
+                let index = ranked.partition_point(|(earlier, _)| *earlier <= rank);
+                ranked.insert(index, (rank, function));
+            }
+        }
+
+        // If a bound names a user trait with this method, ignore library methods that have the same name.
+        let is_from_bound = |function| {
+            Trait::declaring(function).is_some_and(|trait_ref| !trait_ref.is_library && self.is_assumed(trait_ref))
+        };
+        if is_generic && ranked.iter().any(|(_, function)| is_from_bound(*function)) {
             ranked.retain(|(_, function)| !function.is_library);
         } else if is_generic && ranked.iter().any(|(_, function)| !function.is_library) {
-            // It may be that of a supertrait. The library's own methods stay, because they stand in for `Iterator`.
-            let inherent = ranked.partition_point(|(rank, _)| *rank == Rank::Inherent);
+            // The method may come from a supertrait of a bound, so try traits first. The library's inherent methods
+            // remain candidates, because they stand in for the methods of the trait `Iterator`.
+            let inherent = ranked.partition_point(|(rank, _)| *rank == MethodRank::Inherent);
             ranked.rotate_left(inherent);
         }
+
         let mut candidates = Vec::new();
         for (_, function) in ranked {
             let instance = self.fresh_instance(function, at);
             let scope = self.scope_of(&instance)?;
             let ty = match scope.parameter("Self") {
-                Some(own_type) if !by_receiver => own_type.clone(),
-                _ => self.ty(&function.syntax.parameters[0].1, &scope, 0)?,
+                Some(self_type) if mode == LookupMode::Path => self_type.clone(),
+                _ => self.lower_type(&function.syntax.parameters[0].1, &scope, 0)?,
             };
-            candidates.push(Candidate { instance, ty });
+            candidates.push(MethodCandidate { instance, ty });
         }
         Ok(candidates)
     }
 
+    /// Returns the rank of a candidate, or `None` if the current function can't call it. `is_generic` says whether the
+    /// lookup is on a type parameter.
+    fn rank(&self, function: ItemRef<'a, Function>, is_generic: bool) -> Option<MethodRank> {
+        let ItemRef { syntax, is_library } = function;
+        let is_in_library = self.body.scope.is_library;
+        let (rank, is_visible) = match (&syntax.owner.as_ref()?.kind, is_library) {
+            // A call resolves to the declaration in the trait, and is dispatched to an `impl` later.
+            (ImplKind::Of(_), _) => return None,
+            (ImplKind::Entry(_), _) => (if is_in_library { MethodRank::Handler } else { MethodRank::Trait }, true),
+            (ImplKind::Inherent, true) => (MethodRank::Inherent, syntax.is_public || is_in_library),
+            (ImplKind::Trait { .. }, true) => (MethodRank::Trait, syntax.is_public || is_in_library),
+            // Generic code that calls `max` means the trait method, even if the concrete type has an inherent `max`.
+            (ImplKind::Inherent, false) => (MethodRank::Inherent, self.body.is_entry || !(is_in_library || is_generic)),
+            (ImplKind::Trait { .. }, false) => (MethodRank::Trait, !is_in_library),
+        };
+        is_visible.then_some(rank)
+    }
+
     /// Whether a type is a type parameter, or a reference to one.
     fn is_generic(&self, ty: &Type) -> bool {
-        let ty = self.types.shallow(ty);
-        ty.parameter.is_some() || (matches!(ty.head, Head::Reference(_)) && self.is_generic(ty.inner()))
+        let ty = self.types.shallow_resolve(ty);
+        ty.parameter.is_some() || (matches!(ty.head, TypeHead::Reference(_)) && self.is_generic(ty.inner()))
     }
 
-    /// Whether a function of a trait, or of an `impl<T: Bound> T`, is there for this type.
-    fn applies_to(&mut self, function: Item<'a, Function>, ty: &Type) -> Result<bool> {
-        let (Some(block), true) = (&function.syntax.owner, is_blanket(function.syntax)) else { return Ok(true) };
-        for (subject, bound) in &block.generics.bounds {
-            if subject.name() == block.ty.name()
-                && let Some(of) = self.bound_trait(bound, function.is_library)?
-                && !self.implements(ty, of)
-            {
-                return Ok(false);
-            }
-        }
-        Ok(true)
-    }
-
-    /// Returns the first candidate that fits a type. `ty` is that of the receiver in a method call.
-    fn pick(&mut self, candidates: &[Candidate<'a>], ty: &Type, by_receiver: bool) -> Result<Option<Instance<'a>>> {
-        let mut fitting: Vec<&Candidate<'a>> = Vec::new();
+    /// Picks the candidate that fits `ty`, and unifies the two. In a method call, `ty` is the adjusted receiver's type.
+    fn pick_candidate(
+        &mut self,
+        candidates: &[MethodCandidate<'a>],
+        ty: &Type,
+        mode: LookupMode,
+    ) -> Result<Option<FnInstance<'a>>> {
+        let mut fitting: Vec<&MethodCandidate<'a>> = Vec::new();
         for candidate in candidates {
-            let is_borrowed = by_receiver && matches!(candidate.ty.head, Head::Reference(_));
-            // A type parameter that happens to be a reference is `Self`, and not `&Self`.
-            if is_borrowed && (candidate.ty.head != ty.head || ty.parameter.is_some()) {
+            if !self.candidate_fits(candidate, ty, mode)? {
                 continue;
             }
-            // A slice can't be passed by value, although the library's own methods take it so.
-            if by_receiver
-                && !is_borrowed
-                && matches!(ty.head, SLICE | STR)
-                && is_blanket(candidate.instance.function.syntax)
-            {
-                continue;
-            }
-            let mark = self.types.mark();
-            let fits = self.types.unify(ty, &candidate.ty);
-            self.types.undo(mark);
-            if !fits || !self.applies_to(candidate.instance.function, if is_borrowed { ty.inner() } else { ty })? {
-                continue;
-            }
-            // Only the functions of traits can tie.
+            // An inherent method ends the search. Only trait methods can be ambiguous.
             let is_inherent = Trait::declaring(candidate.instance.function).is_none();
             if !is_inherent || fitting.is_empty() {
                 fitting.push(candidate);
@@ -141,6 +270,7 @@ impl<'a> Checker<'a> {
                 break;
             }
         }
+
         let chosen = match fitting[..] {
             [] => return Ok(None),
             [only] => only,
@@ -150,179 +280,77 @@ impl<'a> Checker<'a> {
         Ok(Some(chosen.instance.clone()))
     }
 
-    /// Chooses among the functions of several traits. rustc would take the one that is in scope, which the checker
-    /// knows only for the trait of the current `impl`, and for the bounds of a type parameter.
-    fn break_tie<'c>(&self, fitting: &[&'c Candidate<'a>], ty: &Type) -> Result<&'c Candidate<'a>> {
+    /// Whether a candidate can be called on `ty`. This infers nothing.
+    fn candidate_fits(&mut self, candidate: &MethodCandidate<'a>, ty: &Type, mode: LookupMode) -> Result<bool> {
+        let function = candidate.instance.function;
+        let is_method_call = mode == LookupMode::MethodCall;
+        let borrows_self = is_method_call && matches!(candidate.ty.head, TypeHead::Reference(_));
+        let consumes_self = is_method_call && !borrows_self;
+        // A type parameter that happens to be a reference matches `Self`, and not `&Self`.
+        if borrows_self && (candidate.ty.head != ty.head || ty.parameter.is_some()) {
+            return Ok(false);
+        }
+        // An unsized value can't be passed as `self`. Only the library's inherent methods are exempt from that rule.
+        if consumes_self && matches!(ty.head, SLICE | STR) && is_blanket(function.syntax) {
+            return Ok(false);
+        }
+
+        let snapshot = self.types.snapshot();
+        let unifies = self.types.unify(ty, &candidate.ty);
+        self.types.rollback_to(snapshot);
+        if !unifies {
+            return Ok(false);
+        }
+        self.applies_to(function, if borrows_self { ty.inner() } else { ty })
+    }
+
+    /// Whether `ty` satisfies the bounds on `Self` of a [blanket](is_blanket) function. True for any other function.
+    fn applies_to(&mut self, function: ItemRef<'a, Function>, ty: &Type) -> Result<bool> {
+        let Some(block) = &function.syntax.owner else { return Ok(true) };
+        if !is_blanket(function.syntax) {
+            return Ok(true);
+        }
+
+        for (subject, bound) in &block.generics.bounds {
+            if subject.name() == block.ty.name()
+                && let Some(trait_ref) = self.bound_trait(bound, function.is_library)?
+                && !self.implements(ty, trait_ref)
+            {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Chooses among the methods of several traits. rustc would take the trait that is in scope. The checker is sure of
+    /// that only for the trait of the current `impl`, and for the bounds of a type parameter.
+    fn break_tie<'c>(&self, fitting: &[&'c MethodCandidate<'a>], ty: &Type) -> Result<&'c MethodCandidate<'a>> {
         let is_current = |block| self.body.scope.block.is_some_and(|current| core::ptr::eq(current, block));
-        let current = self.items.impls.iter().find(|known| is_current(known.block.syntax)).map(|known| known.of);
-        let is_in_scope = |of: Trait<'a>| {
-            if self.is_generic(ty) { self.is_assumed(of) } else { Some(of) == current || is_current(of.block) }
+        let current = self.items.impls.iter().find(|known| is_current(known.block.syntax)).map(|known| known.trait_ref);
+        let is_in_scope = |trait_ref: Trait<'a>| {
+            if self.is_generic(ty) {
+                self.is_assumed(trait_ref)
+            } else {
+                Some(trait_ref) == current || is_current(trait_ref.block)
+            }
         };
+
         let mut in_scope =
             fitting.iter().filter(|candidate| Trait::declaring(candidate.instance.function).is_some_and(is_in_scope));
         match (in_scope.next(), in_scope.next()) {
             (Some(only), None) => Ok(only),
             _ => {
-                let Instance { function, at, .. } = fitting[0].instance;
+                let FnInstance { function, at, .. } = fitting[0].instance;
                 let name = &function.syntax.name;
                 Err(at.not_covered(&format!("choosing among several traits with `{name}`; write `Trait::{name}(…)`")))
             }
         }
     }
-
-    pub(super) fn associated_function(&mut self, owner: &Type, name: &str, at: Position) -> Result<Option<Callee<'a>>> {
-        let candidates = self.candidates(owner, name, false, at)?;
-        let instance = self.pick(&candidates, &self.types.shallow(owner), false)?;
-        instance.map(|instance| self.callee(instance)).transpose()
-    }
-
-    /// Finds a method, and returns it with its `self`. It tries the receiver, a `&` and a `&mut` to it, and then the
-    /// same with its target.
-    pub(super) fn method(&mut self, mut receiver: Typed<'a>, name: &str, at: Position) -> Result<(Callee<'a>, Expr)> {
-        let candidates = self.candidates(&receiver.ty, name, true, at)?;
-        let mut owner = None;
-        let mut is_range_in_place = false;
-        loop {
-            let ty = self.known(&receiver.ty, at)?;
-            for borrow in [None, Some(Mutability::Shared), Some(Mutability::Mutable)] {
-                let adjusted = borrow.map_or_else(|| ty.clone(), |mutability| Head::Reference(mutability).around(&ty));
-                let Some(instance) = self.pick(&candidates, &adjusted, true)? else { continue };
-                if is_range_in_place && borrow == Some(Mutability::Mutable) {
-                    return Err(at.not_covered("advancing a range in a variable: add `.into_iter()` to the range"));
-                }
-                match borrow {
-                    Some(mutability) => receiver = self.borrow(receiver, mutability, at)?,
-                    None => self.consume(&receiver),
-                }
-                return Ok((self.callee(instance)?, receiver.expr));
-            }
-            if !matches!(ty.head, Head::Reference(_)) {
-                owner.get_or_insert(ty.clone());
-            }
-            if ty.head == RANGE {
-                is_range_in_place = receiver.access != Access::Temporary;
-                // In Rust, a range is an iterator by itself, so this step moves nothing.
-                receiver = self.iterator_over(Typed { place: None, ..receiver }, at)?;
-            } else if self.is_own_iterator(&ty) {
-                // A method such as `find` leaves the rest of the items where they are.
-                let borrows =
-                    |candidate: &Candidate<'a>| candidate.ty.head == MUTABLE && candidate.ty.inner().head == ITERATOR;
-                if candidates.iter().any(borrows) || receiver.access == Access::Behind(Mutability::Mutable) {
-                    receiver = self.borrow(receiver, Mutability::Mutable, at)?;
-                }
-                receiver = self.iterator_over(receiver, at)?;
-            } else if !self.dereference(&mut receiver) {
-                return Err(self.lacks(&owner.unwrap_or(ty), "method", name, at));
-            }
-        }
-    }
 }
 
-/// Calls.
-impl<'a> Checker<'a> {
-    pub(super) fn method_call(
-        &mut self,
-        written: &'a syntax::Expr,
-        method: &'a Segment,
-        given: &'a [syntax::Expr],
-        hint: &Type,
-        at: Position,
-    ) -> Result<Typed<'a>> {
-        let receiver = self.infer(written)?;
-        let owner = self.known(&self.peeled(&receiver.ty), at)?;
-        let is_own = self.items.is_own(self.referent(&owner).head);
-        if method.name == "into_iter" && given.is_empty() && (!is_own || self.is_own_iterator(&self.referent(&owner))) {
-            return self.iterator_over(receiver, at);
-        }
-        if method.name == "len" && owner.head == ITERATOR && has_inexact_adapter(written) {
-            return Err(at.error("no method named `len` found for this iterator; write `.count()`"));
-        }
-        let (callee, receiver) = self.method(receiver, &method.name, at).inspect_err(|_| {
-            self.guess_method(written, &owner, method);
-            self.note_unknown(&method.name, at, Namespace::Members(&owner));
-        })?;
-        let callee = self.with_turbofish(callee, method)?;
-        // The receiver may tell the type of a parameter, as that of a map does for its keys.
-        if !given.is_empty() {
-            self.solve()?;
-        }
-        self.take_hint(&callee.result, hint);
-        let mut arguments = self.arguments(given, &callee.parameters[1..], at)?;
-        arguments.insert(0, receiver);
-        self.finish_call(callee, arguments, at)
-    }
-
-    /// Calls the method that a sign or a loop stands for.
-    pub(super) fn operator_call(
-        &mut self,
-        receiver: Typed<'a>,
-        name: &str,
-        operand: Option<Typed<'a>>,
-        at: Position,
-    ) -> Result<Typed<'a>> {
-        let (callee, receiver) = self.method(receiver, name, at)?;
-        self.solve()?;
-        let arguments = match (operand, &callee.parameters[1..]) {
-            (None, []) => vec![receiver],
-            (Some(operand), [ty]) => vec![receiver, self.coerce(operand, ty, at)?],
-            _ => return Err(at.error(format!("`{name}` of this type takes other arguments"))),
-        };
-        self.finish_call(callee, arguments, at)
-    }
-
-    /// Applies `IntoIterator`.
-    pub(super) fn iterator_over(&mut self, mut items: Typed<'a>, at: Position) -> Result<Typed<'a>> {
-        if self.known(&items.ty, at)?.head == SLICE {
-            items = self.borrow(items, Mutability::Shared, at)?;
-        }
-        let ty = self.types.shallow(&items.ty);
-        self.consume(&items);
-        items.place = None;
-        let method = match ty.head {
-            ITERATOR => return Ok(Typed::value(items.expr, self.items_as_projected(&ty, ty.clone()))),
-            MUTABLE if self.types.head(ty.inner()) == ITERATOR => {
-                self.dereference(&mut items);
-                return Ok(Typed::value(items.expr, items.ty));
-            }
-            MUTABLE => "iter_mut",
-            SHARED => "iter",
-            _ => "into_iter",
-        };
-        let owner = self.referent(&ty);
-        let iterator = if self.items.is_own(owner.head) || owner.head.is_integer() {
-            self.iterator_over_own(items, at)?
-        } else {
-            self.operator_call(items, method, None, at)?
-        };
-        Ok(Typed::value(iterator.expr, self.items_as_projected(&ty, iterator.ty)))
-    }
-
-    pub(super) fn is_own_iterator(&mut self, ty: &Type) -> bool {
-        self.items.is_own(self.types.head(ty)) && self.has_impl_of(ty, OWN_ITERATOR)
-    }
-
-    /// Uses the store's `impl Iterator` or `impl IntoIterator`.
-    fn iterator_over_own(&mut self, mut items: Typed<'a>, at: Position) -> Result<Typed<'a>> {
-        if self.has_impl_of(&items.ty, "IntoIterator") {
-            items = self.library_call(self.trait_function("into_iter", at)?, vec![items], at)?;
-        }
-        let ty = self.known(&items.ty, at)?;
-        let wrapper = match ty.head {
-            ITERATOR => return Ok(Typed::value(items.expr, ty)),
-            MUTABLE if self.is_own_iterator(ty.inner()) => "wrap_borrowed_iterator",
-            _ if self.is_own_iterator(&ty) => "wrap_iterator",
-            _ => return Err(at.error(format!("`{}` is not an iterator", self.show(&ty)))),
-        };
-        self.library_call(self.items.library_function(wrapper)?, vec![items], at)
-    }
-
-    /// Returns the type of an iterator over a `collection`, as generic code sees it.
-    fn items_as_projected(&self, collection: &Type, iterator: Type) -> Type {
-        match &*iterator.arguments {
-            [item] if collection.parameter.is_some() => ITERATOR.around(&self.as_projected(collection, "Item", item)),
-            _ => iterator,
-        }
-    }
+/// Whether the `Self` of a function is a type parameter, as in a trait or in one of the library's `impl<T> T` blocks.
+pub(super) fn is_blanket(function: &Function) -> bool {
+    function.generics.names.iter().any(|name| Some(name.as_str()) == function.owner_name())
 }
 
 /// Whether a chain of calls makes an iterator that doesn't know its length.

@@ -1,92 +1,110 @@
-//! Finds two common mistakes of ownership: a move out of a reference, and a use after a move.
+//! Finds two common ownership errors: a move out of a reference, and a use after a move.
 //!
-//! This is no borrow checker, and the machine needs none, because it copies. The point is that code which passes here
-//! should compile. **It may miss a mistake, but must never invent one.**
+//! This is not a borrow checker, and the interpreter doesn't need one, because it copies values. The goal is that code
+//! which passes here also compiles with rustc. **The check may miss an error, but must never report a false one.**
 //!
-//! The checker reports each use of a place as it walks through a function, and joins the sets of [`Moved`] places
-//! wherever branches meet. Whether a type is `Copy` may be open until the function ends, so the verdict waits for that.
+//! The type checker reports each use of a place to the [`MoveTracker`] as it walks through a function, and joins the
+//! [`MoveSet`]s wherever branches meet. Whether a type is `Copy` may be unknown until the end of the function, so
+//! errors are reported only then.
 
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::mem::{replace, take};
 
-use super::Checker;
-use super::place::Typed;
-use super::types::{BOOL, Head, ITERATOR, RANGE, Type};
+use super::TypeChecker;
+use super::types::{BOOL, ITERATOR, RANGE, Type, TypeHead};
 use crate::error::{Error, Position};
 use crate::program::Slot;
 use crate::syntax::Mutability;
 
-/// An index into [`Moves::places`].
+/// An index into [`MoveTracker::places`].
 pub(super) type PlaceId = usize;
-/// An index into [`Moves::moves`].
+
+/// An index into [`MoveTracker::moves`].
 type MoveId = usize;
 
-/// The most moves and suspect uses that are followed in one function. The work grows with their product.
+// Limits on the moves and the suspect uses that are tracked in one function. The work grows with their product.
 const MOVES_MAX: usize = 500;
 const USES_MAX: usize = 2_000;
 
-/// In the name of a place, this precedes a variant, which Rust has no syntax for.
-const VARIANT: &str = ".#";
+/// Precedes an enum variant in the name of a place, as in `reply.#Some.0`. Rust has no syntax for such a place.
+const VARIANT_SEPARATOR: &str = ".#";
 
-/// A variable, a part of one, or the target of a reference.
+/// One mention of a variable, of a part of a variable, or of the target of a reference.
 #[derive(Clone)]
-struct Place {
+struct TrackedPlace {
     /// A path such as `entry.op`. Empty if it doesn't begin with a variable.
     name: String,
-    holder: Holder,
+    root: PlaceRoot,
     at: Position,
-    /// The index of the use that is about this place, if that may be a mistake.
-    usage: Option<usize>,
+    /// The index in [`MoveTracker::uses`], if this mention may be a use after a move.
+    use_index: Option<usize>,
 }
 
+impl TrackedPlace {
+    /// Whether the other place is this one, or a part of it.
+    fn contains(&self, other: &Self) -> bool {
+        let rest = other.name.strip_prefix(&self.name);
+        self.root == other.root && rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+    }
+
+    /// Returns the name up to the first enum variant, which is the part that is valid Rust.
+    fn source_name(&self) -> &str {
+        self.name.split(VARIANT_SEPARATOR).next().unwrap_or_default()
+    }
+}
+
+/// What a place is a part of. Only a variable can be moved out of.
 #[derive(Clone, PartialEq)]
-enum Holder {
+enum PlaceRoot {
     Variable(Slot),
     Reference(Mutability),
-    /// A collection of this type, behind `[…]`.
+    /// An indexed collection of this type.
     Index(Type),
 }
 
-struct Move {
+/// A value that is taken out of a place. It is only a copy if `ty` turns out to be `Copy`.
+struct MoveOut {
     place: PlaceId,
     ty: Type,
 }
 
-/// A use of a variable of which something may have been moved.
-struct Use {
+/// A use of a variable that may have been moved, in whole or in part.
+struct SuspectUse {
     place: PlaceId,
-    kind: Usage,
-    after: Vec<MoveId>,
+    kind: UseKind,
+    /// The moves out of the same variable that may precede this use.
+    earlier_moves: Vec<MoveId>,
 }
 
+/// How a place is used, which decides the moves that the use conflicts with.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Usage {
+pub(super) enum UseKind {
     Value,
     Borrow,
-    /// A pattern looks at it. Its parts count only if the pattern names them.
+    /// The place is matched against a pattern. A moved field is an error only if the pattern binds that field.
     Match,
-    /// A loop comes back to the move itself.
+    /// The next iteration of a loop runs the same move again.
     Repeated,
-    /// It needs no value, like the left side of an `=`.
+    /// The old value isn't needed, as on the left side of an `=`.
     None,
 }
 
-/// The moves that may have happened on the way to some point of a function.
+/// The moves that may have happened before some point of a function, sorted. `None` if the point is unreachable.
 #[derive(Clone)]
-pub(super) struct Moved(Option<Vec<MoveId>>);
+pub(super) struct MoveSet(Option<Vec<MoveId>>);
 
-impl Default for Moved {
+impl Default for MoveSet {
     fn default() -> Self {
         Self(Some(Vec::new()))
     }
 }
 
-impl Moved {
-    /// No way leads to the point.
+impl MoveSet {
+    /// The state of code that control never reaches, such as the code after a `return`.
     pub(super) const UNREACHABLE: Self = Self(None);
 
-    /// Adds another way to the same point.
+    /// Adds the moves of another control-flow path that leads to the same point.
     pub(super) fn join(&mut self, other: Self) {
         let Some(theirs) = other.0 else { return };
         let own = self.0.get_or_insert_default();
@@ -102,8 +120,8 @@ impl Moved {
     }
 }
 
-/// How far the check of a function had come at the beginning of a loop or an assignment.
-pub(super) struct Progress {
+/// The numbers of slots, moves and assignments at the start of a loop or an assignment, to identify later ones.
+pub(super) struct MoveSnapshot {
     slots: Slot,
     moves: usize,
     assignments: usize,
@@ -111,259 +129,271 @@ pub(super) struct Progress {
 
 /// The places, moves and uses of one function.
 #[derive(Default)]
-pub(super) struct Moves {
-    /// False in code that the reader can't see, which may copy anything.
-    is_on: bool,
-    /// The state at the current point.
-    pub(super) moved: Moved,
-    /// The moves into the variables of a pattern. They happen only once it has matched.
+pub(super) struct MoveTracker {
+    /// False in code that the reader can't see, such as the library, which may copy values of any type.
+    is_enabled: bool,
+    /// The moves that may have happened before the code that is being checked.
+    pub(super) moved: MoveSet,
+    /// The moves into the variables of a pattern. They take effect only once the pattern has matched.
     pub(super) pending: Vec<MoveId>,
-    places: Vec<Place>,
-    moves: Vec<Move>,
-    uses: Vec<Use>,
+    places: Vec<TrackedPlace>,
+    moves: Vec<MoveOut>,
+    uses: Vec<SuspectUse>,
+    /// The variable that each assignment so far has written to.
     assignments: Vec<Slot>,
 }
 
-/// Places.
-impl Moves {
-    pub(super) fn new(is_on: bool) -> Self {
-        Self { is_on, ..Self::default() }
+/// Places. These methods return `None` for a place that isn't tracked.
+impl MoveTracker {
+    pub(super) fn new(is_enabled: bool) -> Self {
+        Self { is_enabled, ..Self::default() }
     }
 
-    fn add(&mut self, place: Place) -> PlaceId {
+    fn add(&mut self, place: TrackedPlace) -> PlaceId {
         self.places.push(place);
         self.places.len() - 1
     }
 
-    /// Notes a use of a variable.
-    pub(super) fn variable(&mut self, slot: Slot, name: &str, at: Position) -> Option<PlaceId> {
-        if !self.is_on {
+    /// Records a use of a variable, and returns its place.
+    pub(super) fn use_variable(&mut self, slot: Slot, name: &str, at: Position) -> Option<PlaceId> {
+        if !self.is_enabled {
             return None;
         }
-        let place = self.add(Place { name: name.into(), holder: Holder::Variable(slot), at, usage: None });
-        self.note_use(place, Usage::Value);
+        let place = self.add(TrackedPlace { name: name.into(), root: PlaceRoot::Variable(slot), at, use_index: None });
+        self.note_use(place, UseKind::Value);
         Some(place)
     }
 
-    /// Returns a field of a place, and narrows the use of the place to it.
-    pub(super) fn field(&mut self, owner: Option<PlaceId>, name: &str) -> Option<PlaceId> {
-        let field = self.part(owner, None, name)?;
-        self.places[field].usage = self.places[owner?].usage;
-        if let Some(usage) = self.places[field].usage {
-            self.uses[usage].place = field;
+    /// Returns the place `owner.name`. The recorded use of `owner` becomes a use of only that field.
+    pub(super) fn use_field(&mut self, owner: Option<PlaceId>, name: &str) -> Option<PlaceId> {
+        let field = self.field_place(owner, None, name)?;
+        self.places[field].use_index = self.places[owner?].use_index;
+        if let Some(use_index) = self.places[field].use_index {
+            self.uses[use_index].place = field;
         }
         Some(field)
     }
 
-    /// Returns a field of a struct or a tuple, or one of a variant.
-    pub(super) fn part(&mut self, owner: Option<PlaceId>, variant: Option<&str>, field: &str) -> Option<PlaceId> {
+    /// Returns the place of a field, without recording a use. `variant` is given if `owner` is an enum.
+    pub(super) fn field_place(
+        &mut self,
+        owner: Option<PlaceId>,
+        variant: Option<&str>,
+        field: &str,
+    ) -> Option<PlaceId> {
         let owner = self.places[owner?].clone();
         let name = match (owner.name.trim_start_matches('*'), variant) {
             ("", _) => String::new(),
-            (_, Some(variant)) => format!("{}{VARIANT}{variant}.{field}", owner.name),
+            (_, Some(variant)) => format!("{}{VARIANT_SEPARATOR}{variant}.{field}", owner.name),
             (name, None) => format!("{name}.{field}"),
         };
-        Some(self.add(Place { name, usage: None, ..owner }))
+        Some(self.add(TrackedPlace { name, use_index: None, ..owner }))
     }
 
-    pub(super) fn target(
+    /// Returns the place `*reference`.
+    pub(super) fn deref_place(
         &mut self,
         reference: Option<PlaceId>,
         mutability: Mutability,
         at: Position,
     ) -> Option<PlaceId> {
-        if !self.is_on {
+        if !self.is_enabled {
             return None;
         }
-        let mut target = Place { name: String::new(), holder: Holder::Reference(mutability), at, usage: None };
+
+        let mut target =
+            TrackedPlace { name: String::new(), root: PlaceRoot::Reference(mutability), at, use_index: None };
         if let Some(reference) = reference.map(|id| &self.places[id]) {
             target.at = reference.at;
             if !reference.name.is_empty() {
                 target.name = format!("*{}", reference.name);
             }
-            if reference.holder == Holder::Reference(Mutability::Shared) {
-                target.holder = Holder::Reference(Mutability::Shared);
+            // A `&mut` that is itself behind a `&` gives only shared access.
+            if reference.root == PlaceRoot::Reference(Mutability::Shared) {
+                target.root = PlaceRoot::Reference(Mutability::Shared);
             }
         }
         Some(self.add(target))
     }
 
-    /// Returns the name of a place in backticks, or else the word "this".
-    pub(super) fn quoted(&self, place: Option<PlaceId>) -> String {
-        match place.map(|place| self.places[place].written()) {
+    /// Returns the place `collection[…]`.
+    pub(super) fn index_place(&mut self, collection: &Type, at: Position) -> Option<PlaceId> {
+        if !self.is_enabled {
+            return None;
+        }
+        let root = PlaceRoot::Index(collection.clone());
+        Some(self.add(TrackedPlace { name: String::new(), root, at, use_index: None }))
+    }
+
+    /// Returns the name of a place in backticks for an error message, or the word "this" if it has no name.
+    pub(super) fn quoted_name(&self, place: Option<PlaceId>) -> String {
+        match place.map(|place| self.places[place].source_name()) {
             None | Some("") => "this".into(),
             Some(name) => format!("`{name}`"),
         }
     }
-
-    pub(super) fn item(&mut self, collection: &Type, at: Position) -> Option<PlaceId> {
-        let place = Place { name: String::new(), holder: Holder::Index(collection.clone()), at, usage: None };
-        self.is_on.then(|| self.add(place))
-    }
 }
 
 /// Uses and control flow.
-impl Moves {
-    pub(super) fn note_use(&mut self, place: PlaceId, kind: Usage) {
-        let holder = &self.places[place].holder;
-        let is_related = |id: &&MoveId| self.places[self.moves[**id].place].holder == *holder;
-        let after: Vec<MoveId> = self.moved.all().iter().filter(is_related).copied().collect();
-        if !after.is_empty() && self.uses.len() < USES_MAX {
-            self.places[place].usage = Some(self.uses.len());
-            self.uses.push(Use { place, kind, after });
+impl MoveTracker {
+    /// Records a use of a place if anything may have been moved out of the same variable.
+    pub(super) fn note_use(&mut self, place: PlaceId, kind: UseKind) {
+        let root = &self.places[place].root;
+        let is_related = |id: &&MoveId| self.places[self.moves[**id].place].root == *root;
+        let earlier_moves: Vec<MoveId> = self.moved.all().iter().filter(is_related).copied().collect();
+        if !earlier_moves.is_empty() && self.uses.len() < USES_MAX {
+            self.places[place].use_index = Some(self.uses.len());
+            self.uses.push(SuspectUse { place, kind, earlier_moves });
         }
     }
 
-    /// Says what the use of a place has turned out to be.
-    pub(super) fn set_usage(&mut self, place: Option<PlaceId>, kind: Usage) {
-        if let Some(usage) = place.and_then(|place| self.places[place].usage) {
-            self.uses[usage].kind = kind;
+    /// Corrects the kind of a recorded use once its context is known, as when `x` turns out to be part of `&x`.
+    pub(super) fn set_use_kind(&mut self, place: Option<PlaceId>, kind: UseKind) {
+        if let Some(use_index) = place.and_then(|place| self.places[place].use_index) {
+            self.uses[use_index].kind = kind;
         }
     }
 
-    /// Lets the pending moves happen.
-    pub(super) fn commit(&mut self) {
+    /// Applies the pending moves of a pattern that has matched.
+    pub(super) fn commit_pending(&mut self) {
         let pending = take(&mut self.pending);
         self.resume(pending);
     }
 
-    /// Notes that a place has a value again.
-    pub(super) fn assign(&mut self, place: PlaceId) {
+    /// Records an assignment, which makes a moved place and all of its parts usable again.
+    pub(super) fn note_assignment(&mut self, place: PlaceId) {
         let Self { moved, moves, places, .. } = self;
-        if let (Holder::Variable(slot), Some(moved)) = (&places[place].holder, &mut moved.0) {
+        if let PlaceRoot::Variable(slot) = &places[place].root
+            && let Some(moved) = &mut moved.0
+        {
             moved.retain(|&id| !places[place].contains(&places[moves[id].place]));
             self.assignments.push(*slot);
         }
     }
 
-    /// Returns the state at a jump. Nothing follows a jump.
-    pub(super) fn leave(&mut self) -> Moved {
-        replace(&mut self.moved, Moved::UNREACHABLE)
+    /// Returns the current moves, and marks the code that follows as unreachable, as it is after a jump.
+    pub(super) fn diverge(&mut self) -> MoveSet {
+        replace(&mut self.moved, MoveSet::UNREACHABLE)
     }
 
-    pub(super) fn progress(&self, slots: Slot) -> Progress {
-        Progress { slots, moves: self.moves.len(), assignments: self.assignments.len() }
+    pub(super) fn snapshot(&self, slots: Slot) -> MoveSnapshot {
+        MoveSnapshot { slots, moves: self.moves.len(), assignments: self.assignments.len() }
     }
 
-    /// Takes back the moves since `start`, because code that is checked next runs before them. Returns them.
-    pub(super) fn postpone(&mut self, start: &Progress) -> Vec<MoveId> {
+    /// Removes and returns the moves since `start`. This is needed when the code that is checked next runs before them.
+    pub(super) fn postpone(&mut self, start: &MoveSnapshot) -> Vec<MoveId> {
         let Some(moved) = &mut self.moved.0 else { return Vec::new() };
         moved.split_off(moved.partition_point(|&id| id < start.moves))
     }
 
-    /// Lets [postponed](Self::postpone) moves happen.
+    /// Applies moves that were [postponed](Self::postpone), unless the current code is unreachable.
     pub(super) fn resume(&mut self, postponed: Vec<MoveId>) {
         if self.moved.0.is_some() {
-            self.moved.join(Moved(Some(postponed)));
+            self.moved.join(MoveSet(Some(postponed)));
         }
     }
 
-    /// Notes that a loop begins its next round here.
-    pub(super) fn repeat(&mut self, start: &Progress) {
+    /// Records the jump back to the `start` of a loop. A move in the body then conflicts with itself, if its variable
+    /// is declared outside the loop and is never assigned inside it.
+    pub(super) fn note_back_edge(&mut self, start: &MoveSnapshot) {
         for id in self.postpone(start) {
             let place = self.moves[id].place;
-            if let Holder::Variable(slot) = self.places[place].holder
+            if let PlaceRoot::Variable(slot) = self.places[place].root
                 && slot < start.slots
                 && !self.assignments[start.assignments..].contains(&slot)
             {
-                self.uses.push(Use { place, kind: Usage::Repeated, after: vec![id] });
+                self.uses.push(SuspectUse { place, kind: UseKind::Repeated, earlier_moves: vec![id] });
             }
         }
     }
 }
 
-impl Place {
-    /// Whether the other place is this one, or a part of it.
-    fn contains(&self, other: &Self) -> bool {
-        let rest = other.name.strip_prefix(&self.name);
-        self.holder == other.holder && rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
-    }
-
-    /// Returns as much of its name as Rust can write.
-    fn written(&self) -> &str {
-        self.name.split(VARIANT).next().unwrap_or_default()
-    }
-}
-
-impl Checker<'_> {
-    /// Notes that a value is taken from its place.
-    pub(super) fn consume(&mut self, value: &Typed<'_>) {
-        let of_pattern = take(&mut self.body.moves.pending);
-        self.consume_if_matched(value.place, &value.ty);
-        self.body.moves.commit();
-        self.body.moves.pending = of_pattern;
-    }
-
-    /// The same for a variable of a pattern.
-    pub(super) fn consume_if_matched(&mut self, place: Option<PlaceId>, ty: &Type) {
+impl TypeChecker<'_> {
+    /// Records a move out of `place`, which stays pending until [`MoveTracker::commit_pending`].
+    pub(super) fn add_pending_move(&mut self, place: Option<PlaceId>, ty: &Type) {
         let Some(place) = place else { return };
         let moves = &mut self.body.moves;
         let is_harmless = match self.types.head(ty) {
-            // A `&mut` is usually borrowed again. Some closures and ranges are `Copy`, but their types don't say so.
-            Head::Integer(_) | Head::IntegerVariable(_) | BOOL | Head::Reference(_) | Head::Function | RANGE => true,
+            // A `&mut` is usually reborrowed. Some closures and ranges are `Copy`, but their types don't say so.
+            TypeHead::Integer(_)
+            | TypeHead::IntegerVariable(_)
+            | BOOL
+            | TypeHead::Reference(_)
+            | TypeHead::Function
+            | RANGE => true,
             // A `&mut` to an iterator is an iterator, too.
-            ITERATOR => matches!(moves.places[place].holder, Holder::Reference(_)),
+            ITERATOR => matches!(moves.places[place].root, PlaceRoot::Reference(_)),
             _ => false,
         };
         if is_harmless || moves.moves.len() >= MOVES_MAX {
             return;
         }
-        moves.moves.push(Move { place, ty: ty.clone() });
-        if matches!(moves.places[place].holder, Holder::Variable(_)) {
+
+        moves.moves.push(MoveOut { place, ty: ty.clone() });
+        if matches!(moves.places[place].root, PlaceRoot::Variable(_)) {
             moves.pending.push(moves.moves.len() - 1);
         }
     }
 
-    /// Returns the mistakes of a function whose types are all known.
+    /// Returns the ownership errors of the current function, whose types must all be known.
     pub(super) fn ownership_errors(&mut self) -> Vec<Error> {
-        let Moves { places, moves, uses, .. } = take(&mut self.body.moves);
+        let MoveTracker { places, moves, uses, .. } = take(&mut self.body.moves);
         let mut errors = Vec::new();
-        for Move { place, ty } in &moves {
-            if !matches!(places[*place].holder, Holder::Variable(_)) && !self.is_copy(ty) {
-                errors.push(self.move_out_of_borrow(&places[*place]));
+        for MoveOut { place, ty } in &moves {
+            if !matches!(places[*place].root, PlaceRoot::Variable(_)) && !self.is_copy(ty) {
+                errors.push(self.move_out_of_borrow_error(&places[*place]));
             }
         }
-        // As in rustc, each move gets the blame only once.
-        let mut settled = vec![false; moves.len()];
-        for Use { place, kind, after } in uses {
+
+        // As in rustc, each move is reported only once.
+        let mut is_handled = vec![false; moves.len()];
+        for SuspectUse { place, kind, earlier_moves } in uses {
             let used = &places[place];
-            for id in after {
+            for id in earlier_moves {
                 let moved = &places[moves[id].place];
                 let is_conflict = match kind {
-                    Usage::None => false,
-                    Usage::Match => moved.contains(used),
-                    Usage::Value | Usage::Borrow | Usage::Repeated => moved.contains(used) || used.contains(moved),
+                    UseKind::None => false,
+                    UseKind::Match => moved.contains(used),
+                    UseKind::Value | UseKind::Borrow | UseKind::Repeated => {
+                        moved.contains(used) || used.contains(moved)
+                    }
                 };
-                if is_conflict && !replace(&mut settled[id], true) && !self.is_copy(&moves[id].ty) {
-                    errors.push(self.use_after_move(used, kind, moved));
+                if !is_conflict || is_handled[id] {
+                    continue;
+                }
+                is_handled[id] = true;
+                if !self.is_copy(&moves[id].ty) {
+                    errors.push(self.use_after_move_error(used, kind, moved));
                 }
             }
         }
         errors
     }
 
-    fn move_out_of_borrow(&self, place: &Place) -> Error {
-        let kind = if place.holder == Holder::Reference(Mutability::Mutable) { "mutable" } else { "shared" };
-        let what = match (&place.holder, place.written()) {
-            (Holder::Index(collection), _) => format!("index of `{}`", self.show(collection)),
+    fn move_out_of_borrow_error(&self, place: &TrackedPlace) -> Error {
+        let kind = if place.root == PlaceRoot::Reference(Mutability::Mutable) { "mutable" } else { "shared" };
+        let what = match (&place.root, place.source_name()) {
+            (PlaceRoot::Index(collection), _) => format!("index of `{}`", self.type_name(collection)),
             (_, "") => format!("a {kind} reference"),
             (_, name) => format!("`{name}` which is behind a {kind} reference"),
         };
         place.at.error(format!("cannot move out of {what}; add `.clone()`, or borrow it with `&`"))
     }
 
-    fn use_after_move(&self, used: &Place, kind: Usage, moved: &Place) -> Error {
-        let action = if kind == Usage::Borrow { "borrow" } else { "use" };
+    fn use_after_move_error(&self, used: &TrackedPlace, kind: UseKind, moved: &TrackedPlace) -> Error {
+        let action = if kind == UseKind::Borrow { "borrow" } else { "use" };
         let what = if moved.contains(used) {
-            format!("moved value: `{}`", moved.written())
+            format!("moved value: `{}`", moved.source_name())
         } else {
-            format!("partially moved value: `{}`", used.written())
+            format!("partially moved value: `{}`", used.source_name())
         };
-        let advice = match kind {
-            Usage::Repeated => "here, because the next round of the loop needs it again".into(),
-            // A hole doesn't show the numbers of its lines.
-            _ if !self.items.is_whole || moved.at.line == used.at.line => "where it is used before".into(),
-            _ => format!("in line {}", moved.at.line),
+        let advice = if kind == UseKind::Repeated {
+            "here, because the next round of the loop needs it again".into()
+        } else if self.items.is_standalone && moved.at.line != used.at.line {
+            // The reader sees line numbers only when editing a whole file.
+            format!("in line {}", moved.at.line)
+        } else {
+            "where it is used before".into()
         };
         used.at.error(format!("{action} of {what}; add `.clone()` {advice}"))
     }

@@ -1,127 +1,170 @@
-//! Operators, casts and assignments.
+//! Checks unary and binary operators, and casts.
+//!
+//! The interpreter computes directly with integers and `bool`. Arithmetic on any other type becomes a call of the
+//! operator's trait method, such as `Add::add`. The logical operators `!`, `&&` and `||` become branches.
 
 use alloc::string::ToString;
-use alloc::vec::Vec;
 
-use super::moves::{PlaceId, Usage};
-use super::place::{Access, Change, Typed};
-use super::traits::Trait;
-use super::types::{ARRAY, BOOL, CHAR, DEQUE, Head, ORDERING, SLICE, STR, STRING, Type, VEC};
-use super::{Checker, Instance};
+use super::TypeChecker;
+use super::items::Trait;
+use super::moves::UseKind;
+use super::place::TypedExpr;
+use super::types::{ARRAY, BOOL, CHAR, DEQUE, ORDERING, SLICE, STR, STRING, Type, TypeHead, VEC};
 use crate::error::{Position, Result};
 use crate::integer::{Arithmetic, Integer};
-use crate::program::{Expr, Native};
-use crate::syntax::{self, ExprKind, Mutability, Operator};
+use crate::program::Expr;
+use crate::syntax::{self, ExprKind, Operator};
 use crate::value::{Comparison, Value};
 
 const TRUE: Expr = Expr::Constant(Value::Number(1));
 const FALSE: Expr = Expr::Constant(Value::Number(0));
 
-/// A comparison of two values of a type that may still be open.
-pub(super) struct Compared {
-    comparison: Comparison,
-    ty: Type,
-    at: Position,
-}
-
-impl<'a> Checker<'a> {
-    pub(super) fn star(&mut self, reference: &'a syntax::Expr, at: Position) -> Result<Typed<'a>> {
-        let mut value = self.infer(reference)?;
-        self.known(&value.ty, at)?;
+impl<'a> TypeChecker<'a> {
+    /// Checks `*reference`.
+    pub(super) fn check_deref(&mut self, reference: &'a syntax::Expr, at: Position) -> Result<TypedExpr<'a>> {
+        let mut value = self.infer_expr(reference)?;
+        self.resolve_type(&value.ty, at)?;
         if !self.dereference(&mut value) {
-            return Err(at.error(format!("type `{}` cannot be dereferenced; leave out the `*`", self.show(&value.ty))));
+            let ty = self.type_name(&value.ty);
+            return Err(at.error(format!("type `{ty}` cannot be dereferenced; leave out the `*`")));
         }
         Ok(value)
     }
 
-    /// Checks the operand of an operator that takes a reference as well as a value.
-    fn operand(&mut self, operand: &'a syntax::Expr) -> Result<Typed<'a>> {
-        let mut value = self.infer(operand)?;
+    /// Checks `!operand`, which is bitwise for an integer and logical for a `bool`.
+    pub(super) fn check_not(&mut self, operand: &'a syntax::Expr) -> Result<TypedExpr<'a>> {
+        let mut value = self.infer_expr(operand)?;
         self.follow_references(&mut value)?;
-        Ok(value)
-    }
-
-    pub(super) fn not(&mut self, operand: &'a syntax::Expr) -> Result<Typed<'a>> {
-        let value = self.operand(operand)?;
         if value.ty.head.is_integer() {
-            return self.operator_call(value, "not", None, operand.at);
+            return self.call_operator_method(value, "not", None, operand.at);
         }
-        self.expect(&value.ty, &BOOL.plain(), operand.at)?;
-        Ok(Typed::value(Expr::branch(value.expr, FALSE, TRUE), value.ty))
+        self.expect_type(&value.ty, &BOOL.to_type(), operand.at)?;
+        Ok(TypedExpr::temporary(Expr::branch(value.expr, FALSE, TRUE), value.ty))
     }
 
-    pub(super) fn cast(&mut self, operand: &'a syntax::Expr, ty: &'a syntax::Type, at: Position) -> Result<Typed<'a>> {
-        let (value, target) = (self.infer(operand)?, self.written(ty)?);
-        // A byte has the value of its character.
-        if target.head == CHAR && self.types.unify(&value.ty, &Head::Integer(Integer::U8).plain()) {
-            return Ok(Typed::value(value.expr, target));
+    /// Checks `operand as ty`. The target must be an integer type, except in `u8 as char`.
+    pub(super) fn check_cast(
+        &mut self,
+        operand: &'a syntax::Expr,
+        ty: &'a syntax::Type,
+        at: Position,
+    ) -> Result<TypedExpr<'a>> {
+        let value = self.infer_expr(operand)?;
+        let target = self.lower_body_type(ty)?;
+        // `u8 as char` needs no code, because a `char` is represented by its code point.
+        if target.head == CHAR && self.types.unify(&value.ty, &TypeHead::Integer(Integer::U8).to_type()) {
+            return Ok(TypedExpr::temporary(value.expr, target));
         }
+
         if is_literal(operand) {
             self.types.unify(&value.ty, &target);
         }
-        let source = self.resolved(&value.ty)?.head;
+        let source = self.try_resolve_type(&value.ty)?.head;
         if source.is_unknown() {
-            self.demand(&value.ty, "Integer", None, at)?;
+            self.require_trait(&value.ty, "Integer", None, at)?;
         }
-        let is_plain_enum = self.items.definition(source).is_some_and(|definition| {
-            definition.is_enum && definition.variants.iter().all(|variant| variant.fields.is_empty())
-        });
-        // The tags of `Ordering` aren't its numbers.
-        let is_number =
-            source.is_integer() || source.is_unknown() || source == CHAR || (is_plain_enum && source != ORDERING);
-        if !is_number || !(target.head.is_integer() || target.head.is_unknown()) {
-            let (from, to) = (self.show(&value.ty), self.show(&target));
+        let is_valid_target = target.head.is_integer() || target.head.is_unknown();
+        if !self.casts_to_integer(source) || !is_valid_target {
+            let from = self.type_name(&value.ty);
+            let to = self.type_name(&target);
             return Err(at.error(format!("casting `{from}` as `{to}` is invalid, or the interpreter doesn't cover it")));
         }
-        Ok(Typed::value(Expr::Cast { operand: value.expr.into(), integer: self.integer(&target, at) }, target))
+
+        let integer = self.reserve_integer(&target, at);
+        Ok(TypedExpr::temporary(Expr::Cast { operand: value.expr.into(), integer }, target))
     }
 
-    pub(super) fn binary(
+    fn casts_to_integer(&self, source: TypeHead) -> bool {
+        let is_fieldless_enum = self.items.definition(source).is_some_and(|definition| {
+            definition.is_enum && definition.variants.iter().all(|variant| variant.fields.is_empty())
+        });
+        // The interpreter numbers the variants of `Ordering` from 0, but Rust numbers them from -1.
+        source.is_integer() || source.is_unknown() || source == CHAR || (is_fieldless_enum && source != ORDERING)
+    }
+
+    pub(super) fn check_binary(
         &mut self,
         operator: Operator,
         left: &'a syntax::Expr,
         right: &'a syntax::Expr,
         at: Position,
-    ) -> Result<Typed<'a>> {
+    ) -> Result<TypedExpr<'a>> {
         match operator {
             Operator::Arithmetic(operator) => {
-                let one = self.infer(left)?;
-                let other = self.infer(right)?;
-                let types = (one.ty.clone(), other.ty.clone());
-                self.arithmetic(operator, one, other, at)
-                    .inspect_err(|_| self.guess_operands((left, &types.0), (right, &types.1)))
+                let left_value = self.infer_expr(left)?;
+                let right_value = self.infer_expr(right)?;
+                let left_type = left_value.ty.clone();
+                let right_type = right_value.ty.clone();
+                self.apply_arithmetic(operator, left_value, right_value, at)
+                    .inspect_err(|_| self.suggest_for_operands(left, &left_type, right, &right_type))
             }
-            Operator::Compare(comparison) => self.comparison(comparison, left, right, at),
+            Operator::Compare(comparison) => self.check_comparison(comparison, left, right, at),
             Operator::And | Operator::Or => {
-                let left = self.check(left, &BOOL.plain())?;
-                let right = self.optional(right, &BOOL.plain())?;
+                let left = self.check_expr(left, &BOOL.to_type())?;
+                let right = self.check_skippable(right, &BOOL.to_type())?;
                 let (then, otherwise) = if let Operator::And = operator { (right, FALSE) } else { (TRUE, right) };
-                Ok(Typed::value(Expr::branch(left, then, otherwise), BOOL.plain()))
+                Ok(TypedExpr::temporary(Expr::branch(left, then, otherwise), BOOL.to_type()))
             }
-            Operator::Assign => self.assign(left, right),
-            Operator::Update(operator) => self.update(operator, left, right, at),
+            Operator::Assign => self.check_assignment(left, right),
+            Operator::Update(operator) => self.check_compound_assignment(operator, left, right, at),
         }
     }
 
-    /// Whether the machine computes with values of this type by itself, without a trait.
-    fn is_primitive(&mut self, operator: Arithmetic, ty: &Type) -> Result<bool> {
-        let head = self.resolved(&self.referent(ty))?.head;
+    /// Applies an arithmetic or bitwise operator to operands that are already checked.
+    pub(super) fn apply_arithmetic(
+        &mut self,
+        operator: Arithmetic,
+        mut left: TypedExpr<'a>,
+        mut right: TypedExpr<'a>,
+        at: Position,
+    ) -> Result<TypedExpr<'a>> {
+        if !self.is_primitive(operator, &left.ty)? || !self.is_primitive(operator, &right.ty)? {
+            return self.call_overloaded(&operator.to_string(), &left.ty.clone(), left, right, at);
+        }
+
+        self.follow_references(&mut left)?;
+        self.follow_references(&mut right)?;
+        // Only a shift allows two different integer types.
+        if let Arithmetic::Shl | Arithmetic::Shr = operator {
+            self.require_trait(&right.ty, "Integer", None, at)?;
+        } else {
+            self.expect_same(&left.ty, &right.ty, at)?;
+        }
+
+        let integer = self.reserve_integer(&left.ty, at);
+        let operands = [left.expr, right.expr].into();
+        Ok(TypedExpr::temporary(Expr::Arithmetic { operator, operands, integer, at }, left.ty))
+    }
+
+    /// Whether the operator is built in for this type. A type that is still unknown is assumed to be an integer.
+    pub(super) fn is_primitive(&mut self, operator: Arithmetic, ty: &Type) -> Result<bool> {
+        let head = self.try_resolve_type(&self.types.peel_refs(ty))?.head;
         let is_logic = head == BOOL && matches!(operator, Arithmetic::BitAnd | Arithmetic::BitOr | Arithmetic::BitXor);
         Ok(head.is_integer() || head.is_unknown() || is_logic)
     }
 
-    /// Calls the function of an operator's trait, such as `add_assign`. `ty` is the `Self` of that trait.
-    fn overloaded(&mut self, name: &str, ty: &Type, [left, right]: [Typed<'a>; 2], at: Position) -> Result<Typed<'a>> {
+    /// Calls the trait method of an overloaded operator, such as `add_assign`. `ty` is the `Self` of that trait.
+    pub(super) fn call_overloaded(
+        &mut self,
+        name: &str,
+        ty: &Type,
+        left: TypedExpr<'a>,
+        right: TypedExpr<'a>,
+        at: Position,
+    ) -> Result<TypedExpr<'a>> {
         let function = self.trait_function(name, at)?;
-        let of = Trait::declaring(function);
+        let trait_ref = Trait::declaring(function);
         let types = [ty.clone(), right.ty.clone()];
-        let mut fitting = self.impls_for(&types[..1], 0, &|_, candidate| Some(candidate.of) == of);
-        // With a single `impl`, the right side may be coerced, as a `&String` is to a `&str`.
-        if fitting.len() != 1 || !matches!(self.types.head(&right.ty), Head::Reference(_)) {
-            fitting = self.impls_for(&types, 0, &|_, candidate| Some(candidate.of) == of);
+        let mut fitting = self.matching_impls(&types[..1], 0, &|_, candidate| Some(candidate.trait_ref) == trait_ref);
+        // If the left type has a single `impl`, a reference on the right may be coerced, such as `&String` to `&str`.
+        // Otherwise, the right type has to match exactly.
+        if fitting.len() != 1 || !matches!(self.types.head(&right.ty), TypeHead::Reference(_)) {
+            fitting = self.matching_impls(&types, 0, &|_, candidate| Some(candidate.trait_ref) == trait_ref);
         }
+
         if fitting.is_empty() {
-            let [left, right] = types.each_ref().map(|ty| self.show(ty));
+            let left = self.type_name(ty);
+            let right = self.type_name(&right.ty);
             return Err(at.error(match name {
                 "add" => format!("cannot add `{right}` to `{left}`"),
                 "sub" => format!("cannot subtract `{right}` from `{left}`"),
@@ -132,37 +175,18 @@ impl<'a> Checker<'a> {
                 ),
             }));
         }
-        self.library_call(function, vec![left, right], at)
+        self.call_library(function, vec![left, right], at)
     }
 
-    fn arithmetic(
-        &mut self,
-        operator: Arithmetic,
-        mut left: Typed<'a>,
-        mut right: Typed<'a>,
-        at: Position,
-    ) -> Result<Typed<'a>> {
-        if !self.is_primitive(operator, &left.ty)? || !self.is_primitive(operator, &right.ty)? {
-            return self.overloaded(&operator.to_string(), &left.ty.clone(), [left, right], at);
-        }
-        self.follow_references(&mut left)?;
-        self.follow_references(&mut right)?;
-        if let Arithmetic::Shl | Arithmetic::Shr = operator {
-            self.demand(&right.ty, "Integer", None, at)?;
-        } else {
-            self.expect_same(&left.ty, &right.ty, at)?;
-        }
-        let (integer, operands) = (self.integer(&left.ty, at), [left.expr, right.expr].into());
-        Ok(Typed::value(Expr::Arithmetic { operator, operands, integer, at }, left.ty))
-    }
-
+    /// Unifies the types of two operands, or reports both in an error.
     fn expect_same(&mut self, left: &Type, right: &Type, at: Position) -> Result<()> {
         if self.types.unify(left, right) {
             return Ok(());
         }
-        let left = self.show(left);
-        let right = self.show(right);
-        // Both types stand for a server, so readers mix them up.
+
+        let left = self.type_name(left);
+        let right = self.type_name(right);
+        // `NodeId` and `ReplicaId` both identify a server, so they are easy to mix up.
         let hint = match (left.trim_start_matches('&'), right.trim_start_matches('&')) {
             ("NodeId", "ReplicaId") | ("ReplicaId", "NodeId") => {
                 "; use the replica's `.node`, or get `ReplicaId`s from a clock's `.iter()`"
@@ -172,173 +196,61 @@ impl<'a> Checker<'a> {
         Err(at.error(format!("mismatched types: the left side is `{left}`, but the right side is `{right}`{hint}")))
     }
 
-    fn comparison(
+    fn check_comparison(
         &mut self,
         comparison: Comparison,
-        left: &'a syntax::Expr,
-        right: &'a syntax::Expr,
+        left_syntax: &'a syntax::Expr,
+        right_syntax: &'a syntax::Expr,
         at: Position,
-    ) -> Result<Typed<'a>> {
-        let sides = (left, right);
-        let mut left = self.infer(left)?;
-        // Most types can be compared only with themselves, so the left side tells what the right one is coerced to.
+    ) -> Result<TypedExpr<'a>> {
+        let mut left = self.infer_expr(left_syntax)?;
+        // Most types can be compared only with themselves, so the left type is a good hint for the right side.
         let mut right = match self.types.head(&left.ty) {
-            STRING | STR | SLICE | ARRAY | VEC | DEQUE | Head::Reference(_) => self.infer(right)?,
-            _ => self.expression(right, &left.ty)?,
+            STRING | STR | SLICE | ARRAY | VEC | DEQUE | TypeHead::Reference(_) => self.infer_expr(right_syntax)?,
+            _ => self.check_expr_with_hint(right_syntax, &left.ty)?,
         };
-        let written = (left.ty.clone(), right.ty.clone());
+
+        // Errors name the types as they were before their references were removed.
+        let left_type = left.ty.clone();
+        let right_type = right.ty.clone();
         self.types.unify(&left.ty, &right.ty);
-        let references = (self.follow_references(&mut left)?, self.follow_references(&mut right)?);
-        if !self.are_comparable(&left.ty, &right.ty, references.0 == references.1) {
-            self.expect_same(&written.0, &written.1, at)
-                .inspect_err(|_| self.guess_operands((sides.0, &written.0), (sides.1, &written.1)))?;
+        let left_depth = self.follow_references(&mut left)?;
+        let right_depth = self.follow_references(&mut right)?;
+        if !self.are_comparable(&left.ty, &right.ty, left_depth == right_depth) {
+            self.expect_same(&left_type, &right_type, at)
+                .inspect_err(|_| self.suggest_for_operands(left_syntax, &left_type, right_syntax, &right_type))?;
         }
-        for side in [&left, &right] {
-            self.body.moves.set_usage(side.place, Usage::Borrow);
-        }
-        let of_trait = if let Comparison::Eq | Comparison::Ne = comparison { "PartialEq" } else { "PartialOrd" };
-        self.demand(&left.ty, of_trait, Some(comparison), at)?;
-        let function = self.program.comparisons.len() + self.body.comparisons.len();
-        self.body.comparisons.push(Compared { comparison, ty: left.ty, at });
+
+        // A comparison only borrows its operands.
+        self.body.moves.set_use_kind(left.place, UseKind::Borrow);
+        self.body.moves.set_use_kind(right.place, UseKind::Borrow);
+
+        let trait_name = if let Comparison::Eq | Comparison::Ne = comparison { "PartialEq" } else { "PartialOrd" };
+        self.require_trait(&left.ty, trait_name, Some(comparison), at)?;
+        let function = self.reserve_comparison(comparison, left.ty, at);
         let operands = [left.expr, right.expr].into();
-        Ok(Typed::value(Expr::Compare { comparison, operands, function }, BOOL.plain()))
+        Ok(TypedExpr::temporary(Expr::Compare { comparison, operands, function }, BOOL.to_type()))
     }
 
-    /// Unifies two types as far as a comparison needs that: a `Vec<String>` can be compared with a `[&str; 2]`. The
-    /// references around them are removed already, and `have_same_depth` says whether both had as many.
+    /// Unifies two types as far as a comparison requires: a `Vec<String>` can be compared with a `[&str; 2]`.
+    ///
+    /// The caller has removed the outer references. `have_same_depth` says whether both sides had equally many.
     fn are_comparable(&mut self, left: &Type, right: &Type, have_same_depth: bool) -> bool {
         let is_mixed = left.head != right.head;
         match (left.head, right.head) {
             (STR | STRING, STR | STRING) => is_mixed || have_same_depth,
             (SLICE | ARRAY | VEC | DEQUE, SLICE | ARRAY | VEC | DEQUE) if is_mixed || have_same_depth => {
-                let items = [left.inner(), right.inner()];
-                let [left_item, right_item] = items.map(|item| self.peeled(item));
-                self.types.unify(items[0], items[1])
+                let left_item = self.types.peel_shared_refs(left.inner());
+                let right_item = self.types.peel_shared_refs(right.inner());
+                self.types.unify(left.inner(), right.inner())
                     || (self.types.may_visit(0) && self.are_comparable(&left_item, &right_item, false))
             }
             _ => have_same_depth && self.types.unify(left, right),
         }
     }
-
-    /// Returns the function for a comparison whose type is known. None if the machine can do without one.
-    pub(super) fn comparing_function(&mut self, compared: Compared) -> Result<Option<Instance<'a>>> {
-        let Compared { comparison, ty, at } = compared;
-        let ty = self.types.finished(&ty);
-        let native = if let Comparison::Eq | Comparison::Ne = comparison { Native::Eq } else { Native::PartialCmp };
-        let Some(overridable) = native.overridable() else { return Ok(None) };
-        if ty.head.is_integer() || self.layout_for(&ty, overridable, at)?.is_plain() {
-            return Ok(None);
-        }
-        Ok(Some(Instance { function: self.trait_function(&comparison.to_string(), at)?, arguments: vec![ty], at }))
-    }
-
-    fn assign(&mut self, left: &'a syntax::Expr, right: &'a syntax::Expr) -> Result<Typed<'a>> {
-        let slot = self.new_slot();
-        let ty = self.types.fresh();
-        let start = self.body.moves.progress(slot);
-        let mut places = Vec::new();
-        let assignment = self.assignment(left, Expr::Variable(slot), &ty, &mut places)?;
-        // The left side tells the type, but the right side runs first.
-        let moves_of_left = self.body.moves.postpone(&start);
-        let value = match &*left.kind {
-            // Such a pattern may leave the value where it is.
-            ExprKind::Tuple(_) => self.check_in_place(right, &ty)?,
-            ExprKind::Path(path) if path.as_name() == Some("_") => self.check_in_place(right, &ty)?,
-            _ => self.check(right, &ty)?,
-        };
-        self.body.moves.resume(moves_of_left);
-        for place in places {
-            self.body.moves.assign(place);
-        }
-        Ok(Typed::value(Expr::Block(vec![Expr::set(slot, value), assignment]), Type::unit()))
-    }
-
-    fn assignee(&mut self, place: &'a syntax::Expr) -> Result<Typed<'a>> {
-        let assignee = self.infer(place)?;
-        if self.is_completing() {
-            return Ok(assignee);
-        }
-        if assignee.access == Access::Temporary {
-            return Err(place.at.error("invalid left-hand side of assignment; to compare, write `==`"));
-        }
-        self.expect_mutable(&assignee, Change::Assignment, place.at)?;
-        Ok(assignee)
-    }
-
-    /// Assigns a value of the type `ty` to a place, to a tuple of places, or to `_`. Adds those places to `assigned`.
-    fn assignment(
-        &mut self,
-        place: &'a syntax::Expr,
-        value: Expr,
-        ty: &Type,
-        assigned: &mut Vec<PlaceId>,
-    ) -> Result<Expr> {
-        match &*place.kind {
-            ExprKind::Path(path) if path.as_name() == Some("_") => Ok(Expr::UNIT),
-            ExprKind::Tuple(places) => {
-                let (slot, types) = (self.new_slot(), self.types.several(places.len()));
-                self.expect(&Head::Tuple.of(&types), ty, place.at)?;
-                let mut steps = vec![Expr::set(slot, value)];
-                for (index, (place, ty)) in places.iter().zip(&types).enumerate() {
-                    steps.push(self.assignment(
-                        place,
-                        Expr::Field(Expr::Variable(slot).into(), index),
-                        ty,
-                        assigned,
-                    )?);
-                }
-                Ok(Expr::Block(steps))
-            }
-            ExprKind::Array(_) | ExprKind::Struct { .. } => Err(place.at.not_covered("an assignment to this pattern")),
-            _ => {
-                let assignee = self.assignee(place)?;
-                self.expect(&assignee.ty, ty, place.at)?;
-                self.body.moves.set_usage(assignee.place, Usage::None);
-                assigned.extend(assignee.place);
-                Ok(Expr::Assign([assignee.expr, value].into()))
-            }
-        }
-    }
-
-    /// Checks `place += operand`. As with Rust's integers, the operand is evaluated first.
-    fn update(
-        &mut self,
-        operator: Arithmetic,
-        place: &'a syntax::Expr,
-        operand: &'a syntax::Expr,
-        at: Position,
-    ) -> Result<Typed<'a>> {
-        let written = operand;
-        let start = self.body.moves.progress(self.body.slots);
-        let place = self.assignee(place)?;
-        let moves_of_place = self.body.moves.postpone(&start);
-        let operand = self.infer(operand)?;
-        self.body.moves.resume(moves_of_place);
-        if !self.is_primitive(operator, &place.ty)? {
-            let ty = place.ty.clone();
-            let operand_type = operand.ty.clone();
-            let place = self.borrow(place, Mutability::Mutable, at)?;
-            return self
-                .overloaded(&format!("{operator}_assign"), &ty, [place, operand], at)
-                .inspect_err(|_| self.guess_conversion(written, &operand_type, &ty));
-        }
-        let (address, right) = (self.new_slot(), self.new_slot());
-        let target = || Expr::Deref(Expr::Variable(address).into());
-        let (old, change) =
-            (Typed::value(target(), place.ty.clone()), Typed::value(Expr::Variable(right), operand.ty.clone()));
-        let new = self
-            .arithmetic(operator, old, change, at)
-            .inspect_err(|_| self.guess_conversion(written, &operand.ty, &place.ty))?;
-        let steps = vec![
-            Expr::set(right, operand.expr),
-            Expr::set(address, Expr::Borrow(place.expr.into())),
-            Expr::Assign([target(), self.coerce(new, &place.ty, at)?].into()),
-        ];
-        Ok(Typed::value(Expr::Block(steps), Type::unit()))
-    }
 }
 
-/// Whether a cast gives its type to this operand, as in `5_000_000_000 as u64`.
+/// Whether the operand of a cast is a literal that takes on the target type, as in `5_000_000_000 as u64`.
 fn is_literal(operand: &syntax::Expr) -> bool {
     match &*operand.kind {
         ExprKind::Integer(..) => true,

@@ -1,27 +1,339 @@
-//! Patterns, with Rust's default binding modes (RFC 2005).
+//! Checks patterns, and declares their variables.
+//!
+//! Patterns follow Rust's default binding modes (RFC 2005): matching `Some(x)` against a `&Option<T>` looks through the
+//! reference, and binds `x` as a `&T`. At run time, a `&T` is represented by the `T` itself, so only a `&mut` needs a
+//! [`Pattern::Deref`].
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use super::call::CalleeKind;
-use super::lookup::Wanted;
-use super::moves::{PlaceId, Usage};
-use super::place::Typed;
-use super::types::{ARRAY, CHAR, Head, MUTABLE, SHARED, SLICE, Type};
-use super::written::length_type;
-use super::{Checker, Variable};
+use super::lookup::NameKind;
+use super::lowering::length_type;
+use super::moves::{PlaceId, UseKind};
+use super::place::TypedExpr;
+use super::types::{ARRAY, CHAR, MUT_REF, SHARED_REF, SLICE, Type, TypeHead};
+use super::{TypeChecker, Variable};
 use crate::error::{Position, Result, counted};
 use crate::program::{Expr, Pattern};
 use crate::syntax::{self, Mutability, Path, PatternKind, Variant};
 
+/// The state that a pattern passes down to its subpatterns.
 #[derive(Clone, Copy)]
-struct Mode {
-    /// The kind of reference that a plain name becomes, after the pattern has looked through one.
+struct PatternContext {
+    /// The default binding mode: `None` to bind by value, or else the kind of reference that a plain name becomes.
     by_reference: Option<Mutability>,
-    /// The index of the pattern's first variable. Its alternatives share their variables.
+    /// The index of the whole pattern's first variable. The alternatives of a `|` share the variables from there on.
     first_variable: usize,
-    /// The place of the value that the pattern looks at.
+    /// The place of the matched value, if moves out of it are tracked.
     place: Option<PlaceId>,
+}
+
+impl<'a> TypeChecker<'a> {
+    /// Checks a pattern against a value. Returns the code for the value, and the pattern to match it with.
+    pub(super) fn match_value(
+        &mut self,
+        value: TypedExpr<'a>,
+        pattern: &'a syntax::Pattern,
+    ) -> Result<(Expr, Pattern)> {
+        self.note_match(value.place, [pattern]);
+        let checked = self.check_pattern(pattern, &value.ty, value.place)?;
+        // A `ref mut` needs the address of the value, so match on a `&mut` to it.
+        if has_ref_mut(pattern) && self.types.head(&value.ty) != MUT_REF {
+            let borrowed = self.borrow(TypedExpr { place: None, ..value }, Mutability::Mutable, pattern.at)?;
+            return Ok((borrowed.expr, Pattern::Deref(checked.into())));
+        }
+        Ok((value.expr, checked))
+    }
+
+    /// Records that a place is matched against `patterns`. Matching only against `_` doesn't count as a use.
+    pub(super) fn note_match(
+        &mut self,
+        place: Option<PlaceId>,
+        patterns: impl IntoIterator<Item = &'a syntax::Pattern>,
+    ) {
+        let is_ignored = patterns.into_iter().all(|pattern| matches!(*pattern.kind, PatternKind::Any));
+        self.body.moves.set_use_kind(place, if is_ignored { UseKind::None } else { UseKind::Match });
+    }
+
+    /// Checks a pattern against a type, and declares its variables.
+    pub(super) fn check_pattern(
+        &mut self,
+        pattern: &'a syntax::Pattern,
+        ty: &Type,
+        place: Option<PlaceId>,
+    ) -> Result<Pattern> {
+        let context = PatternContext { by_reference: None, first_variable: self.body.variables.len(), place };
+        self.check_subpattern(pattern, ty, context)
+    }
+
+    fn check_subpattern(
+        &mut self,
+        pattern: &'a syntax::Pattern,
+        ty: &Type,
+        context: PatternContext,
+    ) -> Result<Pattern> {
+        let ty = self.try_resolve_type(ty)?;
+        let at = pattern.at;
+        match (&*pattern.kind, ty.head) {
+            (PatternKind::Any | PatternKind::Rest, _) => Ok(Pattern::Any),
+            (PatternKind::Binding { name, is_mutable, by_reference, inner }, _) => {
+                let binding_context = PatternContext { by_reference: by_reference.or(context.by_reference), ..context };
+                let binding = self.check_binding(name, *is_mutable, &ty, binding_context, at)?;
+                let Some(inner) = inner else { return Ok(binding) };
+                Ok(Pattern::Both([binding, self.check_subpattern(inner, &ty, context)?].into()))
+            }
+            // An unknown capital letter is a variable, like the `N` in a paper's pseudocode. A longer unknown name is
+            // more likely a variant without its enum, and is reported below.
+            (PatternKind::Path(path), _)
+                if let Some(name) = path.as_name()
+                    && name.len() == 1
+                    && self.resolve_path(path, NameKind::Value, at).is_err() =>
+            {
+                self.check_binding(name, false, &ty, context, at)
+            }
+            (PatternKind::Either(alternatives), _) => self.check_or_pattern(alternatives, &ty, context),
+            (PatternKind::Literal(literal), _) => Ok(Pattern::Equal(self.check_expr(literal, &ty)?)),
+            (PatternKind::Reference(inner), MUT_REF) => {
+                let place = self.body.moves.deref_place(context.place, Mutability::Mutable, at);
+                let context = PatternContext { place, ..context };
+                Ok(Pattern::Deref(self.check_subpattern(inner, ty.inner(), context)?.into()))
+            }
+            (PatternKind::Reference(inner), _) => {
+                let target = self.types.fresh();
+                self.expect_type(&SHARED_REF.wrap(&target), &ty, at)?;
+                let place = self.body.moves.deref_place(context.place, Mutability::Shared, at);
+                self.check_subpattern(inner, &target, PatternContext { by_reference: None, place, ..context })
+            }
+
+            // All remaining patterns look through references, which changes the default binding mode.
+            (_, SHARED_REF) => {
+                let context = PatternContext { by_reference: Some(Mutability::Shared), place: None, ..context };
+                self.check_subpattern(pattern, ty.inner(), context)
+            }
+            (_, MUT_REF) => {
+                let by_reference = context.by_reference.or(Some(Mutability::Mutable));
+                let context = PatternContext { by_reference, place: None, ..context };
+                Ok(Pattern::Deref(self.check_subpattern(pattern, ty.inner(), context)?.into()))
+            }
+
+            (PatternKind::Range(range), _) => {
+                let integer = self.types.fresh_integer();
+                self.expect_type(&integer, &ty, at)?;
+                Ok(Pattern::Range(range.clone()))
+            }
+            (PatternKind::CharRange(range), _) => {
+                self.expect_type(&CHAR.to_type(), &ty, at)?;
+                Ok(Pattern::Range(range.clone()))
+            }
+            (PatternKind::Path(path), _) => self.check_path_pattern(path, &ty, at),
+            (PatternKind::Tuple(None, parts), TypeHead::Tuple) => {
+                self.check_tuple_pattern(&ty, None, parts, context, at)
+            }
+            (PatternKind::Tuple(None, parts), _) => {
+                let tuple = TypeHead::Tuple.with_arguments(&self.types.fresh_many(parts.len()));
+                self.expect_type(&tuple, &ty, at)?;
+                self.check_tuple_pattern(&tuple, None, parts, context, at)
+            }
+            (PatternKind::Tuple(Some(path), parts), _) => {
+                let (variant, found) = self.resolve_variant(path, NameKind::Value, at)?;
+                self.expect_type(&found, &ty, at)?;
+                self.expect_tuple(variant, at)?;
+                self.check_tuple_pattern(&found, Some(variant), parts, context, at)
+            }
+            (PatternKind::Struct { path, fields, has_rest }, _) => {
+                self.check_struct_pattern(path, fields, *has_rest, &ty, context, at)
+            }
+            (PatternKind::Slice(parts), SLICE | ARRAY) => {
+                self.check_slice_pattern(parts, &ty, PatternContext { place: None, ..context }, at)
+            }
+            (PatternKind::Slice(_), _) => {
+                Err(at.error(format!("expected an array or slice, found `{}`", self.type_name(&ty))))
+            }
+        }
+    }
+
+    /// Declares a variable for a matched value of the type `ty`.
+    fn check_binding(
+        &mut self,
+        name: &'a str,
+        is_mutable: bool,
+        ty: &Type,
+        context: PatternContext,
+        at: Position,
+    ) -> Result<Pattern> {
+        if let Some(place) = context.place {
+            let kind = if context.by_reference.is_some() { UseKind::Borrow } else { UseKind::Value };
+            self.body.moves.note_use(place, kind);
+        }
+        if context.by_reference.is_none() {
+            self.add_pending_move(context.place, ty);
+        }
+
+        let ty = match context.by_reference {
+            Some(mutability) => TypeHead::Reference(mutability).wrap(ty),
+            None => ty.clone(),
+        };
+        // In `A(x) | B(x)`, the second `x` reuses the variable of the first.
+        let earlier =
+            self.body.variables[context.first_variable..].iter().find(|variable| variable.name == name).cloned();
+        let slot = if let Some(earlier) = earlier {
+            self.expect_type(&ty, &earlier.ty, at)?;
+            earlier.slot
+        } else {
+            let slot = self.new_slot();
+            self.body.variables.push(Variable { name, slot, ty, is_mutable });
+            self.note_declaration(at);
+            slot
+        };
+        Ok(if context.by_reference == Some(Mutability::Mutable) { Pattern::BindMut(slot) } else { Pattern::Bind(slot) })
+    }
+
+    fn check_or_pattern(
+        &mut self,
+        alternatives: &'a [syntax::Pattern],
+        ty: &Type,
+        context: PatternContext,
+    ) -> Result<Pattern> {
+        let mut checked = Vec::new();
+        let mut first_counts = None;
+        for alternative in alternatives {
+            checked.push(self.check_subpattern(alternative, ty, context)?);
+            // An alternative binds the same names as the first if it binds equally many, and declares no new variable.
+            let counts = (count_bindings(alternative), self.body.variables.len());
+            let expected_counts = *first_counts.get_or_insert(counts);
+            if counts != expected_counts {
+                return Err(alternative.at.error("a variable is not bound in all patterns"));
+            }
+        }
+        Ok(Pattern::Either(checked))
+    }
+
+    /// Checks a pattern that names a unit variant, a unit struct or a constant.
+    fn check_path_pattern(&mut self, path: &'a Path, ty: &Type, at: Position) -> Result<Pattern> {
+        let name = &path.last.name;
+        let callee = self.resolve_path(path, NameKind::Value, at);
+        if name == syntax::CURSOR {
+            // Offer only capitalized names, because any other name in a pattern would declare a new variable.
+            self.analysis.completions.retain(|completion| completion.label.starts_with(char::is_uppercase));
+        }
+        let callee = callee?;
+        if !callee.is_constant() {
+            return Err(at.error(format!("`{name}` has fields: write `{name} {{ .. }}`")));
+        }
+
+        if let CalleeKind::Constructor(variant) = callee.kind {
+            self.expect_type(&callee.result, ty, at)?;
+            return Ok(Pattern::Data(variant.tag, Vec::new()));
+        }
+        let mut constant = self.finish_call(callee, Vec::new(), at)?;
+        self.follow_references(&mut constant)?;
+        Ok(Pattern::Equal(self.coerce(constant, ty, at)?))
+    }
+
+    /// Checks the fields of `Variant(a, b)`, or of the tuple `(a, b)` if there is no `variant`.
+    fn check_tuple_pattern(
+        &mut self,
+        owner: &Type,
+        variant: Option<&'a Variant>,
+        parts: &'a [syntax::Pattern],
+        context: PatternContext,
+        at: Position,
+    ) -> Result<Pattern> {
+        let types = match variant {
+            Some(variant) => self.field_types(owner, variant)?,
+            None => owner.arguments.to_vec(),
+        };
+        let rest = parts.iter().position(is_rest);
+        let given = if rest.is_some() { parts.len() - 1 } else { parts.len() };
+        let has_too_few = given < types.len() && rest.is_none() && !self.is_completing();
+        if given > types.len() || has_too_few {
+            let given = counted(given, "field");
+            let actual = counted(types.len(), "field");
+            return Err(at.error(format!("this pattern has {given}, but the value has {actual}")));
+        }
+
+        let mut fields = Vec::new();
+        for (position, part) in parts.iter().enumerate() {
+            let index = match rest {
+                Some(rest) if position == rest => continue,
+                // The patterns after a `..` match the last fields.
+                Some(rest) if position > rest => position + types.len() - parts.len(),
+                _ => position,
+            };
+            let context = self.field_context(context, owner, variant, index);
+            fields.push((index, self.check_subpattern(part, &types[index], context)?));
+        }
+        Ok(Pattern::Data(variant.map_or(0, |variant| variant.tag), fields))
+    }
+
+    /// Checks `Path { given… }`. `has_rest` says whether the pattern ends with `..`.
+    fn check_struct_pattern(
+        &mut self,
+        path: &'a Path,
+        given: &'a [(String, syntax::Pattern)],
+        has_rest: bool,
+        ty: &Type,
+        context: PatternContext,
+        at: Position,
+    ) -> Result<Pattern> {
+        let (variant, found) = self.resolve_variant(path, NameKind::Braced, at)?;
+        self.expect_type(&found, ty, at)?;
+
+        let mut fields = Vec::new();
+        for (name, pattern) in given {
+            let (index, field_type) = self.lookup_variant_field(&found, variant, name, pattern.at)?;
+            let context = self.field_context(context, &found, Some(variant), index);
+            fields.push((index, self.check_subpattern(pattern, &field_type, context)?));
+        }
+
+        let missing = variant.fields.iter().find(|field| given.iter().all(|(name, _)| *name != field.name));
+        if !has_rest && let Some(field) = missing {
+            return Err(at.error(format!("pattern does not mention field `{}`; name it, or end with `..`", field.name)));
+        }
+        Ok(Pattern::Data(variant.tag, fields))
+    }
+
+    fn check_slice_pattern(
+        &mut self,
+        parts: &'a [syntax::Pattern],
+        ty: &Type,
+        context: PatternContext,
+        at: Position,
+    ) -> Result<Pattern> {
+        let rest = parts.iter().position(is_rest);
+        if ty.head == ARRAY && rest.is_none() {
+            let length = length_type(parts.len() as i128, at)?;
+            self.expect_type(&ARRAY.with_arguments(&[ty.inner().clone(), length]), ty, at)?;
+        }
+
+        // `rest @ ..` binds a slice even in an array, because the array's own type would have the wrong length.
+        let rest_type = SLICE.wrap(ty.inner());
+        let mut checked = Vec::new();
+        for (index, part) in parts.iter().enumerate() {
+            let part_type = if rest == Some(index) { &rest_type } else { ty.inner() };
+            checked.push(self.check_subpattern(part, part_type, context)?);
+        }
+        Ok(Pattern::List(checked, rest))
+    }
+
+    /// Returns the context for the field `index` of a value of the type `owner`. `variant` is `None` for a tuple.
+    fn field_context(
+        &mut self,
+        context: PatternContext,
+        owner: &Type,
+        variant: Option<&Variant>,
+        index: usize,
+    ) -> PatternContext {
+        let is_enum = self.items.definition(owner.head).is_some_and(|definition| definition.is_enum);
+        let place = match variant {
+            Some(Variant { name, fields, .. }) => {
+                self.body.moves.field_place(context.place, is_enum.then_some(name), &fields[index].name)
+            }
+            None => self.body.moves.field_place(context.place, None, &index.to_string()),
+        };
+        PatternContext { place, ..context }
+    }
 }
 
 fn children(pattern: &syntax::Pattern) -> Vec<&syntax::Pattern> {
@@ -33,8 +345,9 @@ fn children(pattern: &syntax::Pattern) -> Vec<&syntax::Pattern> {
     }
 }
 
-fn bindings(pattern: &syntax::Pattern) -> usize {
-    let mut counts = children(pattern).into_iter().map(bindings);
+/// Counts the variables that a pattern binds. Of a `|`, only the first alternative is counted.
+fn count_bindings(pattern: &syntax::Pattern) -> usize {
+    let mut counts = children(pattern).into_iter().map(count_bindings);
     match &*pattern.kind {
         PatternKind::Either(_) => counts.next().unwrap_or(0),
         PatternKind::Binding { .. } => 1 + counts.sum::<usize>(),
@@ -47,10 +360,10 @@ pub(super) fn has_ref_mut(pattern: &syntax::Pattern) -> bool {
         || children(pattern).into_iter().any(has_ref_mut)
 }
 
-/// Whether a value could give the variables of a pattern different values.
-pub(super) fn has_choice(pattern: &syntax::Pattern) -> bool {
-    (matches!(*pattern.kind, PatternKind::Either(_)) && bindings(pattern) > 0)
-        || children(pattern).into_iter().any(has_choice)
+/// Whether a pattern contains a `|` that binds variables. `(x, _) | (_, x)` can match the same value in two ways.
+pub(super) fn has_binding_alternatives(pattern: &syntax::Pattern) -> bool {
+    (matches!(*pattern.kind, PatternKind::Either(_)) && count_bindings(pattern) > 0)
+        || children(pattern).into_iter().any(has_binding_alternatives)
 }
 
 /// Whether this is `..` or `name @ ..`.
@@ -58,242 +371,5 @@ fn is_rest(pattern: &syntax::Pattern) -> bool {
     match &*pattern.kind {
         PatternKind::Binding { inner: Some(inner), .. } => is_rest(inner),
         kind => matches!(kind, PatternKind::Rest),
-    }
-}
-
-impl<'a> Checker<'a> {
-    /// Checks a pattern for a value, and declares its variables.
-    pub(super) fn matched(&mut self, value: Typed<'a>, pattern: &'a syntax::Pattern) -> Result<(Expr, Pattern)> {
-        self.note_match(value.place, [pattern]);
-        let checked = self.pattern(pattern, &value.ty, value.place)?;
-        if has_ref_mut(pattern) && self.types.head(&value.ty) != MUTABLE {
-            let borrowed = self.borrow(Typed { place: None, ..value }, Mutability::Mutable, pattern.at)?;
-            return Ok((borrowed.expr, Pattern::Deref(checked.into())));
-        }
-        Ok((value.expr, checked))
-    }
-
-    /// Notes that patterns look at a place. A `_` doesn't even do that.
-    pub(super) fn note_match(
-        &mut self,
-        place: Option<PlaceId>,
-        patterns: impl IntoIterator<Item = &'a syntax::Pattern>,
-    ) {
-        let is_ignored = patterns.into_iter().all(|pattern| matches!(*pattern.kind, PatternKind::Any));
-        self.body.moves.set_usage(place, if is_ignored { Usage::None } else { Usage::Match });
-    }
-
-    pub(super) fn pattern(
-        &mut self,
-        pattern: &'a syntax::Pattern,
-        ty: &Type,
-        place: Option<PlaceId>,
-    ) -> Result<Pattern> {
-        self.subpattern(pattern, ty, Mode { by_reference: None, first_variable: self.body.variables.len(), place })
-    }
-
-    /// Returns the mode for a field of a value of the type `owner`. A tuple has no variant.
-    fn mode_for_field(&mut self, mode: Mode, owner: &Type, variant: Option<&Variant>, index: usize) -> Mode {
-        let is_enum = self.items.definition(owner.head).is_some_and(|definition| definition.is_enum);
-        let place = match variant {
-            Some(Variant { name, fields, .. }) => {
-                self.body.moves.part(mode.place, is_enum.then_some(name), &fields[index].name)
-            }
-            None => self.body.moves.part(mode.place, None, &index.to_string()),
-        };
-        Mode { place, ..mode }
-    }
-
-    fn subpattern(&mut self, pattern: &'a syntax::Pattern, ty: &Type, mode: Mode) -> Result<Pattern> {
-        let (ty, at) = (self.resolved(ty)?, pattern.at);
-        match (&*pattern.kind, ty.head) {
-            (PatternKind::Any | PatternKind::Rest, _) => Ok(Pattern::Any),
-            (PatternKind::Binding { name, is_mutable, by_reference, inner }, _) => {
-                let own_mode = Mode { by_reference: by_reference.or(mode.by_reference), ..mode };
-                let binding = self.binding(name, *is_mutable, &ty, own_mode, at)?;
-                let Some(inner) = inner else { return Ok(binding) };
-                Ok(Pattern::Both([binding, self.subpattern(inner, &ty, mode)?].into()))
-            }
-            // Papers have variables such as `N`. A longer unknown name is rather a variant without its enum.
-            (PatternKind::Path(path), _)
-                if let Some(name) = path.as_name()
-                    && name.len() == 1
-                    && self.resolve(path, Wanted::Value, at).is_err() =>
-            {
-                self.binding(name, false, &ty, mode, at)
-            }
-            (PatternKind::Either(alternatives), _) => self.alternatives(alternatives, &ty, mode),
-            (PatternKind::Literal(text), _) => Ok(Pattern::Equal(self.check(text, &ty)?)),
-            (PatternKind::Reference(inner), MUTABLE) => {
-                let place = self.body.moves.target(mode.place, Mutability::Mutable, at);
-                Ok(Pattern::Deref(self.subpattern(inner, ty.inner(), Mode { place, ..mode })?.into()))
-            }
-            (PatternKind::Reference(inner), _) => {
-                let target = self.types.fresh();
-                self.expect(&SHARED.around(&target), &ty, at)?;
-                let place = self.body.moves.target(mode.place, Mutability::Shared, at);
-                self.subpattern(inner, &target, Mode { by_reference: None, place, ..mode })
-            }
-            // All other patterns look through references.
-            (_, SHARED) => self.subpattern(
-                pattern,
-                ty.inner(),
-                Mode { by_reference: Some(Mutability::Shared), place: None, ..mode },
-            ),
-            (_, MUTABLE) => {
-                let mode = Mode { by_reference: mode.by_reference.or(Some(Mutability::Mutable)), place: None, ..mode };
-                Ok(Pattern::Deref(self.subpattern(pattern, ty.inner(), mode)?.into()))
-            }
-            (PatternKind::Range(range), _) => {
-                let integer = self.types.fresh_integer();
-                self.expect(&integer, &ty, at)?;
-                Ok(Pattern::Range(range.clone()))
-            }
-            (PatternKind::CharRange(range), _) => {
-                self.expect(&CHAR.plain(), &ty, at)?;
-                Ok(Pattern::Range(range.clone()))
-            }
-            (PatternKind::Path(path), _) => self.constant_pattern(path, &ty, at),
-            (PatternKind::Tuple(None, parts), Head::Tuple) => self.positional(&ty, None, parts, mode, at),
-            (PatternKind::Tuple(None, parts), _) => {
-                let tuple = Head::Tuple.of(&self.types.several(parts.len()));
-                self.expect(&tuple, &ty, at)?;
-                self.positional(&tuple, None, parts, mode, at)
-            }
-            (PatternKind::Tuple(Some(path), parts), _) => {
-                let (variant, found) = self.variant(path, Wanted::Value, at)?;
-                self.expect(&found, &ty, at)?;
-                self.expect_tuple(variant, at)?;
-                self.positional(&found, Some(variant), parts, mode, at)
-            }
-            (PatternKind::Struct { path, fields, has_rest }, _) => self.by_name(path, fields, *has_rest, &ty, mode, at),
-            (PatternKind::Slice(parts), SLICE | ARRAY) => {
-                self.slice_pattern(parts, &ty, Mode { place: None, ..mode }, at)
-            }
-            (PatternKind::Slice(_), _) => {
-                Err(at.error(format!("expected an array or slice, found `{}`", self.show(&ty))))
-            }
-        }
-    }
-
-    fn binding(&mut self, name: &'a str, is_mutable: bool, ty: &Type, mode: Mode, at: Position) -> Result<Pattern> {
-        if let Some(place) = mode.place {
-            self.body.moves.note_use(place, if mode.by_reference.is_some() { Usage::Borrow } else { Usage::Value });
-        }
-        if mode.by_reference.is_none() {
-            self.consume_if_matched(mode.place, ty);
-        }
-        let ty = mode.by_reference.map_or_else(|| ty.clone(), |mutability| Head::Reference(mutability).around(ty));
-        let earlier = self.body.variables[mode.first_variable..].iter().find(|variable| variable.name == name).cloned();
-        let slot = if let Some(earlier) = earlier {
-            self.expect(&ty, &earlier.ty, at)?;
-            earlier.slot
-        } else {
-            let slot = self.new_slot();
-            self.body.variables.push(Variable { name, slot, ty, is_mutable });
-            self.note_declaration(at);
-            slot
-        };
-        Ok(if mode.by_reference == Some(Mutability::Mutable) { Pattern::BindMut(slot) } else { Pattern::Bind(slot) })
-    }
-
-    fn alternatives(&mut self, alternatives: &'a [syntax::Pattern], ty: &Type, mode: Mode) -> Result<Pattern> {
-        let (mut checked, mut first) = (Vec::new(), None);
-        for alternative in alternatives {
-            checked.push(self.subpattern(alternative, ty, mode)?);
-            let counts = (bindings(alternative), self.body.variables.len());
-            if *first.get_or_insert(counts) != counts {
-                return Err(alternative.at.error("a variable is not bound in all patterns"));
-            }
-        }
-        Ok(Pattern::Either(checked))
-    }
-
-    fn constant_pattern(&mut self, path: &'a Path, ty: &Type, at: Position) -> Result<Pattern> {
-        let (callee, name) = (self.resolve(path, Wanted::Value, at), &path.last.name);
-        if name == syntax::CURSOR {
-            // Any other name would be a new variable.
-            self.findings.completions.retain(|completion| completion.label.starts_with(char::is_uppercase));
-        }
-        let callee = callee?;
-        if !callee.is_constant() {
-            return Err(at.error(format!("`{name}` has fields: write `{name} {{ .. }}`")));
-        }
-        if let CalleeKind::Constructor(variant) = callee.kind {
-            self.expect(&callee.result, ty, at)?;
-            return Ok(Pattern::Data(variant.tag, Vec::new()));
-        }
-        let mut constant = self.finish_call(callee, Vec::new(), at)?;
-        self.follow_references(&mut constant)?;
-        Ok(Pattern::Equal(self.coerce(constant, ty, at)?))
-    }
-
-    fn positional(
-        &mut self,
-        owner: &Type,
-        variant: Option<&'a Variant>,
-        parts: &'a [syntax::Pattern],
-        mode: Mode,
-        at: Position,
-    ) -> Result<Pattern> {
-        let types = match variant {
-            Some(variant) => self.field_types(owner, variant)?,
-            None => owner.arguments.to_vec(),
-        };
-        let rest = parts.iter().position(is_rest);
-        let given = parts.len() - usize::from(rest.is_some());
-        if given > types.len() || (given < types.len() && rest.is_none() && !self.is_completing()) {
-            let [given, real] = [given, types.len()].map(|count| counted(count, "field"));
-            return Err(at.error(format!("this pattern has {given}, but the value has {real}")));
-        }
-        let mut fields = Vec::new();
-        for (position, part) in parts.iter().enumerate() {
-            let index = match rest {
-                Some(rest) if position == rest => continue,
-                Some(rest) if position > rest => position + types.len() - parts.len(),
-                _ => position,
-            };
-            let mode = self.mode_for_field(mode, owner, variant, index);
-            fields.push((index, self.subpattern(part, &types[index], mode)?));
-        }
-        Ok(Pattern::Data(variant.map_or(0, |variant| variant.tag), fields))
-    }
-
-    fn by_name(
-        &mut self,
-        path: &'a Path,
-        given: &'a [(String, syntax::Pattern)],
-        has_rest: bool,
-        ty: &Type,
-        mode: Mode,
-        at: Position,
-    ) -> Result<Pattern> {
-        let (variant, found) = self.variant(path, Wanted::Braced, at)?;
-        let mut fields = Vec::new();
-        self.expect(&found, ty, at)?;
-        for (name, pattern) in given {
-            let (index, field_type) = self.field_of(&found, variant, name, pattern.at)?;
-            let mode = self.mode_for_field(mode, &found, Some(variant), index);
-            fields.push((index, self.subpattern(pattern, &field_type, mode)?));
-        }
-        let missing = variant.fields.iter().find(|field| given.iter().all(|(name, _)| *name != field.name));
-        if !has_rest && let Some(field) = missing {
-            return Err(at.error(format!("pattern does not mention field `{}`; name it, or end with `..`", field.name)));
-        }
-        Ok(Pattern::Data(variant.tag, fields))
-    }
-
-    fn slice_pattern(&mut self, parts: &'a [syntax::Pattern], ty: &Type, mode: Mode, at: Position) -> Result<Pattern> {
-        let rest = parts.iter().position(is_rest);
-        if ty.head == ARRAY && rest.is_none() {
-            self.expect(&ARRAY.of(&[ty.inner().clone(), length_type(parts.len() as i128, at)?]), ty, at)?;
-        }
-        // The rest of an array is shorter than its type says.
-        let rest_type = SLICE.around(ty.inner());
-        let mut checked = Vec::new();
-        for (index, part) in parts.iter().enumerate() {
-            checked.push(self.subpattern(part, if rest == Some(index) { &rest_type } else { ty.inner() }, mode)?);
-        }
-        Ok(Pattern::List(checked, rest))
     }
 }

@@ -1,33 +1,39 @@
-//! Marks the reader's own lines in a program, and puts probes into one that is traced.
+//! Instruments a program, so that the playground can show what the reader's code did.
+//!
+//! There are two kinds of instrumentation. A *line marker* ([`Expr::OwnLine`]) reports that control has reached the
+//! reader's *own lines*: those that the reader wrote, as opposed to the given code around them. A *probe*
+//! ([`Expr::Probe`]) records the value of an expression, and is added only if the program is traced.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::mem::take;
 use core::ops::RangeInclusive;
 
-use super::place::Typed;
+use super::place::TypedExpr;
 use super::types::Type;
-use super::{Checker, Variable};
+use super::{TypeChecker, Variable};
 use crate::error::{Position, Result};
 use crate::layout::Layout;
 use crate::program::{Expr, OwnLines, Probe, Role};
 use crate::syntax::{self, BlockLines, ExprKind, Operator, Root};
 use crate::value::Value;
 
+/// The checker's state for adding line markers and probes.
 #[derive(Default)]
-pub(super) struct Probing<'a> {
+pub(super) struct Instrumentation<'a> {
     is_traced: bool,
-    /// The own lines that have a mark in the current function, in order.
+    /// The lines of the current function that a marker already covers, in ascending order.
     marked: Vec<u32>,
     /// The variables that are declared and have no probe yet, with their lines.
     declared: Vec<(Variable<'a>, u32)>,
-    /// The types of the current function's probes, which may still be open.
+    /// The type of each probe in the current function. These become layouts once inference has finished.
     types: Vec<Type>,
+    /// A cache that lets probes of the same type share a layout.
     layouts: Vec<(Type, Arc<Layout>)>,
 }
 
-impl Probing<'_> {
-    /// Forgets what is left of a function that had a mistake.
+impl Instrumentation<'_> {
+    /// Clears the state of the previous function, whose check may have ended early with an error.
     pub(super) fn begin_function(&mut self) {
         self.marked.clear();
         self.declared.clear();
@@ -35,29 +41,33 @@ impl Probing<'_> {
     }
 }
 
-impl<'a> Checker<'a> {
-    /// Lets the program report when it reaches these lines, and all its values if it `is_traced`.
+impl<'a> TypeChecker<'a> {
+    /// Makes the program report when it reaches `own_lines`. If `is_traced`, it also records the values it computes.
     pub(crate) fn observe(&mut self, own_lines: OwnLines, is_traced: bool) {
         self.program.own_lines = own_lines;
-        self.probing.is_traced = is_traced;
+        self.instrumentation.is_traced = is_traced;
     }
 
-    fn traces(&self, line: u32) -> bool {
-        self.probing.is_traced && line != Position::HIDDEN.line
+    fn is_line_traced(&self, line: u32) -> bool {
+        self.instrumentation.is_traced && line != Position::HIDDEN.line
     }
 
+    /// Wraps an expression in a probe if its line is traced.
     pub(super) fn probe(&mut self, role: Role, line: u32, expr: Expr, ty: &Type) -> Expr {
-        if !self.traces(line) {
+        if !self.is_line_traced(line) {
             return expr;
         }
-        let (function, is_in_closure) = (self.program.functions.len(), !self.body.closures.is_empty());
+
+        let function = self.program.functions.len();
+        let is_in_closure = !self.body.closures.is_empty();
+        // The layout is a placeholder until `instrument_function` knows the final type.
         self.program.probes.push(Probe { role, line, function, is_in_closure, layout: Layout::Opaque.into() });
-        self.probing.types.push(ty.clone());
+        self.instrumentation.types.push(ty.clone());
         Expr::Probe(self.program.probes.len() - 1, expr.into())
     }
 
-    pub(super) fn probe_expression(&mut self, syntax: &syntax::Expr, mut value: Typed<'a>) -> Typed<'a> {
-        if self.traces(syntax.at.line) {
+    pub(super) fn probe_expression(&mut self, syntax: &syntax::Expr, mut value: TypedExpr<'a>) -> TypedExpr<'a> {
+        if self.is_line_traced(syntax.at.line) {
             value.expr = self.probe(role_of(syntax), syntax.at.line, value.expr, &value.ty);
         }
         value
@@ -67,92 +77,120 @@ impl<'a> Checker<'a> {
         self.probe(Role::Statement { last_line: *lines.end() }, *lines.start(), expr, ty)
     }
 
-    /// Notes that the latest variable is declared here.
+    /// Records that the newest variable is declared at `at`, so that it gets a probe once it has a value.
     pub(super) fn note_declaration(&mut self, at: Position) {
-        if self.traces(at.line) {
-            self.probing.declared.extend(self.body.variables.last().map(|variable| (variable.clone(), at.line)));
+        if self.is_line_traced(at.line)
+            && let Some(variable) = self.body.variables.last()
+        {
+            self.instrumentation.declared.push((variable.clone(), at.line));
         }
     }
 
     /// Returns probes for the variables that were declared since the last call.
     pub(super) fn probe_declared(&mut self) -> Vec<Expr> {
         let mut probes = Vec::new();
-        for (Variable { name, slot, ty, .. }, line) in take(&mut self.probing.declared) {
+        for (Variable { name, slot, ty, .. }, line) in take(&mut self.instrumentation.declared) {
             probes.push(self.probe(Role::Binding(name.into()), line, Expr::Variable(slot), &ty));
         }
         probes
     }
 
-    /// Returns code that keeps a trace from showing what the slots of these variables had before.
+    /// Returns code that clears the variables of a `let` without an initializer, so that a trace shows no stale values.
     pub(super) fn unset_declared(&mut self) -> Expr {
-        let declared = self.probing.declared.drain(..);
-        Expr::UNIT.after(declared.map(|(variable, _)| Expr::set(variable.slot, Expr::Constant(Value::UNSET))).collect())
+        let steps = self
+            .instrumentation
+            .declared
+            .drain(..)
+            .map(|(variable, _)| Expr::set(variable.slot, Expr::Constant(Value::UNSET)))
+            .collect();
+        Expr::UNIT.after(steps)
     }
 
-    /// Adds the marks and probes to the checked statements of a block, of which the last is its value.
-    pub(super) fn observe_block(&mut self, steps: Vec<Expr>, lines: &BlockLines, ty: &Type) -> Vec<Expr> {
+    /// Adds line markers and probes to the steps of a block. The last step is the block's value, of the type `ty`.
+    pub(super) fn instrument_block(&mut self, steps: Vec<Expr>, lines: &BlockLines, ty: &Type) -> Vec<Expr> {
         if lines.inside.end == Position::HIDDEN.line {
             return steps;
         }
-        let (mut observed, last) = (Vec::new(), steps.len() - 1);
+
+        let mut instrumented = Vec::new();
+        let last = steps.len() - 1;
         let mut start = lines.inside.start;
-        let last_code = lines.statements.last().map_or(start, |statement| *statement.start());
+        let last_code_line = lines.statements.last().map_or(start, |statement| *statement.start());
         for (index, mut step) in steps.into_iter().enumerate() {
             if let Some(statement) = lines.statements.get(index) {
-                // The lines of the braces belong to the statement around the block.
+                // A marker covers the statement and any comments above it. The line of the closing brace is left to the
+                // statement around the block.
                 let end = lines.inside.end.min(statement.end() + 1);
-                observed.extend(self.mark(start..=end - 1, *statement.start()));
-                step = self.probe_statement(statement, step, &if index == last { ty.clone() } else { Type::unit() });
+                if let Some(marker) = self.line_marker(start..=end - 1, *statement.start()) {
+                    instrumented.push(marker);
+                }
+                let step_type = if index == last { ty.clone() } else { Type::unit() };
+                step = self.probe_statement(statement, step, &step_type);
                 start = start.max(end);
             }
+
+            // The marker for the lines below the last statement runs last, so the block's value waits in a slot.
             if index == last
-                && let Some(mark) = self.mark(start..=lines.inside.end - 1, last_code)
+                && let Some(marker) = self.line_marker(start..=lines.inside.end - 1, last_code_line)
             {
                 let slot = self.new_slot();
-                observed.extend([Expr::set(slot, step), mark]);
+                instrumented.extend([Expr::set(slot, step), marker]);
                 step = Expr::Variable(slot);
             }
-            observed.push(step);
+            instrumented.push(step);
         }
-        observed
+        instrumented
     }
 
-    /// Returns a mark for those of these lines that are the reader's, unless an inner block has marked them all. It
-    /// names the line of the nearest `code` if that is the reader's, rather than a comment.
-    fn mark(&mut self, lines: RangeInclusive<u32>, code: u32) -> Option<Expr> {
+    /// Returns a marker for the reader's own lines among `lines`, or `None` if they are all covered already.
+    ///
+    /// The marker reports `code_line` if the reader wrote that line, because the first of `lines` may be a comment.
+    fn line_marker(&mut self, lines: RangeInclusive<u32>, code_line: u32) -> Option<Expr> {
         let mut first = None;
         for line in lines.filter(|&line| self.program.own_lines.contains(line)) {
-            if let Err(index) = self.probing.marked.binary_search(&line) {
-                self.probing.marked.insert(index, line);
+            if let Err(index) = self.instrumentation.marked.binary_search(&line) {
+                self.instrumentation.marked.insert(index, line);
                 first.get_or_insert(line);
             }
         }
-        let named = if self.program.own_lines.contains(code) { code } else { first? };
-        Some(self.probe(Role::OwnLines, first?, Expr::OwnLine(named), &Type::unit()))
+        let first = first?;
+
+        let reported_line = if self.program.own_lines.contains(code_line) { code_line } else { first };
+        Some(self.probe(Role::OwnLines, first, Expr::OwnLine(reported_line), &Type::unit()))
     }
 
-    /// Completes the marks and probes of a function whose types are all known.
-    pub(super) fn observe_function(&mut self, function: &syntax::Function, body: Expr, result: &Type) -> Result<Expr> {
+    /// Instruments the body of a function whose types are all known, and fills in the layouts of all its probes.
+    pub(super) fn instrument_function(
+        &mut self,
+        function: &syntax::Function,
+        body: Expr,
+        result: &Type,
+    ) -> Result<Expr> {
         let line = function.at.line;
-        let body = body.after(self.mark(line..=line, line).into_iter().collect());
+        let body = match self.line_marker(line..=line, line) {
+            Some(marker) => body.after(vec![marker]),
+            None => body,
+        };
         let body = self.probe(Role::Function(function.name.clone()), line, body, result);
-        let first = self.program.probes.len() - self.probing.types.len();
-        for (index, ty) in take(&mut self.probing.types).iter().enumerate() {
-            self.program.probes[first + index].layout = self.shared_layout(self.types.finished(ty))?;
+
+        let first = self.program.probes.len() - self.instrumentation.types.len();
+        for (index, ty) in take(&mut self.instrumentation.types).iter().enumerate() {
+            self.program.probes[first + index].layout = self.shared_layout(self.types.finalize(ty))?;
         }
         Ok(body)
     }
 
     fn shared_layout(&mut self, ty: Type) -> Result<Arc<Layout>> {
-        if let Some((_, layout)) = self.probing.layouts.iter().find(|(known, _)| *known == ty) {
+        if let Some((_, layout)) = self.instrumentation.layouts.iter().find(|(known, _)| *known == ty) {
             return Ok(layout.clone());
         }
         let layout = Arc::new(self.layout(&ty)?);
-        self.probing.layouts.push((ty, layout.clone()));
+        self.instrumentation.layouts.push((ty, layout.clone()));
         Ok(layout)
     }
 }
 
+/// Classifies an expression, so that a trace can decide whether to show its value, and under which name.
 fn role_of(expr: &syntax::Expr) -> Role {
     match &*expr.kind {
         ExprKind::Path(path) => match path.as_name() {
@@ -177,6 +215,7 @@ fn role_of(expr: &syntax::Expr) -> Role {
         ExprKind::Binary(Operator::Compare(comparison), ..) => Role::Comparison(*comparison),
         ExprKind::Binary(Operator::And | Operator::Or, ..) | ExprKind::Not(_) => Role::Logic,
         ExprKind::Binary(Operator::Assign | Operator::Update(_), ..) => Role::Assignment,
+        // A `match` whose arms have no source lines is an expansion of `matches!`.
         ExprKind::Match(_, arms) if arms.iter().any(|arm| arm.lines.is_some()) => Role::Match,
         ExprKind::Match(..) | ExprKind::Matches(..) => Role::Matches,
         ExprKind::Block(..) => Role::Block,

@@ -1,183 +1,171 @@
-//! Traits: which types implement one, and which `impl` a call of one of its functions runs.
+//! Decides which types implement a trait, and which `impl` a call of a trait method runs.
 //!
-//! A call first finds the function in the trait itself, whose signature is enough to infer types. Once the caller's
-//! types are all known, [`Checker::dispatch`] replaces it with the function of the `impl`. If there is none, the
-//! trait's own runs: a default method, or for a trait of the library, the code that `derive` would write.
+//! A call first resolves to the declaration in the trait, whose signature is enough to infer types. Once the caller's
+//! types are all known, [`TypeChecker::dispatch`] replaces it with the method of the matching `impl`. If there is no
+//! such method, the trait's own version runs. That is either a default method or, in the interpreter's library, the
+//! code that `derive` would generate.
 
 use alloc::vec::Vec;
 
-use super::items::{Item, LIBRARY};
-use super::lookup::{Named, Wanted};
-use super::types::{BOOL, BOX, CHAR, Head, ITERATOR, MUTABLE, SHARED, SLICE, STR, STRING, Type};
-use super::written::Scope;
-use super::{Checker, Instance};
+use super::items::{ItemRef, LIBRARY, Resolution, Trait, TraitImpl};
+use super::lookup::NameKind;
+use super::scope::TypeScope;
+use super::types::{BOOL, BOX, CHAR, ITERATOR, MUT_REF, SHARED_REF, SLICE, STR, STRING, Type, TypeHead};
+use super::{FnInstance, TypeChecker};
 use crate::error::{Position, Result};
-use crate::syntax::{self, File, Function, Generics, Impl, ImplKind, Origin, TypeKind};
+use crate::syntax::{self, File, Function, Generics, ImplKind, Origin, Path, TypeKind};
 
-/// The derives that decide what a program may do.
+/// The derivable traits that affect what a program may do, and so are always enforced.
 pub(super) const DERIVES: [&str; 8] = ["Clone", "Copy", "Default", "PartialEq", "Eq", "PartialOrd", "Ord", "Hash"];
-/// The derives that only cargo needs.
-pub(super) const PASSIVE_DERIVES: [&str; 3] = ["Debug", "Serialize", "Deserialize"];
-/// The library's name for the trait `Iterator`, because it has a type with that name.
-pub(super) const OWN_ITERATOR: &str = "OwnIterator";
-/// The library's traits that hold for any type, or whose demands `bounds` checks by rules of its own.
-const UNIVERSAL: [&str; 9] =
+
+/// The derivable traits that the interpreter can do without. They are enforced only in standalone files.
+pub(super) const CARGO_ONLY_DERIVES: [&str; 3] = ["Debug", "Serialize", "Deserialize"];
+
+/// The library's name for the trait `Iterator`. It uses the name `Iterator` for the type of all built-in iterators.
+pub(super) const ITERATOR_TRAIT: &str = "OwnIterator";
+
+/// The library traits that any type may implement. For some of them, `solve` applies stricter rules afterward.
+const UNIVERSAL_TRAITS: [&str; 9] =
     ["Borrow", "CopyOf", "DeserializeOwned", "From", "Into", "Send", "Sized", "SliceIndex", "Sync"];
 
-#[derive(Clone, Copy)]
-pub(super) struct Trait<'a> {
-    pub(super) name: &'a str,
-    pub(super) block: &'a Impl,
-    pub(super) is_library: bool,
+/// The header of an `impl`, with fresh inference variables for its type parameters.
+struct ImplHeader<'a> {
+    scope: TypeScope<'a>,
+    /// The `Self` type, followed by the type arguments of the trait.
+    types: Vec<Type>,
 }
 
-impl PartialEq for Trait<'_> {
-    fn eq(&self, other: &Self) -> bool {
-        core::ptr::eq(self.block, other.block)
-    }
-}
-
-impl<'a> Trait<'a> {
-    /// Returns the trait that declares a function.
-    pub(super) fn declaring(function: Item<'a, Function>) -> Option<Self> {
-        let block = function.syntax.owner.as_deref()?;
-        let ImplKind::Trait { name, .. } = &block.kind else { return None };
-        Some(Self { name, block, is_library: function.is_library })
-    }
-
-    /// Returns its name if it is the library's. A trait of the store has no meaning for the checker, whatever its name.
-    pub(super) fn library_name(self) -> &'a str {
-        if self.is_library { self.name } else { "" }
-    }
-
-    /// Returns the number of its type parameters, without `Self`.
-    pub(super) fn arity(self) -> usize {
-        self.block.generics.names.len() - 1
-    }
-}
-
-/// An `impl` of a trait.
-#[derive(Clone, Copy)]
-pub(super) struct TraitImpl<'a> {
-    pub(super) block: Item<'a, Impl>,
-    pub(super) of: Trait<'a>,
-    /// The types after the trait's name.
-    arguments: &'a [syntax::Type],
-}
-
-/// The `impl` blocks themselves.
-impl<'a> Checker<'a> {
+/// Collecting and checking `impl` blocks.
+impl<'a> TypeChecker<'a> {
     pub(super) fn library_trait(&self, name: &str) -> Result<Trait<'a>> {
-        match self.items.named(LIBRARY, name) {
-            Some(Named::Trait(found)) => Ok(found),
+        match self.items.get(LIBRARY, name) {
+            Some(Resolution::Trait(found)) => Ok(found),
             _ => Err(Position::HIDDEN.not_covered(&format!("the trait `{name}`"))),
         }
     }
 
-    /// Returns the trait that a bound names. None for `Fn` and `Iterator`, which are types here.
+    /// Returns the trait that a bound names, or `None` for `Fn` and `Iterator`, which the checker models as types.
     pub(super) fn bound_trait(&self, bound: &'a syntax::Type, is_in_library: bool) -> Result<Option<Trait<'a>>> {
         let TypeKind::Path(path) = &*bound.kind else { return Ok(None) };
-        match self.find(path, &path.last.name, Wanted::Type, is_in_library, bound.at)? {
-            Some(Named::Trait(found)) => Ok(Some(found)),
+        match self.lookup_name(path, &path.last.name, NameKind::Type, is_in_library, bound.at)? {
+            Some(Resolution::Trait(found)) => Ok(Some(found)),
             Some(_) => Ok(None),
             None => Err(bound.at.error(format!("cannot find trait `{}` in this scope", path.last.name))),
         }
     }
 
-    /// Finds the trait of each `impl` of a file, and checks those of the store.
+    /// Registers the trait `impl` blocks of a file. In user code, also checks each block against its trait.
     pub(super) fn add_impls(&mut self, file: &'a File) -> Result<()> {
         let is_library = file.origin == Origin::Library;
         for block in &file.impls {
-            let (of, arguments) = match &block.kind {
+            let (trait_ref, arguments) = match &block.kind {
                 ImplKind::Inherent | ImplKind::Trait { .. } => continue,
                 ImplKind::Entry("Crdt") if !block.generics.names.is_empty() => {
-                    return Err(block
-                        .at
-                        .not_covered("type parameters on this `impl`: name the types, as in `OrSet<u32>`"));
+                    let feature = "type parameters on this `impl`: name the types, as in `OrSet<u32>`";
+                    return Err(block.at.not_covered(feature));
                 }
                 ImplKind::Entry(name) => (self.library_trait(name)?, &[][..]),
-                ImplKind::Of(path) => match self.find(path, &path.last.name, Wanted::Type, is_library, block.at)? {
-                    Some(Named::Trait(of)) => (of, &path.last.arguments[..]),
-                    Some(Named::Definition(id)) if Head::Named(id) == ITERATOR => {
-                        (self.library_trait(OWN_ITERATOR)?, &[][..])
-                    }
-                    Some(_) => return Err(block.at.not_covered(&format!("an `impl` of `{}`", path.last.name))),
-                    None => {
-                        return Err(block.at.error(format!("cannot find trait `{}` in this scope", path.last.name)));
-                    }
-                },
+                ImplKind::Of(path) => self.implemented_trait(path, is_library, block.at)?,
             };
-            let new = TraitImpl { block: Item { syntax: block, is_library }, of, arguments };
+
+            let trait_impl = TraitImpl { block: ItemRef { syntax: block, is_library }, trait_ref, arguments };
             if !is_library && matches!(block.kind, ImplKind::Of(_)) {
-                self.check_impl(new)?;
+                self.check_impl(trait_impl)?;
             }
-            self.items.impls.push(new);
+            self.items.impls.push(trait_impl);
         }
         Ok(())
     }
 
-    fn check_impl(&mut self, checked: TraitImpl<'a>) -> Result<()> {
-        let TraitImpl { block: Item { syntax: block, .. }, of, arguments } = checked;
-        let name = if of.library_name() == OWN_ITERATOR { "Iterator" } else { of.name };
-        if matches!(of.block.kind, ImplKind::Trait { is_public: false, .. }) {
-            let advice = if PASSIVE_DERIVES.contains(&name) { "; derive it" } else { "" };
+    /// Resolves the `path` in `impl path for Type`. Returns the trait and its type arguments.
+    fn implemented_trait(
+        &self,
+        path: &'a Path,
+        is_in_library: bool,
+        at: Position,
+    ) -> Result<(Trait<'a>, &'a [syntax::Type])> {
+        let name = &path.last.name;
+        match self.lookup_name(path, name, NameKind::Type, is_in_library, at)? {
+            Some(Resolution::Trait(trait_ref)) => Ok((trait_ref, &path.last.arguments)),
+            Some(Resolution::Definition(id)) if TypeHead::Named(id) == ITERATOR => {
+                Ok((self.library_trait(ITERATOR_TRAIT)?, &[]))
+            }
+            Some(_) => Err(at.not_covered(&format!("an `impl` of `{name}`"))),
+            None => Err(at.error(format!("cannot find trait `{name}` in this scope"))),
+        }
+    }
+
+    /// Checks that user code may implement the trait, and that the block has all required methods and no unknown ones.
+    fn check_impl(&mut self, trait_impl: TraitImpl<'a>) -> Result<()> {
+        let TraitImpl { block: ItemRef { syntax: block, .. }, trait_ref, arguments } = trait_impl;
+        let name = if trait_ref.library_name() == ITERATOR_TRAIT { "Iterator" } else { trait_ref.name };
+        if matches!(trait_ref.block.kind, ImplKind::Trait { is_public: false, .. }) {
+            let advice = if CARGO_ONLY_DERIVES.contains(&name) { "; derive it" } else { "" };
             return Err(block.at.not_covered(&format!("an `impl` of `{name}`{advice}")));
         }
-        if arguments.len() > of.arity() {
+        if arguments.len() > trait_ref.arity() {
             return Err(block.at.not_covered(&format!("an `impl` of `{name}` with another type")));
         }
-        self.head_of(checked, 0)?;
+        // Lowering the header reports any unknown types in it.
+        self.fresh_impl_header(trait_impl, 0)?;
+
         self.types.charge_for_search(self.items.functions.len());
         let members = |block| self.items.functions.iter().map(|item| item.syntax).filter(move |item| item.is_in(block));
-        let has = |block, wanted: &Function| members(block).any(|member| member.name == wanted.name);
-        if of.library_name() == "Clone" && !members(block).all(Function::only_copies_self) {
+        let has_member = |block, wanted: &Function| members(block).any(|member| member.name == wanted.name);
+        // The library copies values without calling `clone`, so a custom `clone` would be skipped.
+        if trait_ref.library_name() == "Clone" && !members(block).all(Function::only_copies_self) {
             return Err(block.at.not_covered("an `impl Clone` that does more than clone each field; derive it"));
         }
-        if let Some(extra) = members(block).find(|member| !has(of.block, member)) {
-            let doubt = if of.is_library { ", or the interpreter doesn't cover it" } else { "" };
-            return Err(extra.at.error(format!("method `{}` is not a member of trait `{name}`{doubt}", extra.name)));
+        if let Some(extra) = members(block).find(|member| !has_member(trait_ref.block, member)) {
+            let caveat = if trait_ref.is_library { ", or the interpreter doesn't cover it" } else { "" };
+            return Err(extra.at.error(format!("method `{}` is not a member of trait `{name}`{caveat}", extra.name)));
         }
-        // The body of the first function of a library's trait is the derived code, and no default.
-        let is_required = |index, declared: &Function| declared.body.is_none() || (of.is_library && index == 0);
-        let mut declared = members(of.block).enumerate();
-        match declared.find(|(index, declared)| is_required(*index, declared) && !has(block, declared)) {
-            Some((_, missing)) => {
-                Err(block.at.error(format!("not all trait items implemented, missing: `{}`", missing.name)))
+
+        // The first method of a library trait is required even if it has a body, which is only the derived code.
+        for (index, declared) in members(trait_ref.block).enumerate() {
+            let is_required = declared.body.is_none() || (trait_ref.is_library && index == 0);
+            if is_required && !has_member(block, declared) {
+                return Err(block.at.error(format!("not all trait items implemented, missing: `{}`", declared.name)));
             }
-            None => Ok(()),
         }
+        Ok(())
     }
+}
 
-    /// Returns the scope of an `impl` with fresh type variables, and its type followed by the arguments of its trait.
-    fn head_of(
-        &mut self,
-        TraitImpl { block, of, arguments }: TraitImpl<'a>,
-        depth: u32,
-    ) -> Result<(Scope<'a>, Vec<Type>)> {
+/// Selecting an `impl`.
+impl<'a> TypeChecker<'a> {
+    fn fresh_impl_header(&mut self, trait_impl: TraitImpl<'a>, depth: u32) -> Result<ImplHeader<'a>> {
+        let TraitImpl { block, trait_ref, arguments } = trait_impl;
         let Generics { names, bounds, .. } = &block.syntax.generics;
-        let scope = Scope { bounds, ..Scope::new(block.is_library, names, &self.types.several(names.len())) };
-        let scope = self.inside(block.syntax, scope, depth)?;
-        let ty = scope.parameters[names.len()].1.clone();
-        let mut types = vec![ty.clone()];
-        types.extend(self.all_types(arguments, &scope, depth)?);
+        let scope =
+            TypeScope { bounds, ..TypeScope::new(block.is_library, names, &self.types.fresh_many(names.len())) };
+        let scope = self.enter_impl(block.syntax, scope, depth)?;
+
+        // In the scope, `Self` comes right after the type parameters.
+        let self_type = scope.parameters[names.len()].1.clone();
+        let mut types = vec![self_type.clone()];
+        types.extend(self.lower_types(arguments, &scope, depth)?);
         // `impl Add for T` means `impl Add<T> for T`.
-        types.resize(1 + of.arity(), ty);
-        Ok((scope, types))
+        types.resize(1 + trait_ref.arity(), self_type);
+        Ok(ImplHeader { scope, types })
     }
 
-    /// Unifies the head of an `impl` with a type and with as many arguments of the trait as follow it. Returns the
-    /// scope of the `impl` if they fit, and if its bounds may hold. If not, the caller has to undo what was inferred.
-    pub(super) fn apply_impl(&mut self, candidate: TraitImpl<'a>, types: &[Type], depth: u32) -> Option<Scope<'a>> {
-        let (scope, head) = self.head_of(candidate, depth).ok()?;
-        if !head.iter().zip(types).all(|(own, wanted)| self.types.unify(own, wanted)) {
+    /// Unifies the header of an `impl` with `types`: a `Self` type, optionally followed by the arguments of the trait.
+    ///
+    /// Returns the scope of the `impl` if the types match and its bounds may hold. Otherwise, the caller has to roll
+    /// back what was inferred.
+    pub(super) fn match_impl(&mut self, candidate: TraitImpl<'a>, types: &[Type], depth: u32) -> Option<TypeScope<'a>> {
+        let ImplHeader { scope, types: header } = self.fresh_impl_header(candidate, depth).ok()?;
+        if !header.iter().zip(types).all(|(declared, wanted)| self.types.unify(declared, wanted)) {
             return None;
         }
+
         for (subject, bound) in &candidate.block.syntax.generics.bounds {
-            let subject = self.ty(subject, &scope, depth).ok()?;
+            let subject = self.lower_type(subject, &scope, depth).ok()?;
             let holds = match self.bound_trait(bound, scope.is_library).ok()? {
-                Some(of) => self.implements_within(&subject, of, depth + 1),
+                Some(trait_ref) => self.implements_at_depth(&subject, trait_ref, depth + 1),
                 None => {
-                    let bound = self.ty(bound, &scope, depth).ok()?;
+                    let bound = self.lower_type(bound, &scope, depth).ok()?;
                     self.types.unify(&subject, &bound)
                 }
             };
@@ -188,8 +176,9 @@ impl<'a> Checker<'a> {
         Some(scope)
     }
 
-    /// Returns those wanted `impl` blocks that may be for these types. It infers nothing.
-    pub(super) fn impls_for(
+    /// Returns the `impl` blocks that pass `is_wanted` and [match](Self::match_impl) `types`, without
+    /// inferring anything.
+    pub(super) fn matching_impls(
         &mut self,
         types: &[Type],
         depth: u32,
@@ -202,97 +191,139 @@ impl<'a> Checker<'a> {
             if !is_wanted(self, &candidate) {
                 continue;
             }
-            let mark = self.types.mark();
-            let waiting = self.body.obligations.len();
-            if self.nested(|checker| checker.apply_impl(candidate, types, depth)).flatten().is_some() {
+
+            let snapshot = self.types.snapshot();
+            let obligation_count = self.body.obligations.len();
+            let is_match =
+                self.with_depth_limit(|checker| checker.match_impl(candidate, types, depth)).flatten().is_some();
+            if is_match {
                 found.push(candidate);
             }
-            self.types.undo(mark);
-            self.body.obligations.truncate(waiting);
+            self.types.rollback_to(snapshot);
+            self.body.obligations.truncate(obligation_count);
         }
         found
     }
 
-    /// Whether the library or the store has written an `impl` of a trait for a type.
-    pub(super) fn has_impl(&mut self, ty: &Type, of: Trait<'a>, depth: u32) -> bool {
-        !self.impls_for(core::slice::from_ref(ty), depth, &|_, candidate| candidate.of == of).is_empty()
+    /// Whether a type has an explicit `impl` of a trait. Derives don't count.
+    pub(super) fn has_impl(&mut self, ty: &Type, trait_ref: Trait<'a>, depth: u32) -> bool {
+        let types = core::slice::from_ref(ty);
+        !self.matching_impls(types, depth, &|_, candidate| candidate.trait_ref == trait_ref).is_empty()
     }
 
-    /// The same for a trait of the library.
-    pub(super) fn has_impl_of(&mut self, ty: &Type, name: &str) -> bool {
-        self.library_trait(name).is_ok_and(|of| self.has_impl(ty, of, 0))
+    /// Whether a type has an explicit `impl` of the library trait called `name`.
+    pub(super) fn has_impl_named(&mut self, ty: &Type, name: &str) -> bool {
+        self.library_trait(name).is_ok_and(|trait_ref| self.has_impl(ty, trait_ref, 0))
     }
 
     /// Returns the function that runs for a call whose types are all known.
-    pub(super) fn dispatch(&mut self, called: Instance<'a>) -> Result<Instance<'a>> {
-        let Some(of) = Trait::declaring(called.function) else { return Ok(called) };
+    pub(super) fn dispatch(&mut self, called: FnInstance<'a>) -> Result<FnInstance<'a>> {
+        let Some(trait_ref) = Trait::declaring(called.function) else { return Ok(called) };
         let name = &called.function.syntax.name;
-        let (head, own_arguments) = called.arguments.split_at(1 + of.arity());
-        let Some(&chosen) = self.impls_for(head, 0, &|_, candidate| candidate.of == of).last() else {
-            return if of.is_library { Ok(called) } else { Err(self.unmet(&head[0], of, &head[1..], called.at)) };
+        let (header, method_arguments) = called.arguments.split_at(1 + trait_ref.arity());
+        let Some(&chosen) = self.matching_impls(header, 0, &|_, candidate| candidate.trait_ref == trait_ref).last()
+        else {
+            return if trait_ref.is_library {
+                Ok(called)
+            } else {
+                Err(self.unsatisfied_bound_error(&header[0], trait_ref, &header[1..], called.at))
+            };
         };
         let block = chosen.block.syntax;
-        let Some(function) = self.items.functions(name).find(|function| function.syntax.is_in(block)) else {
+        let Some(function) = self.items.functions_named(name).find(|function| function.syntax.is_in(block)) else {
             return Ok(called);
         };
+
+        // The method's type arguments are those of its `impl`, followed by those that it declares itself.
         let mismatch = || function.syntax.at.error(format!("method `{name}` has an incompatible type for trait"));
-        let scope = self.apply_impl(chosen, head, 0).ok_or_else(mismatch)?;
+        let scope = self.match_impl(chosen, header, 0).ok_or_else(mismatch)?;
         let inherited = scope.parameters.into_iter().take(block.generics.names.len()).map(|(_, ty)| ty);
-        let arguments: Vec<Type> = inherited.chain(own_arguments.iter().cloned()).collect();
+        let arguments: Vec<Type> = inherited.chain(method_arguments.iter().cloned()).collect();
         if arguments.len() != function.syntax.generics.names.len() {
             return Err(mismatch());
         }
-        let instance = Instance { function, arguments, at: called.at };
-        let declared = self.callee(called.clone())?.into_type();
-        let written = self.callee(instance.clone())?.into_type();
-        self.solve()?;
-        if !self.types.unify(&declared, &written) {
+        let instance = FnInstance { function, arguments, at: called.at };
+
+        // The caller was checked against the signature in the trait, so the `impl` must have the same signature.
+        let declared = self.instantiate(called.clone())?.into_type();
+        let implemented = self.instantiate(instance.clone())?.into_type();
+        self.solve_pending()?;
+        if !self.types.unify(&declared, &implemented) {
             return Err(mismatch());
         }
-        self.solve_finally()?;
-        Ok(self.finished(&instance))
+        self.solve_remaining()?;
+        Ok(self.finalize_instance(&instance))
     }
 }
 
-/// The question whether a type implements a trait.
-impl<'a> Checker<'a> {
-    /// Whether a type may implement a trait, as far as the type is known.
-    pub(super) fn implements(&mut self, ty: &Type, of: Trait<'a>) -> bool {
-        self.implements_within(ty, of, 0)
+/// Deciding whether a type implements a trait.
+impl<'a> TypeChecker<'a> {
+    /// Whether a type may implement a trait. The parts of the type that aren't inferred yet are assumed to do so.
+    pub(super) fn implements(&mut self, ty: &Type, trait_ref: Trait<'a>) -> bool {
+        self.implements_at_depth(ty, trait_ref, 0)
     }
 
     pub(super) fn is_copy(&mut self, ty: &Type) -> bool {
         self.library_trait("Copy").is_ok_and(|copy| self.implements(ty, copy))
     }
 
-    fn implements_within(&mut self, ty: &Type, of: Trait<'a>, depth: u32) -> bool {
-        let ty = &self.types.shallow(ty);
-        if ty.head.is_unknown() || !self.types.may_visit(depth) || self.has_impl(ty, of, depth) {
+    fn implements_at_depth(&mut self, ty: &Type, trait_ref: Trait<'a>, depth: u32) -> bool {
+        let ty = &self.types.shallow_resolve(ty);
+        if ty.head.is_unknown() || !self.types.may_visit(depth) || self.has_impl(ty, trait_ref, depth) {
             return true;
         }
-        let name = of.library_name();
-        let is_passive = PASSIVE_DERIVES.contains(&name);
-        let is_own = self.items.is_own(ty.head);
-        let derives = self.items.definition(ty.head).is_some_and(|definition| definition.derives(name));
-        let depends_on_parts = match (ty.head, name) {
-            (_, "Integer") => return ty.head.is_integer(),
-            (STR | STRING | BOOL | CHAR | Head::Integer(_) | Head::IntegerVariable(_), "Display") => return true,
-            (SHARED | MUTABLE | BOX, "Display") => true,
-            (_, "Display") => return derives,
-            // A hole can't see the `impl Debug` blocks of the store's other files.
-            _ if is_passive && !self.items.is_whole => return true,
-            _ if is_passive => derives || !is_own,
-            _ if !DERIVES.contains(&name) => return UNIVERSAL.contains(&name),
-            (Head::Integer(_) | Head::IntegerVariable(_) | Head::Length(_), _)
-            | (SHARED | Head::Function, "Clone" | "Copy") => return true,
-            (SHARED, "Default") => return matches!(self.types.head(ty.inner()), SLICE | STR),
-            (MUTABLE, "Clone" | "Copy" | "Default") | (Head::Function, _) => false,
-            // An empty collection needs no default item.
-            (Head::Named(_), "Default") if !is_own && ty.head != BOX => return derives,
-            (Head::Named(_), "Hash") => derives || !is_own,
-            (Head::Named(_), _) => derives,
-            _ => true,
-        };
-        depends_on_parts && ty.arguments.iter().all(|part| self.implements_within(part, of, depth + 1))
+        match self.implicit_impl(ty, trait_ref.library_name()) {
+            ImplicitImpl::Always => true,
+            ImplicitImpl::Never => false,
+            ImplicitImpl::IfArgumentsDo => {
+                ty.arguments.iter().all(|argument| self.implements_at_depth(argument, trait_ref, depth + 1))
+            }
+        }
     }
+
+    /// Applies derives and built-in rules to a type that has no explicit `impl` of the library trait called `name`.
+    fn implicit_impl(&self, ty: &Type, name: &str) -> ImplicitImpl {
+        use ImplicitImpl::{Always, IfArgumentsDo, Never};
+
+        let is_user_type = self.items.is_user_type(ty.head);
+        let derives = self.items.definition(ty.head).is_some_and(|definition| definition.derives(name));
+        if CARGO_ONLY_DERIVES.contains(&name) {
+            // If the file is only a part of a store, an `impl Debug` may be in a file that the checker doesn't see.
+            if !self.items.is_standalone {
+                return Always;
+            }
+            return if derives || !is_user_type { IfArgumentsDo } else { Never };
+        }
+
+        let always_if = |holds| if holds { Always } else { Never };
+        if !DERIVES.contains(&name) {
+            return match (ty.head, name) {
+                (_, "Integer") => always_if(ty.head.is_integer()),
+                (STR | STRING | BOOL | CHAR | TypeHead::Integer(_) | TypeHead::IntegerVariable(_), "Display") => Always,
+                (SHARED_REF | MUT_REF | BOX, "Display") => IfArgumentsDo,
+                (_, "Display") => always_if(derives),
+                _ => always_if(UNIVERSAL_TRAITS.contains(&name)),
+            };
+        }
+
+        match (ty.head, name) {
+            (TypeHead::Integer(_) | TypeHead::IntegerVariable(_) | TypeHead::Length(_), _)
+            | (SHARED_REF | TypeHead::Function, "Clone" | "Copy") => Always,
+            (SHARED_REF, "Default") => always_if(matches!(self.types.head(ty.inner()), SLICE | STR)),
+            (MUT_REF, "Clone" | "Copy" | "Default") | (TypeHead::Function, _) => Never,
+            // The default of a collection is empty, so its items don't need a default.
+            (TypeHead::Named(_), "Default") if !is_user_type && ty.head != BOX => always_if(derives),
+            (TypeHead::Named(_), "Hash") if !is_user_type => IfArgumentsDo,
+            (TypeHead::Named(_), _) if !derives => Never,
+            _ => IfArgumentsDo,
+        }
+    }
+}
+
+/// Whether a type implements a trait without an explicit `impl`.
+enum ImplicitImpl {
+    Always,
+    Never,
+    /// Only if all of its type arguments implement the trait, as `Vec<T>` is `Clone` only if `T` is.
+    IfArgumentsDo,
 }

@@ -17,7 +17,7 @@ use super::compiled::{Compiled, Types};
 use super::file::Description;
 use super::record::Event;
 use crate::assist;
-use crate::check::{Checker, library};
+use crate::check::{TypeChecker, library};
 use crate::error::{Position, Result};
 use crate::layout::Layout;
 use crate::program::{FunctionId, OwnLines, Program};
@@ -69,7 +69,7 @@ struct Layouts {
 }
 
 impl Layouts {
-    fn new(checker: &mut Checker<'_>) -> Result<Self> {
+    fn new(checker: &mut TypeChecker<'_>) -> Result<Self> {
         Ok(Self {
             state: checker.layout_of("ProcessState")?,
             message: checker.layout_of("ProcessMessage")?,
@@ -90,8 +90,8 @@ pub(super) fn whole_library() -> Result<&'static [File]> {
     FILES.get_or_try_init(parse).map(Vec::as_slice)
 }
 
-fn checker<'a>(files: &'a [File], main: &'a File) -> Result<Checker<'a>> {
-    Checker::new(&files.iter().chain([main]).collect::<Vec<_>>())
+fn checker<'a>(files: &'a [File], main: &'a File) -> Result<TypeChecker<'a>> {
+    TypeChecker::new(&files.iter().chain([main]).collect::<Vec<_>>())
 }
 
 impl Listing {

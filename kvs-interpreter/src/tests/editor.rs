@@ -4,7 +4,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use crate::assist::{complete, with_advice};
-use crate::check::{Checker, library};
+use crate::check::{TypeChecker, library};
 use crate::error::Error;
 use crate::syntax::{File, Origin};
 use crate::{Completion, without_switches};
@@ -39,7 +39,7 @@ impl Store {
     }
 
     fn error(&self, text: &str) -> Option<Error> {
-        let check = |file| Checker::new(&self.files.iter().chain([&file]).collect::<Vec<_>>())?.finish();
+        let check = |file| TypeChecker::new(&self.files.iter().chain([&file]).collect::<Vec<_>>())?.finish();
         let error = File::parse(text, Origin::Reader).and_then(check).err()?;
         Some(with_advice(&self.files, text, error))
     }

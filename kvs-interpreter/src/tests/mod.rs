@@ -13,7 +13,7 @@ mod traits;
 use alloc::vec::Vec;
 use std::panic::catch_unwind;
 
-use crate::check::Checker;
+use crate::check::TypeChecker;
 use crate::error::{Trap, Trapping};
 use crate::lattice::files;
 use crate::machine::{NoHost, run};
@@ -25,7 +25,7 @@ fn interpret(statements: &str) -> Trapping<Vec<u8>> {
     let file = File::parse(&text, Origin::Reader)?;
     // A function is added to its file after those inside it, and the reader's plain functions are checked first.
     let main = file.functions.iter().filter(|it| it.generics.names.is_empty()).count() - 1;
-    let program = Checker::new(&files()?.iter().chain([&file]).collect::<Vec<_>>())?.finish()?;
+    let program = TypeChecker::new(&files()?.iter().chain([&file]).collect::<Vec<_>>())?.finish()?;
     run(&program, main, Vec::new(), &mut NoHost::default()).result?.bytes()
 }
 

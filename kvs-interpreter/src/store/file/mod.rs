@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 pub(super) use self::label::Labeled;
 pub(super) use self::protocol::compose;
 pub(super) use self::status::Shown;
-use crate::check::Checker;
+use crate::check::TypeChecker;
 use crate::error::{Position, Result, Trap, Trapping};
 use crate::layout::Layout;
 use crate::machine::{self, NoHost, Outcome};
@@ -34,7 +34,7 @@ struct Entry {
 }
 
 impl Entry {
-    fn new(name: &str, called: &Function, checker: &mut Checker<'_>) -> Result<Self> {
+    fn new(name: &str, called: &Function, checker: &mut TypeChecker<'_>) -> Result<Self> {
         let function = checker.entry_at(&format!("entry_{name}"), called.at)?;
         Ok(Self { function, result: checker.result_of(function)?, at: called.at })
     }
@@ -78,7 +78,7 @@ impl Description {
         file.skipped.clone().map_or(Ok(()), Err)
     }
 
-    pub(super) fn new(file: &File, checker: &mut Checker<'_>) -> Result<Self> {
+    pub(super) fn new(file: &File, checker: &mut TypeChecker<'_>) -> Result<Self> {
         let server = server_of(file)?;
         checker.entry("entry_derives")?;
         let mut optional = |name, method: &str| {

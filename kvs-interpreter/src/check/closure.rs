@@ -1,0 +1,79 @@
+//! Checks closures, and works out which variables they capture.
+//!
+//! A closure numbers its variables together with those of the enclosing function, so a variable is captured if its slot
+//! comes before the closure's first slot. A closure that only reads its captures gets copies of them. A closure that
+//! mutates a borrowed variable runs in the frame of the enclosing function instead.
+
+use alloc::vec::Vec;
+
+use super::TypeChecker;
+use super::place::TypedExpr;
+use super::types::{Type, TypeHead};
+use crate::error::{Position, Result};
+use crate::program::{Closure, Expr, Role, Slot};
+use crate::syntax;
+
+/// A closure that is being checked.
+pub(super) struct ClosureScope {
+    /// The slot of the closure's first variable. All earlier slots belong to the enclosing code.
+    first_slot: Slot,
+    is_move: bool,
+    /// The variables to copy into the closure, or `None` if it has to run in the enclosing frame.
+    captures: Option<Vec<Slot>>,
+}
+
+impl<'a> TypeChecker<'a> {
+    pub(super) fn check_closure(
+        &mut self,
+        closure: &'a syntax::Closure,
+        expected: &Type,
+        at: Position,
+    ) -> Result<TypedExpr<'a>> {
+        let mut types =
+            closure.parameters.iter().map(|(_, ty)| self.lower_body_type(ty)).collect::<Result<Vec<_>>>()?;
+        let result = self.lower_body_type(&closure.result)?;
+        types.push(result.clone());
+        let ty = TypeHead::Function.with_arguments(&types);
+
+        // Apply the expected type first, because the body usually needs it to know the types of the parameters.
+        let fits = self.expect_type(&ty, expected, at);
+        self.recover(fits, ())?;
+
+        let first_slot = self.body.slots;
+        self.body.closures.push(ClosureScope { first_slot, is_move: closure.is_move, captures: Some(Vec::new()) });
+        let body = self.check_body(&closure.parameters, &types, &closure.body, &result)?;
+        let body = self.probe(Role::Closure, at.line, body, &result);
+        let captures = self.body.closures.pop().and_then(|scope| scope.captures);
+        let closure = Closure { first_argument: first_slot, slots: self.body.slots, captures, body };
+        Ok(TypedExpr::temporary(Expr::Closure(closure.into()), ty))
+    }
+
+    /// Records a use of a variable. Each enclosing closure captures the variable if it is declared outside
+    /// that closure.
+    pub(super) fn capture(&mut self, slot: Slot) {
+        for closure in &mut self.body.closures {
+            if let Some(captures) = &mut closure.captures
+                && slot < closure.first_slot
+                && !captures.contains(&slot)
+            {
+                captures.push(slot);
+            }
+        }
+    }
+
+    /// Records a mutation of a variable in the enclosing closures that capture it.
+    pub(super) fn capture_mutably(&mut self, slot: Slot, at: Position) -> Result<()> {
+        for closure in self.body.closures.iter_mut().rev().take_while(|closure| slot < closure.first_slot) {
+            if !closure.is_move {
+                closure.captures = None;
+            } else if self.body.scope.is_library {
+                break;
+            } else {
+                // Copies of a closure share their captured variables in the interpreter, but not in Rust. The library
+                // is exempt because it never copies such a closure.
+                return Err(at.not_covered("a `move` closure that changes its variables"));
+            }
+        }
+        Ok(())
+    }
+}

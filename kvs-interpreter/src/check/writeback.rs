@@ -1,0 +1,131 @@
+//! Writes the inferred types of a function into the program.
+//!
+//! Code is emitted before inference has finished: at `a + b`, the integer type may still be unknown. Such an expression
+//! holds an index into one of the tables of the [`Program`](crate::program::Program), and the entry waits in
+//! [`Writeback`] until the end of the function. Checks that need final types wait there, too.
+
+use alloc::string::ToString;
+use alloc::vec::Vec;
+use core::mem::take;
+
+use super::types::{BOOL, Type, TypeHead};
+use super::{FnInstance, TypeChecker};
+use crate::error::{Position, Result};
+use crate::integer::Integer;
+use crate::program::{Expr, FunctionId, Native};
+use crate::value::Comparison;
+
+/// The table entries and checks that wait for the final types of the current function.
+#[derive(Default)]
+pub(super) struct Writeback<'a> {
+    callees: Vec<FnInstance<'a>>,
+    /// The type of each arithmetic operation and cast.
+    integers: Vec<(Type, Position)>,
+    comparisons: Vec<PendingComparison>,
+    pub(super) literals: Vec<IntegerLiteral>,
+    /// The generic user types that the function constructs. They must not contain themselves.
+    pub(super) constructed: Vec<(Type, Position)>,
+}
+
+/// A literal whose value has to fit into its type.
+pub(super) struct IntegerLiteral {
+    pub(super) value: i128,
+    pub(super) ty: Type,
+    pub(super) at: Position,
+}
+
+/// A comparison of two values of the type `ty`.
+struct PendingComparison {
+    comparison: Comparison,
+    ty: Type,
+    at: Position,
+}
+
+impl<'a> TypeChecker<'a> {
+    /// Returns the code for a call, and reserves its entry in the program's table of callees.
+    pub(super) fn emit_call(&mut self, callee: FnInstance<'a>, arguments: Vec<Expr>) -> Expr {
+        let index = self.program.callees.len() + self.body.writeback.callees.len();
+        let at = callee.at;
+        self.body.writeback.callees.push(callee);
+        Expr::Call { callee: index, arguments, at }
+    }
+
+    /// Reserves an entry in the program's table of integer types, and returns its index.
+    pub(super) fn reserve_integer(&mut self, ty: &Type, at: Position) -> usize {
+        self.body.writeback.integers.push((ty.clone(), at));
+        self.program.integers.len() + self.body.writeback.integers.len() - 1
+    }
+
+    /// Reserves an entry in the program's table of comparisons, and returns its index.
+    pub(super) fn reserve_comparison(&mut self, comparison: Comparison, ty: Type, at: Position) -> usize {
+        self.body.writeback.comparisons.push(PendingComparison { comparison, ty, at });
+        self.program.comparisons.len() + self.body.writeback.comparisons.len() - 1
+    }
+
+    /// Runs the waiting checks, and fills in the reserved entries. `caller` is where the current function is called.
+    pub(super) fn write_back(&mut self, caller: Position) -> Result<()> {
+        for IntegerLiteral { value, ty, at } in &self.body.writeback.literals {
+            if let TypeHead::Integer(integer) = self.types.finalize(ty).head
+                && !integer.contains(*value)
+            {
+                return Err(at.error(format!("literal out of range for `{integer}`")));
+            }
+        }
+
+        for (ty, at) in &self.body.writeback.integers {
+            self.program.integers.push(match self.types.finalize(ty).head {
+                TypeHead::Integer(integer) => integer,
+                BOOL => Integer::U8,
+                _ => {
+                    return Err(at.error(format!("mismatched types: expected integer, found `{}`", self.type_name(ty))));
+                }
+            });
+        }
+
+        // Computing the layout rejects recursive types. Dropping a value of such a type could overflow the stack.
+        for (ty, at) in take(&mut self.body.writeback.constructed) {
+            self.layout(&self.types.finalize(&ty)).map_err(|error| error.or_at(at))?;
+        }
+
+        for comparison in take(&mut self.body.writeback.comparisons) {
+            let function = self.comparison_method(comparison)?;
+            let id = function.map(|function| self.require_call(function, caller)).transpose()?;
+            self.program.comparisons.push(id);
+        }
+
+        for callee in take(&mut self.body.writeback.callees) {
+            let id = self.require_call(callee, caller)?;
+            self.program.callees.push(id);
+        }
+        Ok(())
+    }
+
+    /// Returns the trait method that a comparison calls, or `None` if the machine can compare the values directly.
+    fn comparison_method(&mut self, pending: PendingComparison) -> Result<Option<FnInstance<'a>>> {
+        let PendingComparison { comparison, ty, at } = pending;
+        let ty = self.types.finalize(&ty);
+        let native = if let Comparison::Eq | Comparison::Ne = comparison { Native::Eq } else { Native::PartialCmp };
+        let Some(overridable) = native.overridable() else { return Ok(None) };
+        if ty.head.is_integer() || self.layout_with_overrides(&ty, overridable, at)?.is_plain() {
+            return Ok(None);
+        }
+
+        let function = self.trait_function(&comparison.to_string(), at)?;
+        Ok(Some(FnInstance { function, arguments: vec![ty], at }))
+    }
+
+    /// Adds the function that a call runs to the program, and returns its ID.
+    fn require_call(&mut self, mut callee: FnInstance<'a>, caller: Position) -> Result<FunctionId> {
+        // The reader can't see this call, so errors in the callee are reported further up the call chain.
+        if callee.at == Position::HIDDEN {
+            callee.at = caller;
+        }
+        let callee = self.dispatch(self.finalize_instance(&callee))?;
+        self.require_instance(callee)
+    }
+
+    /// Returns an instance with the final types of its arguments.
+    pub(super) fn finalize_instance(&self, instance: &FnInstance<'a>) -> FnInstance<'a> {
+        FnInstance { arguments: instance.arguments.iter().map(|ty| self.types.finalize(ty)).collect(), ..*instance }
+    }
+}
