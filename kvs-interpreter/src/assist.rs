@@ -1,30 +1,33 @@
-//! Help for a reader who types: completions, and the fix for a slip.
+//! Editor assistance: completions, and suggested fixes in error messages.
 //!
-//! Both check only the function at the cursor or the error. The checker guesses fixes from names and types. A guess
-//! becomes advice only if the text gets past the error with it. Otherwise a likely one is put as a question.
+//! Both type-check only the function around the cursor or the error. The checker guesses fixes from names and types.
+//! This module tries them out, and recommends the first fix that makes the error go away. If none does, a likely guess
+//! is offered as "did you mean …?".
 
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use crate::check::{CheckMode, EditorAnalysis, TypeChecker};
 use crate::error::{Error, Position, Span};
-use crate::suggestion::Completion;
-use crate::syntax::{File, Origin, after};
+use crate::suggestion::{Completion, QuickFix};
+use crate::syntax::{File, FileOrigin, position_after};
 
-/// The most guesses that are tried for one error.
+/// The maximum number of fixes that are tried for one error.
 const GUESSES_MAX: usize = 4;
-/// Advice shortens longer code to `…`.
+/// The maximum number of bytes of existing code that a suggestion quotes. Longer code is shown as `…`.
 const QUOTE_MAX: usize = 50;
 
-/// Returns the names that can begin at a byte of the text. `files` are the library and the store's other files.
+/// Returns the completions for a word that starts at byte `offset`. `files` are the library and the store's other
+/// files.
 pub(crate) fn complete(files: &[File], text: &str, offset: usize) -> Option<Vec<Completion>> {
     let (before, rest) = text.split_at_checked(offset)?;
     let file = File::parse_around_cursor(before, rest)?;
-    let function = file.function_at(after(Position::START, before))?;
+    let function = file.function_at(position_after(Position::START, before))?;
     Some(TypeChecker::analyze(files, &file, function, CheckMode::Complete)?.completions)
 }
 
-/// Returns an error of the text with a place in it, and with its fix if a small change mends it.
+/// Appends a suggested fix to each message of `error`, where possible. Errors without a position are moved to line 1.
 pub(crate) fn with_advice(files: &[File], text: &str, mut error: Error) -> Error {
     let further = core::mem::take(&mut error.further);
     error.message += &advice(files, text, &error).unwrap_or_default();
@@ -32,44 +35,64 @@ pub(crate) fn with_advice(files: &[File], text: &str, mut error: Error) -> Error
     error.or_at(Position::START)
 }
 
-/// Returns the words to add to an error of the text, if a small change mends it.
+/// Returns the suggestion to append to the message of `error`, if there is any.
 fn advice(files: &[File], text: &str, error: &Error) -> Option<String> {
-    let file = File::parse(text, Origin::Reader).ok()?;
+    let file = File::parse(text, FileOrigin::Reader).ok()?;
     let function = file.function_at(error.position())?;
     let analysis = TypeChecker::analyze(files, &file, function, CheckMode::Advise)?;
     if analysis.error.as_ref() != Some(error) {
         return None;
     }
-    let proven = analysis.fixes.iter().take(GUESSES_MAX).find_map(|fix| {
-        let ([before, _, rest], [_, kept, _]) = (split(text, fix.replaced)?, split(text, fix.kept)?);
-        let new = fix.template.replace('…', kept);
-        let changed = [before, &new, rest].concat();
-        let next =
-            TypeChecker::analyze(files, &File::parse(&changed, Origin::Reader).ok()?, function, CheckMode::Advise)?;
-        let untouched = rest.len().min(text.len() - offset(text, error.position())?);
-        let is_short = kept.len() <= QUOTE_MAX && !kept.contains('\n');
-        gets_past(&next, after(Position::START, changed.get(..changed.len() - untouched)?))
-            .then(|| fix.advice.replace('…', if is_short { &new } else { &fix.template }))
-    });
-    proven.or_else(|| {
-        let fix = analysis.fixes.iter().find(|fix| fix.is_likely)?;
-        let [_, kept, _] = split(text, fix.kept)?;
-        Some(format!("; did you mean `{}`?", fix.template.replace('…', kept)))
-    })
+
+    for fix in analysis.fixes.iter().take(GUESSES_MAX) {
+        if let Some(advice) = try_fix(files, text, function, error, fix) {
+            return Some(advice);
+        }
+    }
+
+    let fix = analysis.fixes.iter().find(|fix| fix.is_likely)?;
+    let kept = &text[byte_range(text, fix.kept)?];
+    Some(format!("; did you mean `{}`?", fix.template.replace('…', kept)))
 }
 
-/// Whether a check has got past a place. An error later in the same line must look like a slip of its own.
+/// Applies `fix`, and checks the function at index `function` again. Returns the suggestion if `error` is gone.
+fn try_fix(files: &[File], text: &str, function: usize, error: &Error, fix: &QuickFix) -> Option<String> {
+    let replaced = byte_range(text, fix.replaced)?;
+    let kept = &text[byte_range(text, fix.kept)?];
+    let replacement = fix.template.replace('…', kept);
+    let fixed_text = [&text[..replaced.start], &replacement, &text[replaced.end..]].concat();
+    let fixed_file = File::parse(&fixed_text, FileOrigin::Reader).ok()?;
+    let analysis = TypeChecker::analyze(files, &fixed_file, function, CheckMode::Advise)?;
+
+    // The checker must get past both the edit and the old error. Measure from the end, which both texts have in common.
+    let error_offset = byte_offset(text, error.position())?;
+    let tail_length = text.len() - replaced.end.max(error_offset);
+    let head = fixed_text.get(..fixed_text.len() - tail_length)?;
+    if !gets_past(&analysis, position_after(Position::START, head)) {
+        return None;
+    }
+
+    let is_short = kept.len() <= QUOTE_MAX && !kept.contains('\n');
+    let quote = if is_short { &replacement } else { &fix.template };
+    Some(fix.advice.replace('…', quote))
+}
+
+/// Whether the code up to `at` has no error. A later error on the same line is tolerated only if it has fixes of its
+/// own, which suggests that it is a separate mistake.
 fn gets_past(EditorAnalysis { error, fixes, .. }: &EditorAnalysis, at: Position) -> bool {
     error.as_ref().is_none_or(|next| next.line > at.line || (next.position() > at && !fixes.is_empty()))
 }
 
-/// Returns the text before, in and after a span. None for the empty span of code that a macro has made.
-fn split(text: &str, span: Span) -> Option<[&str; 3]> {
-    let (start, end) = (offset(text, span.start)?, offset(text, span.end)?);
-    (start < end).then(|| [&text[..start], &text[start..end], &text[end..]])
+/// Converts a span to byte offsets. Returns `None` if the span is empty, as it is for code generated by a macro.
+fn byte_range(text: &str, span: Span) -> Option<Range<usize>> {
+    let start = byte_offset(text, span.start)?;
+    let end = byte_offset(text, span.end)?;
+    (start < end).then_some(start..end)
 }
 
-fn offset(text: &str, Position { line, column }: Position) -> Option<usize> {
-    let start: usize = text.split_inclusive('\n').take(line.checked_sub(1)? as usize).map(str::len).sum();
-    Some(start + text[start..].char_indices().nth(column as usize - 1)?.0)
+fn byte_offset(text: &str, Position { line, column }: Position) -> Option<usize> {
+    let lines_above = line.checked_sub(1)? as usize;
+    let line_start: usize = text.split_inclusive('\n').take(lines_above).map(str::len).sum();
+    let (offset_in_line, _) = text[line_start..].char_indices().nth(column as usize - 1)?;
+    Some(line_start + offset_in_line)
 }

@@ -1,4 +1,8 @@
-//! Mistakes in a text, and the ways in which a step can end early.
+//! Errors and source positions.
+//!
+//! An [`Error`] is a message about a position in the file that the reader edits. A [`Trap`] wraps an error that stops a
+//! running program. The reader can't see the code of other files, such as the interpreter's standard library, so an
+//! error there starts out at [`Position::HIDDEN`], and is moved to a visible call site as it propagates.
 
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -6,38 +10,40 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-/// A mistake in a text, or a part of it that the interpreter doesn't cover.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
-#[error("line {line}: {message}")]
-pub struct Error {
-    /// The line, from 1.
-    pub line: u32,
-    /// The character in that line, from 1.
-    pub column: u32,
-    /// One sentence, without a capital and a full stop.
-    pub message: String,
-    /// Some further mistakes of the same text, in its order. They have no further ones themselves.
-    pub further: Box<[Self]>,
-}
-
-/// The most mistakes that are shown at once.
+/// The maximum number of errors that are reported at once.
 const ERRORS_MAX: usize = 5;
+/// The message for a type that can't be inferred. [`Error::is_independent`] recognizes such errors by this message.
 const ANNOTATIONS_NEEDED: &str = "type annotations needed; write the type out, as in `let x: u32`";
 
 pub(crate) type Result<T> = core::result::Result<T, Error>;
 
+/// A mistake in the source code, or a use of Rust that the interpreter doesn't cover.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[error("line {line}: {message}")]
+pub struct Error {
+    /// The line number, starting at 1.
+    pub line: u32,
+    /// The column in characters, starting at 1.
+    pub column: u32,
+    /// One sentence that starts in lowercase and has no final period.
+    pub message: String,
+    /// More errors in the same file, in source order. Their own `further` lists are empty.
+    pub further: Box<[Self]>,
+}
+
 impl Error {
-    /// Returns a mistake at the beginning of a line.
+    /// Creates an error at the beginning of a line.
     pub fn in_line(line: u32, message: impl Into<String>) -> Self {
         Position { line, column: 1 }.error(message)
     }
 
-    /// Returns this mistake, and then the [`further`](Self::further) ones.
+    /// Iterates over this error and then the [`further`](Self::further) errors.
     pub fn all(&self) -> impl Iterator<Item = &Self> {
         [self].into_iter().chain(&self.further)
     }
 
-    /// Returns the first of these mistakes in the text, with some of the others. A line gets only one.
+    /// Combines up to [`ERRORS_MAX`] errors, at most one per line. Returns the topmost error, with the rest in
+    /// `further`.
     pub(crate) fn first_of(errors: Vec<Self>) -> Option<Self> {
         let mut sorted: Vec<Self> = Vec::new();
         for error in errors {
@@ -47,12 +53,14 @@ impl Error {
                 sorted.insert(index, error);
             }
         }
+
         let mut sorted = sorted.into_iter();
         let first = sorted.next()?;
         Some(Self { further: sorted.collect(), ..first })
     }
 
-    /// Whether it would still be reported after the reader fixes an earlier mistake in the same function.
+    /// Whether this error is worth reporting after an earlier error in the same function. A failure to infer a type
+    /// isn't, because the earlier error may have caused it.
     pub(crate) fn is_independent(&self) -> bool {
         self.message != ANNOTATIONS_NEEDED
     }
@@ -61,7 +69,7 @@ impl Error {
         Position { line: self.line, column: self.column }
     }
 
-    /// Moves an error in code that the reader can't see to the place where the reader's code calls it.
+    /// Moves the error to `caller` if its own position is [hidden](Position::HIDDEN).
     pub(crate) fn or_at(self, caller: Position) -> Self {
         if self.line == Position::HIDDEN.line {
             Self { line: caller.line, column: caller.column, ..self }
@@ -71,7 +79,7 @@ impl Error {
     }
 }
 
-/// A place in the reader's text.
+/// A position in the file that the reader edits. Lines and columns start at 1.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Position {
     pub(crate) line: u32,
@@ -79,7 +87,7 @@ pub(crate) struct Position {
 }
 
 impl Position {
-    /// Any place in the library, or in another file of the store.
+    /// Stands for any position that the reader can't see: in the library, or in another file of the store.
     pub(crate) const HIDDEN: Self = Self { line: 0, column: 0 };
     pub(crate) const START: Self = Self { line: 1, column: 1 };
 
@@ -91,7 +99,7 @@ impl Position {
         self.error(ANNOTATIONS_NEEDED)
     }
 
-    /// Refuses something that may well be Rust.
+    /// Returns the error for code that may be valid Rust, but that the interpreter doesn't support.
     pub(crate) fn not_covered(self, what: &str) -> Error {
         self.error(format!("the interpreter doesn't cover {what}"))
     }
@@ -102,7 +110,7 @@ pub(crate) fn counted(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
-/// A part of the reader's text, up to just before `end`.
+/// A range of source code. `end` is exclusive.
 #[derive(Clone, Copy)]
 pub(crate) struct Span {
     pub(crate) start: Position,
@@ -115,17 +123,18 @@ impl Span {
     }
 }
 
-/// The reason why a step has ended early.
+/// A run-time error that stops the interpreted program.
 #[derive(Clone, Debug)]
 pub(crate) struct Trap {
-    /// Whether the compiled program would have panicked or hung here. If not, this is a mistake in the text.
+    /// Whether the compiled program would have panicked or hung here. If not, the code is invalid or unsupported.
     pub(crate) is_panic: bool,
-    /// Whether the text has used too much of something. The place at which that shows is then a matter of chance.
+    /// Whether the program has exceeded a resource limit. If so, it may have stopped far from the code that is to
+    /// blame.
     pub(crate) is_limit: bool,
     pub(crate) error: Box<Error>,
 }
 
-pub(crate) type Trapping<T> = core::result::Result<T, Trap>;
+pub(crate) type TrapResult<T> = core::result::Result<T, Trap>;
 
 impl Trap {
     pub(crate) fn panic(message: impl Into<String>) -> Self {
@@ -136,25 +145,29 @@ impl Trap {
         Position::HIDDEN.not_covered(what).into()
     }
 
+    /// Returns the trap for a `u128` that doesn't fit into an `i128`, in which the interpreter keeps all integers.
     pub(crate) fn large_u128() -> Self {
         Self::not_covered("a `u128` of 2¹²⁷ or more")
     }
 
-    /// Refuses to use that much time or memory.
-    pub(crate) fn too_much(what: &str) -> Self {
+    /// Returns the trap for using too much time or memory. `what` completes "the interpreter doesn't cover …".
+    pub(crate) fn limit_exceeded(what: &str) -> Self {
         Self::not_covered(what).at_limit()
     }
 
+    /// Marks this trap as caused by a resource limit.
     pub(crate) fn at_limit(self) -> Self {
         Self { is_limit: true, ..self }
     }
 
     pub(crate) fn moved_to(mut self, at: Position) -> Self {
-        (self.error.line, self.error.column) = (at.line, at.column);
+        self.error.line = at.line;
+        self.error.column = at.column;
         self
     }
 
-    /// A value doesn't have the shape of its type. Only a program that the borrow checker rejects gets that far.
+    /// Returns the trap for a value that doesn't have the shape of its type, such as the target of a dangling
+    /// reference. This only happens in programs that rustc's borrow checker would reject.
     pub(crate) fn invalid() -> Self {
         Position::HIDDEN.error("this uses a value that doesn't exist yet, or no longer; rustc would reject it").into()
     }

@@ -1,4 +1,7 @@
-//! Runs the `#[test]` functions of a whole file, and notes what a verdict should say about that file.
+//! Runs the `#[test]` functions of a file in the interpreter.
+//!
+//! A failing test is an error in the file. A test that the interpreter can't run is skipped, and listed in the
+//! [`FileNotes`], which are shown to the reader along with the result of checking the store.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -6,45 +9,50 @@ use alloc::vec::Vec;
 use kvs_process::store::FileNotes;
 
 use crate::check::TypeChecker;
-use crate::error::{Error, Result, Trap, Trapping};
+use crate::error::{Error, Result, Trap, TrapResult};
+use crate::fuel::Fuel;
 use crate::machine::{self, NoHost};
-use crate::program::{FunctionId, Program};
-use crate::syntax::{File, Test};
-use crate::value::{Fuel, Value};
+use crate::program::{CheckedProgram, FunctionId};
+use crate::syntax::{File, TestFn};
+use crate::value::{Tag, Value};
 
-/// The fuel for all tests of a file, and the part that one of them may use. A page waits for them.
+/// The fuel for all tests of a file together. It limits how long the playground has to wait for them.
 const FUEL_FOR_ALL: usize = 30_000_000;
+/// The fuel for a single run of one test.
 const FUEL_FOR_ONE: usize = 5_000_000;
-/// The number of orders of hash maps with which a test has to pass.
+/// The number of different hash map iteration orders under which a test has to pass.
 const HASH_ORDERS: u32 = 3;
+/// The tag of `Result::Err`.
+const ERR_TAG: Tag = 1;
 
 /// The ways in which a test can end without passing.
-enum Failure {
-    Fails(Error),
-    /// The interpreter can't tell whether it passes, for this reason.
+enum TestFailure {
+    Failed(Error),
+    /// The test has no result, for the given reason.
     Skipped(String),
 }
 
-impl From<Error> for Failure {
+impl From<Error> for TestFailure {
     fn from(error: Error) -> Self {
         Self::Skipped(format!("the interpreter can't run it; {error}"))
     }
 }
 
-/// Runs the tests of `text`, whose other items are in `program`. `library` has all other files.
+/// Runs the tests in `text`. `program` is the same file checked without its tests, and `library` has all other files.
 ///
 /// # Errors
 ///
-/// Returns the places at which tests fail. A test that the interpreter can't run is no error, because it may be valid
-/// and call a function that needs the compiler, such as `hunt`.
-pub(crate) fn file_notes(library: &[File], text: &str, program: &Program) -> Result<FileNotes> {
+/// Returns the test failures. A test that the interpreter can't run is not an error, because it may be valid Rust that
+/// calls a function only available to compiled code, such as `hunt`.
+pub(crate) fn file_notes(library: &[File], text: &str, program: &CheckedProgram) -> Result<FileNotes> {
     let mut notes = FileNotes { has_hash_order: program.has_hash_order(), ..FileNotes::default() };
     let file = File::parse_with_tests(text);
     // Most files have no tests, and needn't be checked a second time.
     if file.as_ref().is_ok_and(|file| file.tests.is_empty()) {
         return Ok(notes);
     }
-    let mut suite = match file.and_then(|file| Suite::new(library, file)) {
+
+    let mut suite = match file.and_then(|file| TestSuite::new(library, file)) {
         Ok(suite) => suite,
         Err(error) => {
             let why = format!("the interpreter can't run them; {error}");
@@ -52,44 +60,51 @@ pub(crate) fn file_notes(library: &[File], text: &str, program: &Program) -> Res
             return Ok(notes);
         }
     };
+
     let mut errors = Vec::new();
     for (test, function) in core::mem::take(&mut suite.tests) {
         match suite.run(&test, function) {
             Ok(()) => notes.passed_tests += 1,
-            Err(Failure::Fails(error)) => errors.push(error),
-            Err(Failure::Skipped(why)) => notes.skipped_tests.push((format!("the test `{}`", test.name), why)),
+            Err(TestFailure::Failed(error)) => errors.push(error),
+            Err(TestFailure::Skipped(why)) => notes.skipped_tests.push((format!("the test `{}`", test.name), why)),
         }
     }
     Error::first_of(errors).map_or(Ok(notes), Err)
 }
 
-struct Suite {
-    program: Program,
-    tests: Vec<(Test, Option<FunctionId>)>,
+/// A file that has been type-checked together with its tests.
+struct TestSuite {
+    program: CheckedProgram,
+    /// Each test, and its function if the checker found one.
+    tests: Vec<(TestFn, Option<FunctionId>)>,
+    /// The fuel that is left for the remaining tests.
     fuel: usize,
 }
 
-impl Suite {
+impl TestSuite {
     fn new(library: &[File], mut file: File) -> Result<Self> {
-        file.stands_alone = true;
+        file.is_standalone = true;
         let tests = core::mem::take(&mut file.tests);
         let checker = TypeChecker::new(&library.iter().chain([&file]).collect::<Vec<_>>())?;
-        let with_function = |test: Test| {
-            let function = checker.function_named_at(test.at);
-            (test, function)
-        };
-        let tests = tests.into_iter().map(with_function).collect();
+        let tests = tests
+            .into_iter()
+            .map(|test| {
+                let function = checker.function_named_at(test.at);
+                (test, function)
+            })
+            .collect();
         Ok(Self { program: checker.finish_despite_errors()?, tests, fuel: FUEL_FOR_ALL })
     }
 
-    fn run(&mut self, test: &Test, function: Option<FunctionId>) -> core::result::Result<(), Failure> {
+    fn run(&mut self, test: &TestFn, function: Option<FunctionId>) -> core::result::Result<(), TestFailure> {
         if test.is_ignored {
-            return Err(Failure::Skipped("it has `#[ignore]`".into()));
+            return Err(TestFailure::Skipped("it has `#[ignore]`".into()));
         }
         if let Some(error) = &test.error {
             return Err(error.clone().into());
         }
         let function = function.ok_or_else(|| test.at.error("functions used as tests can not have any arguments"))?;
+
         let orders = if self.program.has_hash_order() { HASH_ORDERS } else { 1 };
         for hash_seed in 0..orders {
             let fuel = self.fuel.min(FUEL_FOR_ONE);
@@ -102,24 +117,27 @@ impl Suite {
     }
 }
 
-/// `has_passed` says that the test has passed with another order of its hash maps.
-fn judge(test: &Test, result: Trapping<Value>, has_passed: bool) -> core::result::Result<(), Failure> {
+/// Decides whether one run of a test has passed. `has_passed` is true if an earlier run with another hash order did.
+fn judge(test: &TestFn, result: TrapResult<Value>, has_passed: bool) -> core::result::Result<(), TestFailure> {
     let why = match (result, &test.expected_panic) {
         (Err(Trap { is_limit: true, .. }), _) => {
-            return Err(Failure::Skipped("it takes more time or stack than the interpreter allows".into()));
+            return Err(TestFailure::Skipped("it takes more time or stack than the interpreter allows".into()));
         }
         (Err(Trap { is_panic: false, error, .. }), _) => return Err(error.or_at(test.at).into()),
         (Err(trap), Some(expected)) if trap.error.message.contains(expected) => return Ok(()),
-        // The panics of `std` have other words here.
+        // The interpreter words the panics of `std` differently, so a mismatch doesn't prove that the test fails.
         (Err(_), Some(_)) => {
-            return Err(Failure::Skipped("it panics, but only `cargo test` has the exact message".into()));
+            return Err(TestFailure::Skipped("it panics, but only `cargo test` has the exact message".into()));
         }
         (Err(trap), None) => trap.error.or_at(test.at),
         (Ok(_), Some(_)) => test.at.error("it did not panic as expected"),
-        // A test returns `()` or a `Result`, and this is the tag of `Err`.
-        (Ok(Value::Data(1, _)), None) => test.at.error("it returns an `Err`"),
+        // A test returns either `()` or a `Result`.
+        (Ok(Value::Data(ERR_TAG, _)), None) => test.at.error("it returns an `Err`"),
         (Ok(_), None) => return Ok(()),
     };
+
     let condition = if has_passed { " if a hash map has another order" } else { "" };
-    Err(Failure::Fails(why.position().error(format!("the test `{}` fails{condition}: {}", test.name, why.message))))
+    Err(TestFailure::Failed(
+        why.position().error(format!("the test `{}` fails{condition}: {}", test.name, why.message)),
+    ))
 }

@@ -1,9 +1,13 @@
-//! Integer types and their arithmetic. An `i128` holds a value of any of them, so the upper half of `u128` is left
-//! out.
+//! Integer types and their arithmetic.
+//!
+//! The interpreter keeps every integer in an `i128`, and checks each result against the range of its actual type. As a
+//! consequence, the upper half of `u128` is unsupported.
 
 use strum::{Display, EnumString};
 
-/// An integer type. `usize` has 64 bits on every platform, so that all compute the same run.
+use crate::operator::Arithmetic;
+
+/// An integer type. `usize` always has 64 bits, so that a simulation gives the same result on every platform.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Display, EnumString)]
 #[strum(serialize_all = "lowercase")]
 pub(crate) enum Integer {
@@ -19,22 +23,6 @@ pub(crate) enum Integer {
     I64,
     I128,
     Isize,
-}
-
-/// An operator on integers. Its name is that of the method of its trait.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Display)]
-#[strum(serialize_all = "lowercase")]
-pub(crate) enum Arithmetic {
-    Add,
-    Sub,
-    Mul,
-    Div,
-    Rem,
-    BitAnd,
-    BitOr,
-    BitXor,
-    Shl,
-    Shr,
 }
 
 impl Integer {
@@ -57,7 +45,8 @@ impl Integer {
     }
 
     pub(crate) fn max(self) -> i128 {
-        let unused_bits = i128::BITS - self.bits() + u32::from(self.is_signed());
+        let value_bits = if self.is_signed() { self.bits() - 1 } else { self.bits() };
+        let unused_bits = i128::BITS - value_bits;
         i128::try_from(u128::MAX >> unused_bits).unwrap_or(i128::MAX)
     }
 
@@ -69,13 +58,14 @@ impl Integer {
     pub(crate) fn converts_into(self, wider: Self) -> bool {
         match (self, wider) {
             (Self::Usize | Self::Isize | Self::U128, _) => self == wider,
+            // `std` only assumes that `usize` and `isize` have at least 16 bits.
             (_, Self::Usize) => self.converts_into(Self::U16),
             (_, Self::Isize) => self.converts_into(Self::I16),
             _ => wider.contains(self.min()) && wider.contains(self.max()),
         }
     }
 
-    /// Keeps the low bits of a number, as `as` does. None if the result is in the upper half of `u128`.
+    /// Keeps the low bits of a number, as `as` does. Returns `None` if the result is in the upper half of `u128`.
     pub(crate) fn wrap(self, number: i128) -> Option<i128> {
         let unused_bits = i128::BITS - self.bits();
         let shifted = number << unused_bits;
@@ -85,12 +75,13 @@ impl Integer {
         (shifted.cast_unsigned() >> unused_bits).try_into().ok()
     }
 
-    /// Whether an operation that [has no result](Self::apply) here may have one in Rust.
+    /// Whether a `None` from [`apply`](Self::apply) may be a valid `u128` that is too large for the interpreter, rather
+    /// than an overflow.
     pub(crate) fn may_be_too_large(self, operator: Arithmetic) -> bool {
         self == Self::U128 && matches!(operator, Arithmetic::Add | Arithmetic::Mul | Arithmetic::Shl)
     }
 
-    /// Applies an operator. None if a debug build would panic.
+    /// Applies an operator. Returns `None` if a debug build would panic.
     pub(crate) fn apply(self, operator: Arithmetic, left: i128, right: i128) -> Option<i128> {
         let result = match operator {
             Arithmetic::Add => left.checked_add(right)?,

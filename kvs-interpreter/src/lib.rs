@@ -1,28 +1,28 @@
-//! Runs the Rust of a store's listing as text, so that a reader can change it without a compiler.
+//! Interprets the Rust source code of a store, so that a reader of the book can change it without a compiler.
 //!
-//! [`editable`] gives a store a [`Listing`]. It stays compiled until a [`Program`] is installed. From then on, its
-//! servers interpret that text. They can compare each step with that of another text, and keep a [`StepRecord`].
-//! [`load`] makes such a store of a file by itself. A value that merges needs no server of its own:
-//! a [`Lattice`] runs its text.
+//! [`editable`] attaches a [`Listing`], the source code, to a compiled store. The store runs its compiled code until a
+//! [`Program`] is installed; from then on, its servers interpret that program. They can compare each step with the
+//! same step of a reference program, and keep a [`StepRecord`]. [`load`] builds a store from a source file that has no
+//! compiled version, and [`Lattice`] runs a mergeable data type without any server.
 //!
-//! This is no general Rust: the book's page "The Rust that you can type" says what it covers. **A program that rustc
-//! accepts means the same here, or is refused.** The converse doesn't hold: the checker finds the common mistakes with
-//! moves, but it is no borrow checker.
+//! The interpreter covers a subset of Rust, described on the book's page "The Rust that you can type". **A program that
+//! rustc accepts either means the same here, or is refused.** The converse doesn't hold: the type checker finds the
+//! common mistakes with moves, but it is not a borrow checker.
 //!
 //! ```text
 //! text ─ syntax ─▶ syntax tree ─ check ─▶ program ─ machine ─▶ values ─ layout ─▶ bytes ─▶ the compiled types
 //! ```
 //!
-//! - `check` resolves names, and infers types. Running needs them: they decide where a sum overflows, and what
+//! - `check` resolves names and infers types. Types matter at run time: they decide when a sum overflows, and what
 //!   `collect`, `default` and `cx.load` return.
 //! - Values are copied on write. A `&T` is a copy of the value, because nothing can change while it is borrowed. A
-//!   `&mut T` is the address of a variable, or of a part of one.
+//!   `&mut T` is the address of a variable, or of a part of a variable.
 //! - The folder `library` has the covered parts of `std` and of `kvs-zoo`, in the Rust that this crate interprets.
-//! - `file_tests` runs the `#[test]` functions of a whole file.
-//! - `assist` has the editor's completions, and finds the fix that an error names.
-//! - `store` converts states and messages into the compiled types. So statuses, labels and invariants exist once.
-//!   For a file without such types, `store::file` interprets those, too.
-//! - `trace` picks the values to show beside each line of a step, and `view` writes them.
+//! - `file_tests` runs the `#[test]` functions of a file.
+//! - `assist` computes the editor's completions, and adds suggested fixes to error messages.
+//! - `store` converts states and messages into the compiled types, in order to reuse the compiled code for statuses,
+//!   labels and invariants. If there is no compiled version, `store::file` interprets that code, too.
+//! - `trace` picks the values to show beside each line of a step, and `view` formats them.
 
 #![no_std]
 // `wasm-pack test` selects this crate, too, but its tests are native.
@@ -34,13 +34,16 @@ extern crate alloc;
 extern crate std;
 
 mod assist;
+mod builtin;
 mod check;
 mod error;
 mod file_tests;
+mod fuel;
 mod integer;
 mod lattice;
 mod layout;
 mod machine;
+mod operator;
 mod program;
 mod store;
 mod suggestion;

@@ -1,4 +1,8 @@
-//! A checked program. Its names have become indexes, and its borrows and dereferences are explicit.
+//! The output of the type checker: a tree of simple expressions that the machine can run.
+//!
+//! Compared with the syntax tree, names have become indexes, borrows and dereferences are explicit, and all jumps are
+//! breaks out of labeled expressions. A *traced* program also contains [`Probe`]s, which record the values that the
+//! editor shows beside each line.
 
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -6,47 +10,50 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::{Range, RangeInclusive};
 
-use strum::EnumString;
-
+use crate::builtin::{HostCall, Native};
 use crate::error::{Error, Position};
-use crate::integer::{Arithmetic, Integer};
+use crate::integer::Integer;
 use crate::layout::Layout;
-use crate::value::{Comparison, Tag, Value};
+use crate::operator::{Arithmetic, Comparison};
+use crate::value::{Tag, Value};
 
 /// The index of a variable in the frame of its function. The arguments come first.
 pub(crate) type Slot = usize;
-/// An index into [`Program::functions`].
+/// An index into [`CheckedProgram::functions`].
 pub(crate) type FunctionId = usize;
-/// The name of a [labeled](Expr::Labeled) expression within its function.
-pub(crate) type Label = usize;
+/// Identifies an [`Expr::Labeled`] within its function.
+pub(crate) type LabelId = usize;
 
 /// The label around the body of each function and closure.
-pub(crate) const RETURN: Label = 0;
+pub(crate) const RETURN: LabelId = 0;
 
-/// Types are known only at the end of a function. So an expression that depends on one has an index into a table.
+/// A type-checked program.
+///
+/// The checker emits expressions before it has inferred all types. An expression that depends on a type therefore holds
+/// an index into `callees`, `integers` or `comparisons`, which the checker fills in at the end of each function.
 #[derive(Default)]
-pub(crate) struct Program {
-    /// A generic function is here once for each choice of its types.
+pub(crate) struct CheckedProgram {
+    /// All functions. A generic function appears once for each set of type arguments.
     pub(crate) functions: Vec<Function>,
-    /// The function that each call calls.
+    /// The target of each [`Expr::Call`].
     pub(crate) callees: Vec<FunctionId>,
     /// The type of each arithmetic operation and cast.
     pub(crate) integers: Vec<Integer>,
-    /// The function for each comparison. None if no `impl` takes part in it, so that the machine can do it alone.
+    /// The function to call for each [`Expr::Compare`], or `None` if the machine can compare the values directly.
     pub(crate) comparisons: Vec<Option<FunctionId>>,
     pub(crate) own_lines: OwnLines,
     /// Empty unless the program is traced.
     pub(crate) probes: Vec<Probe>,
 }
 
-impl Program {
-    /// Whether it goes through a `HashMap` or a `HashSet`, and so may depend on their order.
+impl CheckedProgram {
+    /// Whether the program iterates over a `HashMap` or a `HashSet`, and so may depend on the iteration order.
     pub(crate) fn has_hash_order(&self) -> bool {
         self.functions.iter().any(|function| matches!(function, Function::Host(HostCall::HashSeed, _)))
     }
 }
 
-/// The lines that the reader has written.
+/// The ranges of lines that the reader has written, as opposed to the given code around them.
 #[derive(Clone, Default, PartialEq)]
 pub(crate) struct OwnLines(pub(crate) Vec<Range<u32>>);
 
@@ -55,7 +62,8 @@ impl OwnLines {
         line != Position::HIDDEN.line && self.0.iter().any(|lines| lines.contains(&line))
     }
 
-    /// Whether a trap may be reported at this line. If no line is the reader's, any line of the file will do.
+    /// Whether a trap may be reported at this line. If the reader hasn't written any lines, every visible line
+    /// qualifies.
     pub(crate) fn may_blame(&self, line: u32) -> bool {
         self.contains(line) || (self.0.is_empty() && line != Position::HIDDEN.line)
     }
@@ -63,13 +71,15 @@ impl OwnLines {
 
 pub(crate) enum Function {
     Interpreted {
+        /// The number of variables in the function's stack frame.
         slots: usize,
         body: Expr,
     },
-    /// With the layout of its last type parameter.
+    /// A function built into the machine, with the layout of its last type argument.
     Native(Native, Layout),
+    /// A function that the host provides, with the layout of its last type argument.
     Host(HostCall, Arc<Layout>),
-    /// It has this mistake, and traps if it is called.
+    /// A function that failed to type-check. Calling it traps with this error.
     Broken(Error),
 }
 
@@ -77,40 +87,52 @@ pub(crate) enum Expr {
     Constant(Value),
     Variable(Slot),
     Field(Box<Expr>, usize),
+    /// `list[index]`.
     Index(Box<[Expr; 2]>, Position),
     /// The target of a `&mut`.
     Deref(Box<Expr>),
-    /// A `&mut` to one of the four kinds above, or to a temporary.
+    /// A `&mut` to a place: a `Variable`, `Field`, `Index` or `Deref`. Any other operand is stored in a temporary.
     Borrow(Box<Expr>),
-    /// A place and its new value.
+    /// `place = value`.
     Assign(Box<[Expr; 2]>),
-    /// Fields by index, in the order in which they are evaluated, and the value from which the others come.
-    Data(Tag, Vec<(usize, Expr)>, Option<Box<Expr>>),
+    /// Builds a struct, a tuple or an enum variant.
+    Data {
+        tag: Tag,
+        /// The index and the value of each field, in evaluation order.
+        fields: Vec<(usize, Expr)>,
+        /// The `..base` that supplies the remaining fields.
+        base: Option<Box<Expr>>,
+    },
     List(Vec<Expr>),
     Arithmetic {
         operator: Arithmetic,
         operands: Box<[Expr; 2]>,
+        /// An index into [`CheckedProgram::integers`].
         integer: usize,
         at: Position,
     },
     Cast {
         operand: Box<Expr>,
+        /// An index into [`CheckedProgram::integers`].
         integer: usize,
     },
     Compare {
         comparison: Comparison,
         operands: Box<[Expr; 2]>,
+        /// An index into [`CheckedProgram::comparisons`].
         function: usize,
     },
     Call {
+        /// An index into [`CheckedProgram::callees`].
         callee: usize,
         arguments: Vec<Expr>,
         at: Position,
     },
     Closure(Box<Closure>),
     CallClosure(Box<Expr>, Vec<Expr>),
-    /// Its value is that of the last expression.
+    /// Evaluates the expressions in order, and yields the last value.
     Block(Vec<Expr>),
+    /// The condition, the `then` branch and the `else` branch.
     If(Box<[Expr; 3]>),
     /// Whether a value matches. If it does, the variables of the pattern are set.
     Matches(Box<Expr>, Box<Pattern>),
@@ -118,17 +140,17 @@ pub(crate) enum Expr {
     Let(Box<Expr>, Box<Pattern>, Position),
     Match(Box<Expr>, Vec<Arm>, Position),
     Loop(Box<Expr>, Position),
-    /// Puts the next item of an iterator into a variable, and says whether there was one.
+    /// Stores the next item of an iterator in a variable. Yields `false` if the iterator is exhausted.
     Next {
         iterator: Slot,
         item: Slot,
     },
-    Labeled(Label, Box<Expr>),
-    /// Leaves a labeled expression. `return` and `continue` do that, too.
-    Break(Label, Box<Expr>),
-    /// Notes that control has reached this one of the [`OwnLines`].
+    Labeled(LabelId, Box<Expr>),
+    /// Leaves a labeled expression with a value. `return` and `continue` are also translated to this.
+    Break(LabelId, Box<Expr>),
+    /// Records that execution has reached this line, which is one of the [`OwnLines`].
     OwnLine(u32),
-    /// Traces a value or a place, for an entry of [`Program::probes`].
+    /// Evaluates an expression and records its value. The number is an index into [`CheckedProgram::probes`].
     Probe(usize, Box<Expr>),
 }
 
@@ -139,7 +161,7 @@ impl Expr {
         Self::If([condition, then, otherwise].into())
     }
 
-    /// Returns code that takes these steps first.
+    /// Returns an expression that evaluates `steps` and then `self`.
     pub(crate) fn after(self, mut steps: Vec<Self>) -> Self {
         if steps.is_empty() {
             return self;
@@ -153,9 +175,9 @@ impl Expr {
     }
 }
 
-/// A place in the text whose values are traced.
+/// A piece of source code whose value is recorded each time it runs.
 pub(crate) struct Probe {
-    pub(crate) role: Role,
+    pub(crate) role: ProbeRole,
     pub(crate) line: u32,
     pub(crate) function: FunctionId,
     pub(crate) is_in_closure: bool,
@@ -163,7 +185,7 @@ pub(crate) struct Probe {
 }
 
 /// The kind of code in a [`Probe`].
-pub(crate) enum Role {
+pub(crate) enum ProbeRole {
     /// The body of the function with this name.
     Function(String),
     /// The body of a closure.
@@ -174,7 +196,7 @@ pub(crate) enum Role {
     Statement {
         last_line: u32,
     },
-    /// The place at which control reaches the reader's own lines.
+    /// The point at which execution enters the lines that the reader has written.
     OwnLines,
     /// A variable that a pattern has just set.
     Binding(String),
@@ -193,24 +215,25 @@ pub(crate) enum Role {
     Match,
     Return,
     Dbg,
-    /// `println!` or a relative. Its argument has a pair of a format and a value for each piece.
+    /// `println!` or a similar macro. Its argument has a `(format, value)` pair for each piece of the output.
     Print,
     Other,
 }
 
+/// An arm of a `match`.
 pub(crate) struct Arm {
-    /// The guard is tried after each alternative that matches.
+    /// The patterns between the `|`s. The guard is evaluated again for each pattern that matches.
     pub(crate) alternatives: Vec<Pattern>,
     pub(crate) guard: Option<Expr>,
     pub(crate) body: Expr,
 }
 
-/// A closure numbers its variables together with those of the function around it.
+/// The code of a closure. Its slot numbers continue where those of the enclosing function left off.
 pub(crate) struct Closure {
     pub(crate) first_argument: Slot,
     pub(crate) slots: usize,
-    /// The variables of which it has copies. None if it changes a variable that it has borrowed: it then can't outlive
-    /// the frame of that variable, and runs in it.
+    /// The variables that are copied into the closure, or `None` if the closure mutates a borrowed variable. Such a
+    /// closure can't outlive the enclosing stack frame, so it runs directly in that frame.
     pub(crate) captures: Option<Vec<Slot>>,
     pub(crate) body: Expr,
 }
@@ -224,173 +247,11 @@ pub(crate) enum Pattern {
     Deref(Box<Pattern>),
     Equal(Expr),
     Range(RangeInclusive<i128>),
+    /// Matches a struct, a tuple or an enum variant. Each subpattern comes with the index of its field.
     Data(Tag, Vec<(usize, Pattern)>),
-    /// The patterns of a slice, with the index of the one that takes any number of items.
+    /// A slice pattern, and the index of its `..`, if any.
     List(Vec<Pattern>, Option<usize>),
+    /// `name @ pattern`.
     Both(Box<[Pattern; 2]>),
     Either(Vec<Pattern>),
-}
-
-/// The functions that `library/std` declares without a body.
-#[derive(Clone, Copy, EnumString)]
-#[strum(serialize_all = "snake_case")]
-pub(crate) enum Native {
-    #[strum(serialize = "identity", serialize = "clone", serialize = "from", serialize = "to_vec")]
-    Identity,
-    Panic,
-    NotCovered,
-    Encode,
-    Decode,
-    LengthOf,
-
-    Default,
-    Eq,
-    PartialCmp,
-    Cmp,
-    Display,
-    Debug,
-    DebugPretty,
-    DebugLenient,
-    HashedBytes,
-    SipHash,
-
-    #[strum(disabled)]
-    Integer(IntegerNative),
-    #[strum(disabled)]
-    Text(TextNative),
-
-    Len,
-    Between,
-    Push,
-    ReplaceBetween,
-    Locate,
-    LocateEqual,
-    Shuffled,
-
-    Iter,
-    Numbers,
-    FromFn,
-    Map,
-    Filter,
-    Zipped,
-    Chained,
-    Rev,
-    Skip,
-    Next,
-    NextBack,
-    Peek,
-    Remaining,
-    Duplicate,
-}
-
-/// Those of `library/std/number.rs`.
-#[derive(Clone, Copy, EnumString)]
-#[strum(serialize_all = "snake_case")]
-pub(crate) enum IntegerNative {
-    MinValue,
-    MaxValue,
-    WidthOf,
-    CountSetBits,
-    Fit,
-    CheckedAdd,
-    CheckedSub,
-    CheckedMul,
-    WrappingAdd,
-    WrappingSub,
-    WrappingMul,
-}
-
-/// Those of `library/std/text.rs`.
-#[derive(Clone, Copy, EnumString)]
-#[strum(serialize_all = "snake_case")]
-pub(crate) enum TextNative {
-    IsAlphabetic,
-    IsNumeric,
-    IsWhitespace,
-    IsUppercase,
-    IsLowercase,
-    Concat,
-    AsBytes,
-    #[strum(serialize = "checked_utf8")]
-    CheckedUtf8,
-    CharList,
-    Substring,
-    MatchRanges,
-    ToUppercase,
-    ToLowercase,
-}
-
-/// A trait whose `impl` blocks a native function has to call.
-#[derive(Clone, Copy)]
-pub(crate) struct Overridable {
-    pub(crate) of_trait: &'static str,
-    /// The function of the library that calls the `impl` for one type.
-    pub(crate) adapter: &'static str,
-}
-
-impl Native {
-    pub(crate) fn named(name: &str) -> Option<Self> {
-        name.parse().or_else(|_| name.parse().map(Self::Integer)).or_else(|_| name.parse().map(Self::Text)).ok()
-    }
-
-    pub(crate) fn overridable(self) -> Option<Overridable> {
-        let (of_trait, adapter) = match self {
-            Self::Default => ("Default", "own_default"),
-            Self::Eq | Self::LocateEqual => ("PartialEq", "own_eq"),
-            Self::PartialCmp => ("PartialOrd", "own_partial_cmp"),
-            Self::Cmp | Self::Locate => ("Ord", "own_cmp"),
-            Self::Display => ("Display", "own_display"),
-            Self::Debug | Self::DebugLenient => ("Debug", "own_debug"),
-            Self::DebugPretty => ("Debug", "own_debug_pretty"),
-            Self::HashedBytes => ("Hash", "own_hash"),
-            _ => return None,
-        };
-        Some(Overridable { of_trait, adapter })
-    }
-
-    /// Whether it needs a layout only to find the parts that it can't compare as they are.
-    pub(crate) fn compares(self) -> bool {
-        matches!(self, Self::Eq | Self::PartialCmp | Self::Cmp | Self::Locate | Self::LocateEqual)
-    }
-
-    /// Whether it needs a layout although it isn't [overridable](Self::overridable).
-    pub(crate) fn needs_layout(self) -> bool {
-        matches!(self, Self::Integer(_) | Self::Encode | Self::Decode | Self::LengthOf)
-    }
-}
-
-/// The functions without a body that are all that a program can do to the outside. Most are in `library/zoo.rs`.
-#[derive(Clone, Copy, PartialEq, Eq, EnumString)]
-#[strum(serialize_all = "snake_case")]
-pub(crate) enum HostCall {
-    Me,
-    Servers,
-    Options,
-    Incarnation,
-    Now,
-    WallClock,
-    RandomBelow,
-    HashSeed,
-    Rule,
-    SendMessage,
-    SendReply,
-    SendRedirect,
-    #[strum(serialize = "start_timer")]
-    SetTimer,
-    CancelTimer,
-    Save,
-    Load,
-    Read,
-    Append,
-    Remove,
-    Truncate,
-    Rename,
-    Sync,
-    SyncDirectory,
-}
-
-impl HostCall {
-    pub(crate) fn writes_file(self) -> bool {
-        matches!(self, Self::Append | Self::Remove | Self::Truncate | Self::Rename | Self::Sync | Self::SyncDirectory)
-    }
 }

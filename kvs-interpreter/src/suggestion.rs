@@ -1,4 +1,4 @@
-//! The suggestions of the checker: names for the cursor, and fixes for an error.
+//! What the type checker suggests to the editor: completions at the cursor, and fixes for errors.
 
 use alloc::string::String;
 
@@ -6,14 +6,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::Span;
 
-/// A name that can stand at the cursor.
+/// A name that can be inserted at the cursor.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Completion {
-    /// The name.
+    /// The name to insert.
     pub label: String,
-    /// The kind of thing that it names.
+    /// What the name refers to.
     pub kind: CompletionKind,
-    /// Its type, or its signature without `self`. For a type: `struct`, `enum` or `type`.
+    /// The type of a value, the signature of a function without `self`, or the keyword that declares a type.
     pub detail: String,
 }
 
@@ -36,19 +36,20 @@ pub enum CompletionKind {
     Type,
 }
 
-/// A change of the text that may mend an error.
+/// An edit that may fix an error.
 pub(crate) struct QuickFix {
     pub(crate) replaced: Span,
     /// The new code, in which `…` stands for the code at `kept`.
     pub(crate) template: String,
     pub(crate) kept: Span,
-    /// The end of the error's sentence, in which `…` stands for the new code.
+    /// The text to append to the error message, in which `…` stands for the new code.
     pub(crate) advice: &'static str,
-    /// Whether it is worth a question even if the code has a further mistake behind it.
+    /// Whether to offer the edit as "did you mean …?" even if the edited code still fails to type-check.
     pub(crate) is_likely: bool,
 }
 
 impl QuickFix {
+    /// Creates a fix whose `template` wraps or replaces the code at `replaced`. For example, `&…` borrows that code.
     pub(crate) fn new(replaced: Span, template: &str) -> Self {
         Self { replaced, template: template.into(), kept: replaced, advice: "; write `…`", is_likely: false }
     }

@@ -1,29 +1,37 @@
-//! Turns a listing into the plain Rust that one would write with all of its rules on.
+//! Removes the rule switches from the source code of a store.
+//!
+//! The book's stores wrap each safety rule in a switch, `cx.rule(rule, condition)`, so that a reader can turn the rule
+//! off and see what breaks. Some also contain deliberate mistakes that only run while a rule is off. This module
+//! produces the plain Rust that one would write if all rules were always on.
 
 use alloc::borrow::ToOwned;
 use alloc::string::String;
 use alloc::vec::Vec;
 
+/// The comment that marks code for the reader to fill in.
 const HOLE: &str = "// HOLE";
 const INDENT: &str = "    ";
 
-/// Returns a listing without its switches, its planted mistakes and its `// ANCHOR` lines.
+/// Returns a listing without its switches, its deliberate mistakes and its `// ANCHOR` lines.
 ///
-/// It works line by line, on a text that rustfmt has formatted and that keeps to these conventions:
+/// This works line by line, so the text must be formatted by rustfmt and follow these conventions:
 ///
 /// - `cx.rule(rule, condition)` is on one line, and its condition can replace it without parentheses.
-/// - An `if` with `!cx.rule(…)` has no `else`, and no effect while the rule is on. Neither has a statement that calls
-///   a function `…_by_mistake`. Both are removed with the comment above them, and so is `|| is_mistake`. A `let mut`
-///   right above them needs its `mut` only for them.
-/// - An `if` whose condition becomes `true` or `… || true` is replaced by its first branch. If that ends with `return`,
-///   the `if` is directly in a function, whose rest is removed.
+/// - An `if` with `!cx.rule(…)` has no `else`. Such an `if`, and any statement that calls a function `…_by_mistake`,
+///   has no effect while the rule is on. It is removed along with its comment, and a `let mut` directly above it loses
+///   its `mut`.
+/// - `|| is_mistake` can be removed from any condition.
+/// - An `if` whose condition becomes `true` or `… || true` is replaced by its first branch. If that branch ends with
+///   `return`, the `if` must be at the top level of a function, and the rest of the function is removed.
 /// - A variable that becomes `true` is used only in the next line, by `if` or by `durably_if`.
 ///
-/// A line `// HOLE` stays, unless it is in dead code. Signatures stay, too, even if a parameter is no longer used.
+/// A `// HOLE` line is kept unless it is in dead code. Signatures are kept even if a parameter is no longer used.
 pub fn without_switches(text: &str) -> String {
     let text = text.replace(", with a switch on each rule", "").replace(" || is_mistake", "");
     let mut lines: Vec<_> =
         text.lines().filter(|line| !line.trim_start().starts_with("// ANCHOR")).map(String::from).collect();
+
+    // One simplification can enable another, so move on only when none applies to the current line.
     let mut index = 0;
     while let Some(line) = lines.get(index) {
         if line.contains("!cx.rule(") {
@@ -47,9 +55,16 @@ pub fn without_switches(text: &str) -> String {
 /// Replaces the first `cx.rule(rule, condition)` by its condition.
 fn without_call(line: &str) -> Option<String> {
     let (before, arguments) = line.split_once("cx.rule(")?;
+    let (_rule, rest) = arguments.split_once(", ")?;
+
+    // The condition ends at the parenthesis that closes the call.
     let mut depth = 1;
-    let (condition, after) = arguments.split_once(", ")?.1.split_once(|sign| {
-        depth += i32::from(sign == '(') - i32::from(sign == ')');
+    let (condition, after) = rest.split_once(|character| {
+        match character {
+            '(' => depth += 1,
+            ')' => depth -= 1,
+            _ => {}
+        }
         depth == 0
     })?;
     Some([before, condition, after].concat())
@@ -64,7 +79,7 @@ fn without_inline_if(line: &str) -> Option<String> {
     (condition == "true" || then == otherwise).then(|| [before, then, after].concat())
 }
 
-/// Returns the line after `let name = true;` without that variable.
+/// If `line` is `let name = true;` and `next` uses that variable, returns `next` with the value filled in.
 fn with_variable_inlined(line: &str, next: &str) -> Option<String> {
     let name = line.trim_start().strip_prefix("let ")?.strip_suffix(" = true;")?;
     let new = next.replace(&format!("if {name} {{"), "if true {").replace(&format!("durably_if({name})"), "durably()");
@@ -75,7 +90,7 @@ fn indentation(line: &str) -> &str {
     &line[..line.len() - line.trim_start().len()]
 }
 
-/// Returns the line that closes the block which line `start` opens, or `start` if it opens none.
+/// Returns the index of the line that closes the block opened on line `start`, or `start` if no block opens there.
 fn block_end(lines: &[String], start: usize) -> usize {
     if !lines[start].ends_with('{') {
         return start;
@@ -87,7 +102,8 @@ fn block_end(lines: &[String], start: usize) -> usize {
 /// Removes a statement with its comment. Returns the new index of the line after it.
 fn remove_statement(lines: &mut Vec<String>, index: usize) -> usize {
     let above = lines[..index].iter().rev().map(|line| line.trim());
-    let start = index - above.take_while(|line| line.starts_with("//") && *line != HOLE).count();
+    let comment_lines = above.take_while(|line| line.starts_with("//") && *line != HOLE).count();
+    let start = index - comment_lines;
     lines.drain(start..=block_end(lines, index));
     if let Some(previous) = lines[..start].last_mut() {
         *previous = previous.replace("let mut ", "let ");
@@ -97,9 +113,12 @@ fn remove_statement(lines: &mut Vec<String>, index: usize) -> usize {
 
 /// Simplifies the `if` or `else if` in line `start`, whose condition always holds.
 fn keep_first_branch(lines: &mut Vec<String>, start: usize) {
-    let (indent, end) = (indentation(&lines[start]).to_owned(), block_end(lines, start));
+    let indent = indentation(&lines[start]).to_owned();
+    let end = block_end(lines, start);
+    // If line `end` is `} else {`, the `else` block is removed, too.
     let mut after = block_end(lines, end) + 1;
     let mut branch = lines.get(start + 1..end).unwrap_or_default().to_vec();
+
     if lines[start].contains("} else if ") {
         branch.insert(0, format!("{indent}}} else {{"));
         branch.push(format!("{indent}}}"));
@@ -107,6 +126,8 @@ fn keep_first_branch(lines: &mut Vec<String>, start: usize) {
         for line in &mut branch {
             *line = line.replacen(INDENT, "", 1);
         }
+
+        // An unconditional `return` becomes the tail expression, and the dead code after it is removed.
         if let Some(last) = branch.last_mut()
             && let Some(value) = last.trim_start().strip_prefix("return ")
         {

@@ -1,4 +1,8 @@
-//! The values of a running program. They don't know their types, and a copy shares its parts until it changes.
+//! The values of a running program.
+//!
+//! A [`Value`] doesn't know its type: `0`, `false`, `None` and `()` all look the same. An accessor such as
+//! [`Value::text`] traps if the value has the wrong shape. Clones are cheap, because they share their *parts* (fields
+//! or list items) until one of them is mutated. Operations whose cost grows with the size of a value consume [`Fuel`].
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -7,11 +11,11 @@ use core::hash::Hasher;
 use core::ops::Range;
 
 use siphasher::sip::SipHasher13;
-use strum::Display;
 
-use crate::error::{Trap, Trapping};
+use crate::error::{Trap, TrapResult};
+use crate::fuel::Fuel;
 
-/// The discriminant of a variant of an enum. Structs and tuples have 0.
+/// The discriminant of an enum variant. Structs and tuples have the tag 0.
 pub(crate) type Tag = i64;
 
 #[derive(Clone, Debug)]
@@ -23,86 +27,19 @@ pub(crate) enum Value {
     Data(Tag, Arc<[Value]>),
     /// A vector, an array or a queue.
     List(Arc<Vec<Value>>),
-    /// A part of a list.
+    /// A range of a list.
     Slice(Arc<Vec<Value>>, Range<usize>),
-    /// A `&mut`, a closure or an iterator: its index in a table of the machine. It ends with its step.
+    /// A `&mut`, a closure or an iterator, as an index into a table of the machine. It is valid only during the current
+    /// run.
     Handle(usize),
-}
-
-/// An operator that compares. Its name is that of the method of its trait.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Display)]
-#[strum(serialize_all = "lowercase")]
-pub(crate) enum Comparison {
-    Eq,
-    Ne,
-    Lt,
-    Le,
-    Gt,
-    Ge,
-}
-
-impl Comparison {
-    pub(crate) fn sign(self) -> &'static str {
-        match self {
-            Self::Eq => "==",
-            Self::Ne => "!=",
-            Self::Lt => "<",
-            Self::Le => "<=",
-            Self::Gt => ">",
-            Self::Ge => ">=",
-        }
-    }
-
-    pub(crate) fn holds(self, order: Ordering) -> bool {
-        match self {
-            Self::Eq => order.is_eq(),
-            Self::Ne => order.is_ne(),
-            Self::Lt => order.is_lt(),
-            Self::Le => order.is_le(),
-            Self::Gt => order.is_gt(),
-            Self::Ge => order.is_ge(),
-        }
-    }
-}
-
-/// The work that a step may still do. One unit pays for an expression, or for copying or comparing one value. So it
-/// limits both time and memory.
-pub(crate) struct Fuel(usize);
-
-impl Fuel {
-    pub(crate) fn new(units: usize) -> Self {
-        Self(units)
-    }
-
-    /// Returns the fuel of one step: a thousand times what the book's stores usually need.
-    pub(crate) fn full() -> Self {
-        Self(1_000_000)
-    }
-
-    /// Returns enough fuel to compare all values of a step several times.
-    pub(crate) fn for_comparing() -> Self {
-        Self(5 * Self::full().0)
-    }
-
-    pub(crate) fn left(&self) -> usize {
-        self.0
-    }
-
-    #[inline]
-    pub(crate) fn burn(&mut self, units: usize) -> Trapping<()> {
-        if units > self.0 {
-            return Err(Trap::panic("this step doesn't end, or takes far too long").at_limit());
-        }
-        self.0 -= units;
-        Ok(())
-    }
 }
 
 impl Value {
     pub(crate) const UNIT: Self = Self::Number(0);
-    /// Stands for a value that doesn't exist. Each use of it traps.
+    /// A placeholder for a missing value. Using it traps.
     pub(crate) const UNSET: Self = Self::Handle(usize::MAX);
 
+    /// Creates a struct, a tuple or an enum variant.
     pub(crate) fn data(tag: Tag, fields: Vec<Self>) -> Self {
         if fields.is_empty() { Self::Number(tag.into()) } else { Self::Data(tag, fields.into()) }
     }
@@ -111,13 +48,13 @@ impl Value {
         Self::Data(0, [first, second].into())
     }
 
-    pub(crate) fn of_bytes(bytes: &[u8]) -> Self {
+    pub(crate) fn from_bytes(bytes: &[u8]) -> Self {
         Self::List(Arc::new(bytes.iter().map(|&byte| Self::Number(byte.into())).collect()))
     }
 
     /// Returns an integer, or the tag of a variant.
     #[inline]
-    pub(crate) fn number(&self) -> Trapping<i128> {
+    pub(crate) fn number(&self) -> TrapResult<i128> {
         match self {
             Self::Number(number) => Ok(*number),
             Self::Data(tag, _) => Ok((*tag).into()),
@@ -125,21 +62,23 @@ impl Value {
         }
     }
 
-    pub(crate) fn to<T: TryFrom<i128>>(&self) -> Trapping<T> {
+    /// Converts a number to the integer type `T`.
+    pub(crate) fn to<T: TryFrom<i128>>(&self) -> TrapResult<T> {
         T::try_from(self.number()?).map_err(|_| Trap::invalid())
     }
 
-    /// Returns a `usize`. One that this platform can't hold is beyond the end of any list.
-    pub(crate) fn index(&self) -> Trapping<usize> {
+    /// Converts a number to a list index. A number too large for this platform becomes `usize::MAX`, which is out of
+    /// bounds.
+    pub(crate) fn index(&self) -> TrapResult<usize> {
         Ok(usize::try_from(self.number()?).unwrap_or(usize::MAX))
     }
 
-    pub(crate) fn char(&self) -> Trapping<char> {
+    pub(crate) fn char(&self) -> TrapResult<char> {
         char::from_u32(self.to()?).ok_or_else(Trap::invalid)
     }
 
     /// Returns the bytes of a list.
-    pub(crate) fn bytes(&self) -> Trapping<Vec<u8>> {
+    pub(crate) fn bytes(&self) -> TrapResult<Vec<u8>> {
         self.parts().iter().map(Self::to).collect()
     }
 
@@ -147,21 +86,21 @@ impl Value {
         matches!(self, Self::Number(1))
     }
 
-    pub(crate) fn text(&self) -> Trapping<&str> {
+    pub(crate) fn text(&self) -> TrapResult<&str> {
         if let Self::Text(text) = self { Ok(text) } else { Err(Trap::invalid()) }
     }
 
     #[inline]
-    pub(crate) fn handle(&self) -> Trapping<usize> {
+    pub(crate) fn handle(&self) -> TrapResult<usize> {
         if let Self::Handle(handle) = self { Ok(*handle) } else { Err(Trap::invalid()) }
     }
 
     /// Returns the content of an `Option`.
-    pub(crate) fn some(&self) -> Option<Self> {
+    pub(crate) fn to_option(&self) -> Option<Self> {
         self.parts().first().cloned()
     }
 
-    /// Returns the fields of data, or the items of a list.
+    /// Returns the fields of a struct, tuple or variant, or the items of a list. Other values have no parts.
     #[inline]
     pub(crate) fn parts(&self) -> &[Self] {
         match self {
@@ -172,18 +111,18 @@ impl Value {
         }
     }
 
-    /// Returns the number of its parts, or of the bytes of a text.
+    /// Returns the length of a string in bytes, or the number of parts of any other value.
     #[inline]
     pub(crate) fn len(&self) -> usize {
         if let Self::Text(text) = self { text.len() } else { self.parts().len() }
     }
 
     #[inline]
-    pub(crate) fn part(&self, index: usize) -> Trapping<&Self> {
+    pub(crate) fn part(&self, index: usize) -> TrapResult<&Self> {
         self.parts().get(index).ok_or_else(Trap::invalid)
     }
 
-    pub(crate) fn part_mut(&mut self, index: usize, fuel: &mut Fuel) -> Trapping<&mut Self> {
+    pub(crate) fn part_mut(&mut self, index: usize, fuel: &mut Fuel) -> TrapResult<&mut Self> {
         let parts = match self {
             Self::Data(_, fields) => {
                 fuel.burn(fields.len())?;
@@ -194,8 +133,8 @@ impl Value {
         parts.get_mut(index).ok_or_else(Trap::invalid)
     }
 
-    /// Returns the items of a list for a change. They are copied if another value shares them.
-    pub(crate) fn items_mut(&mut self, fuel: &mut Fuel) -> Trapping<&mut Vec<Self>> {
+    /// Returns the items of a list for mutation. They are copied first if another value shares them.
+    pub(crate) fn items_mut(&mut self, fuel: &mut Fuel) -> TrapResult<&mut Vec<Self>> {
         if let Self::Slice(_, range) = self {
             fuel.burn(range.len())?;
             *self = self.parts().to_vec().into();
@@ -207,7 +146,7 @@ impl Value {
         Ok(Arc::make_mut(items))
     }
 
-    pub(crate) fn slice(&self, Range { start, end }: Range<usize>) -> Trapping<Self> {
+    pub(crate) fn slice(&self, Range { start, end }: Range<usize>) -> TrapResult<Self> {
         let length = self.parts().len();
         if start > end || end > length {
             return Err(Trap::panic(format!("the range {start}..{end} is out of bounds: the length is {length}")));
@@ -219,24 +158,24 @@ impl Value {
         }
     }
 
-    /// Returns the number of items for which a list keeps memory, beyond its own.
+    /// Returns how many more items the allocation behind a list or slice has room for than the value itself contains.
     pub(crate) fn spare_capacity(&self) -> usize {
         if let Self::List(items) | Self::Slice(items, _) = self { items.capacity() - self.parts().len() } else { 0 }
     }
 
-    /// Whether two values of one type are equal. False if the fuel runs out.
+    /// Whether two values of the same type are equal. Returns `false` if the fuel runs out.
     pub(crate) fn equals(&self, other: &Self, fuel: &mut Fuel) -> bool {
         self.compare(other, fuel).is_ok_and(Ordering::is_eq)
     }
 
-    /// Returns a number that is the same for equal values, and otherwise as good as random for each seed.
-    pub(crate) fn fingerprint(&self, seed: u32, fuel: &mut Fuel) -> Trapping<u64> {
+    /// Returns a hash of the value. Different seeds give unrelated hashes.
+    pub(crate) fn fingerprint(&self, seed: u32, fuel: &mut Fuel) -> TrapResult<u64> {
         let mut hasher = SipHasher13::new_with_keys(seed.into(), 0);
-        self.feed(&mut hasher, fuel)?;
+        self.hash_into(&mut hasher, fuel)?;
         Ok(hasher.finish())
     }
 
-    fn feed(&self, hasher: &mut SipHasher13, fuel: &mut Fuel) -> Trapping<()> {
+    fn hash_into(&self, hasher: &mut SipHasher13, fuel: &mut Fuel) -> TrapResult<()> {
         fuel.burn(1)?;
         match self {
             Self::Number(_) | Self::Data(..) => hasher.write(&self.number()?.to_le_bytes()),
@@ -246,22 +185,28 @@ impl Value {
             }
             Self::List(_) | Self::Slice(..) | Self::Handle(_) => {}
         }
-        self.parts().iter().try_for_each(|part| part.feed(hasher, fuel))
+        self.parts().iter().try_for_each(|part| part.hash_into(hasher, fuel))
     }
 
     /// Compares two values of one type, as `#[derive(Ord)]` does.
-    pub(crate) fn compare(&self, other: &Self, fuel: &mut Fuel) -> Trapping<Ordering> {
+    pub(crate) fn compare(&self, other: &Self, fuel: &mut Fuel) -> TrapResult<Ordering> {
         fuel.burn(1)?;
         match (self, other) {
-            (Self::Text(own), Self::Text(theirs)) => fuel.burn(own.len()).map(|()| own.cmp(theirs)),
-            (Self::Data(tag, own), Self::Data(same, theirs)) if tag == same => compare_parts(own, theirs, fuel),
+            (Self::Text(left), Self::Text(right)) => {
+                fuel.burn(left.len())?;
+                Ok(left.cmp(right))
+            }
+            (Self::Data(left_tag, left), Self::Data(right_tag, right)) if left_tag == right_tag => {
+                compare_parts(left, right, fuel)
+            }
             (Self::List(_) | Self::Slice(..), _) => compare_parts(self.parts(), other.parts(), fuel),
             _ => Ok(self.number()?.cmp(&other.number()?)),
         }
     }
 }
 
-fn compare_parts(left: &[Value], right: &[Value], fuel: &mut Fuel) -> Trapping<Ordering> {
+fn compare_parts(left: &[Value], right: &[Value], fuel: &mut Fuel) -> TrapResult<Ordering> {
+    // Clones share their parts, so an unchanged clone needs no deep comparison.
     if core::ptr::eq(left, right) {
         return Ok(Ordering::Equal);
     }
@@ -287,8 +232,8 @@ impl From<usize> for Value {
 }
 
 impl From<char> for Value {
-    fn from(sign: char) -> Self {
-        Self::Number(u32::from(sign).into())
+    fn from(character: char) -> Self {
+        Self::Number(u32::from(character).into())
     }
 }
 

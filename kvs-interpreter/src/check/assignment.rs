@@ -11,7 +11,7 @@ use super::moves::{PlaceId, UseKind};
 use super::place::{MutationKind, PlaceBase, TypedExpr};
 use super::types::{Type, TypeHead};
 use crate::error::{Position, Result};
-use crate::integer::Arithmetic;
+use crate::operator::Arithmetic;
 use crate::program::Expr;
 use crate::syntax::{self, ExprKind, Mutability};
 

@@ -63,7 +63,7 @@ impl<'a> TypeChecker<'a> {
     /// Returns the error for a block that needs a value but has no final expression.
     fn missing_value_error(&mut self, last: Option<&Statement>, expected: &Type, mut at: Position) -> Error {
         if let Some(Statement::Expr { expr, .. }) = last {
-            let semicolon = Span { start: expr.span.end, end: syntax::after(expr.span.end, ";") };
+            let semicolon = Span { start: expr.span.end, end: syntax::position_after(expr.span.end, ";") };
             self.suggest(QuickFix { advice: "; remove the `;`", ..QuickFix::new(semicolon, "") });
             at = expr.at;
         }

@@ -12,8 +12,8 @@ use super::items::Trait;
 use super::scope::TypeScope;
 use super::types::{Parameter, Type, TypeHead};
 use crate::error::{Position, Result};
+use crate::operator::Comparison;
 use crate::syntax::{self, Generics, TypeKind};
-use crate::value::Comparison;
 
 /// A bound that has to be proved, such as `T: Add<u8, Output = U>`.
 #[derive(Clone)]

@@ -138,7 +138,7 @@ impl<'a> TypeChecker<'a> {
             CalleeKind::Function(instance) => self.emit_call(instance, arguments),
             CalleeKind::Constructor(variant) => {
                 self.expect_tuple(variant, at)?;
-                Expr::Data(variant.tag, arguments.into_iter().enumerate().collect(), None)
+                Expr::Data { tag: variant.tag, fields: arguments.into_iter().enumerate().collect(), base: None }
             }
         };
         Ok(TypedExpr::temporary(expr, callee.result))

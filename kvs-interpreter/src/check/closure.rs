@@ -10,7 +10,7 @@ use super::TypeChecker;
 use super::place::TypedExpr;
 use super::types::{Type, TypeHead};
 use crate::error::{Position, Result};
-use crate::program::{Closure, Expr, Role, Slot};
+use crate::program::{Closure, Expr, ProbeRole, Slot};
 use crate::syntax;
 
 /// A closure that is being checked.
@@ -42,7 +42,7 @@ impl<'a> TypeChecker<'a> {
         let first_slot = self.body.slots;
         self.body.closures.push(ClosureScope { first_slot, is_move: closure.is_move, captures: Some(Vec::new()) });
         let body = self.check_body(&closure.parameters, &types, &closure.body, &result)?;
-        let body = self.probe(Role::Closure, at.line, body, &result);
+        let body = self.probe(ProbeRole::Closure, at.line, body, &result);
         let captures = self.body.closures.pop().and_then(|scope| scope.captures);
         let closure = Closure { first_argument: first_slot, slots: self.body.slots, captures, body };
         Ok(TypedExpr::temporary(Expr::Closure(closure.into()), ty))

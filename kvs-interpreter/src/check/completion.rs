@@ -207,7 +207,7 @@ fn is_hidden(function: ItemRef<'_, Function>) -> bool {
     let name = syntax.name.as_str();
     let is_internal = match syntax.owner.as_ref().map(|owner| &owner.kind) {
         // The declaration in the trait is offered instead.
-        Some(ImplKind::Of(_)) => return true,
+        Some(ImplKind::OfTrait(_)) => return true,
         Some(ImplKind::Trait { name, .. }) => HIDDEN_TRAITS.iter().any(|prefix| name.starts_with(prefix)),
         _ => INTERNALS.contains(&name) || (name == "index" && syntax.parameters.len() > 1),
     };

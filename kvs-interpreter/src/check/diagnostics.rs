@@ -11,8 +11,8 @@ use super::items::{ItemRef, Trait};
 use super::traits::{CARGO_ONLY_DERIVES, DERIVES};
 use super::types::{ARRAY, ITERATOR, MUT_REF, SHARED_REF, SLICE, Type, TypeHead};
 use crate::error::{Error, Position, counted};
+use crate::operator::Comparison;
 use crate::syntax::{self, ExprKind};
-use crate::value::Comparison;
 
 /// The maximum number of nodes that are printed of one type. The rest is abbreviated to `…`.
 const PRINTED_NODES_MAX: usize = 30;
@@ -134,7 +134,7 @@ impl<'a> TypeChecker<'a> {
             }
             _ => self.trait_advice(ty, trait_ref),
         };
-        let sign = operator.sign();
+        let sign = operator.symbol();
         at.error(format!("binary operation `{sign}` cannot be applied to type `{}`{advice}", self.type_name(ty)))
     }
 

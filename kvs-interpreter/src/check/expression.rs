@@ -131,7 +131,7 @@ impl<'a> TypeChecker<'a> {
         let ty = TypeHead::Tuple.with_arguments(&self.types.fresh_many(parts.len()));
         self.apply_hint(&ty, hint);
         let parts = self.check_arguments(parts, &ty.arguments, at)?;
-        Ok(TypedExpr::temporary(Expr::Data(0, parts.into_iter().enumerate().collect(), None), ty))
+        Ok(TypedExpr::temporary(Expr::Data { tag: 0, fields: parts.into_iter().enumerate().collect(), base: None }, ty))
     }
 
     fn check_array(&mut self, items: &'a [syntax::Expr], hint: &Type, at: Position) -> Result<TypedExpr<'a>> {
@@ -188,6 +188,6 @@ impl<'a> TypeChecker<'a> {
             }
             (None, None) => None,
         };
-        Ok(TypedExpr::temporary(Expr::Data(variant.tag, fields, base), ty))
+        Ok(TypedExpr::temporary(Expr::Data { tag: variant.tag, fields, base }, ty))
     }
 }

@@ -10,7 +10,7 @@ use super::lookup::Namespace;
 use super::types::{MUT_REF, OPTION, SHARED_REF, STR, STRING, Type, TypeHead, VEC};
 use crate::error::{Error, Position, Span};
 use crate::suggestion::{Completion, CompletionKind, QuickFix};
-use crate::syntax::{self, ExprKind, Operator, Segment, after};
+use crate::syntax::{self, ExprKind, Operator, PathSegment, position_after};
 
 /// Fixes for unknown names.
 impl<'a> TypeChecker<'a> {
@@ -76,15 +76,15 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Suggests fixes for an unknown method that is really a field, a free function, or a method of iterators.
-    pub(super) fn suggest_for_method(&mut self, receiver: &syntax::Expr, owner: &Type, method: &Segment) {
+    pub(super) fn suggest_for_method(&mut self, receiver: &syntax::Expr, owner: &Type, method: &PathSegment) {
         if self.mode != CheckMode::Advise {
             return;
         }
 
-        let Segment { name, at, .. } = method;
+        let PathSegment { name, at, .. } = method;
         let span = span_of(name, *at);
         if self.visible_fields(owner).iter().any(|(field, _)| field == name) {
-            let fix = QuickFix::new(Span { end: after(span.end, "()"), ..span }, name);
+            let fix = QuickFix::new(Span { end: position_after(span.end, "()"), ..span }, name);
             self.suggest(QuickFix { advice: "; write the field `…` without parentheses", ..fix });
         }
         if self.items.functions_named(name).any(|function| !function.is_library && function.syntax.owner.is_none()) {
@@ -208,7 +208,7 @@ impl TypeChecker<'_> {
 }
 
 fn span_of(text: &str, start: Position) -> Span {
-    Span { start, end: after(start, text) }
+    Span { start, end: position_after(start, text) }
 }
 
 /// Counts the references anywhere in a type.

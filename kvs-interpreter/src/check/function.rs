@@ -12,9 +12,10 @@ use super::lowering::Signature;
 use super::moves::MoveTracker;
 use super::types::{Parameter, Type};
 use super::{Body, FnInstance, TypeChecker};
+use crate::builtin::Native;
 use crate::error::{Position, Result};
 use crate::layout::Layout;
-use crate::program::{Expr, Function, Native};
+use crate::program::{Expr, Function};
 use crate::syntax;
 
 impl<'a> TypeChecker<'a> {
@@ -107,7 +108,7 @@ impl<'a> TypeChecker<'a> {
     fn resolve_built_in(&mut self, instance: &FnInstance<'a>) -> Result<Function> {
         let FnInstance { function, arguments, at } = instance;
         let name = &function.syntax.name;
-        let native = Native::named(name);
+        let native = Native::from_name(name);
         let layout = match (arguments.last(), native.and_then(Native::overridable)) {
             (Some(ty), Some(overridable)) => self.layout_with_overrides(ty, overridable, *at)?,
             (Some(ty), None) if native.is_none_or(Native::needs_layout) => self.layout(ty)?,

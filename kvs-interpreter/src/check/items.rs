@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use super::types::{BOOL, DefinitionId, OPTION, RESULT, TypeHead};
 use crate::error::{Position, Result, Span};
 use crate::syntax::{
-    self, Alias, Definition, File, Function, Impl, ImplKind, Import, Module, ModuleId, Origin, ROOT, Variant,
+    self, Alias, Definition, File, FileOrigin, Function, Impl, ImplKind, Import, Module, ModuleId, ROOT, Variant,
 };
 
 /// The maximum number of types, modules and `impl` blocks in a file. Some lookups scan all of them.
@@ -127,15 +127,15 @@ impl<'a> Items<'a> {
     }
 
     fn add(&mut self, file: &'a File) -> Result<()> {
-        let is_library = file.origin == Origin::Library;
+        let is_library = file.origin == FileOrigin::Library;
         if !is_library {
             expect_few_types(file)?;
             expect_distinct_methods(file)?;
         }
-        if file.origin == Origin::Reader {
+        if file.origin == FileOrigin::Reader {
             self.imports = &file.imports;
             self.public_items = &file.public_items;
-            self.is_standalone = file.stands_alone;
+            self.is_standalone = file.is_standalone;
         }
         self.modules.extend(&file.modules);
 

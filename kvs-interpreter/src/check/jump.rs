@@ -12,7 +12,7 @@ use super::moves::MoveSet;
 use super::place::TypedExpr;
 use super::types::{ITERATOR, OPTION, RESULT, Type};
 use crate::error::{Position, Result};
-use crate::program::{Arm, Expr, Pattern, RETURN, Role, Slot};
+use crate::program::{Arm, Expr, Pattern, ProbeRole, RETURN, Slot};
 use crate::suggestion::QuickFix;
 use crate::syntax;
 use crate::value::Tag;
@@ -94,7 +94,7 @@ impl<'a> TypeChecker<'a> {
         self.body.targets.push(JumpTarget { name, is_loop: true, ty: ty.clone(), is_used: items.is_some(), moved });
         self.body.targets.push(JumpTarget::unnamed(&Type::unit()));
         let pass = self.check_branch(body, &Type::unit())?.code;
-        iteration.push(Expr::Labeled(body_label, self.probe(Role::Pass, at.line, pass, &Type::unit()).into()));
+        iteration.push(Expr::Labeled(body_label, self.probe(ProbeRole::Pass, at.line, pass, &Type::unit()).into()));
 
         // The end of the body and each `continue` lead to the next iteration. Each `break` leads past the loop.
         self.body.moves.moved.join(take(&mut self.body.targets[body_label].moved));
@@ -209,6 +209,6 @@ impl<'a> TypeChecker<'a> {
         let error = TypedExpr::temporary(Expr::Field(Expr::Variable(slot).into(), 0), error.clone());
         let converted = self.call_library(self.trait_function("from", at)?, vec![error], at)?;
         self.expect_type(&converted.ty, wanted, at)?;
-        Ok(Expr::Data(ERR_TAG, vec![(0, converted.expr)], None))
+        Ok(Expr::Data { tag: ERR_TAG, fields: vec![(0, converted.expr)], base: None })
     }
 }

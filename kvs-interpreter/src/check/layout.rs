@@ -10,9 +10,9 @@ use alloc::vec::Vec;
 use super::items::{ItemRef, LIBRARY, Resolution, Trait};
 use super::types::{ARRAY, BOX, CHAR, DEQUE, ITERATOR, MUT_REF, SHARED_REF, SLICE, STR, STRING, Type, TypeHead, VEC};
 use super::{FnInstance, TypeChecker};
+use crate::builtin::Overridable;
 use crate::error::{Position, Result};
 use crate::layout::{self, Layout};
-use crate::program::Overridable;
 use crate::syntax::{Function, Variant};
 
 /// The charge to the work budget for each node of a layout. It is high because layouts stay in memory.
@@ -45,7 +45,7 @@ impl<'a> TypeChecker<'a> {
         self.layout_at_depth(ty, None, 0)
     }
 
-    /// Returns a layout in which each part that has an `impl` of the `overridable` trait is a [`Layout::Own`].
+    /// Returns a layout in which each part that has an `impl` of the `overridable` trait is a [`Layout::Override`].
     pub(super) fn layout_with_overrides(
         &mut self,
         ty: &Type,
@@ -68,7 +68,7 @@ impl<'a> TypeChecker<'a> {
             && self.has_impl(ty, trait_ref, 0)
         {
             let arguments = vec![self.types.finalize(ty)];
-            return Ok(Layout::Own(self.require_instance(FnInstance { function: adapter, arguments, at })?));
+            return Ok(Layout::Override(self.require_instance(FnInstance { function: adapter, arguments, at })?));
         }
 
         match ty.head {
@@ -92,7 +92,7 @@ impl<'a> TypeChecker<'a> {
                 Err(Position::HIDDEN.error("missing generics for a type here, as in `Option<u32>`"))
             }
             TypeHead::Tuple => {
-                let tuple = Variant::of_struct(Position::HIDDEN, "", Vec::new());
+                let tuple = Variant::for_struct(Position::HIDDEN, "", Vec::new());
                 Ok(Layout::Struct(self.variant_layout(&tuple, &ty.arguments, overrides, depth)?))
             }
             TypeHead::Named(id) => {

@@ -11,7 +11,7 @@ use super::TypeChecker;
 use super::items::{Items, LIBRARY, Resolution};
 use super::types::{Type, Unifier};
 use crate::error::{Position, Result};
-use crate::syntax::{Import, ModuleId, Path, ROOT, Root, Variant};
+use crate::syntax::{Import, ModuleId, Path, PathRoot, ROOT, Variant};
 
 /// The library's names that a standalone file has to import, grouped by the module to import them from.
 const REQUIRED_IMPORTS: [(&str, &[&str]); 11] = [
@@ -109,7 +109,7 @@ impl<'a> TypeChecker<'a> {
         is_in_library: bool,
         at: Position,
     ) -> Result<Option<Resolution<'a>>> {
-        if path.root == Root::Expansion || (is_in_library && path.modules.is_empty()) {
+        if path.root == PathRoot::Expansion || (is_in_library && path.modules.is_empty()) {
             return Ok(self.items.get(LIBRARY, name));
         }
 

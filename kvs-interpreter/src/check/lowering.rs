@@ -14,7 +14,8 @@ use super::types::{Type, TypeHead};
 use crate::error::{Position, Result};
 use crate::integer::Integer;
 use crate::syntax::{
-    self, Alias, ExprKind, Function, FunctionKind, Generics, ImplKind, Operator, Path, Root, Segment, TypeKind, Variant,
+    self, Alias, ExprKind, Function, FunctionKind, Generics, ImplKind, Operator, Path, PathRoot, PathSegment, TypeKind,
+    Variant,
 };
 
 /// Lowering the type of one field is charged to the work budget like a search through this many names.
@@ -64,16 +65,16 @@ impl<'a> TypeChecker<'a> {
     pub(super) fn lower_named_type(
         &mut self,
         path: &'a Path,
-        segment: &'a Segment,
+        segment: &'a PathSegment,
         scope: &TypeScope<'a>,
         at: Position,
         depth: u32,
     ) -> Result<Type> {
         let name = &segment.name;
-        if name == Segment::QUALIFIED {
+        if name == PathSegment::QUALIFIED {
             return self.lower_type(&segment.arguments[0], scope, depth + 1);
         }
-        let is_unqualified = path.modules.is_empty() && path.root == Root::Here;
+        let is_unqualified = path.modules.is_empty() && path.root == PathRoot::Here;
         if is_unqualified && let Some(ty) = scope.parameter(name) {
             return Ok(ty.clone());
         }
@@ -107,7 +108,7 @@ impl<'a> TypeChecker<'a> {
     /// Lowers the `<…>` of a segment, and fills in defaults. If that yields no arguments, they are left to inference.
     fn lower_type_arguments(
         &mut self,
-        segment: &'a Segment,
+        segment: &'a PathSegment,
         generics: &'a Generics,
         scope: &TypeScope<'a>,
         at: Position,
@@ -146,7 +147,7 @@ impl<'a> TypeChecker<'a> {
     fn lower_associated_type(
         &mut self,
         path: &'a Path,
-        owner: &'a Segment,
+        owner: &'a PathSegment,
         scope: &TypeScope<'a>,
         at: Position,
         depth: u32,

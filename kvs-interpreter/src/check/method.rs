@@ -16,7 +16,7 @@ use super::types::{ITERATOR, MUT_REF, RANGE, SLICE, STR, Type, TypeHead};
 use super::{FnInstance, TypeChecker};
 use crate::error::{Position, Result};
 use crate::program::Expr;
-use crate::syntax::{self, ExprKind, Function, FunctionKind, ImplKind, Mutability, Segment};
+use crate::syntax::{self, ExprKind, Function, FunctionKind, ImplKind, Mutability, PathSegment};
 
 /// The adapters whose result is not an `ExactSizeIterator`, and so has no `len`.
 const INEXACT_ADAPTERS: [&str; 8] =
@@ -53,7 +53,7 @@ impl<'a> TypeChecker<'a> {
     pub(super) fn check_method_call(
         &mut self,
         receiver_syntax: &'a syntax::Expr,
-        method: &'a Segment,
+        method: &'a PathSegment,
         given: &'a [syntax::Expr],
         hint: &Type,
         at: Position,
@@ -232,7 +232,7 @@ impl<'a> TypeChecker<'a> {
         let is_in_library = self.body.scope.is_library;
         let (rank, is_visible) = match (&syntax.owner.as_ref()?.kind, is_library) {
             // A call resolves to the declaration in the trait, and is dispatched to an `impl` later.
-            (ImplKind::Of(_), _) => return None,
+            (ImplKind::OfTrait(_), _) => return None,
             (ImplKind::Entry(_), _) => (if is_in_library { MethodRank::Handler } else { MethodRank::Trait }, true),
             (ImplKind::Inherent, true) => (MethodRank::Inherent, syntax.is_public || is_in_library),
             (ImplKind::Trait { .. }, true) => (MethodRank::Trait, syntax.is_public || is_in_library),

@@ -1,4 +1,4 @@
-//! The type checker: resolves names, infers types, and turns syntax trees into a [`Program`].
+//! The type checker: resolves names, infers types, and turns syntax trees into a [`CheckedProgram`].
 //!
 //! Each function is checked in one pass, which unifies types from left to right and emits code as it goes. As in rustc,
 //! the type of a value must be known by the time one of its fields or methods is used. Unlike in rustc, a generic
@@ -63,8 +63,8 @@ use self::types::{Type, Unifier};
 use self::writeback::Writeback;
 use crate::error::{Error, Position, Result};
 use crate::layout::Layout;
-use crate::program::{Function, FunctionId, Program, Slot};
-use crate::syntax::{self, File, Origin};
+use crate::program::{CheckedProgram, Function, FunctionId, Slot};
+use crate::syntax::{self, File, FileOrigin};
 
 /// The maximum number of function instances in a program. A recursive generic function can require infinitely many.
 const INSTANCES_MAX: usize = 4_000;
@@ -82,17 +82,17 @@ pub(crate) fn library() -> Result<Vec<File>> {
         include_str!("../../library/std/map.rs"),
         include_str!("../../library/zoo.rs"),
     ];
-    texts.into_iter().map(|text| File::parse(text, Origin::Library)).collect()
+    texts.into_iter().map(|text| File::parse(text, FileOrigin::Library)).collect()
 }
 
-/// Checks a set of files, and builds the [`Program`] that runs them.
+/// Checks a set of files, and builds the [`CheckedProgram`] that runs them.
 pub(crate) struct TypeChecker<'a> {
     items: Items<'a>,
     types: Unifier,
     /// All functions that the program needs, indexed by [`FunctionId`]. This is also the work queue: the instances past
     /// the end of `program.functions` are still unchecked.
     instances: Vec<FnInstance<'a>>,
-    program: Program,
+    program: CheckedProgram,
     body: Body<'a>,
     instrumentation: Instrumentation<'a>,
     mode: CheckMode,
@@ -159,7 +159,7 @@ impl<'a> TypeChecker<'a> {
             items: Items::new(files)?,
             types: Unifier::default(),
             instances: Vec::new(),
-            program: Program::default(),
+            program: CheckedProgram::default(),
             body: Body::default(),
             instrumentation: Instrumentation::default(),
             mode: CheckMode::Run,
@@ -173,7 +173,7 @@ impl<'a> TypeChecker<'a> {
         checker.check_definitions()?;
 
         // Queue the non-generic user functions in source order, so that they are checked even if nothing calls them.
-        for file in files.iter().rev().filter(|file| file.origin != Origin::Library) {
+        for file in files.iter().rev().filter(|file| file.origin != FileOrigin::Library) {
             for syntax in &file.functions {
                 if !syntax.generics.names.is_empty() || syntax.describes {
                     continue;
@@ -210,13 +210,13 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Checks all functions, and returns the program if none has an error.
-    pub(crate) fn finish(mut self) -> Result<Program> {
+    pub(crate) fn finish(mut self) -> Result<CheckedProgram> {
         self.check_functions()?;
         Error::first_of(self.errors).map_or(Ok(self.program), Err)
     }
 
     /// Like [`finish`](Self::finish), but a function with an error stays in the program, and traps if it is called.
-    pub(crate) fn finish_despite_errors(mut self) -> Result<Program> {
+    pub(crate) fn finish_despite_errors(mut self) -> Result<CheckedProgram> {
         self.check_functions()?;
         Ok(self.program)
     }

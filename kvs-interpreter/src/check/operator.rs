@@ -11,10 +11,11 @@ use super::moves::UseKind;
 use super::place::TypedExpr;
 use super::types::{ARRAY, BOOL, CHAR, DEQUE, ORDERING, SLICE, STR, STRING, Type, TypeHead, VEC};
 use crate::error::{Position, Result};
-use crate::integer::{Arithmetic, Integer};
+use crate::integer::Integer;
+use crate::operator::{Arithmetic, Comparison};
 use crate::program::Expr;
 use crate::syntax::{self, ExprKind, Operator};
-use crate::value::{Comparison, Value};
+use crate::value::Value;
 
 const TRUE: Expr = Expr::Constant(Value::Number(1));
 const FALSE: Expr = Expr::Constant(Value::Number(0));

@@ -13,7 +13,7 @@ use super::types::{Type, TypeHead, USIZE};
 use super::{FnInstance, TypeChecker};
 use crate::error::{Position, Result};
 use crate::program::{Closure, Expr};
-use crate::syntax::{Path, Segment, TypeKind, Variant};
+use crate::syntax::{Path, PathSegment, TypeKind, Variant};
 use crate::value::Value;
 
 impl<'a> TypeChecker<'a> {
@@ -104,8 +104,8 @@ impl<'a> TypeChecker<'a> {
         &mut self,
         self_type: &Type,
         trait_ref: Trait<'a>,
-        owner: &'a Segment,
-        last: &'a Segment,
+        owner: &'a PathSegment,
+        last: &'a PathSegment,
         at: Position,
     ) -> Result<Callee<'a>> {
         let Some(function) =
@@ -170,7 +170,7 @@ impl<'a> TypeChecker<'a> {
 
     /// Applies the `::<…>` of a segment to the type parameters that the function declares, skipping
     /// those of its `impl`.
-    pub(super) fn with_turbofish(&mut self, callee: Callee<'a>, segment: &'a Segment) -> Result<Callee<'a>> {
+    pub(super) fn with_turbofish(&mut self, callee: Callee<'a>, segment: &'a PathSegment) -> Result<Callee<'a>> {
         if let CalleeKind::Function(FnInstance { function, arguments, .. }) = &callee.kind {
             let inherited = function.syntax.owner.as_ref().map_or(0, |owner| owner.generics.names.len());
             self.apply_turbofish(&arguments[inherited..], segment)?;
@@ -178,7 +178,7 @@ impl<'a> TypeChecker<'a> {
         Ok(callee)
     }
 
-    fn apply_turbofish(&mut self, parameters: &[Type], segment: &'a Segment) -> Result<()> {
+    fn apply_turbofish(&mut self, parameters: &[Type], segment: &'a PathSegment) -> Result<()> {
         for (parameter, argument) in parameters.iter().zip(&segment.arguments) {
             let ty = self.lower_body_type(argument)?;
             self.expect_type(&ty, parameter, argument.at)?;

@@ -233,7 +233,8 @@ impl<'a> TypeChecker<'a> {
         let value = self.infer_expr(owner).inspect_err(|_| {
             // The reader may have written `Role.Leader` for `Role::Leader`.
             if let ExprKind::Path(_) = *owner.kind {
-                let fix = QuickFix::new(Span { end: syntax::after(at, name), ..owner.span }, &format!("…::{name}"));
+                let fix =
+                    QuickFix::new(Span { end: syntax::position_after(at, name), ..owner.span }, &format!("…::{name}"));
                 self.suggest(QuickFix { kept: owner.span, ..fix });
             }
         })?;

@@ -14,8 +14,8 @@ use super::types::Type;
 use super::{TypeChecker, Variable};
 use crate::error::{Position, Result};
 use crate::layout::Layout;
-use crate::program::{Expr, OwnLines, Probe, Role};
-use crate::syntax::{self, BlockLines, ExprKind, Operator, Root};
+use crate::program::{Expr, OwnLines, Probe, ProbeRole};
+use crate::syntax::{self, BlockLines, ExprKind, Operator, PathRoot};
 use crate::value::Value;
 
 /// The checker's state for adding line markers and probes.
@@ -53,7 +53,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Wraps an expression in a probe if its line is traced.
-    pub(super) fn probe(&mut self, role: Role, line: u32, expr: Expr, ty: &Type) -> Expr {
+    pub(super) fn probe(&mut self, role: ProbeRole, line: u32, expr: Expr, ty: &Type) -> Expr {
         if !self.is_line_traced(line) {
             return expr;
         }
@@ -74,7 +74,7 @@ impl<'a> TypeChecker<'a> {
     }
 
     pub(super) fn probe_statement(&mut self, lines: &RangeInclusive<u32>, expr: Expr, ty: &Type) -> Expr {
-        self.probe(Role::Statement { last_line: *lines.end() }, *lines.start(), expr, ty)
+        self.probe(ProbeRole::Statement { last_line: *lines.end() }, *lines.start(), expr, ty)
     }
 
     /// Records that the newest variable is declared at `at`, so that it gets a probe once it has a value.
@@ -90,7 +90,7 @@ impl<'a> TypeChecker<'a> {
     pub(super) fn probe_declared(&mut self) -> Vec<Expr> {
         let mut probes = Vec::new();
         for (Variable { name, slot, ty, .. }, line) in take(&mut self.instrumentation.declared) {
-            probes.push(self.probe(Role::Binding(name.into()), line, Expr::Variable(slot), &ty));
+            probes.push(self.probe(ProbeRole::Binding(name.into()), line, Expr::Variable(slot), &ty));
         }
         probes
     }
@@ -156,7 +156,7 @@ impl<'a> TypeChecker<'a> {
         let first = first?;
 
         let reported_line = if self.program.own_lines.contains(code_line) { code_line } else { first };
-        Some(self.probe(Role::OwnLines, first, Expr::OwnLine(reported_line), &Type::unit()))
+        Some(self.probe(ProbeRole::OwnLines, first, Expr::OwnLine(reported_line), &Type::unit()))
     }
 
     /// Instruments the body of a function whose types are all known, and fills in the layouts of all its probes.
@@ -171,7 +171,7 @@ impl<'a> TypeChecker<'a> {
             Some(marker) => body.after(vec![marker]),
             None => body,
         };
-        let body = self.probe(Role::Function(function.name.clone()), line, body, result);
+        let body = self.probe(ProbeRole::Function(function.name.clone()), line, body, result);
 
         let first = self.program.probes.len() - self.instrumentation.types.len();
         for (index, ty) in take(&mut self.instrumentation.types).iter().enumerate() {
@@ -191,13 +191,13 @@ impl<'a> TypeChecker<'a> {
 }
 
 /// Classifies an expression, so that a trace can decide whether to show its value, and under which name.
-fn role_of(expr: &syntax::Expr) -> Role {
+fn role_of(expr: &syntax::Expr) -> ProbeRole {
     match &*expr.kind {
         ExprKind::Path(path) => match path.as_name() {
-            None | Some("true" | "false") => Role::Other,
-            Some(name) => Role::Variable(name.into()),
+            None | Some("true" | "false") => ProbeRole::Other,
+            Some(name) => ProbeRole::Variable(name.into()),
         },
-        ExprKind::Field(owner, name) => Role::Field(match &*owner.kind {
+        ExprKind::Field(owner, name) => ProbeRole::Field(match &*owner.kind {
             ExprKind::Path(path) if path.last.name != "self" => format!("{}.{name}", path.last.name),
             ExprKind::Field(_, outer) if name.starts_with(|first: char| first.is_ascii_digit()) => {
                 format!("{outer}.{name}")
@@ -206,21 +206,21 @@ fn role_of(expr: &syntax::Expr) -> Role {
         }),
         ExprKind::Call(function, _) if let ExprKind::Path(path) = &*function.kind => {
             match (path.root, path.last.name.as_str()) {
-                (Root::Expansion, "dbg") => Role::Dbg,
-                (Root::Expansion, "print") => Role::Print,
-                (_, name) => Role::Call(name.into()),
+                (PathRoot::Expansion, "dbg") => ProbeRole::Dbg,
+                (PathRoot::Expansion, "print") => ProbeRole::Print,
+                (_, name) => ProbeRole::Call(name.into()),
             }
         }
-        ExprKind::Method(_, method, _) => Role::Method(method.name.clone()),
-        ExprKind::Binary(Operator::Compare(comparison), ..) => Role::Comparison(*comparison),
-        ExprKind::Binary(Operator::And | Operator::Or, ..) | ExprKind::Not(_) => Role::Logic,
-        ExprKind::Binary(Operator::Assign | Operator::Update(_), ..) => Role::Assignment,
+        ExprKind::Method(_, method, _) => ProbeRole::Method(method.name.clone()),
+        ExprKind::Binary(Operator::Compare(comparison), ..) => ProbeRole::Comparison(*comparison),
+        ExprKind::Binary(Operator::And | Operator::Or, ..) | ExprKind::Not(_) => ProbeRole::Logic,
+        ExprKind::Binary(Operator::Assign | Operator::Update(_), ..) => ProbeRole::Assignment,
         // A `match` whose arms have no source lines is an expansion of `matches!`.
-        ExprKind::Match(_, arms) if arms.iter().any(|arm| arm.lines.is_some()) => Role::Match,
-        ExprKind::Match(..) | ExprKind::Matches(..) => Role::Matches,
-        ExprKind::Block(..) => Role::Block,
-        ExprKind::If(..) => Role::If,
-        ExprKind::Return(_) => Role::Return,
-        _ => Role::Other,
+        ExprKind::Match(_, arms) if arms.iter().any(|arm| arm.lines.is_some()) => ProbeRole::Match,
+        ExprKind::Match(..) | ExprKind::Matches(..) => ProbeRole::Matches,
+        ExprKind::Block(..) => ProbeRole::Block,
+        ExprKind::If(..) => ProbeRole::If,
+        ExprKind::Return(_) => ProbeRole::Return,
+        _ => ProbeRole::Other,
     }
 }

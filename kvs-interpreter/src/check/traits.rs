@@ -13,7 +13,7 @@ use super::scope::TypeScope;
 use super::types::{BOOL, BOX, CHAR, ITERATOR, MUT_REF, SHARED_REF, SLICE, STR, STRING, Type, TypeHead};
 use super::{FnInstance, TypeChecker};
 use crate::error::{Position, Result};
-use crate::syntax::{self, File, Function, Generics, ImplKind, Origin, Path, TypeKind};
+use crate::syntax::{self, File, FileOrigin, Function, Generics, ImplKind, Path, TypeKind};
 
 /// The derivable traits that affect what a program may do, and so are always enforced.
 pub(super) const DERIVES: [&str; 8] = ["Clone", "Copy", "Default", "PartialEq", "Eq", "PartialOrd", "Ord", "Hash"];
@@ -56,7 +56,7 @@ impl<'a> TypeChecker<'a> {
 
     /// Registers the trait `impl` blocks of a file. In user code, also checks each block against its trait.
     pub(super) fn add_impls(&mut self, file: &'a File) -> Result<()> {
-        let is_library = file.origin == Origin::Library;
+        let is_library = file.origin == FileOrigin::Library;
         for block in &file.impls {
             let (trait_ref, arguments) = match &block.kind {
                 ImplKind::Inherent | ImplKind::Trait { .. } => continue,
@@ -65,11 +65,11 @@ impl<'a> TypeChecker<'a> {
                     return Err(block.at.not_covered(feature));
                 }
                 ImplKind::Entry(name) => (self.library_trait(name)?, &[][..]),
-                ImplKind::Of(path) => self.implemented_trait(path, is_library, block.at)?,
+                ImplKind::OfTrait(path) => self.implemented_trait(path, is_library, block.at)?,
             };
 
             let trait_impl = TraitImpl { block: ItemRef { syntax: block, is_library }, trait_ref, arguments };
-            if !is_library && matches!(block.kind, ImplKind::Of(_)) {
+            if !is_library && matches!(block.kind, ImplKind::OfTrait(_)) {
                 self.check_impl(trait_impl)?;
             }
             self.items.impls.push(trait_impl);

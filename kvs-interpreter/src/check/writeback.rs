@@ -1,7 +1,7 @@
 //! Writes the inferred types of a function into the program.
 //!
 //! Code is emitted before inference has finished: at `a + b`, the integer type may still be unknown. Such an expression
-//! holds an index into one of the tables of the [`Program`](crate::program::Program), and the entry waits in
+//! holds an index into one of the tables of the [program](crate::program::CheckedProgram), and the entry waits in
 //! [`Writeback`] until the end of the function. Checks that need final types wait there, too.
 
 use alloc::string::ToString;
@@ -10,10 +10,11 @@ use core::mem::take;
 
 use super::types::{BOOL, Type, TypeHead};
 use super::{FnInstance, TypeChecker};
+use crate::builtin::Native;
 use crate::error::{Position, Result};
 use crate::integer::Integer;
-use crate::program::{Expr, FunctionId, Native};
-use crate::value::Comparison;
+use crate::operator::Comparison;
+use crate::program::{Expr, FunctionId};
 
 /// The table entries and checks that wait for the final types of the current function.
 #[derive(Default)]

@@ -1,50 +1,54 @@
-//! The code that `derive` would write. It follows the [`Layout`] of a type, and calls the `impl` of each part that has
-//! one.
+//! Built-in implementations of `Default`, the comparison traits, `Debug`, `Display` and `Hash`.
+//!
+//! The interpreter doesn't generate code for `#[derive]`. Instead, these functions walk a value along with the
+//! [`Layout`] of its type. Where a part of the value has a handwritten `impl` of the trait, the layout is a
+//! [`Layout::Override`], and that `impl` is called.
 
 use alloc::string::ToString;
 use alloc::vec::Vec;
 use core::cmp::Ordering;
 
 use super::Machine;
-use crate::error::{Trap, Trapping};
+use crate::error::{Trap, TrapResult};
 use crate::integer::Integer;
 use crate::layout::Layout;
 use crate::value::Value;
 use crate::view::View;
 
-/// The byte with which `Hash` ends a string. No string has it.
+/// The byte that `Hash` writes after a string. It never occurs in UTF-8.
 const END_OF_TEXT: u8 = 0xFF;
 
 impl Machine<'_> {
-    /// Goes into a part of a value. That counts toward the depth, because the part's `impl` may come back here.
-    fn nested<T>(&mut self, visit: impl FnOnce(&mut Self) -> Trapping<T>) -> Trapping<T> {
+    /// Visits a part of a value. This counts toward the depth limit, because a handwritten `impl` may recurse.
+    fn nested<T>(&mut self, visit: impl FnOnce(&mut Self) -> TrapResult<T>) -> TrapResult<T> {
         self.descend()?;
         let result = visit(self);
         self.depth -= 1;
         result
     }
 
-    pub(super) fn default_value(&mut self, layout: &Layout) -> Trapping<Value> {
+    pub(super) fn default_value(&mut self, layout: &Layout) -> TrapResult<Value> {
         let variant = match layout {
             Layout::Integer(_) | Layout::Char => return Ok(Value::Number(0)),
             Layout::Text => return Ok("".into()),
             Layout::List(..) => return Ok(Vec::new().into()),
-            Layout::Own(function) => return self.call_with_values(*function, &[]),
+            Layout::Override(function) => return self.call_with_values(*function, &[]),
             Layout::Struct(variant) => variant,
             Layout::Enum(variants) => variants.iter().find(|variant| variant.is_default).ok_or_else(Trap::invalid)?,
             Layout::Mutable(_) | Layout::Opaque => return Err(Trap::invalid()),
         };
         let fields = variant.fields.iter().map(|field| self.nested(|machine| machine.default_value(&field.layout)));
-        Ok(Value::data(variant.tag, fields.collect::<Trapping<_>>()?))
+        Ok(Value::data(variant.tag, fields.collect::<TrapResult<_>>()?))
     }
 
     /// Compares two values part by part. For `PartialEq`, anything but `Equal` means that they differ.
-    pub(super) fn compare(&mut self, left: &Value, right: &Value, layout: &Layout) -> Trapping<Option<Ordering>> {
+    pub(super) fn compare(&mut self, left: &Value, right: &Value, layout: &Layout) -> TrapResult<Option<Ordering>> {
         match layout {
             Layout::Integer(_) | Layout::Char | Layout::Text | Layout::Opaque => {
                 left.compare(right, &mut self.fuel).map(Some)
             }
-            Layout::Own(function) => match self.call_with_values(*function, &[left, right])?.some() {
+            Layout::Override(function) => match self.call_with_values(*function, &[left, right])?.to_option() {
+                // Convert the interpreted `Ordering`, whose tags increase from `Less` to `Greater`.
                 Some(order) => Ok(Some(order.number()?.cmp(&Value::from(Ordering::Equal).number()?))),
                 None => Ok(None),
             },
@@ -64,12 +68,13 @@ impl Machine<'_> {
         }
     }
 
+    /// Compares the fields or items of two values lexicographically.
     fn compare_parts(
         &mut self,
         left: &Value,
         right: &Value,
         layouts: &mut dyn Iterator<Item = &Layout>,
-    ) -> Trapping<Option<Ordering>> {
+    ) -> TrapResult<Option<Ordering>> {
         for ((left, right), layout) in left.parts().iter().zip(right.parts()).zip(layouts) {
             let order = self.nested(|machine| machine.compare(left, right, layout))?;
             if order != Some(Ordering::Equal) {
@@ -79,59 +84,63 @@ impl Machine<'_> {
         Ok(Some(left.parts().len().cmp(&right.parts().len())))
     }
 
-    /// Returns a value in which each `&mut` is replaced by its target, and each part with its own code by the result of
-    /// that.
-    pub(super) fn made_plain(&mut self, value: &Value, layout: &Layout) -> Trapping<Value> {
+    /// Returns a copy of `value` that can be read without the machine. Each `&mut` is replaced by its target, and each
+    /// part with a handwritten `impl` by the output of that `impl`, such as its `Debug` string.
+    pub(super) fn resolve_value(&mut self, value: &Value, layout: &Layout) -> TrapResult<Value> {
         if layout.is_plain() {
             return Ok(value.clone());
         }
-        let part =
-            |machine: &mut Self, value: &Value, layout| machine.nested(|machine| machine.made_plain(value, layout));
+
         match layout {
             Layout::Mutable(target) => {
                 let target_value = self.load(value.handle()?)?.clone();
-                part(self, &target_value, target)
+                self.resolve_part(&target_value, target)
             }
-            Layout::Own(function) => self.call_with_values(*function, &[value]),
+            Layout::Override(function) => self.call_with_values(*function, &[value]),
             Layout::List(layout, _) => {
-                let items = value.parts().iter().map(|item| part(self, item, layout));
-                Ok(items.collect::<Trapping<Vec<_>>>()?.into())
+                let items = value.parts().iter().map(|item| self.resolve_part(item, layout));
+                Ok(items.collect::<TrapResult<Vec<_>>>()?.into())
             }
             _ => {
                 let variant = layout.variant_of(value).ok_or_else(Trap::invalid)?;
-                let fields = variant.fields.iter().map(|field| part(self, value.part(field.index)?, &field.layout));
-                Ok(Value::data(variant.tag, fields.collect::<Trapping<_>>()?))
+                let fields =
+                    variant.fields.iter().map(|field| self.resolve_part(value.part(field.index)?, &field.layout));
+                Ok(Value::data(variant.tag, fields.collect::<TrapResult<_>>()?))
             }
         }
     }
 
-    pub(super) fn debug(&mut self, value: &Value, layout: &Layout, is_pretty: bool) -> Trapping<Value> {
-        let value = self.made_plain(value, layout)?;
+    fn resolve_part(&mut self, part: &Value, layout: &Layout) -> TrapResult<Value> {
+        self.nested(|machine| machine.resolve_value(part, layout))
+    }
+
+    pub(super) fn debug(&mut self, value: &Value, layout: &Layout, is_pretty: bool) -> TrapResult<Value> {
+        let value = self.resolve_value(value, layout)?;
         Ok(View::new(&value, layout).debug(is_pretty, &mut self.fuel)?.as_str().into())
     }
 
-    pub(super) fn display(&mut self, value: &Value, layout: &Layout) -> Trapping<Value> {
-        let value = self.made_plain(value, layout)?;
+    pub(super) fn display(&mut self, value: &Value, layout: &Layout) -> TrapResult<Value> {
+        let value = self.resolve_value(value, layout)?;
         let view = View::new(&value, layout);
         let text = match (&value, view.layout) {
             (Value::Text(_), _) => return Ok(value),
             (_, Layout::Char) => value.char()?.to_string(),
             (Value::Number(number), Layout::Integer(_)) => number.to_string(),
-            _ if view.is_bool() => view.name().into(),
+            (_, Layout::Enum(_)) if view.is_bool() => view.name().into(),
             _ => view.display(&mut self.fuel)?,
         };
         Ok(text.as_str().into())
     }
 
     /// Returns the bytes that `Hash` gives to a hasher on a little-endian machine.
-    pub(super) fn hashed_bytes(&mut self, value: &Value, layout: &Layout) -> Trapping<Value> {
-        let value = self.made_plain(value, layout)?;
+    pub(super) fn hashed_bytes(&mut self, value: &Value, layout: &Layout) -> TrapResult<Value> {
+        let value = self.resolve_value(value, layout)?;
         let mut bytes = Vec::new();
         self.write_hashed(View::new(&value, layout), &mut bytes)?;
-        Ok(Value::of_bytes(&bytes))
+        Ok(Value::from_bytes(&bytes))
     }
 
-    fn write_hashed(&mut self, view: View<'_>, bytes: &mut Vec<u8>) -> Trapping<()> {
+    fn write_hashed(&mut self, view: View<'_>, bytes: &mut Vec<u8>) -> TrapResult<()> {
         let before = bytes.len();
         let mut write =
             |integer: Integer, number: i128| bytes.extend(&number.to_le_bytes()[..integer.bits() as usize / 8]);
@@ -142,11 +151,13 @@ impl Machine<'_> {
             Layout::Enum(_) if view.is_bool() => write(Integer::U8, view.value.number()?),
             Layout::Enum(variants) if variants.len() > 1 => write(Integer::Isize, view.value.number()?),
             Layout::Text => bytes.extend(view.value.text()?.bytes().chain([END_OF_TEXT])),
-            Layout::Own(_) => bytes.extend(view.value.bytes()?),
+            Layout::Override(_) => bytes.extend(view.value.bytes()?),
             _ => {}
         }
         self.fuel.burn(1 + bytes.len() - before)?;
-        if matches!(view.layout, Layout::Own(_)) {
+
+        // The output of a handwritten `impl` already covers the parts of its value.
+        if matches!(view.layout, Layout::Override(_)) {
             return Ok(());
         }
         view.parts().try_for_each(|part| self.write_hashed(part, bytes))

@@ -1,15 +1,18 @@
-//! Lazy iterators. The library builds all other adapters from these.
+//! The built-in lazy iterators, from which the interpreter's library builds all other adapters.
+//!
+//! The state of each iterator lives in a table of the machine, and the program only holds a *handle*: an index into
+//! that table. An adapter such as `map` refers to its inner iterator and to its closure by their handles, too.
 
 use core::ops::Range;
 
 use super::Machine;
-use crate::error::{Trap, Trapping};
+use crate::error::{Trap, TrapResult};
 use crate::program::Slot;
 use crate::value::Value;
 
-/// An iterator. It names the iterators and closures that it uses by their handles.
+/// The state of an iterator.
 #[derive(Clone)]
-pub(super) enum Iter {
+pub(super) enum IterState {
     /// A list, and the indexes that are left.
     Items(Value, Range<usize>),
     Numbers(Range<i128>),
@@ -26,7 +29,7 @@ pub(super) enum Iter {
         inner: usize,
         count: usize,
     },
-    /// An iterator whose next item is taken already. `item` is that `Option`.
+    /// An iterator whose next item has already been fetched by `peek`. `item` is the `Option` that `inner` returned.
     Peeked {
         inner: usize,
         item: Value,
@@ -36,71 +39,84 @@ pub(super) enum Iter {
     Chain(usize, usize),
 }
 
+/// The end of an iterator from which an item is taken.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum End {
+pub(super) enum IterEnd {
     Front,
     Back,
 }
 
-impl End {
+impl IterEnd {
+    fn opposite(self) -> Self {
+        match self {
+            Self::Front => Self::Back,
+            Self::Back => Self::Front,
+        }
+    }
+
     fn take<I: DoubleEndedIterator>(self, items: &mut I) -> Option<I::Item> {
         if self == Self::Front { items.next() } else { items.next_back() }
     }
 }
 
 impl Machine<'_> {
-    pub(super) fn new_iterator(&mut self, iterator: Iter) -> Value {
+    pub(super) fn new_iterator(&mut self, iterator: IterState) -> Value {
         self.iterators.push(iterator);
         Value::Handle(self.iterators.len() - 1)
     }
 
-    fn iterator(&mut self, handle: usize) -> Trapping<&mut Iter> {
+    fn iterator(&mut self, handle: usize) -> TrapResult<&mut IterState> {
         self.iterators.get_mut(handle).ok_or_else(Trap::invalid)
     }
 
-    pub(super) fn next_into(&mut self, iterator: Slot, item: Slot) -> Trapping<bool> {
+    /// Advances the iterator of a `for` loop, and stores the item in the variable `item`. Returns `false` at the end.
+    pub(super) fn next_into(&mut self, iterator: Slot, item: Slot) -> TrapResult<bool> {
         let handle = self.variable(iterator)?.handle()?;
-        let Some(value) = self.next(handle, End::Front)? else { return Ok(false) };
+        let Some(value) = self.next(handle, IterEnd::Front)? else { return Ok(false) };
         *self.variable(item)? = value;
         Ok(true)
     }
 
-    pub(super) fn next(&mut self, handle: usize, end: End) -> Trapping<Option<Value>> {
+    /// Implements `next` or `next_back`, depending on `end`.
+    pub(super) fn next(&mut self, handle: usize, end: IterEnd) -> TrapResult<Option<Value>> {
         self.descend()?;
         let item = match *self.iterator(handle)? {
-            Iter::Items(ref list, ref mut indexes) => end.take(indexes).map(|index| list.parts()[index].clone()),
-            Iter::Numbers(ref mut numbers) => end.take(numbers).map(Value::Number),
-            Iter::FromFn(closure) if end == End::Front => self.call_closure(closure, &[])?.some(),
-            Iter::FromFn(_) => return Err(Trap::not_covered("going backwards over this iterator: `collect` it first")),
-            Iter::Map { inner, closure } => match self.next(inner, end)? {
+            IterState::Items(ref list, ref mut indexes) => end.take(indexes).map(|index| list.parts()[index].clone()),
+            IterState::Numbers(ref mut numbers) => end.take(numbers).map(Value::Number),
+            IterState::FromFn(closure) if end == IterEnd::Front => self.call_closure(closure, &[])?.to_option(),
+            IterState::FromFn(_) => {
+                return Err(Trap::not_covered("going backwards over this iterator: `collect` it first"));
+            }
+            IterState::Map { inner, closure } => match self.next(inner, end)? {
                 Some(item) => Some(self.call_closure(closure, &[item])?),
                 None => None,
             },
-            Iter::Filter { inner, closure } => loop {
+            IterState::Filter { inner, closure } => loop {
                 match self.next(inner, end)? {
                     Some(item) if !self.call_closure(closure, core::slice::from_ref(&item))?.is_true() => {}
                     item => break item,
                 }
             },
-            Iter::Skip { inner, ref mut count } if end == End::Front => {
+            IterState::Skip { inner, ref mut count } if end == IterEnd::Front => {
                 let count = core::mem::take(count);
                 if self.discard(inner, count as i128, end)? { self.next(inner, end)? } else { None }
             }
-            Iter::Skip { inner, .. } => {
+            // From the back, stop before reaching the items that are to be skipped.
+            IterState::Skip { inner, .. } => {
                 if self.remaining(handle)? > 0 {
                     self.next(inner, end)?
                 } else {
                     None
                 }
             }
-            Iter::Peeked { inner, ref item } => {
-                let item = item.some();
+            IterState::Peeked { inner, ref item } => {
+                let item = item.to_option();
                 self.next_after_peek(handle, inner, item, end)?
             }
-            Iter::Rev(inner) => self.next(inner, if end == End::Front { End::Back } else { End::Front })?,
-            Iter::Zip(left, right) => self.next_pair(left, right, end)?,
-            Iter::Chain(front, back) => {
-                let (first, second) = if end == End::Front { (front, back) } else { (back, front) };
+            IterState::Rev(inner) => self.next(inner, end.opposite())?,
+            IterState::Zip(left, right) => self.next_pair(left, right, end)?,
+            IterState::Chain(front, back) => {
+                let (first, second) = if end == IterEnd::Front { (front, back) } else { (back, front) };
                 match self.next(first, end)? {
                     None => self.next(second, end)?,
                     item => item,
@@ -112,22 +128,24 @@ impl Machine<'_> {
     }
 
     /// Returns the `Option` that the next call of `next` will return.
-    pub(super) fn peek_item(&mut self, handle: usize) -> Trapping<Value> {
-        let item = Value::from(self.next(handle, End::Front)?);
+    pub(super) fn peek_item(&mut self, handle: usize) -> TrapResult<Value> {
+        let item = Value::from(self.next(handle, IterEnd::Front)?);
         let rest = self.iterator(handle)?.clone();
         let inner = self.new_iterator(rest).handle()?;
-        *self.iterator(handle)? = Iter::Peeked { inner, item: item.clone() };
+        *self.iterator(handle)? = IterState::Peeked { inner, item: item.clone() };
         Ok(item)
     }
 
+    /// Advances an [`IterState::Peeked`]. Once its peeked `item` is consumed, it turns back into the `inner` iterator.
     fn next_after_peek(
         &mut self,
         handle: usize,
         inner: usize,
         item: Option<Value>,
-        end: End,
-    ) -> Trapping<Option<Value>> {
-        if end == End::Back
+        end: IterEnd,
+    ) -> TrapResult<Option<Value>> {
+        // From the back, the peeked item comes last.
+        if end == IterEnd::Back
             && item.is_some()
             && let Some(last) = self.next(inner, end)?
         {
@@ -137,8 +155,10 @@ impl Machine<'_> {
         Ok(item)
     }
 
-    fn next_pair(&mut self, left: usize, right: usize, end: End) -> Trapping<Option<Value>> {
-        if end == End::Back {
+    /// Advances an [`IterState::Zip`].
+    fn next_pair(&mut self, left: usize, right: usize, end: IterEnd) -> TrapResult<Option<Value>> {
+        if end == IterEnd::Back {
+            // The extra items at the back of the longer iterator have no partner.
             let surplus = self.remaining(left)? - self.remaining(right)?;
             self.discard(if surplus > 0 { left } else { right }, surplus.abs(), end)?;
         }
@@ -146,10 +166,12 @@ impl Machine<'_> {
         Ok(self.next(right, end)?.map(|second| Value::pair(first, second)))
     }
 
-    /// Drops some items. Returns whether there were that many.
-    fn discard(&mut self, handle: usize, count: i128, end: End) -> Trapping<bool> {
-        // The numbers of `enumerate` are too many to count down.
-        if let (Iter::Numbers(numbers), End::Back) = (self.iterator(handle)?, end) {
+    /// Drops `count` items from one end. Returns `false` if the iterator had fewer items.
+    fn discard(&mut self, handle: usize, count: i128, end: IterEnd) -> TrapResult<bool> {
+        // `enumerate` zips with a huge range, which would take too long to shorten one item at a time.
+        if let IterState::Numbers(numbers) = self.iterator(handle)?
+            && end == IterEnd::Back
+        {
             numbers.end -= count;
             return Ok(numbers.start <= numbers.end);
         }
@@ -161,16 +183,21 @@ impl Machine<'_> {
         Ok(true)
     }
 
-    pub(super) fn remaining(&mut self, handle: usize) -> Trapping<i128> {
+    /// Returns the number of items that are left, like `ExactSizeIterator::len`.
+    pub(super) fn remaining(&mut self, handle: usize) -> TrapResult<i128> {
         self.descend()?;
         let count = match *self.iterator(handle)? {
-            Iter::Items(_, ref indexes) => indexes.len() as i128,
-            Iter::Numbers(ref numbers) => numbers.end.saturating_sub(numbers.start),
-            Iter::Map { inner, .. } | Iter::Rev(inner) => self.remaining(inner)?,
-            Iter::Skip { inner, count } => self.remaining(inner)? - count as i128,
-            Iter::Peeked { inner, ref item } => i128::from(item.some().is_some()) + self.remaining(inner)?,
-            Iter::Zip(left, right) => self.remaining(left)?.min(self.remaining(right)?),
-            Iter::FromFn(_) | Iter::Filter { .. } | Iter::Chain(..) => {
+            IterState::Items(_, ref indexes) => indexes.len() as i128,
+            IterState::Numbers(ref numbers) => numbers.end.saturating_sub(numbers.start),
+            IterState::Map { inner, .. } | IterState::Rev(inner) => self.remaining(inner)?,
+            IterState::Skip { inner, count } => self.remaining(inner)? - count as i128,
+            IterState::Peeked { inner, ref item } => {
+                let has_item = item.to_option().is_some();
+                let rest = self.remaining(inner)?;
+                if has_item { rest + 1 } else { rest }
+            }
+            IterState::Zip(left, right) => self.remaining(left)?.min(self.remaining(right)?),
+            IterState::FromFn(_) | IterState::Filter { .. } | IterState::Chain(..) => {
                 return Err(Trap::not_covered("the length of this iterator: `collect` it first"));
             }
         };
@@ -178,22 +205,24 @@ impl Machine<'_> {
         Ok(count.max(0))
     }
 
-    pub(super) fn duplicate(&mut self, handle: usize) -> Trapping<usize> {
+    /// Clones an iterator and the iterators inside it, and returns the handle of the clone. Closures are shared.
+    pub(super) fn duplicate(&mut self, handle: usize) -> TrapResult<usize> {
         self.descend()?;
         let mut copy = self.iterator(handle)?.clone();
         match &mut copy {
-            Iter::Items(..) | Iter::Numbers(_) => {}
-            Iter::Map { inner, .. }
-            | Iter::Filter { inner, .. }
-            | Iter::Skip { inner, .. }
-            | Iter::Peeked { inner, .. }
-            | Iter::Rev(inner) => {
+            IterState::Items(..) | IterState::Numbers(_) => {}
+            IterState::Map { inner, .. }
+            | IterState::Filter { inner, .. }
+            | IterState::Skip { inner, .. }
+            | IterState::Peeked { inner, .. }
+            | IterState::Rev(inner) => {
                 *inner = self.duplicate(*inner)?;
             }
-            Iter::Zip(one, other) | Iter::Chain(one, other) => {
-                (*one, *other) = (self.duplicate(*one)?, self.duplicate(*other)?);
+            IterState::Zip(one, other) | IterState::Chain(one, other) => {
+                *one = self.duplicate(*one)?;
+                *other = self.duplicate(*other)?;
             }
-            Iter::FromFn(_) => return Err(Trap::not_covered("cloning this iterator: `collect` it first")),
+            IterState::FromFn(_) => return Err(Trap::not_covered("cloning this iterator: `collect` it first")),
         }
         self.depth -= 1;
         self.new_iterator(copy).handle()

@@ -1,31 +1,47 @@
-//! The functions of `library/std` that can't be written in its own language, or would be slow in it.
+//! The built-in functions of the interpreter's standard library.
+//!
+//! Most of `library/std` is interpreted. The functions here can't be written that way, or would be too slow. The
+//! library declares each of them without a body, and that declaration shows what the arguments mean. A map is
+//! represented as a sorted list of `(key, value)` pairs.
 
 use alloc::vec::Vec;
 use core::cmp::Ordering;
 
 use siphasher::sip::SipHasher13;
 
-use super::iterator::{End, Iter};
+use super::iterator::{IterEnd, IterState};
 use super::{Machine, text};
-use crate::error::{Trap, Trapping};
-use crate::integer::{Arithmetic, Integer};
+use crate::builtin::{IntegerNative, Native};
+use crate::error::{Trap, TrapResult};
+use crate::integer::Integer;
 use crate::layout::Layout;
-use crate::program::{IntegerNative, Native};
+use crate::operator::Arithmetic;
 use crate::value::Value;
 use crate::view::{View, shortened};
 
-/// The most characters in the message of a panic.
+/// The maximum number of arguments of a built-in function.
+pub(super) const ARGUMENTS_MAX: usize = 4;
+/// The number of characters to which a panic message is shortened.
 const MESSAGE_MAX: usize = 300;
+/// The maximum length of a value in a panic message, which leaves room for both sides of an `assert_eq!`.
+const QUOTED_VALUE_MAX: usize = MESSAGE_MAX / 3;
+/// Shifting this many items within a list costs one unit of fuel. Shifting is cheap, and takes no memory.
+const SHIFTED_ITEMS_PER_FUEL: usize = 32;
 
 impl Machine<'_> {
-    /// The arguments that a function doesn't have are `()`.
-    pub(super) fn native(&mut self, native: Native, arguments: [Value; 4], layout: &Layout) -> Trapping<Value> {
+    /// Calls a built-in function. `arguments` is padded with `()`, and `layout` describes the last type argument.
+    pub(super) fn call_native(
+        &mut self,
+        native: Native,
+        arguments: [Value; ARGUMENTS_MAX],
+        layout: &Layout,
+    ) -> TrapResult<Value> {
         let [first, second, third, fourth] = arguments;
         Ok(match native {
             Native::Identity => first,
             Native::Panic => return Err(Trap::panic(shortened(first.text()?, MESSAGE_MAX))),
             Native::NotCovered => return Err(Trap::not_covered(first.text()?)),
-            Native::Encode => Value::of_bytes(&layout.encode(&first, &mut self.fuel)?),
+            Native::Encode => Value::from_bytes(&layout.encode(&first, &mut self.fuel)?),
             Native::Decode => self.decode(&first, layout)?.into(),
             Native::LengthOf => match layout {
                 Layout::List(_, Some(length)) => Value::Number((*length).into()),
@@ -39,8 +55,8 @@ impl Machine<'_> {
             Native::Display => self.display(&first, layout)?,
             Native::Debug | Native::DebugPretty => self.debug(&first, layout, matches!(native, Native::DebugPretty))?,
             Native::DebugLenient => {
-                let value = self.made_plain(&first, layout)?;
-                View::new(&value, layout).lenient_text(MESSAGE_MAX / 3).as_str().into()
+                let value = self.resolve_value(&first, layout)?;
+                View::new(&value, layout).lenient_text(QUOTED_VALUE_MAX).as_str().into()
             }
             Native::HashedBytes => self.hashed_bytes(&first, layout)?,
             Native::SipHash => {
@@ -50,7 +66,7 @@ impl Machine<'_> {
             }
 
             Native::Integer(native) => match layout {
-                Layout::Integer(integer) => integer_native(native, *integer, first.number()?, second.number()?)?,
+                Layout::Integer(integer) => call_integer_native(native, *integer, first.number()?, second.number()?)?,
                 _ => return Err(Trap::invalid()),
             },
             Native::Text(native) => text::call(native, [&first, &second, &third], &mut self.fuel)?,
@@ -65,49 +81,54 @@ impl Machine<'_> {
             Native::ReplaceBetween => self.splice(first.handle()?, second.index()?, third.index()?, fourth.parts())?,
             Native::Locate => self.locate_key(first.part(0)?.parts(), &second, layout)?,
             Native::LocateEqual => self.locate_equal_key(first.part(0)?.parts(), &second, layout)?,
-            Native::Shuffled => self.shuffled(first.parts(), second.to()?)?,
+            Native::Shuffled => self.hash_order(first.parts(), second.to()?)?,
 
-            Native::Iter => self.new_iterator(Iter::Items(first.clone(), 0..first.parts().len())),
+            Native::Iter => self.new_iterator(IterState::Items(first.clone(), 0..first.parts().len())),
             Native::Numbers => {
-                self.new_iterator(Iter::Numbers(first.number()?..second.number()?.saturating_add(third.number()?)))
+                // The third argument is `is_inclusive`, which extends the range by one if it is true.
+                self.new_iterator(IterState::Numbers(first.number()?..second.number()?.saturating_add(third.number()?)))
             }
-            Native::FromFn => self.new_iterator(Iter::FromFn(first.handle()?)),
-            Native::Map => self.new_iterator(Iter::Map { inner: first.handle()?, closure: second.handle()? }),
-            Native::Filter => self.new_iterator(Iter::Filter { inner: first.handle()?, closure: second.handle()? }),
-            Native::Skip => self.new_iterator(Iter::Skip { inner: first.handle()?, count: second.index()? }),
-            Native::Rev => self.new_iterator(Iter::Rev(first.handle()?)),
-            Native::Zipped => self.new_iterator(Iter::Zip(first.handle()?, second.handle()?)),
-            Native::Chained => self.new_iterator(Iter::Chain(first.handle()?, second.handle()?)),
-            Native::Next => self.next(self.load(first.handle()?)?.handle()?, End::Front)?.into(),
-            Native::NextBack => self.next(self.load(first.handle()?)?.handle()?, End::Back)?.into(),
+            Native::FromFn => self.new_iterator(IterState::FromFn(first.handle()?)),
+            Native::Map => self.new_iterator(IterState::Map { inner: first.handle()?, closure: second.handle()? }),
+            Native::Filter => {
+                self.new_iterator(IterState::Filter { inner: first.handle()?, closure: second.handle()? })
+            }
+            Native::Skip => self.new_iterator(IterState::Skip { inner: first.handle()?, count: second.index()? }),
+            Native::Rev => self.new_iterator(IterState::Rev(first.handle()?)),
+            Native::Zipped => self.new_iterator(IterState::Zip(first.handle()?, second.handle()?)),
+            Native::Chained => self.new_iterator(IterState::Chain(first.handle()?, second.handle()?)),
+            Native::Next => self.next(self.load(first.handle()?)?.handle()?, IterEnd::Front)?.into(),
+            Native::NextBack => self.next(self.load(first.handle()?)?.handle()?, IterEnd::Back)?.into(),
             Native::Peek => self.peek_item(self.load(first.handle()?)?.handle()?)?,
             Native::Remaining => Value::Number(self.remaining(first.handle()?)?),
             Native::Duplicate => Value::Handle(self.duplicate(first.handle()?)?),
         })
     }
 
-    /// Returns the value with which a list of bytes begins, and the other bytes.
-    fn decode(&mut self, list: &Value, layout: &Layout) -> Trapping<Option<Value>> {
-        let (length, mut rest) = (list.parts().len(), list.parts().iter());
+    /// Decodes a value from the start of a list of bytes. Returns a pair of the value and the remaining bytes.
+    fn decode(&mut self, list: &Value, layout: &Layout) -> TrapResult<Option<Value>> {
+        let length = list.parts().len();
+        let mut rest = list.parts().iter();
         let decoded = layout.decode(&mut rest.by_ref().map_while(|byte| byte.to().ok()), &mut self.fuel);
-        self.fuel.burn(length - rest.len())?;
-        let rest = list.slice(length - rest.len()..length)?;
+        let consumed = length - rest.len();
+        self.fuel.burn(consumed)?;
+        let rest = list.slice(consumed..length)?;
         Ok(decoded.map(|value| Value::pair(value, rest)))
     }
 
     /// Replaces a range of the list at an address. Returns the items that were there.
-    fn splice(&mut self, address: usize, start: usize, end: usize, new: &[Value]) -> Trapping<Value> {
+    fn splice(&mut self, address: usize, start: usize, end: usize, new: &[Value]) -> TrapResult<Value> {
         let (list, fuel) = self.load_mut(address)?;
         let old = list.slice(start..end)?.parts().to_vec();
         let items = list.items_mut(fuel)?;
-        // Moving the later items takes no memory, and little time.
-        fuel.burn(old.len() + new.len() + (items.len() - end) / 32)?;
+        let shifted = items.len() - end;
+        fuel.burn(old.len() + new.len() + shifted / SHIFTED_ITEMS_PER_FUEL)?;
         items.splice(start..end, new.iter().cloned());
         Ok(old.into())
     }
 
     /// Returns the index at which a key belongs among sorted pairs, and whether it is there.
-    fn locate_key(&mut self, pairs: &[Value], key: &Value, layout: &Layout) -> Trapping<Value> {
+    fn locate_key(&mut self, pairs: &[Value], key: &Value, layout: &Layout) -> TrapResult<Value> {
         let mut start: usize = 0;
         let mut end = pairs.len();
         while start < end {
@@ -121,23 +142,27 @@ impl Machine<'_> {
         Ok(Value::pair(start.into(), false.into()))
     }
 
-    /// The same for a hash map, whose pairs are sorted by the values of their keys, whatever `Ord` says.
-    fn locate_equal_key(&mut self, pairs: &[Value], key: &Value, layout: &Layout) -> Trapping<Value> {
+    /// Like [`Self::locate_key`], but for a hash map, whose keys are sorted structurally and not by their `Ord`.
+    fn locate_equal_key(&mut self, pairs: &[Value], key: &Value, layout: &Layout) -> TrapResult<Value> {
         if layout.is_plain() {
             return self.locate_key(pairs, key, layout);
         }
+
+        // A handwritten `PartialEq` can consider keys equal that aren't sorted next to each other, so try every key.
         for (index, pair) in pairs.iter().enumerate() {
             if self.compare(key, pair.part(0)?, layout)? == Some(Ordering::Equal) {
                 return Ok(Value::pair(index.into(), true.into()));
             }
         }
+
+        // The key is new. An opaque layout makes the search for its index compare structurally.
         let place = self.locate_key(pairs, key, &Layout::Opaque)?;
         Ok(Value::pair(place.part(0)?.clone(), false.into()))
     }
 
-    /// Returns the order in which a hash map hands out its pairs. As in a real one, a new key leaves the order of the
-    /// others as it is.
-    fn shuffled(&mut self, pairs: &[Value], seed: u32) -> Trapping<Value> {
+    /// Returns the indexes of a hash map's pairs in iteration order. They are sorted by the hashes of the keys, so
+    /// inserting a key doesn't reorder the others.
+    fn hash_order(&mut self, pairs: &[Value], seed: u32) -> TrapResult<Value> {
         let mut order: Vec<(u64, usize)> = Vec::new();
         for (index, pair) in pairs.iter().enumerate() {
             order.push((pair.part(0)?.fingerprint(seed, &mut self.fuel)?, index));
@@ -147,7 +172,8 @@ impl Machine<'_> {
     }
 }
 
-fn integer_native(native: IntegerNative, integer: Integer, left: i128, right: i128) -> Trapping<Value> {
+/// Calls a built-in function of the type `integer`. Operands that the function doesn't take are 0.
+fn call_integer_native(native: IntegerNative, integer: Integer, left: i128, right: i128) -> TrapResult<Value> {
     let checked = |operator| match integer.apply(operator, left, right) {
         None if integer.may_be_too_large(operator) => Err(Trap::large_u128()),
         result => Ok(result.map(Value::Number).into()),
@@ -158,6 +184,7 @@ fn integer_native(native: IntegerNative, integer: Integer, left: i128, right: i1
         IntegerNative::MaxValue if integer == Integer::U128 => Err(Trap::large_u128()),
         IntegerNative::MaxValue => Ok(Value::Number(integer.max())),
         IntegerNative::WidthOf => Ok(Value::Number(integer.bits().into())),
+        // The shift drops the sign extension of a negative number.
         IntegerNative::CountSetBits => Ok(Value::Number((left << (i128::BITS - integer.bits())).count_ones().into())),
         IntegerNative::Fit => Ok(integer.contains(left).then_some(Value::Number(left)).into()),
         IntegerNative::CheckedAdd => checked(Arithmetic::Add),

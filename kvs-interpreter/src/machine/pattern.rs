@@ -1,40 +1,50 @@
-//! Matches values against patterns.
+//! Matches values against patterns, and binds their variables.
+//!
+//! The type checker's exhaustiveness check is only partial. A refutable `let`, or a gap in a nested pattern of a
+//! `match`, is reported here instead, when a value turns up that doesn't match.
 
-use super::{Address, Flow, Machine};
+use super::place::PlaceAddress;
+use super::{Flow, Machine};
 use crate::error::{Position, Trap};
 use crate::program::{Arm, Expr, Pattern};
 use crate::value::Value;
 
 impl<'a> Machine<'a> {
-    pub(super) fn test(&mut self, value: &'a Expr, pattern: &'a Pattern) -> Flow<bool> {
+    /// Evaluates `value`, and returns whether it matches `pattern`.
+    pub(super) fn evaluate_matches(&mut self, value: &'a Expr, pattern: &'a Pattern) -> Flow<bool> {
         let value = self.evaluate(value)?;
         self.matches(pattern, &value, None)
     }
 
-    pub(super) fn destructure(&mut self, value: &'a Expr, pattern: &'a Pattern, at: Position) -> Flow {
-        if self.test(value, pattern)? {
+    /// Runs `let pattern = value;`.
+    pub(super) fn evaluate_let(&mut self, value: &'a Expr, pattern: &'a Pattern, at: Position) -> Flow {
+        if self.evaluate_matches(value, pattern)? {
             return Ok(Value::UNIT);
         }
         Err(Trap::from(at.error("refutable pattern in local binding; use `if let`, or add an `else`")).into())
     }
 
     /// Returns the body of the first arm that matches.
-    pub(super) fn choose(&mut self, value: &'a Expr, arms: &'a [Arm], at: Position) -> Flow<&'a Expr> {
+    pub(super) fn select_arm(&mut self, value: &'a Expr, arms: &'a [Arm], at: Position) -> Flow<&'a Expr> {
         let value = self.evaluate(value)?;
         for Arm { alternatives, guard, body } in arms {
             for pattern in alternatives {
-                if self.matches(pattern, &value, None)? {
-                    match guard {
-                        Some(guard) if !self.evaluate(guard)?.is_true() => {}
-                        _ => return Ok(body),
-                    }
+                if !self.matches(pattern, &value, None)? {
+                    continue;
                 }
+                if let Some(guard) = guard
+                    && !self.evaluate(guard)?.is_true()
+                {
+                    continue;
+                }
+                return Ok(body);
             }
         }
         Err(Trap::from(at.error("non-exhaustive patterns: this `match` has no arm for one of its values")).into())
     }
 
-    /// `address` is that of the value, if it was reached through a `&mut`.
+    /// Returns whether `value` matches, and binds variables along the way. If the value was reached through a `&mut`,
+    /// `address` is its address, so that variables can borrow its parts mutably.
     fn matches(&mut self, pattern: &'a Pattern, value: &Value, address: Option<usize>) -> Flow<bool> {
         self.fuel.burn(1)?;
         match pattern {
@@ -52,7 +62,7 @@ impl<'a> Machine<'a> {
             Pattern::Range(range) => return Ok(range.contains(&value.number()?)),
             Pattern::Data(tag, _) if value.number()? != (*tag).into() => return Ok(false),
             Pattern::Data(tag, fields) => {
-                let address = address.map(|owner| self.new_address(Address::Variant { owner, tag: *tag }));
+                let address = address.map(|owner| self.new_address(PlaceAddress::Variant { owner, tag: *tag }));
                 for (index, field) in fields {
                     if !self.matches_part(field, value, *index, address)? {
                         return Ok(false);
@@ -75,11 +85,13 @@ impl<'a> Machine<'a> {
         Ok(true)
     }
 
+    /// Matches the field or item of `value` at `index`. `owner` is the address of `value`, if it has one.
     fn matches_part(&mut self, pattern: &'a Pattern, value: &Value, index: usize, owner: Option<usize>) -> Flow<bool> {
-        let address = owner.map(|owner| self.new_address(Address::Part { owner, index }));
+        let address = owner.map(|owner| self.new_address(PlaceAddress::Part { owner, index }));
         self.matches(pattern, value.part(index)?, address)
     }
 
+    /// Matches a slice pattern. `rest` is the index of the `..` in `parts`, if there is one.
     fn matches_list(
         &mut self,
         parts: &'a [Pattern],
@@ -87,15 +99,18 @@ impl<'a> Machine<'a> {
         list: &Value,
         address: Option<usize>,
     ) -> Flow<bool> {
-        let (length, single) = (list.parts().len(), parts.len() - usize::from(rest.is_some()));
-        if length < single || (length > single && rest.is_none()) {
+        let length = list.parts().len();
+        let required = if rest.is_some() { parts.len() - 1 } else { parts.len() };
+        if length < required || (length > required && rest.is_none()) {
             return Ok(false);
         }
+
         for (position, part) in parts.iter().enumerate() {
             let is_match = match rest {
                 Some(rest) if position == rest => {
-                    self.matches(part, &list.slice(rest..rest + length - single)?, None)?
+                    self.matches(part, &list.slice(rest..rest + length - required)?, None)?
                 }
+                // The patterns after the `..` line up with the end of the list.
                 Some(rest) if position > rest => {
                     self.matches_part(part, list, position + length - parts.len(), address)?
                 }

@@ -1,25 +1,31 @@
-//! Notes the values of the probes of a traced program.
+//! Records the values of expressions, so that the editor can show them beside the code.
+//!
+//! In a traced program, the type checker wraps each expression in a probe. Every evaluation of a probe adds a [`Visit`]
+//! to the trace. The visit is added before the expression runs and completed afterward, so the visits of subexpressions
+//! directly follow their parent.
 
 use alloc::vec::Vec;
 
 use super::{Exit, Flow, Machine};
-use crate::error::{Trap, Trapping};
+use crate::error::{Trap, TrapResult};
 use crate::layout::Layout;
-use crate::program::{Expr, RETURN, Role};
+use crate::program::{Expr, ProbeRole, RETURN};
 use crate::trace::{Visit, children};
 use crate::value::Value;
 
-/// The length at which a trace ends.
+/// The maximum length of a trace. A program that needs more visits traps.
 const VISITS_MAX: usize = 60_000;
 
 impl<'a> Machine<'a> {
+    /// Evaluates `expr`, and records its value.
     #[inline(never)]
     pub(super) fn probe_value(&mut self, probe: usize, expr: &'a Expr) -> Flow {
         let visit = self.begin_visit(probe)?;
-        let (result, probe) = (self.evaluate(expr), &self.program.probes[probe]);
+        let result = self.evaluate(expr);
+        let probe = &self.program.probes[probe];
         let value = match (&result, &probe.role) {
             (Ok(value), _) => value.clone(),
-            (Err(Exit::Break(RETURN)), Role::Function(_)) => self.carried.clone(),
+            (Err(Exit::Break(RETURN)), ProbeRole::Function(_)) => self.break_value.clone(),
             _ => Value::UNSET,
         };
         let address = if let Layout::Mutable(_) = *probe.layout { value.handle().ok() } else { None };
@@ -27,10 +33,11 @@ impl<'a> Machine<'a> {
         result
     }
 
+    /// Evaluates `&mut place`, and records the address and its current value.
     #[inline(never)]
     pub(super) fn probe_place(&mut self, probe: usize, place: &'a Expr) -> Flow<usize> {
         let visit = self.begin_visit(probe)?;
-        let result = self.address(place);
+        let result = self.evaluate_place(place);
         let address = result.as_ref().ok().copied();
         self.end_visit(visit, &self.value_at(address), address);
         result
@@ -40,23 +47,38 @@ impl<'a> Machine<'a> {
         address.and_then(|address| self.load(address).ok()).map_or(Value::UNSET, Value::clone)
     }
 
-    fn begin_visit(&mut self, probe: usize) -> Trapping<usize> {
-        let (index, calls) = (self.visits.len(), self.host_calls..self.host_calls);
+    /// Adds a visit that has no value yet, and returns its index.
+    fn begin_visit(&mut self, probe: usize) -> TrapResult<usize> {
+        let index = self.visits.len();
         if index == VISITS_MAX {
-            return Err(Trap::too_much("a trace that is so long"));
+            return Err(Trap::limit_exceeded("a trace that is so long"));
         }
-        let (value, value_after) = (Value::UNSET, Value::UNSET);
-        self.visits.push(Visit { probe, end: index + 1, calls, value, address: None, value_after });
+        self.visits.push(Visit {
+            probe,
+            end: index + 1,
+            calls: self.host_calls..self.host_calls,
+            value: Value::UNSET,
+            address: None,
+            value_after: Value::UNSET,
+        });
         Ok(index)
     }
 
+    /// Completes the visit at `index` with a snapshot of `value`.
     #[inline(never)]
     fn end_visit(&mut self, index: usize, value: &Value, address: Option<usize>) {
         let probe = &self.program.probes[self.visits[index].probe];
-        let (end, copy) = (self.visits.len(), self.made_plain(value, &probe.layout).unwrap_or(Value::UNSET));
+        let end = self.visits.len();
+        let copy = self.resolve_value(value, &probe.layout).unwrap_or(Value::UNSET);
+
         let visit = &mut self.visits[index];
-        (visit.end, visit.calls.end, visit.value, visit.address) = (end, self.host_calls, copy, address);
-        if let Role::Assignment | Role::Call(_) | Role::Method(_) = probe.role {
+        visit.end = end;
+        visit.calls.end = self.host_calls;
+        visit.value = copy;
+        visit.address = address;
+
+        // Assignments and calls can mutate their operands, so record the operands' new values, too.
+        if let ProbeRole::Assignment | ProbeRole::Call(_) | ProbeRole::Method(_) = probe.role {
             for operand in children(&self.visits, index).collect::<Vec<_>>() {
                 self.visits[operand].value_after = self.value_at(self.visits[operand].address);
             }

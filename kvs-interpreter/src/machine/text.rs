@@ -1,17 +1,22 @@
-//! The native functions on characters and strings. Each pays for the bytes that it reads.
+//! The built-in functions on characters and strings, which `library/std/text.rs` declares.
+//!
+//! Each function burns fuel in proportion to the bytes that it reads.
 
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use crate::error::Trapping;
-use crate::program::TextNative;
-use crate::value::{Fuel, Value};
+use crate::builtin::TextNative;
+use crate::error::TrapResult;
+use crate::fuel::Fuel;
+use crate::value::Value;
 
-pub(super) fn call(native: TextNative, [first, second, third]: [&Value; 3], fuel: &mut Fuel) -> Trapping<Value> {
-    // A part costs only its own length, or else splitting a text would take quadratic fuel.
+/// Calls a built-in function. If it takes fewer than three arguments, the rest are ignored.
+pub(super) fn call(native: TextNative, [first, second, third]: [&Value; 3], fuel: &mut Fuel) -> TrapResult<Value> {
+    // A substring only costs its own length. Otherwise, splitting a string would take quadratic fuel.
     if !matches!(native, TextNative::Substring) {
         fuel.burn(first.len())?;
     }
+
     Ok(match native {
         TextNative::IsAlphabetic => first.char()?.is_alphabetic().into(),
         TextNative::IsNumeric => first.char()?.is_numeric().into(),
@@ -19,7 +24,7 @@ pub(super) fn call(native: TextNative, [first, second, third]: [&Value; 3], fuel
         TextNative::IsUppercase => first.char()?.is_uppercase().into(),
         TextNative::IsLowercase => first.char()?.is_lowercase().into(),
         TextNative::Concat => concat(first.parts(), fuel)?,
-        TextNative::AsBytes => Value::of_bytes(first.text()?.as_bytes()),
+        TextNative::AsBytes => Value::from_bytes(first.text()?.as_bytes()),
         TextNative::CheckedUtf8 => str::from_utf8(&first.bytes()?).ok().map(Value::from).into(),
         TextNative::CharList => first.text()?.chars().map(Value::from).collect::<Vec<_>>().into(),
         TextNative::Substring => {
@@ -36,7 +41,7 @@ pub(super) fn call(native: TextNative, [first, second, third]: [&Value; 3], fuel
     })
 }
 
-fn concat(pieces: &[Value], fuel: &mut Fuel) -> Trapping<Value> {
+fn concat(pieces: &[Value], fuel: &mut Fuel) -> TrapResult<Value> {
     let mut text = String::new();
     for piece in pieces {
         fuel.burn(piece.text()?.len())?;
@@ -45,6 +50,7 @@ fn concat(pieces: &[Value], fuel: &mut Fuel) -> Trapping<Value> {
     Ok(text.as_str().into())
 }
 
+/// Returns the byte offsets `(start, end)` of each non-overlapping occurrence of `part` in `text`.
 fn match_ranges(text: &str, part: &str, is_backward: bool) -> Value {
     let range = |(start, _): (usize, &str)| Value::pair(start.into(), (start + part.len()).into());
     let ranges: Vec<Value> = if is_backward {

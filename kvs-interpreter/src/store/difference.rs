@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 
 use super::effects::{Effects, Leaves, Sent, unmatched};
 use super::record::{Call, Execution};
+use crate::builtin::HostCall;
 use crate::layout::Layout;
-use crate::program::HostCall;
 use crate::view::{Collection, Printer, View};
 
 /// The number of characters of a value in a sentence.

@@ -5,9 +5,10 @@ use alloc::vec::Vec;
 
 use super::record::{Call, Execution};
 use super::text::Code;
+use crate::builtin::HostCall;
+use crate::fuel::Fuel;
 use crate::layout::Layout;
-use crate::program::HostCall;
-use crate::value::{Fuel, Value};
+use crate::value::Value;
 use crate::view::{Printer, View};
 
 pub(super) struct Effects<'a> {

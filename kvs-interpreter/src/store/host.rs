@@ -15,11 +15,12 @@ use super::limits::{self, SIZE_MAX, SMALL_SIZE_MAX, Usage, file_name};
 use super::process::Interpreted;
 use super::record::Call;
 use super::text::Code;
-use crate::error::{Trap, Trapping};
+use crate::builtin::HostCall;
+use crate::error::{Trap, TrapResult};
+use crate::fuel::Fuel;
 use crate::layout::Layout;
 use crate::machine::Host;
-use crate::program::HostCall;
-use crate::value::{Fuel, Value};
+use crate::value::Value;
 
 /// The number of orders that a server's hash maps can have. It draws one when it first goes through a map.
 const HASH_SEEDS: u32 = 1_000;
@@ -38,7 +39,13 @@ pub(super) struct Step<'a, 'b> {
 
 impl Host for Step<'_, '_> {
     /// The first argument is the context or the disk; for a message, it says when that leaves.
-    fn call(&mut self, kind: HostCall, arguments: &[Value], layout: &Arc<Layout>, fuel: &mut Fuel) -> Trapping<Value> {
+    fn call(
+        &mut self,
+        kind: HostCall,
+        arguments: &[Value],
+        layout: &Arc<Layout>,
+        fuel: &mut Fuel,
+    ) -> TrapResult<Value> {
         let cx = &mut *self.cx;
         self.first_effect = cx.effect_count();
         let result = match (kind, arguments) {
@@ -75,7 +82,7 @@ impl Host for Step<'_, '_> {
 
 impl Step<'_, '_> {
     /// Requests an effect. It burns fuel for all that the simulator has to keep.
-    fn effect(&mut self, kind: HostCall, arguments: &[Value], layout: &Layout, fuel: &mut Fuel) -> Trapping<()> {
+    fn effect(&mut self, kind: HostCall, arguments: &[Value], layout: &Layout, fuel: &mut Fuel) -> TrapResult<()> {
         let code = self.code;
         match (kind, arguments) {
             (HostCall::SendMessage, [leaves, to, message]) => {
@@ -88,7 +95,7 @@ impl Step<'_, '_> {
                 self.leaving(leaves).reply(code.request_id.to_compiled(id, fuel)?, response);
             }
             (HostCall::SendRedirect, [leaves, id, to]) => {
-                let to = to.some().map(|to| self.server(&to)).transpose()?;
+                let to = to.to_option().map(|to| self.server(&to)).transpose()?;
                 self.leaving(leaves).redirect(code.request_id.to_compiled(id, fuel)?, to);
             }
             (HostCall::SetTimer, [_, timer, after]) => {
@@ -121,7 +128,7 @@ impl Step<'_, '_> {
         }
     }
 
-    fn server(&self, node: &Value) -> Trapping<NodeId> {
+    fn server(&self, node: &Value) -> TrapResult<NodeId> {
         let node = NodeId(node.part(0)?.to()?);
         if self.cx.servers().contains(&node) { Ok(node) } else { Err(Trap::panic(format!("{node:?} is not a server"))) }
     }
@@ -141,7 +148,7 @@ pub(super) fn look_up(kind: HostCall, cx: &Context<'_, Interpreted>) -> Option<V
 }
 
 /// Returns the result of `cx.load()`.
-pub(super) fn decode_saved(bytes: Option<Vec<u8>>, layout: &Layout, fuel: &mut Fuel) -> Trapping<Value> {
+pub(super) fn decode_saved(bytes: Option<Vec<u8>>, layout: &Layout, fuel: &mut Fuel) -> TrapResult<Value> {
     let Some(bytes) = bytes else { return Ok(None.into()) };
     fuel.burn(bytes.len())?;
     let mut bytes = bytes.into_iter();
@@ -154,13 +161,13 @@ pub(super) fn decode_saved(bytes: Option<Vec<u8>>, layout: &Layout, fuel: &mut F
     }
 }
 
-pub(super) fn read_file(disk: &Disk, file: &Value, fuel: &mut Fuel) -> Trapping<Value> {
+pub(super) fn read_file(disk: &Disk, file: &Value, fuel: &mut Fuel) -> TrapResult<Value> {
     let content = disk.read(file_name(file)?);
     fuel.burn(content.map_or(0, <[u8]>::len))?;
-    Ok(content.map(Value::of_bytes).into())
+    Ok(content.map(Value::from_bytes).into())
 }
 
-pub(super) fn write_file(disk: &mut Disk, kind: HostCall, arguments: &[Value], fuel: &mut Fuel) -> Trapping<()> {
+pub(super) fn write_file(disk: &mut Disk, kind: HostCall, arguments: &[Value], fuel: &mut Fuel) -> TrapResult<()> {
     match (kind, arguments) {
         (HostCall::Append, [_, file, bytes]) => {
             fuel.burn(bytes.parts().len())?;

@@ -5,9 +5,10 @@ use alloc::vec::Vec;
 use kvs_process::disk::Disk;
 use kvs_process::time::{Instant, Span};
 
-use crate::error::{Position, Trap, Trapping};
+use crate::error::{Position, Trap, TrapResult};
+use crate::fuel::Fuel;
 use crate::layout::Layout;
-use crate::value::{Fuel, Value};
+use crate::value::Value;
 
 /// The fuel for an average step of a server. Only the costliest steps of the book's stores need as much.
 const FUEL_PER_STEP: usize = 40_000;
@@ -47,7 +48,7 @@ pub(super) struct Usage {
 
 impl Usage {
     /// Counts a step that has burned this much fuel.
-    pub(super) fn count_step(&mut self, burned: usize) -> Trapping<()> {
+    pub(super) fn count_step(&mut self, burned: usize) -> TrapResult<()> {
         self.debt = (self.debt + burned).saturating_sub(FUEL_PER_STEP);
         if self.debt > DEBT_MAX {
             let error =
@@ -57,7 +58,7 @@ impl Usage {
         Ok(())
     }
 
-    pub(super) fn count_output(&mut self, size: usize, now: Instant, fuel: &mut Fuel) -> Trapping<()> {
+    pub(super) fn count_output(&mut self, size: usize, now: Instant, fuel: &mut Fuel) -> TrapResult<()> {
         if now.since(self.since) >= Span::from_secs(1) {
             (self.since, self.output) = (now, 0);
         }
@@ -68,10 +69,10 @@ impl Usage {
         fuel.burn(FUEL_PER_OUTPUT)
     }
 
-    pub(super) fn start_timer(&mut self, timer: &Value, fuel: &mut Fuel) -> Trapping<()> {
+    pub(super) fn start_timer(&mut self, timer: &Value, fuel: &mut Fuel) -> TrapResult<()> {
         self.end_timer(timer, fuel);
         self.timers.push(timer.clone());
-        if self.timers.len() > TIMERS_MAX { Err(Trap::too_much("so many timers at once")) } else { Ok(()) }
+        if self.timers.len() > TIMERS_MAX { Err(Trap::limit_exceeded("so many timers at once")) } else { Ok(()) }
     }
 
     pub(super) fn end_timer(&mut self, timer: &Value, fuel: &mut Fuel) {
@@ -86,22 +87,23 @@ pub(super) fn encode(
     size_max: usize,
     what: &str,
     fuel: &mut Fuel,
-) -> Trapping<Vec<u8>> {
+) -> TrapResult<Vec<u8>> {
     let mut room = Fuel::new(size_max);
-    let bytes = layout.encode(value, &mut room).map_err(|it| if it.is_limit { Trap::too_much(what) } else { it })?;
+    let bytes =
+        layout.encode(value, &mut room).map_err(|it| if it.is_limit { Trap::limit_exceeded(what) } else { it })?;
     fuel.burn(size_max - room.left())?;
     Ok(bytes)
 }
 
-pub(super) fn file_name(name: &Value) -> Trapping<&str> {
+pub(super) fn file_name(name: &Value) -> TrapResult<&str> {
     if name.text()?.len() > FILE_NAME_MAX { Err(Trap::not_covered("a file name that is so long")) } else { name.text() }
 }
 
-pub(super) fn check_disk(disk: &Disk, fuel: &mut Fuel) -> Trapping<()> {
+pub(super) fn check_disk(disk: &Disk, fuel: &mut Fuel) -> TrapResult<()> {
     let sizes = disk.files().map(|file| disk.read(file).map_or(0, <[u8]>::len));
     let (files, bytes) = sizes.fold((0, 0), |(files, bytes), size| (files + 1, bytes + size));
     if files > FILES_MAX || bytes > DISK_BYTES_MAX {
-        return Err(Trap::too_much("so much data on a disk"));
+        return Err(Trap::limit_exceeded("so much data on a disk"));
     }
     // The simulator's work grows with both.
     fuel.burn(files + disk.pending().len())

@@ -25,9 +25,10 @@ use super::limits::{self, SIZE_MAX, SMALL_SIZE_MAX, Usage};
 use super::program::Program;
 use super::record::{Event, Execution, StepId, StepRecord};
 use super::text::{Code, Describer, Mirrored};
-use crate::error::{Position, Trap, Trapping};
-use crate::machine::{self, Outcome};
-use crate::value::{Fuel, Value};
+use crate::error::{Position, Trap, TrapResult};
+use crate::fuel::Fuel;
+use crate::machine::{self, MachineOutcome};
+use crate::value::Value;
 
 /// The invariant that a text breaks where the compiled program would panic or hang.
 pub const PANIC: &str = "no panic";
@@ -69,7 +70,7 @@ impl Setup {
 /// One server. After a trap, it keeps its last state, and does nothing.
 #[derive(Clone)]
 pub(super) struct Interpreted {
-    code: Trapping<Arc<Code>>,
+    code: TrapResult<Arc<Code>>,
     state: Value,
     /// None if it hasn't booted.
     shown: Option<Arc<dyn State>>,
@@ -105,7 +106,7 @@ impl Interpreted {
         let outcome = machine::run(&code.program, function, arguments, &mut host);
         let Step { calls, disk_before, .. } = host;
         program.count_step(Fuel::full().left() - outcome.fuel.left());
-        let ran_own_lines = correction.is_none() && outcome.own_place.is_some();
+        let ran_own_lines = correction.is_none() && outcome.suspect_position.is_some();
         let own = Execution { after: self.finish(outcome, &code), code, before, event, calls };
 
         let mut differing = None;
@@ -124,8 +125,12 @@ impl Interpreted {
     }
 
     /// Keeps the state after a step, or its trap, and returns it.
-    fn finish(&mut self, Outcome { result, mut fuel, own_place, .. }: Outcome, code: &Arc<Code>) -> Trapping<Value> {
-        self.suspect = own_place.or(self.suspect);
+    fn finish(
+        &mut self,
+        MachineOutcome { result, mut fuel, suspect_position, .. }: MachineOutcome,
+        code: &Arc<Code>,
+    ) -> TrapResult<Value> {
+        self.suspect = suspect_position.or(self.suspect);
         let Err(mut trap) = result.and_then(|state| self.keep(state, code, &mut fuel)) else {
             return Ok(self.state.clone());
         };
@@ -137,7 +142,7 @@ impl Interpreted {
         Err(trap)
     }
 
-    fn keep(&mut self, state: Value, code: &Arc<Code>, fuel: &mut Fuel) -> Trapping<()> {
+    fn keep(&mut self, state: Value, code: &Arc<Code>, fuel: &mut Fuel) -> TrapResult<()> {
         if self.shown.is_none() || state.compare(&self.state, fuel)?.is_ne() {
             let bytes = limits::encode(&code.state.own, &state, SIZE_MAX, "such a large state", fuel)?;
             self.shown = Some(match &code.describer {
@@ -258,7 +263,7 @@ impl Mirrored {
 }
 
 impl Code {
-    pub(super) fn message(self: &Arc<Self>, value: &Value, fuel: &mut Fuel) -> Trapping<Described<PeerMessage>> {
+    pub(super) fn message(self: &Arc<Self>, value: &Value, fuel: &mut Fuel) -> TrapResult<Described<PeerMessage>> {
         let bytes = limits::encode(&self.message.own, value, SIZE_MAX, "such a large message", fuel)?;
         let look = match &self.describer {
             Describer::Twin(twin) => self.message.twin(value, &bytes, |bytes| twin.message(bytes)),
@@ -267,7 +272,7 @@ impl Code {
         Ok(Described { value: value.clone(), bytes, look })
     }
 
-    pub(super) fn timer(self: &Arc<Self>, value: &Value, fuel: &mut Fuel) -> Trapping<Described<Timer>> {
+    pub(super) fn timer(self: &Arc<Self>, value: &Value, fuel: &mut Fuel) -> TrapResult<Described<Timer>> {
         let bytes = limits::encode(&self.timer.own, value, SMALL_SIZE_MAX, "such a large timer", fuel)?;
         let look = match &self.describer {
             Describer::Twin(twin) => self.timer.twin(value, &bytes, |bytes| twin.timer(bytes)),

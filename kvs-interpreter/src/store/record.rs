@@ -12,12 +12,13 @@ use super::difference::{self, Difference};
 use super::effects::{describe_sent, sent};
 use super::process::Interpreted;
 use super::text::Code;
-use crate::error::{Error, Trap, Trapping};
+use crate::builtin::HostCall;
+use crate::error::{Error, Trap, TrapResult};
+use crate::fuel::Fuel;
 use crate::layout::Layout;
-use crate::machine::{self, Host, Outcome};
-use crate::program::HostCall;
+use crate::machine::{self, Host, MachineOutcome};
 use crate::trace::{LineValues, Trace};
-use crate::value::{Fuel, Value};
+use crate::value::Value;
 use crate::view::{Printer, View};
 
 /// The name of a step within a run.
@@ -109,7 +110,7 @@ pub(super) struct Execution {
     pub(super) before: Value,
     pub(super) event: Event,
     pub(super) calls: Vec<Call>,
-    pub(super) after: Trapping<Value>,
+    pub(super) after: TrapResult<Value>,
 }
 
 impl Execution {
@@ -126,7 +127,8 @@ impl Execution {
     /// Returns None if the probes make the text too large to check.
     fn trace(&self) -> Option<Trace<'_>> {
         let (program, (function, arguments)) = (self.code.traced()?, self.code.handler(&self.before, &self.event));
-        let Outcome { result, visits, .. } = machine::run(program, function, arguments, &mut Replay(self.calls.iter()));
+        let MachineOutcome { result, visits, .. } =
+            machine::run(program, function, arguments, &mut Replay(self.calls.iter()));
         Some(Trace { program, visits, is_complete: !result.is_err_and(|trap| trap.is_limit) })
     }
 }
@@ -135,7 +137,7 @@ impl Execution {
 struct Replay<'a>(slice::Iter<'a, Call>);
 
 impl Host for Replay<'_> {
-    fn call(&mut self, _: HostCall, _: &[Value], _: &Arc<Layout>, _: &mut Fuel) -> Trapping<Value> {
+    fn call(&mut self, _: HostCall, _: &[Value], _: &Arc<Layout>, _: &mut Fuel) -> TrapResult<Value> {
         Ok(self.0.next().ok_or_else(Trap::invalid)?.result.clone())
     }
 }

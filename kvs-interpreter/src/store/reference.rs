@@ -11,11 +11,12 @@ use super::host::{decode, decode_saved, look_up, read_file, write_file};
 use super::process::Interpreted;
 use super::program::Reference;
 use super::record::{Call, Event, Execution};
-use crate::error::{Trap, Trapping};
-use crate::layout::Layout;
+use crate::builtin::HostCall;
+use crate::error::{Trap, TrapResult};
+use crate::fuel::Fuel;
+use crate::layout::{Layout, Projection};
 use crate::machine::{self, Host};
-use crate::program::HostCall;
-use crate::value::{Fuel, Value};
+use crate::value::Value;
 
 impl Reference {
     /// Takes the step `own`. `disk` is the disk before that step, if the step has written to it.
@@ -49,7 +50,7 @@ fn convert(value: &Value, from: &Layout, to: &Layout) -> Option<Value> {
     if from.is_same(to) {
         return Some(value.clone());
     }
-    decode(to, &from.project(to, false).ok()?.encode(value, &mut Fuel::full()).ok()?)
+    decode(to, &from.project(to, Projection::Partial).ok()?.encode(value, &mut Fuel::full()).ok()?)
 }
 
 /// A host that only notes effects.
@@ -62,7 +63,13 @@ struct DryRun<'a, 'b> {
 }
 
 impl Host for DryRun<'_, '_> {
-    fn call(&mut self, kind: HostCall, arguments: &[Value], layout: &Arc<Layout>, fuel: &mut Fuel) -> Trapping<Value> {
+    fn call(
+        &mut self,
+        kind: HostCall,
+        arguments: &[Value],
+        layout: &Arc<Layout>,
+        fuel: &mut Fuel,
+    ) -> TrapResult<Value> {
         let result = match (kind, arguments) {
             (HostCall::RandomBelow, [_, bound]) => self.random_below(bound.number()?),
             (HostCall::Rule, [_, rule, applies]) => (applies.is_true()
@@ -90,11 +97,11 @@ impl DryRun<'_, '_> {
         draw.map_or(Value::Number((bound - 1).max(0)), |draw| draw.result.clone())
     }
 
-    fn load(&mut self, layout: &Layout, fuel: &mut Fuel) -> Trapping<Value> {
+    fn load(&mut self, layout: &Layout, fuel: &mut Fuel) -> TrapResult<Value> {
         let first = self.own.calls.iter().find(|call| matches!(call.kind, HostCall::Load | HostCall::Save));
         let (value, saved_as) = match (self.calls.iter().rfind(|call| call.kind == HostCall::Save), first) {
             (Some(save), _) => (Some(save.arguments[1].clone()), &save.layout),
-            (_, Some(load)) if load.kind == HostCall::Load => (load.result.some(), &load.layout),
+            (_, Some(load)) if load.kind == HostCall::Load => (load.result.to_option(), &load.layout),
             _ => {
                 // `Context::load` would rewrite its journal, and would see what the text has just saved.
                 let found = Journal::<Vec<u8>, ()>::default().recover(self.disk()).map_err(|_| Trap::invalid())?;

@@ -18,11 +18,11 @@ use super::file::Description;
 use super::record::Event;
 use crate::assist;
 use crate::check::{TypeChecker, library};
-use crate::error::{Position, Result};
-use crate::layout::Layout;
-use crate::program::{FunctionId, OwnLines, Program};
+use crate::error::Result;
+use crate::layout::{Layout, Projection};
+use crate::program::{CheckedProgram, FunctionId, OwnLines};
 use crate::suggestion::Completion;
-use crate::syntax::{File, Origin};
+use crate::syntax::{File, FileOrigin, FixedItem};
 use crate::value::Value;
 
 /// The source code of a [`Process`].
@@ -40,7 +40,7 @@ pub struct Listing {
 /// The part of the check that all texts of a listing share.
 struct Original {
     /// See [`File::fixed`].
-    fixed: Vec<(Position, String)>,
+    fixed: Vec<FixedItem>,
     /// The library and the modules, and the types of the compiled process. None without one.
     twin: Option<(Vec<File>, Layouts)>,
 }
@@ -48,11 +48,11 @@ struct Original {
 impl Original {
     fn new(listing: &Listing) -> Result<Self> {
         if listing.twin.is_none() {
-            return Ok(Self { fixed: File::parse(listing.text, Origin::Reader)?.fixed, twin: None });
+            return Ok(Self { fixed: File::parse(listing.text, FileOrigin::Reader)?.fixed, twin: None });
         }
-        let (mut files, main) = (library()?, File::parse(listing.text, Origin::Module)?);
+        let (mut files, main) = (library()?, File::parse(listing.text, FileOrigin::Module)?);
         for module in listing.modules {
-            files.push(File::parse(module, Origin::Module)?);
+            files.push(File::parse(module, FileOrigin::Module)?);
         }
         let layouts = Layouts::new(&mut checker(&files, &main)?)?;
         Ok(Self { fixed: main.fixed, twin: Some((files, layouts)) })
@@ -84,7 +84,7 @@ pub(super) fn whole_library() -> Result<&'static [File]> {
     static FILES: OnceBox<Vec<File>> = OnceBox::new();
     let parse = || {
         let mut files = library()?;
-        files.push(File::parse(include_str!("../../library/file.rs"), Origin::Library)?);
+        files.push(File::parse(include_str!("../../library/file.rs"), FileOrigin::Library)?);
         Ok(Box::new(files))
     };
     FILES.get_or_try_init(parse).map(Vec::as_slice)
@@ -151,7 +151,7 @@ pub(super) struct Mirrored {
 
 impl Mirrored {
     fn new(own: Layout, counterpart: &Layout) -> Self {
-        Self { shown: own.project(counterpart, false).ok(), is_unchanged: own.is_same(counterpart), own }
+        Self { shown: own.project(counterpart, Projection::Partial).ok(), is_unchanged: own.is_same(counterpart), own }
     }
 }
 
@@ -183,8 +183,8 @@ pub(super) struct Code {
     pub(super) response: Layout,
     pub(super) node: Layout,
     pub(super) redirect: Layout,
-    pub(super) program: Program,
-    traced: OnceBox<Option<Program>>,
+    pub(super) program: CheckedProgram,
+    traced: OnceBox<Option<CheckedProgram>>,
 }
 
 impl Code {
@@ -194,11 +194,11 @@ impl Code {
     }
 
     fn checked(listing: &'static Listing, text: &str, own_lines: OwnLines, is_traced: bool) -> Result<Self> {
-        let mut file = File::parse(text, Origin::Reader)?;
-        file.stands_alone = listing.twin.is_none();
+        let mut file = File::parse(text, FileOrigin::Reader)?;
+        file.is_standalone = listing.twin.is_none();
         let original = listing.original()?;
         file.expect_fixed(&original.fixed)?;
-        if file.stands_alone {
+        if file.is_standalone {
             Description::expect_store(&file, text)?;
         }
         let has_own_items =
@@ -209,7 +209,7 @@ impl Code {
         let shown = original.twin.as_ref().map_or_else(|| own.clone(), |(_, layouts)| layouts.clone());
         let describer = match listing.twin {
             // Unlike a message, each state must have a counterpart.
-            Some(twin) => own.state.project(&shown.state, true).map(|_| Describer::Twin(twin))?,
+            Some(twin) => own.state.project(&shown.state, Projection::Total).map(|_| Describer::Twin(twin))?,
             None => Describer::File(Description::new(&file, &mut edited)?.into()),
         };
         Ok(Self {
@@ -237,7 +237,7 @@ impl Code {
     }
 
     /// Returns the program with probes. Its functions have the same numbers.
-    pub(super) fn traced(&self) -> Option<&Program> {
+    pub(super) fn traced(&self) -> Option<&CheckedProgram> {
         let traced = self.traced.get_or_init(|| {
             let code = Self::checked(self.listing, &self.text, self.program.own_lines.clone(), true);
             Box::new(code.ok().map(|code| code.program))

@@ -1,15 +1,19 @@
-//! Recognizes a hand-written `clone` that does what the derived one would. People write one to avoid its bounds.
+//! Recognizes a handwritten `clone` that is equivalent to the derived one.
+//!
+//! The interpreter clones a value by copying it, without calling user code, so it can only accept an `impl Clone` that
+//! does the same. People write such an `impl` to avoid the `T: Clone` bounds that `#[derive(Clone)]` adds.
 
 use alloc::string::ToString;
 
 use super::{Expr, ExprKind, Function, Path};
 
 impl Function {
-    /// Whether its body is `*self`, or builds `Self` from a copy of each field of `self`.
+    /// Whether the body is `*self`, or builds `Self` from a copy of each field of `self`.
     pub(crate) fn only_copies_self(&self) -> bool {
         let Some(ExprKind::Block(statements, Some(value), _)) = self.body.as_ref().map(|body| &*body.kind) else {
             return false;
         };
+
         let is_own_type =
             |path: &Path| path.as_name().is_some_and(|name| name == "Self" || Some(name) == self.owner_name());
         let copies = match &*value.kind {
@@ -27,6 +31,7 @@ impl Function {
     }
 }
 
+/// Whether `value` is `self.field` or `PhantomData`, optionally followed by `.clone()`.
 fn is_copy_of_field(value: &Expr, field: &str) -> bool {
     match &*value.kind {
         ExprKind::Field(owner, name) => is_named(owner, "self") && name == field,

@@ -1,51 +1,69 @@
-//! Parses a text in which the reader is typing.
+//! Parses a file in which the reader is still typing, for code completion.
 //!
-//! The name [`CURSOR`] stands for her word. One token, the gap, replaces the rest of her function. The parser takes the
-//! gap for any name, sign or closing bracket that it needs, until that function is complete.
+//! The placeholder name [`CURSOR`] is inserted at the cursor, and the rest of the enclosing function is replaced by a
+//! single token, the *gap*. The parser accepts the gap in place of any name, punctuation or closing bracket that it
+//! needs, until the function is complete. For example, `if self.Cursor__ <gap>` parses as a whole `if`.
 
-use super::lexer::{Kind, Token, split};
+use super::lexer::{Token, TokenKind, tokenize_unbalanced};
 use super::parser::Parser;
-use super::{File, Origin};
+use super::{File, FileOrigin};
 
-/// The name at the cursor. It has a capital so that a pattern looks it up, too.
+/// The placeholder for the word being typed. It is capitalized so that a pattern treats it as a path, not as a binding.
 pub(crate) const CURSOR: &str = "Cursor__";
-/// The text of the gap, which is a pattern, a type and an expression.
+/// The text of the gap token, chosen because it parses as a pattern, a type and an expression.
 const GAP: &str = "_";
 
 impl File {
-    /// Returns None if the cursor is in a comment, in a string or in no function, or if other code has a syntax error.
+    /// Parses a file, given the text before and after the cursor.
+    ///
+    /// Returns `None` if the cursor is in a comment, in a string or outside of any function, or if other code has a
+    /// syntax error.
     pub(crate) fn parse_around_cursor(before: &str, rest: &str) -> Option<Self> {
         let text = [before, CURSOR, " ", rest].concat();
-        let mut tokens = split(&text, Origin::Reader).ok()?;
+        let mut tokens = tokenize_unbalanced(&text, FileOrigin::Reader).ok()?;
         let cursor = tokens.iter().position(|token| token.text == CURSOR)?;
         let end = function_end(&tokens, cursor)?;
-        tokens[end] = Token { kind: Kind::End, text: GAP, ..tokens[end] };
+        tokens[end] = Token { kind: TokenKind::Eof, text: GAP, ..tokens[end] };
         tokens.drain(cursor + 1..end);
-        let mut parser = Parser::new(tokens, Self::new(Origin::Reader));
+
+        let mut parser = Parser::new(tokens, FileOrigin::Reader);
         parser.has_cursor = true;
-        parser.file().ok()
+        parser.parse_file().ok()
     }
+}
+
+/// Where the `fn` keyword of a function is.
+#[derive(Clone, Copy)]
+struct FunctionStart {
+    /// The number of open braces around the function.
+    depth: i32,
+    /// The column at which the keyword's line starts.
+    indent: u32,
 }
 
 /// Returns the index of the `}` that ends the outermost function around the cursor.
 fn function_end(tokens: &[Token<'_>], cursor: usize) -> Option<usize> {
-    let step = |token: &Token<'_>| i32::from(token.text == "{") - i32::from(token.text == "}");
-    let is_balanced = tokens.iter().map(step).sum::<i32>() == 0;
-    let (mut depth, mut line_start, mut function) = (0, tokens[0].at, None);
+    let is_balanced = tokens.iter().map(depth_change).sum::<i32>() == 0;
+    let mut depth = 0;
+    let mut line_start = tokens[0].at;
+    let mut function = None;
     for (index, token) in tokens.iter().enumerate() {
-        depth += step(token);
+        depth += depth_change(token);
         if token.at.line != line_start.line {
             line_start = token.at;
         }
+
         match (token.text, function) {
-            ("fn", None) if index < cursor => function = Some((depth, line_start.column)),
-            // Such a brace ends no function, but it may end the pattern of a parameter.
+            ("fn", None) if index < cursor => function = Some(FunctionStart { depth, indent: line_start.column }),
+            // This brace can't end a function. It may end a parameter's pattern, as in `fn f(Point { x }: Point)`.
             ("}", _) if matches!(tokens[index + 1].text, ":" | "," | ")") => {}
-            ("}", Some((outer, _))) if index < cursor && depth <= outer => function = None,
-            ("}", Some((outer, _))) if index > cursor && is_balanced && depth == outer => return Some(index),
-            // While a brace is missing, only the indentation tells.
-            ("}", Some((_, indent))) if index > cursor && !is_balanced && token.at.column == indent => {
-                return Some(index);
+            ("}", Some(start)) if index < cursor && depth <= start.depth => function = None,
+            ("}", Some(start)) if index > cursor => {
+                // While a brace is missing, the depth is unreliable, so go by the indentation.
+                let is_end = if is_balanced { depth == start.depth } else { token.at.column == start.indent };
+                if is_end {
+                    return Some(index);
+                }
             }
             _ => {}
         }
@@ -53,8 +71,16 @@ fn function_end(tokens: &[Token<'_>], cursor: usize) -> Option<usize> {
     None
 }
 
+fn depth_change(token: &Token<'_>) -> i32 {
+    match token.text {
+        "{" => 1,
+        "}" => -1,
+        _ => 0,
+    }
+}
+
 impl Parser<'_> {
     pub(super) fn is_at_gap(&self) -> bool {
-        matches!(self.peek(), Token { kind: Kind::End, text: GAP, .. })
+        matches!(self.peek(), Token { kind: TokenKind::Eof, text: GAP, .. })
     }
 }

@@ -1,4 +1,4 @@
-//! The grammar of structs, enums and aliases, and of type parameters.
+//! Parses structs, enums and type aliases, as well as the generic parameters and `where` clauses of all items.
 
 use alloc::string::ToString;
 use alloc::sync::Arc;
@@ -6,47 +6,53 @@ use alloc::vec::Vec;
 
 use super::attribute::Attributes;
 use super::parser::Parser;
-use super::{Alias, Definition, ExprKind, Field, Generics, Impl, Origin, TypeKind, Variant};
+use super::{Alias, Definition, ExprKind, Field, FileOrigin, Generics, Impl, TypeKind, Variant};
 use crate::error::Result;
 use crate::value::Tag;
 
-/// The most parameters and bounds of an item. Each function gets a copy of those of its block.
+/// The maximum number of generic parameters and bounds of an item. It is limited because each method copies the
+/// generics of its `impl`.
 const GENERICS_MAX: usize = 24;
-/// The most variants of an enum. Some operations on a value go through all of them.
+/// The maximum number of variants of an enum. It is limited because some operations search the variants linearly.
 const VARIANTS_MAX: usize = 256;
 
 impl Parser<'_> {
-    /// Parses a `type` item. In a trait, it has no type.
-    pub(super) fn alias(&mut self, owner: Option<&Arc<Impl>>) -> Result<()> {
+    /// Parses a `type` item. If it has no `= Type`, as in a trait, the type is recorded as `_`.
+    pub(super) fn parse_alias(&mut self, owner: Option<&Arc<Impl>>) -> Result<()> {
         self.expect("type")?;
-        let at = self.at();
-        let name = self.name()?;
-        let generics = self.generics(Generics::default())?;
-        if owner.is_some() && self.tokens[self.index - 1].text.starts_with('>') {
+        let at = self.position();
+        let name = self.parse_name()?;
+        let generics = self.parse_generics(Generics::default())?;
+        // Look at the tokens, because `generics` doesn't include lifetime parameters.
+        let has_parameters = self.look_behind(1).text.starts_with('>');
+        if owner.is_some() && has_parameters {
             return Err(at.not_covered("parameters on an associated type"));
         }
+
         if self.eat(":") {
-            self.bounds()?;
+            self.parse_bounds()?;
         }
-        let ty = self.type_after("=", TypeKind::Inferred)?;
+        let ty = self.parse_type_after("=", TypeKind::Inferred)?;
         self.file.aliases.push(Alias { at, module: self.module, name, owner: owner.cloned(), generics, ty });
         self.expect(";")
     }
 
-    pub(super) fn definition(&mut self, Attributes { derives, has_pub, .. }: Attributes) -> Result<()> {
+    /// Parses a struct or an enum, and adds it to the file.
+    pub(super) fn parse_definition(&mut self, Attributes { derives, has_pub, .. }: Attributes) -> Result<()> {
         let is_enum = self.advance().text == "enum";
-        let at = self.at();
-        let name = self.name()?;
+        let at = self.position();
+        let name = self.parse_name()?;
         // The checker ignores these bounds, because each `impl` has to repeat them.
-        let mut generics = self.generics(Generics::default())?;
-        self.where_clause(&mut generics)?;
+        let mut generics = self.parse_generics(Generics::default())?;
+        self.parse_where_clause(&mut generics)?;
+
         let variants = if is_enum {
-            self.variants()?
+            self.parse_variants()?
         } else {
-            let fields = self.fields(false)?;
-            self.where_clause(&mut generics)?;
+            let fields = self.parse_fields()?;
+            self.parse_where_clause(&mut generics)?;
             self.eat(";");
-            vec![Variant::of_struct(at, &name, fields)]
+            vec![Variant::for_struct(at, &name, fields)]
         };
         self.file.types.push(Definition {
             at,
@@ -61,21 +67,27 @@ impl Parser<'_> {
         Ok(())
     }
 
-    fn variants(&mut self) -> Result<Vec<Variant>> {
+    fn parse_variants(&mut self) -> Result<Vec<Variant>> {
         self.expect("{")?;
         let mut variants: Vec<Variant> = Vec::new();
         let mut tag: Tag = 0;
         let mut encoded_tag: Tag = 0;
         while !self.eat("}") {
-            let is_default = self.inner_attributes()?.is_default;
-            let at = self.at();
-            let name = self.name()?;
-            let fields = self.fields(true)?;
-            if self.eat("=") {
-                tag = self.discriminant()?;
+            let is_default = self.parse_non_item_attributes()?.is_default;
+            let at = self.position();
+            let name = self.parse_name()?;
+            let mut fields = self.parse_fields()?;
+            // The fields of a variant are public without a `pub`.
+            for field in &mut fields {
+                field.is_public = true;
             }
-            // The library leaves out variants, and says with a number where the real enum goes on.
-            if self.file.origin == Origin::Library {
+
+            if self.eat("=") {
+                tag = self.parse_discriminant()?;
+            }
+            // `postcard` encodes a variant's index, not its discriminant. But the library's enums omit some variants of
+            // the compiled enums, and use discriminants to state the real indexes.
+            if self.file.origin == FileOrigin::Library {
                 encoded_tag = tag;
             }
             if variants.len() == VARIANTS_MAX {
@@ -84,17 +96,18 @@ impl Parser<'_> {
             if variants.iter().any(|earlier| earlier.tag == tag) {
                 return Err(at.error(format!("discriminant value `{tag}` assigned more than once")));
             }
+
             variants.push(Variant { at, name, tag, encoded_tag, is_default, fields });
             tag += 1;
             encoded_tag += 1;
-            self.comma('}')?;
+            self.expect_comma('}')?;
         }
         Ok(variants)
     }
 
-    fn discriminant(&mut self) -> Result<Tag> {
-        let at = self.at();
-        if let ExprKind::Integer(number, _) = *self.expression()?.kind
+    fn parse_discriminant(&mut self) -> Result<Tag> {
+        let at = self.position();
+        if let ExprKind::Integer(number, _) = *self.parse_expr()?.kind
             && let Ok(number) = i32::try_from(number)
         {
             return Ok(number.into());
@@ -102,7 +115,8 @@ impl Parser<'_> {
         Err(at.not_covered("other discriminants than numbers of 32 bits"))
     }
 
-    fn fields(&mut self, is_variant: bool) -> Result<Vec<Field>> {
+    /// Parses named fields in braces, or tuple fields in parentheses. Returns no fields if neither follows.
+    fn parse_fields(&mut self) -> Result<Vec<Field>> {
         let mut fields = Vec::new();
         let closing = match self.peek().text {
             "{" => '}',
@@ -110,68 +124,69 @@ impl Parser<'_> {
             _ => return Ok(fields),
         };
         self.advance();
-        while !self.eat_sign(closing) {
-            let is_public = self.inner_attributes()?.is_public || is_variant;
+
+        while !self.eat_punct(closing) {
+            let is_public = self.parse_non_item_attributes()?.is_public;
             let mut name = fields.len().to_string();
             if closing == '}' {
-                name = self.name()?;
+                name = self.parse_name()?;
                 self.expect(":")?;
             }
-            fields.push(Field { name, is_public, ty: self.ty()? });
-            self.comma(closing)?;
+            fields.push(Field { name, is_public, ty: self.parse_type()? });
+            self.expect_comma(closing)?;
         }
         Ok(fields)
     }
 
-    /// Adds the parameters in `<…>`, if there are any.
-    pub(super) fn generics(&mut self, mut generics: Generics) -> Result<Generics> {
+    /// Parses the parameters in `<…>`, if there are any, and appends them to `generics`.
+    pub(super) fn parse_generics(&mut self, mut generics: Generics) -> Result<Generics> {
         if !self.eat("<") {
             return Ok(generics);
         }
-        while !self.eat_sign('>') {
+        while !self.eat_punct('>') {
             if self.eat("const") {
-                generics.names.push(self.name()?);
+                generics.names.push(self.parse_name()?);
                 self.expect(":")?;
                 if !self.eat("usize") {
-                    return Err(self.at().not_covered("other constant parameters than a `usize`"));
+                    return Err(self.position().not_covered("other constant parameters than a `usize`"));
                 }
             } else {
                 if self.is_at_name() {
                     generics.names.push(self.peek().text.into());
                 }
-                self.predicate(&mut generics)?;
+                self.parse_predicate(&mut generics)?;
             }
             if self.eat("=") {
-                generics.defaults.push(self.ty()?);
+                generics.defaults.push(self.parse_type()?);
             }
             if generics.names.len() + generics.bounds.len() > GENERICS_MAX {
-                return Err(self.at().not_covered("so many type parameters and bounds"));
+                return Err(self.position().not_covered("so many type parameters and bounds"));
             }
-            self.comma('>')?;
+            self.expect_comma('>')?;
         }
         Ok(generics)
     }
 
-    /// Adds the bounds after `where`, if there are any.
-    pub(super) fn where_clause(&mut self, generics: &mut Generics) -> Result<()> {
+    /// Parses a `where` clause, if there is one, and adds its bounds to `generics`.
+    pub(super) fn parse_where_clause(&mut self, generics: &mut Generics) -> Result<()> {
         if !self.eat("where") {
             return Ok(());
         }
         while !self.is_at("{") && !self.is_at(";") {
-            self.predicate(generics)?;
+            self.parse_predicate(generics)?;
             if generics.bounds.len() > GENERICS_MAX {
-                return Err(self.at().not_covered("so many bounds"));
+                return Err(self.position().not_covered("so many bounds"));
             }
             self.eat(",");
         }
         Ok(())
     }
 
-    /// Parses `T` or `T: Bounds`, or the same with a lifetime.
-    fn predicate(&mut self, generics: &mut Generics) -> Result<()> {
+    /// Parses `T` or `T: Bounds`, and adds the bounds to `generics`. Lifetimes such as `'a: 'b` are parsed and dropped.
+    fn parse_predicate(&mut self, generics: &mut Generics) -> Result<()> {
         self.skip_binder();
-        let subject = if self.lifetime().is_some() { None } else { Some(self.ty()?) };
-        let bounds = if self.eat(":") { self.bounds()? } else { Vec::new() };
+        let subject = if self.eat_lifetime().is_some() { None } else { Some(self.parse_type()?) };
+        let bounds = if self.eat(":") { self.parse_bounds()? } else { Vec::new() };
         if let Some(subject) = subject {
             generics.bounds.extend(bounds.into_iter().map(|bound| (subject.clone(), bound)));
         }

@@ -1,86 +1,97 @@
-//! Expands `format!` and `println!` (the documentation of `std::fmt`, "Syntax").
+//! Expands `format!` and `println!` (see "Syntax" in the documentation of `std::fmt`).
+//!
+//! The format string is split into pieces, each of which becomes a call of the interpreter's library. For example,
+//! `format!("x = {x:?}")` becomes roughly `concat(&[display(&"x = "), debug(&x)])`. A *spec* is the text after the `:`
+//! in a placeholder.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use super::parser::Parser;
-use super::{Arm, Expr, ExprKind, Pattern};
+use super::{Arm, Expr, ExprKind, Mutability, Pattern};
 use crate::error::{Position, Result};
 use crate::integer::Integer;
 
-/// The variable with the arguments of a macro. No reader can write this name.
+/// The generated variable that holds the macro's arguments. The space keeps it from clashing with a user's variable.
 const ARGUMENTS: &str = "format arguments";
 
 /// A part of a format string.
 enum Piece {
     Literal(String),
-    /// A `{…}`, with its argument and with the text after its `:`.
-    Argument(Source, String),
+    /// A `{…}` placeholder: the value to format, and the spec.
+    Argument(ArgumentRef, String),
 }
 
-enum Source {
+/// The value that a placeholder refers to.
+enum ArgumentRef {
     /// An index into the macro's arguments.
     Given(usize),
+    /// A variable captured from the surrounding scope, as in `{name}`.
     Variable(String),
 }
 
-/// The arguments of a macro that formats.
-struct Template {
+/// A parsed format string, and the arguments after it.
+struct FormatArgs {
     at: Position,
     pieces: Vec<Piece>,
     arguments: Vec<Expr>,
 }
 
 impl Parser<'_> {
-    pub(super) fn format(&mut self, at: Position, closing: char, line_end: &str) -> Result<Expr> {
-        self.template(at, closing, line_end)?.expand(formatted, |texts| {
+    /// Expands the arguments of `format!` to an expression of type `String`. `line_end` is appended to the format
+    /// string.
+    pub(super) fn expand_format(&mut self, at: Position, closing: char, line_end: &str) -> Result<Expr> {
+        self.parse_format_args(at, closing, line_end)?.expand(format_value, |texts| {
             Expr::library_call(at, "concat", vec![Expr::new(at, ExprKind::Array(texts)).borrowed()])
         })
     }
 
-    /// The arguments are evaluated, but only a trace formats them. It gets each with the name of its format.
-    pub(super) fn print(&mut self, at: Position, closing: char) -> Result<Expr> {
+    /// Expands `println!` or a similar macro. The output only appears in traces, so nothing is formatted at run time.
+    /// Instead, each value is paired with the name of its formatter, for the trace to apply.
+    pub(super) fn expand_print(&mut self, at: Position, closing: char) -> Result<Expr> {
         let pair = |value, spec: &str| {
             let format = Expr::new(at, ExprKind::Text(formatter(spec).into()));
             Ok(Expr::new(at, ExprKind::Tuple(vec![format, value])))
         };
         let print = |pairs| Expr::library_call(at, "print", vec![Expr::new(at, ExprKind::Tuple(pairs))]);
-        self.template(at, closing, "")?.expand(pair, print)
+        self.parse_format_args(at, closing, "")?.expand(pair, print)
     }
 
-    fn template(&mut self, at: Position, closing: char, line_end: &str) -> Result<Template> {
+    fn parse_format_args(&mut self, at: Position, closing: char, line_end: &str) -> Result<FormatArgs> {
         let mut text = String::new();
         if !self.peek().text.starts_with(closing) {
-            if self.ahead(1).text == "!" {
-                return Err(self.at().not_covered("a macro in the place of a format string"));
+            if self.look_ahead(1).text == "!" {
+                return Err(self.position().not_covered("a macro in the place of a format string"));
             }
-            text = self.text()?;
-            self.comma(closing)?;
+            text = self.parse_string()?;
+            self.expect_comma(closing)?;
         }
         text += line_end;
-        let (names, arguments): (Vec<_>, Vec<_>) = self.list(closing, Self::format_argument)?.into_iter().unzip();
-        let pieces = pieces(&text, &names, at)?;
+
+        let (names, arguments): (Vec<_>, Vec<_>) =
+            self.parse_list(closing, Self::parse_format_argument)?.into_iter().unzip();
+        let pieces = split_format_string(&text, &names, at)?;
         for (index, argument) in arguments.iter().enumerate() {
-            if !pieces.iter().any(|piece| piece.given() == Some(index)) {
+            if !pieces.iter().any(|piece| piece.argument_index() == Some(index)) {
                 return Err(argument.at.error("argument never used: the string has no `{}` for it"));
             }
         }
-        Ok(Template { at, pieces, arguments })
+        Ok(FormatArgs { at, pieces, arguments })
     }
 
     /// Parses an argument, with its name if it has one.
-    fn format_argument(&mut self) -> Result<(Option<String>, Expr)> {
+    fn parse_format_argument(&mut self) -> Result<(Option<String>, Expr)> {
         let mut name = None;
-        if self.ahead(1).text == "=" {
-            name = Some(self.name()?);
+        if self.look_ahead(1).text == "=" {
+            name = Some(self.parse_name()?);
             self.advance();
         }
-        Ok((name, self.expression()?))
+        Ok((name, self.parse_expr()?))
     }
 }
 
-/// Splits a format string. `names` are those of the macro's arguments.
-fn pieces(mut rest: &str, names: &[Option<String>], at: Position) -> Result<Vec<Piece>> {
+/// Splits a format string into pieces. `names` has an entry for each macro argument: its name, if it has one.
+fn split_format_string(mut rest: &str, names: &[Option<String>], at: Position) -> Result<Vec<Piece>> {
     let mut pieces = Vec::new();
     let mut unnamed = 0..;
     while let Some(brace) = rest.find(['{', '}']) {
@@ -90,6 +101,7 @@ fn pieces(mut rest: &str, names: &[Option<String>], at: Position) -> Result<Vec<
             rest = &from_brace[2..];
             continue;
         }
+
         let Some((inside, after)) = from_brace.strip_prefix('{').and_then(|inside| inside.split_once('}')) else {
             return Err(at.error("invalid format string: a brace by itself is written `{{` or `}}`"));
         };
@@ -97,15 +109,16 @@ fn pieces(mut rest: &str, names: &[Option<String>], at: Position) -> Result<Vec<
         if spec.contains('$') || spec.contains(".*") {
             return Err(at.not_covered("a variable width or precision in a format"));
         }
+
         let index = match name.trim() {
             "" => unnamed.next(),
             name => name.parse().ok().or_else(|| names.iter().position(|given| given.as_deref() == Some(name))),
         };
         let source = match index {
             Some(index) if index >= names.len() => return Err(at.error("the string has more `{}` than arguments")),
-            Some(index) => Source::Given(index),
+            Some(index) => ArgumentRef::Given(index),
             None if name.trim().contains(' ') => return Err(at.error("invalid format string: expected a name")),
-            None => Source::Variable(name.trim().into()),
+            None => ArgumentRef::Variable(name.trim().into()),
         };
         pieces.extend([Piece::Literal(before.into()), Piece::Argument(source, spec.into())]);
         rest = after;
@@ -115,24 +128,29 @@ fn pieces(mut rest: &str, names: &[Option<String>], at: Position) -> Result<Vec<
 }
 
 impl Piece {
-    fn given(&self) -> Option<usize> {
-        if let Self::Argument(Source::Given(index), _) = self { Some(*index) } else { None }
+    /// Returns the index of the macro argument that this piece formats, if any.
+    fn argument_index(&self) -> Option<usize> {
+        if let Self::Argument(ArgumentRef::Given(index), _) = self { Some(*index) } else { None }
     }
 }
 
-impl Template {
-    /// Calls `each` with a reference to each piece and with its format, and then `join` with the results.
+impl FormatArgs {
+    /// Builds the expansion. `each` turns a reference to a piece's value, and its spec, into code. `join` combines that
+    /// code.
     fn expand(self, each: impl Fn(Expr, &str) -> Result<Expr>, join: impl Fn(Vec<Expr>) -> Expr) -> Result<Expr> {
         let Self { at, pieces, arguments } = self;
-        let is_in_order = pieces.iter().filter_map(Piece::given).eq(0..arguments.len());
+        // Each argument must be evaluated exactly once, from left to right. If the placeholders use the arguments that
+        // way, the arguments can be inlined.
+        let is_in_order = pieces.iter().filter_map(Piece::argument_index).eq(0..arguments.len());
         let mut arguments = arguments.into_iter().map(Expr::borrowed);
+
         let mut results = Vec::new();
         for piece in pieces {
             let (value, spec) = match piece {
                 Piece::Literal(text) => (Expr::new(at, ExprKind::Text(text)).borrowed(), String::new()),
-                Piece::Argument(Source::Variable(name), spec) => (Expr::variable(at, &name).borrowed(), spec),
+                Piece::Argument(ArgumentRef::Variable(name), spec) => (Expr::variable(at, &name).borrowed(), spec),
                 Piece::Argument(_, spec) if is_in_order && let Some(argument) = arguments.next() => (argument, spec),
-                Piece::Argument(Source::Given(index), spec) => {
+                Piece::Argument(ArgumentRef::Given(index), spec) => {
                     let all = Expr::variable(Position::HIDDEN, ARGUMENTS);
                     (Expr::new(at, ExprKind::Field(all, index.to_string())), spec)
                 }
@@ -143,24 +161,28 @@ impl Template {
         if is_in_order {
             return Ok(body);
         }
-        // Each argument is evaluated once, and in the order in which they are written.
-        let pattern = Pattern::variable(Position::HIDDEN, ARGUMENTS, false);
+
+        // Evaluate the arguments up front: `match (&a, &b) { arguments => body }`.
+        let pattern = Pattern::variable(Position::HIDDEN, ARGUMENTS, Mutability::Shared);
         let arm = Arm { lines: None, pattern, guard: None, body };
-        Ok(Expr::new(at, ExprKind::Match(Expr::new(at, ExprKind::Tuple(arguments.collect())), vec![arm])))
+        let tuple = Expr::new(at, ExprKind::Tuple(arguments.collect()));
+        Ok(Expr::new(at, ExprKind::Match(tuple, vec![arm])))
     }
 }
 
-/// Returns the name of the library's function that writes a value in a format, apart from its width.
+/// Returns the name of the library function that formats a value according to `spec`, ignoring any padding.
 fn formatter(spec: &str) -> &'static str {
-    match (spec.ends_with('?'), spec.contains('#')) {
-        (false, _) => "display",
-        (true, false) => "debug",
-        (true, true) => "debug_pretty",
+    if !spec.ends_with('?') {
+        "display"
+    } else if spec.contains('#') {
+        "debug_pretty"
+    } else {
+        "debug"
     }
 }
 
-/// Returns the code that writes the target of a reference in a format.
-fn formatted(value: Expr, spec: &str) -> Result<Expr> {
+/// Returns the code that formats `value`, which is a reference, according to `spec`.
+fn format_value(value: Expr, spec: &str) -> Result<Expr> {
     let at = value.at;
     if matches!(spec, "" | "?" | "#?") {
         return Ok(Expr::library_call(at, formatter(spec), vec![value]));
@@ -168,12 +190,17 @@ fn formatted(value: Expr, spec: &str) -> Result<Expr> {
     let Some(Padding { fill, align, width, radix }) = Padding::parse(spec) else {
         return Err(at.not_covered(&format!("the format `{{:{spec}}}`")));
     };
-    let mut arguments = vec![value, Expr::new(at, ExprKind::Integer(width.into(), Some(Integer::Usize)))];
-    arguments.extend([fill, align, radix].map(|sign| Expr::new(at, ExprKind::Char(sign))));
+    let arguments = vec![
+        value,
+        Expr::new(at, ExprKind::Integer(width.into(), Some(Integer::Usize))),
+        Expr::new(at, ExprKind::Char(fill)),
+        Expr::new(at, ExprKind::Char(align)),
+        Expr::new(at, ExprKind::Char(radix)),
+    ];
     Ok(Expr::library_call(at, "padded", arguments))
 }
 
-/// A format such as `*^8` or `02x`. A part that is left out is a space.
+/// A spec such as `*^8` or `02x`, as the library's `padded` takes it. A space stands for an omitted character.
 struct Padding {
     fill: char,
     /// `<`, `^`, `>`, or `0` for zeros after the sign.
@@ -185,8 +212,8 @@ struct Padding {
 
 impl Padding {
     fn parse(spec: &str) -> Option<Self> {
-        let signs: Vec<char> = spec.chars().collect();
-        let (fill, mut align, rest) = match signs[..] {
+        let characters: Vec<char> = spec.chars().collect();
+        let (fill, mut align, rest) = match characters[..] {
             [fill, align @ ('<' | '^' | '>'), ref rest @ ..] => (fill, align, rest),
             [align @ ('<' | '^' | '>'), ref rest @ ..] => (' ', align, rest),
             ref rest => (' ', ' ', rest),
@@ -198,9 +225,11 @@ impl Padding {
         if digits.first() == Some(&'0') {
             align = '0';
         }
+
         let mut width: u16 = 0;
         for digit in digits {
-            width = width.checked_mul(10)?.checked_add(digit.to_digit(10)?.try_into().ok()?)?;
+            let digit = u16::try_from(digit.to_digit(10)?).ok()?;
+            width = width.checked_mul(10)?.checked_add(digit)?;
         }
         Some(Self { fill, align, width, radix })
     }

@@ -1,42 +1,49 @@
-//! The grammar of functions and constants.
+//! Parses functions and constants.
+//!
+//! A constant is represented as a [`Function`] without parameters, whose body is the constant's value.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use super::parser::Parser;
-use super::{Function, FunctionKind, Impl, ImplKind, Origin, Pattern, Type, TypeKind};
+use super::{FileOrigin, Function, FunctionKind, Impl, ImplKind, Pattern, Type, TypeKind};
 use crate::error::Result;
 
 impl Parser<'_> {
-    /// Parses a function or a constant. A `static` that can't change is a constant here.
-    pub(super) fn function(&mut self, owner: Option<&Arc<Impl>>, is_public: bool) -> Result<()> {
-        let is_constant = (self.eat("const") || self.eat("static")) && !self.is_at("fn");
+    /// Parses a `fn`, a `const` or an immutable `static`, and adds it to the file. `owner` is the enclosing `impl` or
+    /// trait.
+    pub(super) fn parse_function(&mut self, owner: Option<&Arc<Impl>>, is_public: bool) -> Result<()> {
+        let has_const_or_static = self.eat("const") || self.eat("static");
+        let is_constant = has_const_or_static && !self.is_at("fn");
         if !is_constant {
             self.expect("fn")?;
         }
         if self.is_at("mut") {
-            return Err(self.at().not_covered("`static mut`"));
+            return Err(self.position().not_covered("`static mut`"));
         }
-        let at = self.at();
+
+        let at = self.position();
         let mut function = Function {
             at,
             module: self.module,
-            name: self.name()?,
+            name: self.parse_name()?,
             is_public,
             describes: false,
             kind: FunctionKind::Plain,
             owner: owner.cloned(),
-            generics: self.generics(owner.map(|owner| owner.generics.clone()).unwrap_or_default())?,
+            generics: self.parse_generics(owner.map(|owner| owner.generics.clone()).unwrap_or_default())?,
             parameters: Vec::new(),
             result: Type::new(at, TypeKind::Tuple(Vec::new())),
             body: None,
         };
         if is_constant {
-            self.constant_type(&mut function)?;
+            self.parse_constant_type(&mut function)?;
         } else {
-            self.signature(&mut function)?;
+            self.parse_signature(&mut function)?;
         }
-        self.function_body(&mut function)?;
+        self.parse_function_body(&mut function)?;
+
+        // During code completion, a gap token stands for the rest of the outermost function, which is now complete.
         if self.depth == 0 && self.is_at_gap() {
             self.index += 1;
         }
@@ -44,73 +51,80 @@ impl Parser<'_> {
         Ok(())
     }
 
-    fn constant_type(&mut self, function: &mut Function) -> Result<()> {
-        // A pattern would take it for a new variable.
+    fn parse_constant_type(&mut self, function: &mut Function) -> Result<()> {
+        // In a pattern, the parser would mistake a lowercase constant for a new variable.
         if !function.name.starts_with(char::is_uppercase) {
             return Err(function.at.not_covered("a constant whose name doesn't begin with a capital"));
         }
         function.kind = FunctionKind::Constant;
         self.expect(":")?;
-        function.result = self.ty()?;
+        function.result = self.parse_type()?;
         Ok(())
     }
 
-    fn function_body(&mut self, function: &mut Function) -> Result<()> {
+    fn parse_function_body(&mut self, function: &mut Function) -> Result<()> {
         let is_in_trait = function.owner.as_ref().is_some_and(|owner| matches!(owner.kind, ImplKind::Trait { .. }));
-        if (is_in_trait || self.file.origin == Origin::Library) && self.eat(";") {
+        // The library declares its built-in functions without a body.
+        let is_body_optional = is_in_trait || self.file.origin == FileOrigin::Library;
+        if is_body_optional && self.eat(";") {
             return Ok(());
         }
+
         if function.kind == FunctionKind::Constant {
             self.expect("=")?;
-            function.body = Some(self.expression()?);
+            function.body = Some(self.parse_expr()?);
             return self.expect(";");
         }
-        function.body = Some(self.block()?);
+        function.body = Some(self.parse_block()?);
         Ok(())
     }
 
-    fn signature(&mut self, function: &mut Function) -> Result<()> {
+    /// Parses the parameters, the return type and the `where` clause.
+    fn parse_signature(&mut self, function: &mut Function) -> Result<()> {
         self.expect("(")?;
-        if let Some((pattern, mut ty)) = self.receiver() {
+        if let Some((pattern, mut ty)) = self.parse_receiver() {
             if self.eat(":") {
-                ty = self.ty()?;
+                ty = self.parse_type()?;
             }
             if ty.name() == Some("Box") {
                 return Err(ty.at.not_covered("a `self` in a `Box`"));
             }
             function.kind = FunctionKind::Method;
             function.parameters.push((pattern, ty));
-            self.comma(')')?;
+            self.expect_comma(')')?;
         }
+
+        // Lend the generics to the type parser, which adds a type parameter for each `impl Trait`.
         self.generics = Some(core::mem::take(&mut function.generics));
         while !self.eat(")") {
-            self.inner_attributes()?;
-            let pattern = self.alternative()?;
+            self.parse_non_item_attributes()?;
+            let pattern = self.parse_single_pattern()?;
             self.expect(":")?;
-            function.parameters.push((pattern, self.ty()?));
-            self.comma(')')?;
+            function.parameters.push((pattern, self.parse_type()?));
+            self.expect_comma(')')?;
         }
         function.generics = self.generics.take().unwrap_or_default();
+
         if self.eat("->") {
-            function.result = self.ty()?;
+            function.result = self.parse_type()?;
         }
-        self.where_clause(&mut function.generics)
+        self.parse_where_clause(&mut function.generics)
     }
 
-    /// Parses `self` as a parameter, if it is there.
-    fn receiver(&mut self) -> Option<(Pattern, Type)> {
+    /// Parses `self`, `mut self`, `&self` or `&mut self`. Consumes nothing if the next parameter is something else.
+    fn parse_receiver(&mut self) -> Option<(Pattern, Type)> {
         let start = self.index;
-        let at = self.at();
+        let at = self.position();
         let mut ty = Type::named(at, "Self");
         if self.eat("&") {
-            self.lifetime();
-            ty = Type::new(at, TypeKind::Reference(self.mutability(), ty));
+            self.eat_lifetime();
+            ty = Type::new(at, TypeKind::Reference(self.parse_mutability(), ty));
         }
-        let is_mutable = self.eat("mut");
+        let mutability = self.parse_mutability();
         if !self.eat("self") {
             self.index = start;
             return None;
         }
-        Some((Pattern::variable(at, "self", is_mutable), ty))
+        Some((Pattern::variable(at, "self", mutability), ty))
     }
 }

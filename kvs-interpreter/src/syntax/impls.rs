@@ -1,65 +1,75 @@
-//! The grammar of `impl` blocks and traits.
+//! Parses `impl` blocks and traits.
+//!
+//! The traits `Process` and `Crdt` of `kvs-zoo` get special handling, because the simulator calls into user code
+//! through them. Their types are *exported* as aliases such as `Process::Message`, so that the interpreter's library
+//! can name them, and methods that the interpreter never runs are skipped.
 
 use alloc::sync::Arc;
 
-use super::lexer::Kind;
+use super::lexer::TokenKind;
 use super::parser::Parser;
-use super::{Alias, Generics, Impl, ImplKind, Origin, Path, ROOT, Root, Type, TypeKind};
+use super::{Alias, FileOrigin, Generics, Impl, ImplKind, Path, PathRoot, Type, TypeKind};
 use crate::error::Result;
 
-/// The zoo's traits that only compiled code can implement.
+/// The traits of `kvs-zoo` that only compiled code can implement.
 const COMPILED_TRAITS: [&str; 3] = ["Payload", "Router", "StateMachine"];
 
-/// The meaning of a method for the interpreter.
+/// How the interpreter uses a method.
 #[derive(PartialEq, Eq)]
-enum Treatment {
-    Runs,
-    /// See [`Function::describes`](super::Function::describes).
-    Describes,
-    /// Only compiled code calls it.
+enum MethodUse {
+    /// An ordinary method, which is interpreted.
+    Interpreted,
+    /// The method only describes or checks a server; see [`Function::describes`](super::Function::describes).
+    Descriptive,
+    /// Only compiled code calls the method, so it is skipped.
     Unused,
+    /// The method is in an `impl Process` or an `impl Crdt`, but the interpreter doesn't know it.
     NotCovered,
 }
 
-fn treatment(method: &str, kind: &ImplKind) -> Treatment {
+fn classify_method(method: &str, kind: &ImplKind) -> MethodUse {
     match (kind, method) {
         (ImplKind::Entry("Process"), "status" | "values" | "actions" | "describe" | "describe_timer")
-        | (ImplKind::Entry("Crdt") | ImplKind::Inherent, "invariant") => Treatment::Describes,
-        (ImplKind::Entry("Crdt"), "random_update") => Treatment::Unused,
+        | (ImplKind::Entry("Crdt") | ImplKind::Inherent, "invariant") => MethodUse::Descriptive,
+        (ImplKind::Entry("Crdt"), "random_update") => MethodUse::Unused,
         (ImplKind::Entry("Process"), "boot" | "on_request" | "on_message" | "on_timer")
         | (ImplKind::Entry("Crdt"), "update" | "reading" | "check_updates")
-        | (ImplKind::Inherent | ImplKind::Of(_) | ImplKind::Trait { .. }, _) => Treatment::Runs,
-        (ImplKind::Entry(_), _) => Treatment::NotCovered,
+        | (ImplKind::Inherent | ImplKind::OfTrait(_) | ImplKind::Trait { .. }, _) => MethodUse::Interpreted,
+        (ImplKind::Entry(_), _) => MethodUse::NotCovered,
     }
 }
 
 impl Parser<'_> {
-    pub(super) fn trait_block(&mut self, is_public: bool) -> Result<()> {
+    /// Parses `trait Name<A> { … }`, and represents it like `impl<Self: Name<A>, A> Self { … }`.
+    pub(super) fn parse_trait(&mut self, is_public: bool) -> Result<()> {
         self.expect("trait")?;
-        let at = self.at();
-        let name = self.name()?;
+        let at = self.position();
+        let name = self.parse_name()?;
         let ty = Type::named(at, "Self");
-        let mut generics = self.generics(Generics { names: vec!["Self".into()], ..Generics::default() })?;
-        // The checker fills in `Self`, as the traits of `std` need it.
+        let mut generics = self.parse_generics(Generics { names: vec!["Self".into()], ..Generics::default() })?;
+        // The checker assumes `Self` for an omitted trait argument, which is what traits such as `Add<Rhs = Self>`
+        // need.
         if generics.defaults.iter().any(|default| default.name() != Some("Self")) {
             return Err(at.not_covered("another default than `Self` for a parameter of a trait"));
         }
-        let mut path = Path::new(Root::Here, &name);
+
+        let mut path = Path::new(PathRoot::Here, &name);
         path.last.arguments = generics.names[1..].iter().map(|parameter| Type::named(at, parameter)).collect();
         generics.bounds.push((ty.clone(), Type::new(at, TypeKind::Path(path))));
-        // A generic function is checked with the types of each call, so it needs no promise of supertraits.
+
+        // Supertraits can be ignored, because generic code is only checked with concrete types.
         if self.eat(":") {
-            self.bounds()?;
+            self.parse_bounds()?;
         }
-        self.where_clause(&mut generics)?;
-        self.members(Impl { at, generics, ty, kind: ImplKind::Trait { name, module: self.module, is_public } })
+        self.parse_where_clause(&mut generics)?;
+        self.parse_members(Impl { at, generics, ty, kind: ImplKind::Trait { name, module: self.module, is_public } })
     }
 
-    pub(super) fn impl_block(&mut self) -> Result<()> {
+    pub(super) fn parse_impl(&mut self) -> Result<()> {
         let start = self.index;
         let at = self.advance().at;
-        let mut generics = self.generics(Generics::default())?;
-        let mut types = vec![self.ty()?];
+        let mut generics = self.parse_generics(Generics::default())?;
+        let mut types = vec![self.parse_type()?];
         let mut of_trait = None;
         if self.eat("for") {
             let TypeKind::Path(path) = *types.remove(0).kind else {
@@ -70,28 +80,33 @@ impl Parser<'_> {
                 return Ok(());
             }
             of_trait = Some(path);
-            types.push(self.ty()?);
+            types.push(self.parse_type()?);
         }
-        // The library writes one block for several types as `impl A | B`.
-        while self.file.origin == Origin::Library && self.eat("|") {
-            types.push(self.ty()?);
+
+        // The library can share a block among several types, as in `impl A | B`. The members are parsed once per type.
+        while self.file.origin == FileOrigin::Library && self.eat("|") {
+            types.push(self.parse_type()?);
         }
-        self.where_clause(&mut generics)?;
+        self.parse_where_clause(&mut generics)?;
         let first_member = self.index;
         for ty in types {
             self.index = first_member;
-            self.members(Impl { at, generics: generics.clone(), ty, kind: self.impl_kind(of_trait.as_ref()) })?;
+            self.parse_members(Impl { at, generics: generics.clone(), ty, kind: self.impl_kind(of_trait.as_ref()) })?;
         }
         Ok(())
     }
 
     fn impl_kind(&self, of_trait: Option<&Path>) -> ImplKind {
         let Some(path) = of_trait else { return ImplKind::Inherent };
-        self.zoo_trait(path, &["Process", "Crdt"]).map_or_else(|| ImplKind::Of(path.clone()), ImplKind::Entry)
+        match self.zoo_trait(path, &["Process", "Crdt"]) {
+            Some(name) => ImplKind::Entry(name),
+            None => ImplKind::OfTrait(path.clone()),
+        }
     }
 
-    /// Returns that one of these traits of the zoo which a path names. The parser has to know, because it skips what
-    /// only compiled code can run.
+    /// If `path` refers to a trait of `kvs-zoo` that is listed in `names`, returns that name.
+    ///
+    /// This can't wait for name resolution, because the parser has to skip code that the interpreter doesn't support.
     fn zoo_trait(&self, path: &Path, names: &[&'static str]) -> Option<&'static str> {
         let written = &path.last.name;
         let import = self.file.imports.iter().rfind(|import| import.name.as_ref() == Some(written));
@@ -100,36 +115,41 @@ impl Parser<'_> {
             _ => (path.modules.first(), written),
         };
         let name = *names.iter().find(|name| *name == last)?;
-        let is_hidden = self.tokens.windows(2).any(|pair| pair[0].text == "trait" && pair[1].text == name);
-        (!is_hidden || first.is_some_and(|first| first == "kvs_zoo")).then_some(name)
+
+        // The file may define its own trait with the same name.
+        let is_shadowed = self.tokens.windows(2).any(|pair| pair[0].text == "trait" && pair[1].text == name);
+        let is_qualified = first.is_some_and(|first| first == "kvs_zoo");
+        (is_qualified || !is_shadowed).then_some(name)
     }
 
-    /// Parses the braces of an `impl` or a trait.
-    fn members(&mut self, block: Impl) -> Result<()> {
+    /// Parses the body of an `impl` or a trait, including its braces.
+    fn parse_members(&mut self, block: Impl) -> Result<()> {
         let block = Arc::new(block);
         self.file.impls.push(block.clone());
         self.export_type(&block, "Self", block.ty.clone());
+
         self.expect("{")?;
         while !self.eat("}") {
-            // Skipping an item takes no token at the end of the text, so this loop would never end.
-            if self.peek().kind == Kind::End {
+            // Skipping an item makes no progress at the end of the file, so without this check the loop might never
+            // end.
+            if self.peek().kind == TokenKind::Eof {
                 return Err(self.expected("`}`"));
             }
-            let attributes = self.attributes()?;
-            if self.is_at("}") || self.skip_if_off(&attributes)? {
+            let attributes = self.parse_attributes()?;
+            if self.is_at("}") || self.skip_if_disabled(&attributes)? {
                 continue;
             }
             if self.is_at("type") {
-                self.associated_type(&block)?;
+                self.parse_associated_type(&block)?;
             } else {
-                self.method(&block, attributes.is_public)?;
+                self.parse_method(&block, attributes.is_public)?;
             }
         }
         Ok(())
     }
 
-    fn associated_type(&mut self, block: &Arc<Impl>) -> Result<()> {
-        self.alias(Some(block))?;
+    fn parse_associated_type(&mut self, block: &Arc<Impl>) -> Result<()> {
+        self.parse_alias(Some(block))?;
         if let Some(Alias { name, ty, .. }) = self.file.aliases.last() {
             self.export_type(block, &name.clone(), ty.clone());
         }
@@ -145,7 +165,8 @@ impl Parser<'_> {
         }
     }
 
-    /// If the `impl Process` has type parameters, lets the result of the function `server` choose them.
+    /// Exports `Process::Self` for a generic `impl Process`. The concrete type is taken from the return type of
+    /// `fn server`.
     pub(super) fn export_generic_process(&mut self) {
         let is_exported = self.file.aliases.iter().any(|alias| alias.name == "Process::Self");
         if !is_exported
@@ -157,40 +178,29 @@ impl Parser<'_> {
         }
     }
 
-    fn method(&mut self, block: &Arc<Impl>, is_public: bool) -> Result<()> {
+    fn parse_method(&mut self, block: &Arc<Impl>, is_public: bool) -> Result<()> {
         let start = self.index;
-        let name = self.ahead(1).text;
-        match treatment(name, &block.kind) {
-            Treatment::Runs => self.function(Some(block), is_public)?,
-            Treatment::Describes => {
+        let name = self.look_ahead(1).text;
+        match classify_method(name, &block.kind) {
+            MethodUse::Interpreted => self.parse_function(Some(block), is_public)?,
+            MethodUse::Descriptive => {
                 let first = self.file.functions.len();
-                self.function(Some(block), is_public)?;
+                self.parse_function(Some(block), is_public)?;
+                // Mark the functions nested in the method, too.
                 for function in &mut self.file.functions[first..] {
                     function.describes = true;
                 }
-                self.note_fixed(start);
+                self.record_fixed_item(start);
             }
-            Treatment::Unused => {
+            MethodUse::Unused => {
                 self.skip_to_end_of_item();
-                self.note_fixed(start);
+                self.record_fixed_item(start);
             }
-            Treatment::NotCovered => {
+            MethodUse::NotCovered => {
                 let why = format!("method `{name}` is not a member of this trait, or the interpreter doesn't cover it");
-                self.skip_item(start, self.at().error(why));
+                self.skip_item(start, self.position().error(why));
             }
         }
         Ok(())
-    }
-}
-
-impl Alias {
-    /// Whether it is in an `impl Process` or an `impl Crdt`.
-    pub(crate) fn is_in_entry(&self) -> bool {
-        self.owner.as_ref().is_some_and(|block| matches!(block.kind, ImplKind::Entry(_)))
-    }
-
-    /// Returns an alias with a name such as `Process::Message`.
-    pub(super) fn exported(name: &str, ty: Type) -> Self {
-        Self { at: ty.at, module: ROOT, name: name.into(), owner: None, generics: Generics::default(), ty }
     }
 }

@@ -1,12 +1,17 @@
-//! Splits a text into tokens, and checks that its brackets match.
+//! Splits source code into tokens, and checks that its brackets match.
+//!
+//! Tokens borrow their text from the source; literals are unescaped later, by the parser. Whitespace and comments are
+//! dropped. Brackets are checked before parsing, so that the error can point at the likely culprit, and not at the
+//! place where the parser gets stuck.
 
 use alloc::vec::Vec;
 
-use super::Origin;
-use crate::error::{Position, Result};
+use super::FileOrigin;
+use crate::error::{Error, Position, Result};
 
-/// The longest text, in bytes: four times the longest listing.
+/// The maximum size of a file in bytes, about four times the size of the book's longest listing.
 const LENGTH_MAX: usize = 64 * 1024;
+/// The maximum length of an identifier or a number, in bytes.
 const WORD_MAX: usize = 80;
 
 /// The operators of several characters, longest first.
@@ -16,39 +21,42 @@ const OPERATORS: [&str; 23] = [
 ];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(super) enum TokenKind {
+    /// An identifier or a keyword.
     Word,
     Number,
     Char,
-    Text,
+    Str,
     Lifetime,
-    /// Each character of an operator is a token, because `>>` can also close two lists. Its text is the longest
-    /// operator that begins with it.
-    Sign,
-    End,
+    /// A punctuation character. Each character of an operator gets its own token, because `>>` can also close two lists
+    /// of generics. The token's text is the longest operator that starts there, so `>>` yields `>>` and then `>`.
+    Punct,
+    Eof,
 }
 
 #[derive(Clone, Copy)]
 pub(super) struct Token<'a> {
-    pub(super) kind: Kind,
+    pub(super) kind: TokenKind,
     pub(super) text: &'a str,
     pub(super) at: Position,
 }
 
-/// Returns the tokens, of which the last is the end.
-pub(super) fn tokens(text: &str, origin: Origin) -> Result<Vec<Token<'_>>> {
-    let tokens = split(text, origin)?;
+/// Splits `text` into tokens, ending with [`TokenKind::Eof`]. Fails on an invalid token or an unmatched bracket.
+pub(super) fn tokenize(text: &str, origin: FileOrigin) -> Result<Vec<Token<'_>>> {
+    let tokens = tokenize_unbalanced(text, origin)?;
     check_brackets(&tokens)?;
     Ok(tokens)
 }
 
-/// Returns the [`tokens`], whether or not their brackets match.
-pub(super) fn split(text: &str, origin: Origin) -> Result<Vec<Token<'_>>> {
+/// Like [`tokenize`], but accepts unmatched brackets.
+pub(super) fn tokenize_unbalanced(text: &str, origin: FileOrigin) -> Result<Vec<Token<'_>>> {
     if text.len() > LENGTH_MAX {
         return Err(Position::START.not_covered("a file of more than 64 KB"));
     }
-    let (mut tokens, mut rest) = (Vec::new(), text);
-    let mut at = if origin == Origin::Reader { Position::START } else { Position::HIDDEN };
+
+    let mut tokens = Vec::new();
+    let mut rest = text;
+    let mut at = if origin == FileOrigin::Reader { Position::START } else { Position::HIDDEN };
     while let Some(first) = rest.chars().next() {
         let length = if first.is_whitespace() {
             first.len_utf8()
@@ -57,68 +65,73 @@ pub(super) fn split(text: &str, origin: Origin) -> Result<Vec<Token<'_>>> {
         } else if rest.starts_with("/*") {
             comment_length(rest).ok_or_else(|| at.error("this comment has no `*/`"))?
         } else {
-            let (kind, length) = token(first, rest, at)?;
+            let (kind, length) = scan_token(first, rest, at)?;
             tokens.push(Token { kind, text: &rest[..length], at });
-            if kind == Kind::Sign { 1 } else { length }
+            if kind == TokenKind::Punct { 1 } else { length }
         };
-        if origin == Origin::Reader {
-            at = after(at, &rest[..length]);
+        if origin == FileOrigin::Reader {
+            at = position_after(at, &rest[..length]);
         }
         rest = &rest[length..];
     }
-    tokens.push(Token { kind: Kind::End, text: "", at });
+    tokens.push(Token { kind: TokenKind::Eof, text: "", at });
     Ok(tokens)
 }
 
-/// Returns the place after a text that begins at `at`.
-pub(crate) fn after(mut at: Position, text: &str) -> Position {
-    for sign in text.chars() {
+/// Returns the position just past `text`, if `text` starts at `at`.
+pub(crate) fn position_after(mut at: Position, text: &str) -> Position {
+    for character in text.chars() {
         at.column += 1;
-        if sign == '\n' {
+        if character == '\n' {
             at = Position { line: at.line + 1, column: 1 };
         }
     }
     at
 }
 
-fn token(first: char, text: &str, at: Position) -> Result<(Kind, usize)> {
+/// Returns the kind and the length in bytes of the token at the start of `text`, whose first character is `first`.
+fn scan_token(first: char, text: &str, at: Position) -> Result<(TokenKind, usize)> {
     let word = word_length(text);
     if word > WORD_MAX {
         return Err(at.not_covered("a name that is so long"));
     }
+
+    // A word can also be the prefix of a literal, as in `b"…"`, so the character after it matters.
     let (prefix, rest) = text.split_at(word);
     let unclosed = || at.error("this string has no closing `\"`");
     match (prefix, rest.chars().next()) {
-        ("" | "b", Some('"')) => Ok((Kind::Text, word + quoted_length(rest).ok_or_else(unclosed)?)),
+        ("" | "b", Some('"')) => Ok((TokenKind::Str, word + quoted_length(rest).ok_or_else(unclosed)?)),
         ("" | "b", Some('\'')) => {
-            let (kind, length) = apostrophe(rest).ok_or_else(|| at.error("unterminated character literal"))?;
+            let (kind, length) =
+                scan_lifetime_or_char(rest).ok_or_else(|| at.error("unterminated character literal"))?;
             Ok((kind, word + length))
         }
-        ("r", Some('#')) if word_length(&rest[1..]) > 0 => Ok((Kind::Word, "r#".len() + word_length(&rest[1..]))),
-        ("r" | "br", Some('"' | '#')) => Ok((Kind::Text, word + raw_length(rest).ok_or_else(unclosed)?)),
-        ("", Some('(' | ')' | '{' | '}' | ',' | ';')) => Ok((Kind::Sign, 1)),
+        ("r", Some('#')) if word_length(&rest[1..]) > 0 => Ok((TokenKind::Word, "r#".len() + word_length(&rest[1..]))),
+        ("r" | "br", Some('"' | '#')) => Ok((TokenKind::Str, word + raw_length(rest).ok_or_else(unclosed)?)),
+        ("", Some('(' | ')' | '{' | '}' | ',' | ';')) => Ok((TokenKind::Punct, 1)),
         ("", _) if first.is_ascii_punctuation() => {
-            Ok((Kind::Sign, OPERATORS.into_iter().find(|operator| text.starts_with(operator)).map_or(1, str::len)))
+            let operator = OPERATORS.into_iter().find(|operator| text.starts_with(operator));
+            Ok((TokenKind::Punct, operator.map_or(1, str::len)))
         }
         ("", _) => Err(at.error(format!("Rust has no sign `{first}`"))),
-        _ => Ok((if first.is_ascii_digit() { Kind::Number } else { Kind::Word }, word)),
+        _ => Ok((if first.is_ascii_digit() { TokenKind::Number } else { TokenKind::Word }, word)),
     }
 }
 
 fn word_length(text: &str) -> usize {
-    text.find(|sign: char| !sign.is_alphanumeric() && sign != '_').unwrap_or(text.len())
+    text.find(|character: char| !character.is_alphanumeric() && character != '_').unwrap_or(text.len())
 }
 
-/// Returns the kind and the length of the token at a `'`.
-fn apostrophe(text: &str) -> Option<(Kind, usize)> {
+/// Returns the kind and the length of a token that starts with `'`, or `None` if it is an unterminated literal.
+fn scan_lifetime_or_char(text: &str) -> Option<(TokenKind, usize)> {
     let length = 1 + word_length(&text[1..]);
     if length > 1 && !text[length..].starts_with('\'') {
-        return Some((Kind::Lifetime, length));
+        return Some((TokenKind::Lifetime, length));
     }
-    Some((Kind::Char, quoted_length(text)?))
+    Some((TokenKind::Char, quoted_length(text)?))
 }
 
-/// Returns the length of the literal at a `"` or a `'`.
+/// Returns the length of the string or character literal at the start of `text`, including its quotes.
 fn quoted_length(text: &str) -> Option<usize> {
     let bytes = text.as_bytes();
     let mut index = 1;
@@ -132,21 +145,92 @@ fn quoted_length(text: &str) -> Option<usize> {
 fn raw_length(text: &str) -> Option<usize> {
     let quoted = text.trim_start_matches('#');
     let hashes = &text[..text.len() - quoted.len()];
-    let end = ["\"", hashes].concat();
-    Some(2 * end.len() + quoted.strip_prefix('"')?.find(&end)?)
+    let delimiter = ["\"", hashes].concat();
+    let content_length = quoted.strip_prefix('"')?.find(&delimiter)?;
+    Some(content_length + 2 * delimiter.len())
 }
 
-/// Block comments nest.
+/// Returns the length of the block comment at the start of `text`, including any nested comments.
 fn comment_length(text: &str) -> Option<usize> {
-    let (mut index, mut depth) = (2, 1);
+    let mut index = "/*".len();
+    let mut depth = 1;
     while depth > 0 {
-        (index, depth) = match text.as_bytes().get(index..index + 2)? {
-            b"/*" => (index + 2, depth + 1),
-            b"*/" => (index + 2, depth - 1),
-            _ => (index + 1, depth),
-        };
+        match text.as_bytes().get(index..index + 2)? {
+            b"/*" => {
+                depth += 1;
+                index += 2;
+            }
+            b"*/" => {
+                depth -= 1;
+                index += 2;
+            }
+            _ => index += 1,
+        }
     }
     Some(index)
+}
+
+/// A bracket that hasn't been closed yet.
+struct OpenBracket<'a> {
+    token: &'a Token<'a>,
+    /// The column at which the bracket's line starts.
+    line_indent: u32,
+    /// The indentation of the statement's first line. After a multi-line condition, the `}` lines up with this column.
+    statement_indent: u32,
+}
+
+/// Checks that all brackets match.
+///
+/// If a brace is missing, all later braces pair up wrongly, and the mismatch only shows at the end. The error therefore
+/// blames the first pair of braces whose lines are indented differently, if there is such a pair.
+fn check_brackets(tokens: &[Token<'_>]) -> Result<()> {
+    let mut open = Vec::new();
+    let mut misaligned_pair = None;
+    let mut line_start = Position::HIDDEN;
+    let mut statement_indent = 1;
+    let mut starts_statement = true;
+    for token in tokens {
+        if token.at.line != line_start.line {
+            line_start = token.at;
+        }
+        let line_indent = line_start.column;
+        if starts_statement {
+            statement_indent = line_indent;
+        }
+        starts_statement = matches!(token.text, ";" | "{" | "}");
+
+        match token.text {
+            "(" | "[" | "{" => open.push(OpenBracket { token, line_indent, statement_indent }),
+            ")" | "]" | "}" => {
+                let Some(opening) = open.pop() else {
+                    return Err(unopened_error(misaligned_pair.map_or(token, |(_, closing)| closing)));
+                };
+                let expected = partner(token.text);
+                if opening.token.text != expected {
+                    let closes_outer = open.iter().any(|outer| outer.token.text == expected);
+                    return Err(if closes_outer { unclosed_error(opening.token) } else { unopened_error(token) });
+                }
+                let is_aligned = line_indent == opening.line_indent || line_indent == opening.statement_indent;
+                if token.text == "}" && !is_aligned {
+                    misaligned_pair.get_or_insert((opening.token, token));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    match open.pop() {
+        Some(last) => Err(unclosed_error(misaligned_pair.map_or(last.token, |(opening, _)| opening))),
+        None => Ok(()),
+    }
+}
+
+fn unclosed_error(token: &Token<'_>) -> Error {
+    token.at.error(format!("this `{}` is never closed: add its `{}`", token.text, partner(token.text)))
+}
+
+fn unopened_error(token: &Token<'_>) -> Error {
+    token.at.error(format!("this `{}` closes nothing: remove it, or add its `{}`", token.text, partner(token.text)))
 }
 
 fn partner(bracket: &str) -> &'static str {
@@ -157,49 +241,5 @@ fn partner(bracket: &str) -> &'static str {
         "]" => "[",
         "{" => "}",
         _ => "{",
-    }
-}
-
-/// One missing brace lets all later ones close the wrong block. So the culprit is the first pair whose lines are
-/// indented differently. After a condition of several lines, the `}` is indented like the first of them.
-fn check_brackets(tokens: &[Token<'_>]) -> Result<()> {
-    let unclosed = |token: &Token<'_>| {
-        token.at.error(format!("this `{}` is never closed: add its `{}`", token.text, partner(token.text)))
-    };
-    let unopened = |token: &Token<'_>| {
-        token.at.error(format!("this `{}` closes nothing: remove it, or add its `{}`", token.text, partner(token.text)))
-    };
-    let mut open: Vec<(&Token<'_>, [u32; 2])> = Vec::new();
-    let (mut line_start, mut suspects) = (Position::HIDDEN, None);
-    let (mut statement_indent, mut previous) = (1, ";");
-    for token in tokens {
-        if token.at.line != line_start.line {
-            line_start = token.at;
-        }
-        if matches!(core::mem::replace(&mut previous, token.text), ";" | "{" | "}") {
-            statement_indent = line_start.column;
-        }
-        let partner = match token.text {
-            ")" | "]" | "}" => partner(token.text),
-            "(" | "[" | "{" => {
-                open.push((token, [line_start.column, statement_indent]));
-                continue;
-            }
-            _ => continue,
-        };
-        let Some((opening, indents)) = open.pop() else {
-            return Err(unopened(suspects.map_or(token, |(_, closing)| closing)));
-        };
-        if opening.text != partner {
-            let is_awaited = open.iter().any(|(outer, _)| outer.text == partner);
-            return Err(if is_awaited { unclosed(opening) } else { unopened(token) });
-        }
-        if partner == "{" && !indents.contains(&line_start.column) {
-            suspects.get_or_insert((opening, token));
-        }
-    }
-    match open.pop() {
-        Some((last, _)) => Err(unclosed(suspects.map_or(last, |(opening, _)| opening))),
-        None => Ok(()),
     }
 }

@@ -1,9 +1,12 @@
-//! Numbers, characters and strings (The Rust Reference, "Literals").
+//! Parses integer, character and string literals (The Rust Reference, "Literals").
+//!
+//! The lexer only finds where a literal ends. This module computes its value. A byte literal becomes a `u8`, and a byte
+//! string becomes a reference to an array. Floating-point numbers are unsupported.
 
 use alloc::string::String;
 use core::str::Chars;
 
-use super::lexer::{Kind, Token};
+use super::lexer::{Token, TokenKind};
 use super::parser::Parser;
 use super::{Expr, ExprKind};
 use crate::error::{Position, Result};
@@ -11,36 +14,41 @@ use crate::integer::Integer;
 
 impl Parser<'_> {
     pub(super) fn is_at_literal(&self) -> bool {
-        matches!(self.peek().kind, Kind::Number | Kind::Char | Kind::Text)
+        matches!(self.peek().kind, TokenKind::Number | TokenKind::Char | TokenKind::Str)
     }
 
-    pub(super) fn literal(&mut self) -> Result<Expr> {
+    /// Parses a literal. A number may have a leading `-`, as it does in a pattern.
+    pub(super) fn parse_literal(&mut self) -> Result<Expr> {
         let sign = if self.eat("-") { -1 } else { 1 };
         let Token { kind, text, at } = self.advance();
         let byte = |code: char| Expr::new(at, ExprKind::Integer(u32::from(code).into(), Some(Integer::U8)));
         let is_bytes = text.starts_with('b');
         match kind {
-            Kind::Text if is_bytes => {
+            TokenKind::Str if is_bytes => {
                 let bytes = unescape(text, at)?.chars().map(byte).collect();
                 Ok(Expr::new(at, ExprKind::Array(bytes)).borrowed())
             }
-            Kind::Text => Ok(Expr::new(at, ExprKind::Text(unescape(text, at)?))),
-            Kind::Char => match unescape(text, at)?.parse() {
+            TokenKind::Str => Ok(Expr::new(at, ExprKind::Text(unescape(text, at)?))),
+            TokenKind::Char => match unescape(text, at)?.parse() {
                 Ok(code) if is_bytes => Ok(byte(code)),
                 Ok(code) => Ok(Expr::new(at, ExprKind::Char(code))),
                 Err(_) => Err(at.error("character literal may only contain one codepoint; a string needs `\"`")),
             },
-            _ => self.integer(text, sign, at),
+            _ => self.parse_integer(text, sign, at),
         }
     }
 
-    fn integer(&self, text: &str, sign: i128, at: Position) -> Result<Expr> {
-        // In `pair.0.1` and `1.max(2)`, the dot belongs to no number.
-        let has_fraction = self.is_at(".") && self.ahead(1).kind != Kind::Word;
+    /// Evaluates the number token `text`, which has just been consumed. `sign` is 1 or -1.
+    fn parse_integer(&self, text: &str, sign: i128, at: Position) -> Result<Expr> {
+        // A dot before a word starts a method call, as in `1.max(2)`.
+        let has_fraction = self.is_at(".") && self.look_ahead(1).kind != TokenKind::Word;
         let text = text.replace('_', "");
-        if has_fraction || (text.contains(['e', 'f']) && !text.contains(['x', 'z'])) {
+        // `1e3` and `1f32` are floats, but the same letters also occur in `0xef` and `1usize`.
+        let has_float_letter = text.contains(['e', 'f']) && !text.contains(['x', 'z']);
+        if has_fraction || has_float_letter {
             return Err(at.not_covered("floating-point numbers"));
         }
+
         let (digits, suffix) = text.split_at(text.find(['u', 'i']).unwrap_or(text.len()));
         let number = match digits.split_at_checked(2) {
             Some(("0x", digits)) => i128::from_str_radix(digits, 16),
@@ -57,13 +65,17 @@ impl Parser<'_> {
     }
 
     /// Parses a string literal, and returns its content.
-    pub(super) fn text(&mut self) -> Result<String> {
-        let at = self.at();
-        if self.peek().kind == Kind::Text { unescape(self.advance().text, at) } else { Err(self.expected("a string")) }
+    pub(super) fn parse_string(&mut self) -> Result<String> {
+        let at = self.position();
+        if self.peek().kind == TokenKind::Str {
+            unescape(self.advance().text, at)
+        } else {
+            Err(self.expected("a string"))
+        }
     }
 }
 
-/// Returns the content of a literal in quotes. A byte becomes the character with its number.
+/// Strips the quotes from a literal, and resolves its escapes. In a byte string, `\xFF` becomes the character U+00FF.
 fn unescape(literal: &str, at: Position) -> Result<String> {
     let literal = literal.strip_prefix('b').unwrap_or(literal);
     let quoted = literal.trim_start_matches('r').trim_matches('#');
@@ -71,29 +83,30 @@ fn unescape(literal: &str, at: Position) -> Result<String> {
     if literal.starts_with('r') {
         return Ok(content.into());
     }
+
     let mut text = String::new();
     let mut rest = content.chars();
-    while let Some(sign) = rest.next() {
-        if sign != '\\' {
-            text.push(sign);
+    while let Some(character) = rest.next() {
+        if character != '\\' {
+            text.push(character);
         } else if rest.as_str().starts_with(['\n', '\r']) {
-            // The string goes on after the indentation of the next line.
+            // A backslash at the end of a line skips the line break and the indentation after it.
             rest = rest.as_str().trim_start_matches([' ', '\t', '\n', '\r']).chars();
         } else {
-            text.push(escape(&mut rest).ok_or_else(|| at.error("unknown character escape"))?);
+            text.push(parse_escape(&mut rest).ok_or_else(|| at.error("unknown character escape"))?);
         }
     }
     Ok(text)
 }
 
-/// Takes what follows a backslash, and returns the character that it stands for.
-fn escape(rest: &mut Chars<'_>) -> Option<char> {
+/// Consumes an escape sequence after its backslash, and returns the character that it stands for.
+fn parse_escape(rest: &mut Chars<'_>) -> Option<char> {
     let (digits, after) = match rest.next()? {
         'n' => return Some('\n'),
         'r' => return Some('\r'),
         't' => return Some('\t'),
         '0' => return Some('\0'),
-        sign @ ('\\' | '"' | '\'') => return Some(sign),
+        character @ ('\\' | '"' | '\'') => return Some(character),
         'x' => rest.as_str().split_at_checked(2)?,
         'u' => rest.as_str().strip_prefix('{')?.split_once('}')?,
         _ => return None,

@@ -1,19 +1,24 @@
-//! Expands the macros of the standard library.
+//! Expands the macros of the standard library while parsing.
+//!
+//! There is no general macro system. Each supported macro has a function that parses its arguments, and builds an
+//! ordinary expression from them. These functions start after the opening bracket, and consume the `closing` one. `at`
+//! is the position of the macro's name, which the generated code inherits.
 
 use alloc::string::String;
 use alloc::vec::Vec;
 
 use super::parser::Parser;
-use super::{Arm, Expr, ExprKind, Operator, Pattern, PatternKind, Segment};
+use super::{Arm, Expr, ExprKind, Mutability, Operator, PathSegment, Pattern, PatternKind};
 use crate::error::{Position, Result};
-use crate::value::Comparison;
+use crate::operator::Comparison;
 
-/// The variable with both sides of an `assert_eq!`. No reader can write this name.
+/// The generated variable that holds both sides of an `assert_eq!`. The space keeps it from clashing with a user's
+/// variable.
 const SIDES: &str = "compared values";
 
 impl Parser<'_> {
-    /// Parses what follows `name!`.
-    pub(super) fn expand(&mut self, name: &str, at: Position) -> Result<Expr> {
+    /// Parses the bracketed arguments after `name!`, and returns the expansion.
+    pub(super) fn expand_macro(&mut self, name: &str, at: Position) -> Result<Expr> {
         let closing = match self.peek().text {
             "(" => ')',
             "[" => ']',
@@ -21,45 +26,53 @@ impl Parser<'_> {
             _ => return Err(self.expected("`(`")),
         };
         self.advance();
-        // As in a debug build, debug assertions count.
+
+        // The interpreter acts like a debug build, so `debug_assert!` is the same as `assert!`.
         match name.strip_prefix("debug_").unwrap_or(name) {
-            "vec" => self.vec(at, closing),
-            "matches" => self.matches(at, closing),
-            "format" => self.format(at, closing, ""),
-            "write" => self.write(at, closing, ""),
-            "writeln" => self.write(at, closing, "\n"),
+            "vec" => self.expand_vec(at, closing),
+            "matches" => self.expand_matches(at, closing),
+            "format" => self.expand_format(at, closing, ""),
+            "write" => self.expand_write(at, closing, ""),
+            "writeln" => self.expand_write(at, closing, "\n"),
             "panic" | "unreachable" | "todo" | "unimplemented" => {
-                self.panic(vec![Expr::string(at, &format!("it reaches `{name}!`"))], at, closing)
+                self.expand_panic(vec![Expr::string(at, &format!("it reaches `{name}!`"))], at, closing)
             }
-            "assert" => self.assertion(at, closing),
-            "assert_eq" => self.comparing_assertion(Comparison::Eq, at, closing),
-            "assert_ne" => self.comparing_assertion(Comparison::Ne, at, closing),
-            // Only a trace shows their output.
-            "dbg" => self.dbg(at, closing),
-            "print" | "println" | "eprint" | "eprintln" | "note" => self.print(at, closing),
+            "assert" => self.expand_assert(at, closing),
+            "assert_eq" => self.expand_assert_cmp(Comparison::Eq, at, closing),
+            "assert_ne" => self.expand_assert_cmp(Comparison::Ne, at, closing),
+            // The output of these macros only appears beside the code in the editor.
+            "dbg" => self.expand_dbg(at, closing),
+            "print" | "println" | "eprint" | "eprintln" | "note" => self.expand_print(at, closing),
             _ => Err(at.not_covered(&format!("the macro `{name}!`"))),
         }
     }
 
-    fn vec(&mut self, at: Position, closing: char) -> Result<Expr> {
-        let array = self.array(at, closing)?;
+    fn expand_vec(&mut self, at: Position, closing: char) -> Result<Expr> {
+        let array = self.parse_array(at, closing)?;
         Ok(match *array.kind {
             ExprKind::Repeat(item, count) => Expr::library_call(at, "repeated", vec![item, count]),
             items => Expr::library_call(at, "new_vec", vec![Expr::new(at, items)]),
         })
     }
 
-    fn write(&mut self, at: Position, closing: char, line_end: &str) -> Result<Expr> {
-        let output = self.expression()?;
-        self.comma(closing)?;
-        let text = self.format(at, closing, line_end)?.borrowed();
-        Ok(Expr::new(at, ExprKind::Method(output, Segment::new(at, "write_str"), vec![text])))
+    /// Expands `write!(output, …)` to `output.write_str(&format!(…))`.
+    fn expand_write(&mut self, at: Position, closing: char, line_end: &str) -> Result<Expr> {
+        let output = self.parse_expr()?;
+        self.expect_comma(closing)?;
+        let text = self.expand_format(at, closing, line_end)?.borrowed();
+        Ok(Expr::new(at, ExprKind::Method(output, PathSegment::new(at, "write_str"), vec![text])))
     }
 
-    fn matches(&mut self, at: Position, closing: char) -> Result<Expr> {
-        let value = self.expression()?;
+    /// Expands `matches!(value, pattern)` to `match value { pattern => true, _ => false }`.
+    fn expand_matches(&mut self, at: Position, closing: char) -> Result<Expr> {
+        let value = self.parse_expr()?;
         self.expect(",")?;
-        let yes = Arm { lines: None, pattern: self.pattern()?, guard: self.guard()?, body: Expr::library(at, "true") };
+        let yes = Arm {
+            lines: None,
+            pattern: self.parse_pattern()?,
+            guard: self.parse_guard()?,
+            body: Expr::library(at, "true"),
+        };
         let no = Arm {
             lines: None,
             pattern: Pattern::new(at, PatternKind::Any),
@@ -71,45 +84,54 @@ impl Parser<'_> {
         Ok(Expr::new(at, ExprKind::Match(value, vec![yes, no])))
     }
 
-    fn assertion(&mut self, at: Position, closing: char) -> Result<Expr> {
-        let condition = self.expression()?;
-        self.comma(closing)?;
-        let failure = self.panic(vec![Expr::string(at, "the assertion fails")], at, closing)?;
+    /// Expands `assert!(condition)` to `if condition {} else { panic!(…) }`.
+    fn expand_assert(&mut self, at: Position, closing: char) -> Result<Expr> {
+        let condition = self.parse_expr()?;
+        self.expect_comma(closing)?;
+        let failure = self.expand_panic(vec![Expr::string(at, "the assertion fails")], at, closing)?;
         Ok(Expr::new(at, ExprKind::If(condition, Expr::unit(at), Some(failure))))
     }
 
-    /// Expands `assert_eq!` or `assert_ne!`. Each side is evaluated once, and is in the message.
-    fn comparing_assertion(&mut self, comparison: Comparison, at: Position, closing: char) -> Result<Expr> {
-        let left = self.expression()?;
+    /// Expands `assert_eq!` or `assert_ne!` to `match (&left, &right) { sides => … }`, so that each side is evaluated
+    /// only once, but can appear in both the comparison and the message.
+    fn expand_assert_cmp(&mut self, comparison: Comparison, at: Position, closing: char) -> Result<Expr> {
+        let left = self.parse_expr()?;
         self.expect(",")?;
-        let sides = Expr::new(at, ExprKind::Tuple(vec![left.borrowed(), self.expression()?.borrowed()]));
-        self.comma(closing)?;
+        let sides = Expr::new(at, ExprKind::Tuple(vec![left.borrowed(), self.parse_expr()?.borrowed()]));
+        self.expect_comma(closing)?;
+
         let side = |index: &str| Expr::new(at, ExprKind::Field(Expr::variable(Position::HIDDEN, SIDES), index.into()));
-        let [left, right] = ["0", "1"].map(|index| Expr::new(at, ExprKind::Deref(side(index))));
+        let left = Expr::new(at, ExprKind::Deref(side("0")));
+        let right = Expr::new(at, ExprKind::Deref(side("1")));
         let condition = Expr::new(at, ExprKind::Binary(Operator::Compare(comparison), left, right));
         let words = Expr::library_call(at, "failed_comparison", vec![side("0"), side("1")]);
-        let body = Expr::new(at, ExprKind::If(condition, Expr::unit(at), Some(self.panic(vec![words], at, closing)?)));
-        let arm = Arm { lines: None, pattern: Pattern::variable(Position::HIDDEN, SIDES, false), guard: None, body };
+        let failure = self.expand_panic(vec![words], at, closing)?;
+        let body = Expr::new(at, ExprKind::If(condition, Expr::unit(at), Some(failure)));
+
+        let pattern = Pattern::variable(Position::HIDDEN, SIDES, Mutability::Shared);
+        let arm = Arm { lines: None, pattern, guard: None, body };
         Ok(Expr::new(at, ExprKind::Match(sides, vec![arm])))
     }
 
-    /// Returns a panic whose message has these strings, and then the macro's own message.
-    fn panic(&mut self, mut words: Vec<Expr>, at: Position, closing: char) -> Result<Expr> {
-        if !self.eat_sign(closing) {
+    /// Parses a macro's optional message, and returns code that panics with the strings in `words` followed by that
+    /// message.
+    fn expand_panic(&mut self, mut words: Vec<Expr>, at: Position, closing: char) -> Result<Expr> {
+        if !self.eat_punct(closing) {
             words.push(Expr::string(at, ": "));
-            // A reader never sees the library's macros.
+            // A prefix such as "the assertion fails" would be confusing if the macro is in code that the reader can't
+            // see.
             if at == Position::HIDDEN {
                 words.clear();
             }
-            words.push(self.format(at, closing, "")?);
+            words.push(self.expand_format(at, closing, "")?);
         }
         let message = Expr::library_call(at, "concat", vec![Expr::new(at, ExprKind::Array(words)).borrowed()]);
-        // The `return` tells the checker that nothing follows.
+        // Wrapping the call in a `return` tells the type checker that it diverges.
         Ok(Expr::new(at, ExprKind::Return(Expr::library_call(at, "panic", vec![message.borrowed()]))))
     }
 
-    fn dbg(&mut self, at: Position, closing: char) -> Result<Expr> {
-        let mut values = self.list(closing, Self::expression)?;
+    fn expand_dbg(&mut self, at: Position, closing: char) -> Result<Expr> {
+        let mut values = self.parse_list(closing, Self::parse_expr)?;
         if values.len() != 1 {
             values = vec![Expr::new(at, ExprKind::Tuple(values))];
         }

@@ -1,4 +1,8 @@
-//! The macros `rules!` and `options!`. Their texts, ranges and defaults must be literals.
+//! Parses the macros `rules!` and `options!`, with which a store declares its settings.
+//!
+//! A *rule* is a part of the protocol that can be switched off, and an *option* is a parameter such as a timeout. Each
+//! macro becomes a plain type definition, plus a [`SettingDecl`] for each entry. The settings are read without running
+//! any code, so their strings, ranges and defaults must be literals.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -6,48 +10,41 @@ use alloc::vec::Vec;
 use kvs_process::options::OptionValue;
 use kvs_process::time::Span;
 
-use super::lexer::Kind;
+use super::lexer::TokenKind;
 use super::parser::Parser;
-use super::{Alias, Definition, ExprKind, Field, Generics, Type, Variant};
+use super::{Alias, Definition, ExprKind, Field, Generics, SettingDecl, Type, Variant};
 use crate::error::Result;
 use crate::value::Tag;
 
-/// The most rules of a [`RuleSet`](kvs_process::options::RuleSet).
+/// The maximum number of rules in a [`RuleSet`](kvs_process::options::RuleSet).
 const RULES_MAX: Tag = 64;
-
-/// A rule or an option, as it is written.
-#[derive(Clone)]
-pub(crate) struct Setting {
-    /// The line below its doc comment.
-    pub(crate) line: u32,
-    /// The field of an option. None for a rule.
-    pub(crate) field: Option<String>,
-    pub(crate) name: String,
-    pub(crate) label: String,
-    pub(crate) default: OptionValue,
-    pub(crate) mark: Option<String>,
-    pub(crate) reason: Option<String>,
-    pub(crate) range: Option<(u32, u32)>,
-    pub(crate) varied: Vec<String>,
-}
+/// The number of strings that declare an option: its name and its label.
+const OPTION_STRINGS: usize = 2;
+/// The number of strings that declare a rule: its name, its label, and what a server did without the rule.
+const RULE_STRINGS: usize = 3;
+const MS_PER_SECOND: u64 = 1_000;
 
 impl Parser<'_> {
-    /// Reads `rules!` as a plain enum, and `options!` as a plain struct.
-    pub(super) fn settings(&mut self) -> Result<()> {
-        let (start, is_enum) = (self.index, self.advance().text == "rules");
+    /// Parses `rules! { … }` as an enum, or `options! { … }` as a struct.
+    pub(super) fn parse_settings(&mut self) -> Result<()> {
+        let start = self.index;
+        let is_enum = self.advance().text == "rules";
         self.expect_all("! {")?;
-        let has_pub = self.attributes()?.has_pub;
+        let has_pub = self.parse_attributes()?.has_pub;
         self.expect(if is_enum { "enum" } else { "struct" })?;
-        let (at, name) = (self.at(), self.name()?);
+        let at = self.position();
+        let name = self.parse_name()?;
         self.expect("{")?;
+
         let mut derives = ["Clone", "Debug", "PartialEq", "Eq"].map(String::from).to_vec();
         let variants = if is_enum {
             derives.push("Copy".into());
             self.file.aliases.push(Alias::exported("Process::Rule", Type::named(at, &name)));
-            self.rules()?
+            self.parse_rules()?
         } else {
-            vec![Variant::of_struct(at, &name, self.list('}', Self::option)?)]
+            vec![Variant::for_struct(at, &name, self.parse_list('}', Self::parse_option)?)]
         };
+
         let generics = Generics::default();
         self.file.types.push(Definition {
             at,
@@ -60,47 +57,52 @@ impl Parser<'_> {
             variants,
         });
         self.expect("}")?;
-        self.note_fixed(start);
+        self.record_fixed_item(start);
         Ok(())
     }
 
-    fn rules(&mut self) -> Result<Vec<Variant>> {
+    /// Parses entries of the form `Variant = ("name", "label", "mark"),` up to and including the closing brace.
+    fn parse_rules(&mut self) -> Result<Vec<Variant>> {
         let mut variants = Vec::new();
         for tag in 0..=RULES_MAX {
             if self.eat("}") {
                 return Ok(variants);
             }
-            let at = self.at();
-            let name = self.name()?;
+            let at = self.position();
+            let name = self.parse_name()?;
             variants.push(Variant { at, name, tag, encoded_tag: tag, is_default: false, fields: Vec::new() });
             self.expect("=")?;
-            let rule = self.setting(3)?;
+            let rule = self.parse_setting(RULE_STRINGS)?;
             self.file.settings.push(rule);
             self.expect(",")?;
         }
-        Err(self.at().error("an enum has at most 64 rules"))
+        Err(self.position().error("an enum has at most 64 rules"))
     }
 
-    fn option(&mut self) -> Result<Field> {
-        let at = self.at();
+    /// Parses `#[option(option("name", "label"))] pub field: Type = default`, or a field that holds a `RuleSet`.
+    fn parse_option(&mut self) -> Result<Field> {
+        let at = self.position();
         self.expect_all("# [")?;
         let mut option = None;
         if self.eat("option") {
             self.expect_all("( option")?;
-            option = Some(self.setting(2)?);
+            option = Some(self.parse_setting(OPTION_STRINGS)?);
             self.expect(")")?;
         } else {
             self.skip_to(&["]"]);
         }
+
         self.expect_all("] pub")?;
-        let name = self.name()?;
+        let name = self.parse_name()?;
         self.expect(":")?;
-        let (type_name, ty) = (self.peek().text, self.ty()?);
+        let type_name = self.peek().text;
+        let ty = self.parse_type()?;
         self.expect("=")?;
+
         match (option, type_name) {
             (Some(option), "bool" | "u32" | "u64" | "Span") => {
-                let default = self.default_of(type_name)?;
-                self.file.settings.push(Setting { field: Some(name.clone()), default, ..option });
+                let default = self.parse_default(type_name)?;
+                self.file.settings.push(SettingDecl { field: Some(name.clone()), default, ..option });
             }
             (None, "RuleSet") => self.expect_all("RuleSet :: default ( )")?,
             _ => return Err(at.not_covered("other options than a `bool`, a `u32`, a `Span` and a `RuleSet`")),
@@ -108,27 +110,41 @@ impl Parser<'_> {
         Ok(Field { name, is_public: true, ty })
     }
 
-    /// Parses so many texts in parentheses, and the calls after them.
-    fn setting(&mut self, count: usize) -> Result<Setting> {
-        let at = self.at();
+    /// Parses `count` strings in parentheses, followed by builder calls such as `.between(1, 9)`.
+    fn parse_setting(&mut self, count: usize) -> Result<SettingDecl> {
+        let at = self.position();
         self.expect("(")?;
-        let mut texts = self.list(')', Self::text)?.into_iter();
-        let (true, Some(name), Some(label), mark) = (texts.len() == count, texts.next(), texts.next(), texts.next())
-        else {
-            return Err(at.error("an option has a name and a label, and a rule also says what a server did without it"));
+        let strings = self.parse_list(')', Self::parse_string)?;
+        let (name, label) = match &strings[..] {
+            [name, label, ..] if strings.len() == count => (name.clone(), label.clone()),
+            _ => {
+                let message = "an option has a name and a label, and a rule also says what a server did without it";
+                return Err(at.error(message));
+            }
         };
-        let (default, varied) = (OptionValue::Switch(true), Vec::new());
-        let mut setting =
-            Setting { line: at.line, field: None, name, label, default, mark, reason: None, range: None, varied };
+        let mut setting = SettingDecl {
+            line: at.line,
+            field: None,
+            name,
+            label,
+            default: OptionValue::Switch(true),
+            mark: strings.get(OPTION_STRINGS).cloned(),
+            reason: None,
+            range: None,
+            varied: Vec::new(),
+        };
+
         while self.eat(".") {
             let method = self.advance();
             self.expect("(")?;
             match method.text {
-                "saying" => setting.reason = self.list(')', Self::text)?.pop(),
-                "between" if let [min, max] = self.list(')', Self::number)?[..] => setting.range = Some((min, max)),
+                "saying" => setting.reason = self.parse_list(')', Self::parse_string)?.pop(),
+                "between" if let [min, max] = self.parse_list(')', Self::parse_u32)?[..] => {
+                    setting.range = Some((min, max));
+                }
                 "varied" => {
                     self.expect_all("& [")?;
-                    setting.varied = self.list(']', Self::text)?;
+                    setting.varied = self.parse_list(']', Self::parse_string)?;
                     self.expect(")")?;
                 }
                 other => return Err(method.at.not_covered(&format!("this call of `{other}`"))),
@@ -137,25 +153,36 @@ impl Parser<'_> {
         Ok(setting)
     }
 
-    fn default_of(&mut self, type_name: &str) -> Result<OptionValue> {
+    fn parse_default(&mut self, type_name: &str) -> Result<OptionValue> {
         match type_name {
-            "bool" if self.eat("true") => Ok(OptionValue::Switch(true)),
-            "bool" => self.expect("false").map(|()| OptionValue::Switch(false)),
+            "bool" => {
+                let is_on = self.eat("true");
+                if !is_on {
+                    self.expect("false")?;
+                }
+                Ok(OptionValue::Switch(is_on))
+            }
             "Span" => {
                 self.expect_all("Span ::")?;
-                let factor = if self.eat("from_secs") { 1_000 } else { self.expect("from_ms").map(|()| 1)? };
+                let ms_per_unit = if self.eat("from_secs") {
+                    MS_PER_SECOND
+                } else {
+                    self.expect("from_ms")?;
+                    1
+                };
                 self.expect("(")?;
-                let span = Span::from_ms(factor * u64::from(self.number()?));
-                self.expect(")").map(|()| OptionValue::Span(span))
+                let units = u64::from(self.parse_u32()?);
+                self.expect(")")?;
+                Ok(OptionValue::Span(Span::from_ms(units * ms_per_unit)))
             }
-            _ => self.number().map(OptionValue::Count),
+            _ => self.parse_u32().map(OptionValue::Count),
         }
     }
 
-    fn number(&mut self) -> Result<u32> {
-        let at = self.at();
-        if self.peek().kind == Kind::Number
-            && let ExprKind::Integer(number, _) = *self.literal()?.kind
+    fn parse_u32(&mut self) -> Result<u32> {
+        let at = self.position();
+        if self.peek().kind == TokenKind::Number
+            && let ExprKind::Integer(number, _) = *self.parse_literal()?.kind
             && let Ok(number) = number.try_into()
         {
             return Ok(number);
@@ -163,6 +190,7 @@ impl Parser<'_> {
         Err(at.not_covered("anything but a number of 32 bits here"))
     }
 
+    /// Consumes a sequence of tokens, given as a space-separated string.
     fn expect_all(&mut self, tokens: &str) -> Result<()> {
         tokens.split(' ').try_for_each(|token| self.expect(token))
     }

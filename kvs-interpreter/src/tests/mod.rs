@@ -14,18 +14,18 @@ use alloc::vec::Vec;
 use std::panic::catch_unwind;
 
 use crate::check::TypeChecker;
-use crate::error::{Trap, Trapping};
-use crate::lattice::files;
+use crate::error::{Trap, TrapResult};
+use crate::lattice::library_files;
 use crate::machine::{NoHost, run};
-use crate::syntax::{File, Origin};
+use crate::syntax::{File, FileOrigin};
 
 /// Returns the encoded value of the statements of a block.
-fn interpret(statements: &str) -> Trapping<Vec<u8>> {
+fn interpret(statements: &str) -> TrapResult<Vec<u8>> {
     let text = format!("fn main() -> Vec<u8> {{ let it = {{ {statements} }}; postcard::to_allocvec(&it).unwrap() }}");
-    let file = File::parse(&text, Origin::Reader)?;
+    let file = File::parse(&text, FileOrigin::Reader)?;
     // A function is added to its file after those inside it, and the reader's plain functions are checked first.
     let main = file.functions.iter().filter(|it| it.generics.names.is_empty()).count() - 1;
-    let program = TypeChecker::new(&files()?.iter().chain([&file]).collect::<Vec<_>>())?.finish()?;
+    let program = TypeChecker::new(&library_files()?.iter().chain([&file]).collect::<Vec<_>>())?.finish()?;
     run(&program, main, Vec::new(), &mut NoHost::default()).result?.bytes()
 }
 

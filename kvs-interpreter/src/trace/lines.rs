@@ -6,9 +6,9 @@ use core::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Role, Trace, children};
+use super::{ProbeRole, Trace, children};
+use crate::fuel::Fuel;
 use crate::layout::Layout;
-use crate::value::Fuel;
 use crate::view::{Printer, View, WIDTH, shortened};
 
 /// The most values beside a line.
@@ -100,10 +100,11 @@ impl Notes<'_> {
         let merits = [
             self.focus.is_some_and(|focus| trace.within(visit).contains(&focus)),
             self.focus.is_some_and(|focus| trace.within(focus).contains(&visit)),
-            trace.within(visit).any(|inner| matches!(trace.role(inner), Role::OwnLines)),
+            trace.within(visit).any(|inner| matches!(trace.role(inner), ProbeRole::OwnLines)),
             // The last pass of a `while` only tests its condition.
             trace.within(visit).any(|inner| {
-                matches!(trace.role(inner), Role::Block) && trace.probe(inner).function == trace.probe(visit).function
+                matches!(trace.role(inner), ProbeRole::Block)
+                    && trace.probe(inner).function == trace.probe(visit).function
             }),
         ];
         (merits, visit)
@@ -116,7 +117,7 @@ impl Notes<'_> {
             self.collection(visit, name, trace.probe(call).line);
         }
         for (index, probe) in trace.program.probes.iter().enumerate() {
-            if let Role::Statement { last_line } = probe.role
+            if let ProbeRole::Statement { last_line } = probe.role
                 && probe.function == trace.probe(call).function
             {
                 // Another function may have called the closure.
@@ -164,7 +165,7 @@ impl<'a> Notes<'a> {
         let (trace, probe) = (self.trace, self.trace.probe(visit));
         let is_local = |&it: &usize| trace.probe(it).function == probe.function && trace.function_name(it).is_none();
         let mut inner: Vec<_> = children(&trace.visits, visit).filter(is_local).collect();
-        let is_pass = |child| matches!(trace.role(child), Role::Pass);
+        let is_pass = |child| matches!(trace.role(child), ProbeRole::Pass);
         if let Some((_, shown)) = inner.iter().filter(|&&child| is_pass(child)).map(|&pass| self.rank(pass)).max() {
             inner.retain(|&child| child == shown || !is_pass(child));
         }
@@ -175,16 +176,16 @@ impl<'a> Notes<'a> {
         let count = &mut self.counts[trace.visits[visit].probe];
         *count += 1;
         match &probe.role {
-            Role::Closure if *count == RESULTS_MAX + 1 => {
+            ProbeRole::Closure if *count == RESULTS_MAX + 1 => {
                 self.show(probe.line, InlineValueKind::Value, &|_, _| "…".into())
             }
             _ if *count > RESULTS_MAX => {}
-            Role::Variable(name) | Role::Field(name) if trace.view(visit).collection().is_some() => {
+            ProbeRole::Variable(name) | ProbeRole::Field(name) if trace.view(visit).collection().is_some() => {
                 collections.push((visit, name));
             }
             _ => {
                 // The closures that a method calls aren't its operands.
-                inner.retain(|&child| !matches!(trace.role(child), Role::Closure));
+                inner.retain(|&child| !matches!(trace.role(child), ProbeRole::Closure));
                 self.expression(visit, parent, &inner);
             }
         }
@@ -194,7 +195,7 @@ impl<'a> Notes<'a> {
         let trace = self.trace;
         let (line, value, around) = (trace.probe(visit).line, trace.view(visit), trace.role(parent));
         match (trace.role(visit), operands) {
-            (Role::Binding(name), _) if !matches!(around, Role::Closure) => {
+            (ProbeRole::Binding(name), _) if !matches!(around, ProbeRole::Closure) => {
                 // A rule decides on these, so each may take two lines.
                 if self.is_telling(value) {
                     self.show(line, InlineValueKind::Value, &|it, width| {
@@ -202,37 +203,37 @@ impl<'a> Notes<'a> {
                     });
                 }
             }
-            (Role::Variable(name) | Role::Field(name), _)
-                if value.is_bool() && matches!(around, Role::If | Role::Logic) =>
+            (ProbeRole::Variable(name) | ProbeRole::Field(name), _)
+                if value.is_bool() && matches!(around, ProbeRole::If | ProbeRole::Logic) =>
             {
                 self.show(line, InlineValueKind::Condition, &|_, _| format!("{name} is {}", value.name()));
             }
-            (Role::Comparison(comparison), &[left, right]) if value.is_bool() => {
+            (ProbeRole::Comparison(comparison), &[left, right]) if value.is_bool() => {
                 self.show(line, InlineValueKind::Condition, &|printer, width| {
-                    let test = pair(printer, trace.view(left), comparison.sign(), trace.view(right), width);
+                    let test = pair(printer, trace.view(left), comparison.symbol(), trace.view(right), width);
                     format!("{test} is {}", value.name())
                 });
             }
-            (Role::Matches, &[tested, ..]) if value.is_bool() => {
+            (ProbeRole::Matches, &[tested, ..]) if value.is_bool() => {
                 let next = trace.visits[visit].end;
                 let binds = trace.within(parent).contains(&next)
-                    && matches!((around, trace.role(next)), (Role::If | Role::Logic, Role::Binding(_)));
+                    && matches!((around, trace.role(next)), (ProbeRole::If | ProbeRole::Logic, ProbeRole::Binding(_)));
                 if !binds {
                     self.matched(line, tested, value.value.is_true());
                 }
             }
             // Only a `let` that takes its `else` has a block after its value.
-            (Role::Statement { .. }, &[tested, otherwise])
-                if matches!(trace.role(otherwise), Role::Block) && !matches!(around, Role::Match) =>
+            (ProbeRole::Statement { .. }, &[tested, otherwise])
+                if matches!(trace.role(otherwise), ProbeRole::Block) && !matches!(around, ProbeRole::Match) =>
             {
                 self.matched(line, tested, false);
             }
-            (Role::Match, &[tested, ..]) if !matches!(trace.role(tested), Role::Variable(_)) => {
+            (ProbeRole::Match, &[tested, ..]) if !matches!(trace.role(tested), ProbeRole::Variable(_)) => {
                 self.labeled(line, "", trace.view(tested));
             }
-            (Role::Assignment, _) => self.changes(line, operands),
-            (Role::Call(name) | Role::Method(name), _) => {
-                let is_statement = matches!(around, Role::Statement { .. });
+            (ProbeRole::Assignment, _) => self.changes(line, operands),
+            (ProbeRole::Call(name) | ProbeRole::Method(name), _) => {
+                let is_statement = matches!(around, ProbeRole::Statement { .. });
                 if is_statement {
                     self.changes(line, operands);
                 }
@@ -243,9 +244,9 @@ impl<'a> Notes<'a> {
                 }
                 self.messages(visit, operands);
             }
-            (Role::Return, &[result]) => self.labeled(line, "returns ", trace.view(result)),
-            (Role::Function(_), _) => self.result(visit, "returns "),
-            (Role::Closure, _) if !value.is_bool() => self.result(visit, "gives "),
+            (ProbeRole::Return, &[result]) => self.labeled(line, "returns ", trace.view(result)),
+            (ProbeRole::Function(_), _) => self.result(visit, "returns "),
+            (ProbeRole::Closure, _) if !value.is_bool() => self.result(visit, "gives "),
             _ => {}
         }
     }
@@ -276,7 +277,7 @@ impl<'a> Notes<'a> {
             let (mut receiver, mut arguments) = (String::new(), Vec::new());
             for (index, &(value, is_telling)) in values.iter().enumerate() {
                 let text = is_telling.then(|| printer.brief(value, width.saturating_sub(name.len() + 8) / telling));
-                if index > 0 || matches!(trace.role(call), Role::Call(_)) {
+                if index > 0 || matches!(trace.role(call), ProbeRole::Call(_)) {
                     arguments.push(text.unwrap_or_else(|| "…".into()));
                 } else if let Some(text) = text {
                     receiver = if value.is_atom() && text.contains(' ') { format!("({text}).") } else { text + "." };
@@ -318,14 +319,17 @@ impl<'a> Notes<'a> {
     fn result(&mut self, body: usize, label: &str) {
         let (trace, mut tail) = (self.trace, body);
         while (tail == body
-            || matches!(trace.role(tail), Role::Block | Role::Statement { .. } | Role::If | Role::Match))
+            || matches!(
+                trace.role(tail),
+                ProbeRole::Block | ProbeRole::Statement { .. } | ProbeRole::If | ProbeRole::Match
+            ))
             && let Some(last) =
-                children(&trace.visits, tail).filter(|&it| !matches!(trace.role(it), Role::OwnLines)).last()
+                children(&trace.visits, tail).filter(|&it| !matches!(trace.role(it), ProbeRole::OwnLines)).last()
         {
             tail = last;
         }
         // A `return` and a comparison show their values themselves.
-        if !trace.view(tail).is_opaque() && !matches!(trace.role(tail), Role::Comparison(_)) {
+        if !trace.view(tail).is_opaque() && !matches!(trace.role(tail), ProbeRole::Comparison(_)) {
             self.labeled(trace.probe(tail).line, label, trace.view(body));
         }
     }
@@ -353,11 +357,13 @@ impl<'a> Notes<'a> {
         let Some(argument) = children(&trace.visits, visit).next() else { return };
         let (line, value) = (trace.probe(visit).line, trace.view(argument));
         match (trace.role(visit), trace.role(argument)) {
-            (Role::Dbg, Role::Variable(name) | Role::Field(name)) => {
+            (ProbeRole::Dbg, ProbeRole::Variable(name) | ProbeRole::Field(name)) => {
                 self.show(line, InlineValueKind::Output, &|it, width| labeled(it, &format!("{name} = "), value, width));
             }
-            (Role::Dbg, _) => self.show(line, InlineValueKind::Output, &|printer, width| printer.brief(value, width)),
-            (Role::Print, _) if !value.is_opaque() => {
+            (ProbeRole::Dbg, _) => {
+                self.show(line, InlineValueKind::Output, &|printer, width| printer.brief(value, width))
+            }
+            (ProbeRole::Print, _) if !value.is_opaque() => {
                 self.show(line, InlineValueKind::Output, &|printer, width| printed(printer, value, width));
             }
             _ => {}

@@ -10,8 +10,9 @@ use core::iter::successors;
 use core::ops::Range;
 
 pub use self::lines::{InlineValue, InlineValueKind, LineValues};
-use crate::program::{Probe, Program, Role};
-use crate::value::{Fuel, Value};
+use crate::fuel::Fuel;
+use crate::program::{CheckedProgram, Probe, ProbeRole};
+use crate::value::Value;
 use crate::view::View;
 
 /// One evaluation of a [`Probe`].
@@ -35,7 +36,7 @@ pub(crate) fn children(visits: &[Visit], parent: usize) -> impl Iterator<Item = 
 }
 
 pub(crate) struct Trace<'a> {
-    pub(crate) program: &'a Program,
+    pub(crate) program: &'a CheckedProgram,
     /// In the order in which they began.
     pub(crate) visits: Vec<Visit>,
     /// Whether it goes as far as the step did. If not, a line without a visit may have run.
@@ -47,7 +48,7 @@ impl Trace<'_> {
         &self.program.probes[self.visits[visit].probe]
     }
 
-    fn role(&self, visit: usize) -> &Role {
+    fn role(&self, visit: usize) -> &ProbeRole {
         &self.probe(visit).role
     }
 
@@ -61,7 +62,7 @@ impl Trace<'_> {
     }
 
     fn function_name(&self, visit: usize) -> Option<&str> {
-        if let Role::Function(name) = self.role(visit) { Some(name) } else { None }
+        if let ProbeRole::Function(name) = self.role(visit) { Some(name) } else { None }
     }
 
     fn calls_of(&self, name: Option<&str>) -> impl Iterator<Item = usize> {
@@ -73,7 +74,8 @@ impl Trace<'_> {
         let (mut calls, mut visit) = (Vec::new(), 0);
         while visit < self.visits.len() {
             let function = self.probe(visit).function;
-            let is_own = |inner| matches!(self.role(inner), Role::OwnLines) && self.probe(inner).function == function;
+            let is_own =
+                |inner| matches!(self.role(inner), ProbeRole::OwnLines) && self.probe(inner).function == function;
             if self.function_name(visit).is_some() && self.within(visit).any(is_own) {
                 calls.push(visit);
                 visit = self.visits[visit].end;

@@ -7,8 +7,8 @@ use core::mem::take;
 use kvs_process::store::Names;
 
 use super::{Collection, View};
+use crate::fuel::Fuel;
 use crate::layout::Layout;
-use crate::value::Fuel;
 
 /// The number of characters that fit beside a line of code.
 pub(crate) const WIDTH: usize = 70;

@@ -10,13 +10,13 @@ use kvs_process::status::Ballot;
 use kvs_process::time::Span;
 
 use super::{Collection, View};
-use crate::error::{Trap, Trapping};
+use crate::error::{Trap, TrapResult};
+use crate::fuel::Fuel;
 use crate::layout::Layout;
-use crate::value::Fuel;
 
 impl<'a> View<'a> {
     /// Returns the text of `{:?}`, or that of `{:#?}` if it `is_pretty`.
-    pub(crate) fn debug(self, is_pretty: bool, fuel: &mut Fuel) -> Trapping<String> {
+    pub(crate) fn debug(self, is_pretty: bool, fuel: &mut Fuel) -> TrapResult<String> {
         let (mut output, exact) = (Metered { text: String::new(), fuel, trap: None }, self.exact());
         match if is_pretty { write!(output, "{exact:#?}") } else { write!(output, "{exact:?}") } {
             Ok(()) => Ok(output.text),
@@ -34,7 +34,7 @@ impl<'a> View<'a> {
     }
 
     /// Returns the text of `{}` for a type of the zoo.
-    pub(crate) fn display(self, fuel: &mut Fuel) -> Trapping<String> {
+    pub(crate) fn display(self, fuel: &mut Fuel) -> TrapResult<String> {
         Ok(match self.library_struct() {
             "Key" | "Value" => self.to_compiled::<Value>(fuel)?.to_string(),
             "NodeId" => self.to_compiled::<NodeId>(fuel)?.to_string(),
@@ -103,7 +103,7 @@ impl Debug for Debugged<'_> {
             (Layout::Integer(_), _) => view.number().fmt(f),
             (Layout::Char, _) => view.value.char().unwrap_or_default().fmt(f),
             // The machine has put the output of the type's `impl Debug` in the place of the value.
-            (Layout::Own(_), _) => f.write_str(view.value.text().unwrap_or_default()),
+            (Layout::Override(_), _) => f.write_str(view.value.text().unwrap_or_default()),
             (Layout::Text, _) => view.value.text().unwrap_or_default().fmt(f),
             (_, "Key" | "Value") => self.part(0).fmt(f),
             (_, "RequestId") if let Ok(id) = view.to_compiled::<RequestId>(&mut Fuel::full()) => id.fmt(f),

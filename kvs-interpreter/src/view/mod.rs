@@ -6,9 +6,10 @@ mod debug;
 use serde::de::DeserializeOwned;
 
 pub(crate) use self::brief::{Printer, WIDTH, shortened};
-use crate::error::{Position, Trapping};
+use crate::error::{Position, TrapResult};
+use crate::fuel::Fuel;
 use crate::layout::{Layout, Variant};
-use crate::value::{Fuel, Value};
+use crate::value::Value;
 
 /// A value of a known type. Each `&mut` in it has been replaced by its target.
 #[derive(Clone, Copy)]
@@ -130,7 +131,7 @@ impl<'a> View<'a> {
     }
 
     /// Returns the compiled counterpart of a value of the library.
-    pub(crate) fn to_compiled<T: DeserializeOwned>(self, fuel: &mut Fuel) -> Trapping<T> {
+    pub(crate) fn to_compiled<T: DeserializeOwned>(self, fuel: &mut Fuel) -> TrapResult<T> {
         self.layout.to_compiled(self.value, fuel)
     }
 

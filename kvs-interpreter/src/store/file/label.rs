@@ -10,10 +10,11 @@ use kvs_process::model::{self, Key, Write};
 use serde::Deserialize;
 
 use super::{Description, Entry, TEXT_MAX, intern, intern_in};
-use crate::error::Trapping;
+use crate::error::TrapResult;
+use crate::fuel::Fuel;
 use crate::layout::Layout;
 use crate::store::text::Code;
-use crate::value::{Fuel, Value};
+use crate::value::Value;
 use crate::view::{Printer, View, shortened};
 
 /// The characters of a message that the file doesn't describe.
@@ -36,7 +37,7 @@ struct OwnLabel {
 }
 
 impl OwnLabel {
-    fn new(entry: &Entry, code: &Code, value: &Value, fuel: &mut Fuel) -> Trapping<Self> {
+    fn new(entry: &Entry, code: &Code, value: &Value, fuel: &mut Fuel) -> TrapResult<Self> {
         static KINDS: boxcar::Vec<MessageKind> = boxcar::Vec::new();
         let mut written: Written = entry.get(&code.program, vec![value.clone()], fuel)?;
         (written.kind, written.words) = (shortened(&written.kind, WIDTH), shortened(&written.words, TEXT_MAX));
@@ -71,7 +72,7 @@ impl Labeled {
         value: &Value,
         is_timer: bool,
         fuel: &mut Fuel,
-    ) -> Trapping<Self> {
+    ) -> TrapResult<Self> {
         let describe = if is_timer { &file.describe_timer } else { &file.describe };
         let own = describe.as_ref().map(|entry| OwnLabel::new(entry, code, value, fuel)).transpose()?;
         Ok(Self { code: code.clone(), value: value.clone(), is_timer, own: own.map(Arc::new) })

@@ -14,12 +14,13 @@ pub(super) use self::label::Labeled;
 pub(super) use self::protocol::compose;
 pub(super) use self::status::Shown;
 use crate::check::TypeChecker;
-use crate::error::{Position, Result, Trap, Trapping};
+use crate::error::{Position, Result, Trap, TrapResult};
+use crate::fuel::Fuel;
 use crate::layout::Layout;
-use crate::machine::{self, NoHost, Outcome};
-use crate::program::{FunctionId, Program};
-use crate::syntax::{File, Function, Setting};
-use crate::value::{Fuel, Value};
+use crate::machine::{self, MachineOutcome, NoHost};
+use crate::program::{CheckedProgram, FunctionId};
+use crate::syntax::{File, Function, SettingDecl};
+use crate::value::Value;
 use crate::view::shortened;
 
 /// The most characters of a label, a field or a complaint.
@@ -39,21 +40,26 @@ impl Entry {
         Ok(Self { function, result: checker.result_of(function)?, at: called.at })
     }
 
-    fn call(&self, program: &Program, arguments: Vec<Value>, fuel: &mut Fuel) -> Trapping<Value> {
-        let Outcome { result, fuel: rest, .. } =
+    fn call(&self, program: &CheckedProgram, arguments: Vec<Value>, fuel: &mut Fuel) -> TrapResult<Value> {
+        let MachineOutcome { result, fuel: rest, .. } =
             machine::run(program, self.function, arguments, &mut NoHost::default());
         let result = result.and_then(|value| fuel.burn(Fuel::full().left() - rest.left()).map(|()| value));
         result.map_err(|trap| trap.or_at(self.at))
     }
 
-    fn get<T: DeserializeOwned>(&self, program: &Program, arguments: Vec<Value>, fuel: &mut Fuel) -> Trapping<T> {
+    fn get<T: DeserializeOwned>(
+        &self,
+        program: &CheckedProgram,
+        arguments: Vec<Value>,
+        fuel: &mut Fuel,
+    ) -> TrapResult<T> {
         self.result.to_compiled(&self.call(program, arguments, fuel)?, fuel).map_err(|trap| trap.or_at(self.at))
     }
 }
 
 /// The parts of a file besides its steps.
 pub(super) struct Description {
-    settings: Vec<Setting>,
+    settings: Vec<SettingDecl>,
     composition: Entry,
     survives: Entry,
     invariant: Entry,
@@ -111,17 +117,17 @@ fn server_of(file: &File) -> Result<&Function> {
 }
 
 /// Returns a copy of a name that lives as long as the program, as names in compiled code do.
-fn intern(name: &str) -> Trapping<&'static str> {
+fn intern(name: &str) -> TrapResult<&'static str> {
     static NAMES: boxcar::Vec<String> = boxcar::Vec::new();
     intern_in(&NAMES, shortened(name, TEXT_MAX)).map(String::as_str)
 }
 
-fn intern_in<T: PartialEq>(table: &'static boxcar::Vec<T>, item: T) -> Trapping<&'static T> {
+fn intern_in<T: PartialEq>(table: &'static boxcar::Vec<T>, item: T) -> TrapResult<&'static T> {
     // Only a text that rustc rejects can make up ever new names.
     const ITEMS_MAX: usize = 5_000;
     match table.iter().find(|(_, known)| **known == item) {
         Some((_, known)) => Ok(known),
-        None if table.count() >= ITEMS_MAX => Err(Trap::too_much("so many names of fields and messages")),
+        None if table.count() >= ITEMS_MAX => Err(Trap::limit_exceeded("so many names of fields and messages")),
         None => Ok(&table[table.push(item)]),
     }
 }

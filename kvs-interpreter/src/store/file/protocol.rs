@@ -21,10 +21,10 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use super::{Description, Entry, TEXT_MAX, intern};
-use crate::error::{self, Trapping};
+use crate::error::{self, TrapResult};
+use crate::fuel::Fuel;
 use crate::store::process::{ERROR, Interpreted, Setup};
 use crate::store::program::Program;
-use crate::value::Fuel;
 use crate::view::shortened;
 
 #[derive(Deserialize)]
@@ -85,7 +85,7 @@ struct Protocol {
 }
 
 impl Protocol {
-    fn stated_survival(&self) -> Trapping<Option<Survives>> {
+    fn stated_survival(&self) -> TrapResult<Option<Survives>> {
         let code = &self.program.code;
         self.file.survives.get(&code.program, vec![self.file.options(&code.options, self)], &mut Fuel::full())
     }

@@ -12,20 +12,20 @@ use super::Description;
 use crate::error::Result;
 use crate::layout::Layout;
 use crate::store::host::newtype;
-use crate::syntax::Setting;
+use crate::syntax::SettingDecl;
 use crate::value::Value;
 
 impl Description {
-    fn rule_settings(&self) -> impl Iterator<Item = &Setting> {
+    fn rule_settings(&self) -> impl Iterator<Item = &SettingDecl> {
         self.settings.iter().filter(|setting| setting.field.is_none())
     }
 
-    fn option_of(&self, field: &str) -> Option<&Setting> {
+    fn option_of(&self, field: &str) -> Option<&SettingDecl> {
         self.settings.iter().find(|setting| setting.field.as_deref() == Some(field))
     }
 
     /// Returns the settings that the type `Process::Options` has, in its order.
-    pub(super) fn settings_of(&self, options: &Layout) -> Result<Vec<&Setting>> {
+    pub(super) fn settings_of(&self, options: &Layout) -> Result<Vec<&SettingDecl>> {
         let Layout::Struct(options) = options else {
             return Err(self.composition.at.error("`Options` must be `()`, a `RuleSet`, or a struct of `options!`"));
         };
@@ -52,7 +52,7 @@ impl Description {
     pub(in crate::store) fn options(&self, layout: &Layout, protocol: &dyn Options) -> Value {
         let Layout::Struct(options) = layout else { return Value::UNSET };
         if options.name == "RuleSet" {
-            let is_off = |rule: &Setting| protocol.get(&rule.name) == Some(OptionValue::Switch(false));
+            let is_off = |rule: &SettingDecl| protocol.get(&rule.name) == Some(OptionValue::Switch(false));
             return newtype(self.rule_settings().zip(0..64).map(|(rule, bit)| u64::from(is_off(rule)) << bit).sum());
         }
         let fields = options.fields.iter().map(|field| {
@@ -67,7 +67,7 @@ impl Description {
     }
 }
 
-impl Setting {
+impl SettingDecl {
     /// Returns its declaration, which is never freed. `text` is its file.
     pub(super) fn spec(&self, text: &str) -> &'static OptionSpec {
         let (name, label, help) = (leak(&self.name), leak(&self.label), leak(&docs_above(self.line, text)));

@@ -13,11 +13,12 @@ use kvs_process::time::Span;
 use serde::Deserialize;
 
 use super::{Description, TEXT_MAX, intern};
-use crate::error::{Trap, Trapping};
+use crate::error::{Trap, TrapResult};
+use crate::fuel::Fuel;
 use crate::layout::Layout;
 use crate::store::compiled::State;
 use crate::store::text::Code;
-use crate::value::{Fuel, Value};
+use crate::value::Value;
 use crate::view::{Collection, Printer, View, shortened};
 
 /// The most fields on a card that the file doesn't describe, and the characters of each.
@@ -108,7 +109,7 @@ impl Shown {
         state: &Value,
         previous: Option<&Self>,
         fuel: &mut Fuel,
-    ) -> Trapping<Self> {
+    ) -> TrapResult<Self> {
         let (mut head, mut log, mut values, mut actions) = (Head::default(), None, Values::Hidden, Vec::new());
         if let Some(entry) = &file.status {
             let status = entry.call(&code.program, vec![state.clone()], fuel)?;
@@ -138,7 +139,7 @@ impl Shown {
     }
 
     /// Returns the fields that the file offers, or else those of its state.
-    fn fields(&self) -> Trapping<Vec<Field>> {
+    fn fields(&self) -> TrapResult<Vec<Field>> {
         let mut offered: Option<Vec<(String, Option<Content>)>> = None;
         if let Some(entry) = &self.file.fields {
             offered = entry.get(&self.code.program, vec![self.state.clone()], &mut Fuel::full())?;
@@ -194,7 +195,7 @@ fn leaves(state: View<'_>) -> Vec<(&str, View<'_>)> {
     if leaves.is_empty() && state.len() > 0 { vec![("state", state)] } else { leaves }
 }
 
-fn convert_log(entries: View<'_>, known: &[(Value, LogEntry)], fuel: &mut Fuel) -> Trapping<Vec<(Value, LogEntry)>> {
+fn convert_log(entries: View<'_>, known: &[(Value, LogEntry)], fuel: &mut Fuel) -> TrapResult<Vec<(Value, LogEntry)>> {
     let mut log = Vec::with_capacity(entries.len());
     for (index, entry) in entries.parts().enumerate() {
         log.push(match known.get(index) {

@@ -1,0 +1,413 @@
+//! Interprets a mergeable data type (a CRDT) on its own, without a server around it.
+//!
+//! A [`Lattice`] is a type-checked source file with an `impl Merge` and an `impl Crdt`. It offers the methods of that
+//! type as pure functions on [`LatticeValue`]s, so that callers can explore any sequence of updates and merges. The
+//! `entry` module generates the glue code through which the methods are called.
+
+mod entry;
+
+use alloc::string::String;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::fmt::Debug;
+use core::ops::Range;
+use core::sync::atomic::{AtomicUsize, Ordering};
+
+use kvs_process::model::ReplicaId;
+use kvs_process::store::{FileNotes, Names};
+use once_cell::race::OnceBox;
+
+pub(crate) use self::entry::library_files;
+use self::entry::{LatticeCode, LatticeEntry, Tracing};
+use crate::assist;
+use crate::error::{Error, Position, Result, Trap};
+use crate::file_tests::file_notes;
+use crate::fuel::Fuel;
+use crate::machine::{self, MachineOutcome, NoHost};
+use crate::program::{FunctionId, OwnLines};
+use crate::suggestion::Completion;
+use crate::syntax::{File, FileOrigin};
+use crate::trace::{LineValues, Trace};
+use crate::value::Value;
+use crate::view::{Printer, View, shortened};
+
+/// The maximum size of a state, measured as the fuel to encode it: about one unit per field, item and string byte.
+const SIZE_MAX: usize = 20_000;
+/// The number of characters to which labels, answers and error messages are shortened.
+const TEXT_MAX: usize = 200;
+/// The maximum number of updates that are taken from the type's `updates()`.
+const UPDATES_MAX: usize = 100;
+
+/// The source code of a type with `impl Merge` and `impl Crdt`. The type also has these functions:
+///
+/// - `updates() -> Vec<(String, Update)>` returns all updates, each with its name, the simplest first.
+/// - `label(&self) -> String` returns the value in a few words.
+/// - `answer(&self) -> Option<String>` is optional. It returns a replica's final answer to a query, once known.
+/// - Each check has the form `(&self, all: &[Update], latest: &[Update]) -> Result<(), String>`. `all` are the updates
+///   that have reached the replica, and `latest` are the updates in `all` that no later update has seen.
+#[derive(Clone, Copy)]
+pub struct LatticeListing {
+    /// The path of the file in its repository.
+    pub path: &'static str,
+    /// The original contents of the file, before the reader edits it.
+    pub text: &'static str,
+}
+
+impl LatticeListing {
+    /// Whether `text` seems to define a mergeable type rather than a `Process`. Works even if `text` has syntax errors.
+    pub fn is_lattice(text: &str) -> bool {
+        let implements = |name| text.lines().any(|line| implemented_trait(line) == Some(name));
+        !implements("Process") && (implements("Crdt") || implements("Merge"))
+    }
+
+    /// Returns the completions for a word that starts at byte `offset` of `text`.
+    pub fn complete(text: &str, offset: usize) -> Vec<Completion> {
+        library_files().ok().and_then(|files| assist::complete(files, text, offset)).unwrap_or_default()
+    }
+}
+
+/// A value of a [`Lattice`]. Copies are cheap.
+#[derive(Clone)]
+pub struct LatticeValue {
+    value: Value,
+    bytes: Arc<[u8]>,
+}
+
+impl LatticeValue {
+    /// Returns the value's encoding. Two values are equal if and only if their encodings are.
+    pub fn bytes(&self) -> &Arc<[u8]> {
+        &self.bytes
+    }
+}
+
+/// An operation that produces a new state. `S` is a state, or something that refers to a state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum LatticeOp<S> {
+    /// A replica applies an update to its state.
+    Update {
+        /// The state before the update.
+        state: S,
+        /// An index into [`Lattice::updates`].
+        update: usize,
+        /// The replica that applies the update.
+        replica: ReplicaId,
+    },
+    /// The second state is merged into the first.
+    Merge(S, S),
+}
+
+/// A mergeable type that has passed the type checker. It doesn't necessarily obey the laws of a lattice.
+///
+/// The methods that run interpreted code return an [`Error`] if that code panics or exceeds a resource limit.
+pub struct Lattice {
+    code: LatticeCode,
+    text: String,
+    notes: FileNotes,
+    /// Whether the file defines the optional method `reading`.
+    has_reading: bool,
+    /// The names of the check methods.
+    checks: Vec<String>,
+    /// The name and the value of each update.
+    updates: Vec<(String, Value)>,
+    work: AtomicUsize,
+    /// The first error that was caused by a resource limit.
+    limit: OnceBox<Error>,
+}
+
+impl Lattice {
+    /// Type-checks `text`, an edited version of `listing`, and runs its tests.
+    ///
+    /// `own_lines` are the lines that the reader has written, starting at 1. `checks` are the names of the check
+    /// methods.
+    ///
+    /// # Errors
+    ///
+    /// Fails if `text` is invalid, uses Rust that the interpreter doesn't cover, or has a failing test.
+    pub fn new(listing: LatticeListing, text: &str, own_lines: &[Range<u32>], checks: Vec<String>) -> Result<Self> {
+        let original = File::parse(listing.text, FileOrigin::Reader)?;
+        Self::build(Some(&original), text, own_lines, checks)
+    }
+
+    /// Type-checks a standalone file, which isn't based on a listing, and runs its tests.
+    ///
+    /// # Errors
+    ///
+    /// As for [`new`](Self::new).
+    pub fn of_file(text: &str, own_lines: &[Range<u32>]) -> Result<Self> {
+        Self::build(None, text, own_lines, Vec::new())
+    }
+
+    fn build(original: Option<&File>, text: &str, own_lines: &[Range<u32>], checks: Vec<String>) -> Result<Self> {
+        let files = library_files()?;
+        let checked = File::parse(text, FileOrigin::Reader).and_then(|mut edited| {
+            match original {
+                Some(original) => edited.expect_fixed(&original.fixed)?,
+                None => expect_whole_lattice(&edited)?,
+            }
+            edited.is_standalone = original.is_none();
+            let code = LatticeCode::new(&edited, &checks, OwnLines(own_lines.into()), Tracing::Off)?;
+            Ok((code, edited))
+        });
+        let (code, file) = checked.map_err(|error| assist::with_advice(files, text, error))?;
+        let notes = file_notes(files, text, &code.program)?;
+
+        let mut lattice = Self {
+            code,
+            text: text.into(),
+            notes,
+            has_reading: file.functions.iter().any(|function| function.name == "reading"),
+            checks,
+            updates: Vec::new(),
+            work: AtomicUsize::new(0),
+            limit: OnceBox::new(),
+        };
+        let updates = lattice.call(LatticeEntry::Updates, Vec::new())?;
+        for pair in updates.parts().iter().take(UPDATES_MAX) {
+            if let [name, update] = pair.parts() {
+                lattice.updates.push((shortened_text(name), update.clone()));
+            }
+        }
+        Ok(lattice)
+    }
+
+    /// Returns remarks about the file to show to the reader, such as how many of its tests passed.
+    pub fn notes(&self) -> &FileNotes {
+        &self.notes
+    }
+
+    /// Returns the names of the updates.
+    pub fn updates(&self) -> impl ExactSizeIterator<Item = &str> {
+        self.updates.iter().map(|(name, _)| name.as_str())
+    }
+
+    /// Returns the work that all calls so far have done. This is a deterministic stand-in for their running time.
+    pub fn work(&self) -> usize {
+        self.work.load(Ordering::Relaxed)
+    }
+
+    /// Returns the first error caused by a resource limit, as in an endless loop. After such an error, more calls may
+    /// be slow.
+    pub fn limit(&self) -> Option<&Error> {
+        self.limit.get()
+    }
+
+    /// Returns the default value.
+    pub fn bottom(&self) -> Result<LatticeValue> {
+        self.new_state(&self.call(LatticeEntry::Bottom, Vec::new())?)
+    }
+
+    /// Returns the state after an operation, and whether `merge` reported a change. The flag is always true for an
+    /// update.
+    pub fn apply(&self, operation: LatticeOp<&LatticeValue>) -> Result<(LatticeValue, bool)> {
+        let (entry, arguments) = self.entry_for(operation);
+        let result = self.call(entry, arguments)?;
+        match (entry, result.parts()) {
+            (LatticeEntry::Merge, [merged, has_changed]) => Ok((self.new_state(merged)?, has_changed.is_true())),
+            _ => Ok((self.new_state(&result)?, true)),
+        }
+    }
+
+    /// Decodes a state from its [bytes](LatticeValue::bytes). Returns `None` if they are invalid.
+    pub fn decode(&self, bytes: &[u8]) -> Option<LatticeValue> {
+        let value = self.code.layout.decode(&mut bytes.iter().copied(), &mut Fuel::full())?;
+        Some(LatticeValue { value, bytes: bytes.into() })
+    }
+
+    /// Describes a state in a few words, using the type's `label` method.
+    pub fn label(&self, state: &LatticeValue) -> Result<String> {
+        Ok(shortened_text(&self.call(LatticeEntry::Label, vec![state.value.clone()])?))
+    }
+
+    /// Returns the final answer of a replica in this state, if it can give one yet.
+    pub fn answer(&self, state: &LatticeValue) -> Result<Option<String>> {
+        self.call_for_message(LatticeEntry::Answer, vec![state.value.clone()])
+    }
+
+    /// Returns the result of `Crdt::reading`.
+    pub fn reading(&self, state: &LatticeValue) -> Result<Option<String>> {
+        if !self.has_reading {
+            return Ok(None);
+        }
+        let reading = self.call(LatticeEntry::Reading, vec![state.value.clone()])?.to_option();
+        Ok(reading.map(|reading| reading.text().unwrap_or_default().into()))
+    }
+
+    /// Runs `Crdt::invariant`, and returns its error message if it fails.
+    pub fn broken_invariant(&self, state: &LatticeValue) -> Result<Option<String>> {
+        self.call_for_message(LatticeEntry::Invariant, vec![state.value.clone()])
+    }
+
+    /// Runs `Crdt::check_updates`, and returns its error message if it fails. `updates` are indexes into
+    /// [`Self::updates`].
+    pub fn lost_updates(&self, state: &LatticeValue, updates: &[usize]) -> Result<Option<String>> {
+        self.call_for_message(LatticeEntry::CheckUpdates, vec![state.value.clone(), self.update_list(updates)])
+    }
+
+    /// Runs the method named `check`, and returns its error message if it fails. `all` and `latest` are indexes into
+    /// [`Self::updates`]; see [`LatticeListing`] for their meaning.
+    pub fn complaint(
+        &self,
+        check: &str,
+        state: &LatticeValue,
+        all: &[usize],
+        latest: &[usize],
+    ) -> Result<Option<String>> {
+        let index = self.checks.iter().position(|name| name == check);
+        let index = index.ok_or_else(|| Position::START.error(format!("there is no check `{check}`")))?;
+        let arguments = vec![state.value.clone(), self.update_list(all), self.update_list(latest)];
+        let message = self.run(self.code.checks[index], arguments)?.to_option();
+        Ok(message.as_ref().map(shortened_text))
+    }
+
+    /// Formats a state without the names of types and fields, as in `({B: 1}, {tea})`.
+    pub fn contents(&self, state: &LatticeValue, names: &Names) -> String {
+        shortened(&View::new(&state.value, &self.code.layout).contents(names), TEXT_MAX)
+    }
+
+    /// Returns a wrapper whose `Debug` output matches that of the compiled type.
+    pub fn debug<'a>(&'a self, state: &'a LatticeValue) -> impl Debug + 'a {
+        View::new(&state.value, &self.code.layout).lenient()
+    }
+
+    /// Traces `operation`, and the methods `answer` and `label` on the state `read`. Returns the values to show beside
+    /// each source line.
+    pub fn values(
+        &self,
+        operation: Option<LatticeOp<&LatticeValue>>,
+        read: Option<&LatticeValue>,
+        names: &Names,
+    ) -> Vec<LineValues> {
+        let own_lines = self.code.program.own_lines.clone();
+        let traced = File::parse(&self.text, FileOrigin::Reader)
+            .and_then(|file| LatticeCode::new(&file, &[], own_lines, Tracing::On));
+        // The text has been checked before, but the extra code for tracing can push it over the checker's limits.
+        let Ok(code) = traced else { return Vec::new() };
+        let program = &code.program;
+
+        let mut calls = Vec::new();
+        if let Some(operation) = operation {
+            calls.push(self.entry_for(operation));
+        }
+        if let Some(state) = read {
+            calls.push((LatticeEntry::Answer, vec![state.value.clone()]));
+            calls.push((LatticeEntry::Label, vec![state.value.clone()]));
+        }
+
+        let mut lines: Vec<LineValues> = Vec::new();
+        for (entry, arguments) in calls {
+            let mut host = self.host_for(&arguments);
+            let MachineOutcome { result, visits, .. } =
+                machine::run(program, code.function(entry), arguments, &mut host);
+            let trace = Trace { program, visits, is_complete: !result.is_err_and(|trap| trap.is_limit) };
+            for line in trace.lines(trace.own_calls().pop(), "NoServer", &|_, _, _| Vec::new(), Printer::new(names)) {
+                // If several calls run the same line, show the values of the first call.
+                if let Err(index) = lines.binary_search_by_key(&line.line, |known| known.line) {
+                    lines.insert(index, line);
+                }
+            }
+        }
+        lines
+    }
+
+    /// Returns the error to report when the caller finds that the code has done too much [work](Self::work).
+    pub fn too_slow(&self) -> Error {
+        self.report_trap(Trap::limit_exceeded("code that takes so long"))
+    }
+
+    /// Returns the entry point that performs `operation`, and its arguments.
+    fn entry_for(&self, operation: LatticeOp<&LatticeValue>) -> (LatticeEntry, Vec<Value>) {
+        match operation {
+            LatticeOp::Update { state, update, replica } => {
+                let arguments = vec![
+                    state.value.clone(),
+                    self.update_value(update),
+                    Value::Number(replica.node.0.into()),
+                    Value::Number(replica.incarnation.into()),
+                    Value::Number(replica.epoch.into()),
+                ];
+                (LatticeEntry::Update, arguments)
+            }
+            LatticeOp::Merge(mine, theirs) => (LatticeEntry::Merge, vec![mine.value.clone(), theirs.value.clone()]),
+        }
+    }
+
+    fn update_value(&self, index: usize) -> Value {
+        self.updates.get(index).map_or(Value::UNSET, |(_, update)| update.clone())
+    }
+
+    fn update_list(&self, updates: &[usize]) -> Value {
+        updates.iter().map(|&index| self.update_value(index)).collect::<Vec<_>>().into()
+    }
+
+    /// Calls an entry point that returns an `Option<String>`.
+    fn call_for_message(&self, entry: LatticeEntry, arguments: Vec<Value>) -> Result<Option<String>> {
+        Ok(self.call(entry, arguments)?.to_option().as_ref().map(shortened_text))
+    }
+
+    /// Returns a host that derives the iteration order of hash maps from the arguments of a call. This keeps the call a
+    /// pure function, while two replicas that merge each other's states still see different orders.
+    fn host_for(&self, arguments: &[Value]) -> NoHost {
+        if !self.notes.has_hash_order {
+            return NoHost::default();
+        }
+        let fingerprint = Value::from(arguments.to_vec()).fingerprint(0, &mut Fuel::full()).unwrap_or_default();
+        NoHost { hash_seed: u32::try_from(fingerprint >> u32::BITS).unwrap_or_default() }
+    }
+
+    fn call(&self, entry: LatticeEntry, arguments: Vec<Value>) -> Result<Value> {
+        self.run(self.code.function(entry), arguments)
+    }
+
+    fn run(&self, function: FunctionId, arguments: Vec<Value>) -> Result<Value> {
+        let mut host = self.host_for(&arguments);
+        let outcome = machine::run(&self.code.program, function, arguments, &mut host);
+        self.work.fetch_add(Fuel::full().left() - outcome.fuel.left(), Ordering::Relaxed);
+        outcome.result.map_err(|trap| self.report_trap(trap))
+    }
+
+    fn new_state(&self, value: &Value) -> Result<LatticeValue> {
+        let too_large = || self.report_trap(Trap::limit_exceeded("such a large value"));
+        let bytes = self.code.layout.encode(value, &mut Fuel::new(SIZE_MAX)).map_err(|_| too_large())?;
+        self.work.fetch_add(bytes.len(), Ordering::Relaxed);
+        // Keep a decoded copy instead of `value`, in which a short slice could keep a long list alive.
+        self.decode(&bytes).ok_or_else(too_large)
+    }
+
+    /// Converts a trap to an error at a visible line, and remembers the error if a resource limit caused it.
+    fn report_trap(&self, trap: Trap) -> Error {
+        let line = self.code.program.own_lines.0.first().map_or(1, |lines| lines.start);
+        let error = trap.error.or_at(Position { line, column: 1 });
+        if trap.is_limit {
+            self.limit.get_or_init(|| error.clone().into());
+        }
+        error
+    }
+}
+
+/// Checks that a standalone file has everything that the interpreter needs, and no item that it would have to skip.
+fn expect_whole_lattice(file: &File) -> Result<()> {
+    let needed = [
+        ("updates", "`fn updates() -> Vec<(String, Update)>`, which lists the updates to try, each with a name"),
+        ("label", "`fn label(&self) -> String`, which shows a value in a few words"),
+    ];
+    if !file.implements("Crdt") {
+        return Err(Position::START.error("a value that merges needs an `impl Crdt`, beside its `impl Merge`"));
+    }
+    for (name, what) in needed {
+        if file.functions.iter().all(|function| function.name != name) {
+            return Err(Position::START.error(format!("without a compiler, the type of `impl Crdt` also needs {what}")));
+        }
+    }
+    file.skipped.clone().map_or(Ok(()), Err)
+}
+
+fn shortened_text(value: &Value) -> String {
+    shortened(value.text().unwrap_or_default(), TEXT_MAX)
+}
+
+/// Returns `Trait` if `line` has the form `impl path::Trait for …`.
+fn implemented_trait(line: &str) -> Option<&str> {
+    let header = line.trim_start().strip_prefix("impl")?;
+    let (trait_path, _) = header.split_once(" for ")?;
+    trait_path.rsplit([' ', ':']).next()
+}

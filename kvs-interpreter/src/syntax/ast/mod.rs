@@ -1,0 +1,38 @@
+//! The syntax tree.
+//!
+//! A [`File`] holds flat lists of items, such as [`Function`]s and type [`Definition`]s. Inside the items, each
+//! [`Expr`], [`Pattern`] and [`Type`] is a tree of [`SyntaxNode`]s. Names are plain strings, which the type checker
+//! resolves later.
+
+mod expression;
+mod file;
+mod item;
+mod types;
+
+use alloc::boxed::Box;
+
+pub(crate) use self::expression::{
+    Arm, BlockLines, Closure, Expr, ExprKind, Operator, Pattern, PatternKind, Statement,
+};
+pub(crate) use self::file::{File, FileOrigin, FixedItem, SettingDecl, TestFn};
+pub(crate) use self::item::{
+    Alias, Definition, Field, Function, FunctionKind, Generics, Impl, ImplKind, Import, Module, ModuleId, ROOT, Variant,
+};
+pub(crate) use self::types::{Mutability, Path, PathRoot, PathSegment, Type, TypeKind};
+use crate::error::{Position, Span};
+
+/// An expression, a pattern or a type, with its location in the source code.
+#[derive(Clone)]
+pub(crate) struct SyntaxNode<T> {
+    /// The position at which errors are reported. For `a + b`, this is the operator.
+    pub(crate) at: Position,
+    /// The full extent of an expression. It is empty for generated expressions, and for patterns and types.
+    pub(crate) span: Span,
+    pub(crate) kind: Box<T>,
+}
+
+impl<T> SyntaxNode<T> {
+    pub(crate) fn new(at: Position, kind: T) -> Self {
+        Self { at, span: Span { start: at, end: at }, kind: kind.into() }
+    }
+}
