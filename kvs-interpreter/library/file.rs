@@ -1,12 +1,23 @@
-// The part of `kvs_zoo` with which a file composes and describes its store, in the language of `README.md`.
+// The interpreter's version of the `kvs_zoo` API with which a standalone file composes and describes its store.
 //
-// `src/store/file` calls the functions `entry_…`, and knows the order of these fields and variants.
+// This file is interpreted, never compiled, and is kept compact because it ships in the download. `README.md` describes
+// its dialect of Rust. `src/store/file` calls the `entry_…` functions and decodes their results, so fields and variants
+// must stay in the same order as in the compiled types.
 
+// Type-checks only if the reader's types implement the traits that the real `Process` requires.
 fn entry_derives() { demand::<ProcessState, ProcessMessage, ProcessTimer>() }
 fn demand<S: Clone + Debug, M: Clone + Debug + PartialEq + Serialize + Deserialize, T: Clone + Debug + PartialEq>() {}
-fn entry_composition() -> (Vec<Claim>, Stated, &str, u32, Vec<(String, String)>) {
+
+// These entry points evaluate parts of the builder that the reader's `server` function returns.
+fn entry_composition() -> ServersSummary {
     let servers: Servers<ProcessState> = crate::server();
-    (servers.claims, servers.stated, servers.routing, servers.replicas, servers.options)
+    ServersSummary {
+        claims: servers.claims,
+        flags: servers.flags,
+        routing: servers.routing,
+        replicas: servers.replicas,
+        options: servers.options,
+    }
 }
 fn entry_survives(options: &ProcessOptions) -> Option<Survives> { (crate::server().survives?)(options) }
 fn entry_invariant(servers: &[&ProcessState]) -> Option<(&str, String)> {
@@ -15,10 +26,12 @@ fn entry_invariant(servers: &[&ProcessState]) -> Option<(&str, String)> {
 fn entry_eventually(servers: &[&ProcessState]) -> Option<String> {
     crate::server().conditions.iter().find_map(|condition| condition(servers).err())
 }
+
+// These entry points call optional methods of the reader's `impl Process`.
 fn entry_status(server: &ProcessState) -> (StatusHead, Option<Vec<LogEntry>>) {
     let ServerStatus { role, leads, term, snapshot, applied, may_diverge, votes, timer, waiting, log, .. } =
         server.status();
-    (StatusHead(role, leads, term, snapshot, applied, may_diverge, votes, timer, waiting), log)
+    (StatusHead { role, leads, term, snapshot, applied, may_diverge, votes, timer, waiting }, log)
 }
 fn entry_fields(server: &ProcessState) -> Option<Vec<Field>> { Some((server.status().fields?)()) }
 fn entry_values(server: &ProcessState) -> ServerValues { server.values() }
@@ -40,13 +53,22 @@ struct Servers<P> {
     routing: &str,
     options: Vec<(String, String)>,
     claims: Vec<Claim>,
-    stated: Stated,
+    flags: StoreFlags,
     survives: Option<fn(&ProcessOptions) -> Option<Survives>>,
     invariants: Vec<(&str, fn(&[&P]) -> Result<(), String>)>,
     conditions: Vec<fn(&[&P]) -> Result<(), String>>,
 }
 
-struct Stated {
+// A `Servers` without its closures, which can't be encoded.
+struct ServersSummary {
+    claims: Vec<Claim>,
+    flags: StoreFlags,
+    routing: &str,
+    replicas: u32,
+    options: Vec<(String, String)>,
+}
+
+struct StoreFlags {
     takes_cas: bool,
     takes_deletes: bool,
     takes_concurrent_requests: bool,
@@ -70,23 +92,23 @@ impl<P> Servers<P> {
         if !self.options.contains(&option) { self.options.push(option); }
         self
     }
-    pub fn with_compare_and_set(mut self) -> Self { self.stated.takes_cas = true; self }
-    pub fn with_deletes(mut self) -> Self { self.stated.takes_deletes = true; self }
-    pub fn with_concurrent_requests(mut self) -> Self { self.stated.takes_concurrent_requests = true; self }
-    pub fn with_early_timers(mut self) -> Self { self.stated.tolerates_early_timers = true; self }
-    pub fn without_clients(mut self) -> Self { self.stated.lacks_clients = true; self }
+    pub fn with_compare_and_set(mut self) -> Self { self.flags.takes_cas = true; self }
+    pub fn with_deletes(mut self) -> Self { self.flags.takes_deletes = true; self }
+    pub fn with_concurrent_requests(mut self) -> Self { self.flags.takes_concurrent_requests = true; self }
+    pub fn with_early_timers(mut self) -> Self { self.flags.tolerates_early_timers = true; self }
+    pub fn without_clients(mut self) -> Self { self.flags.lacks_clients = true; self }
     pub fn claiming(mut self, claim: Claim) -> Self { self.claims.push(claim); self }
     pub fn surviving(self, survives: Survives) -> Self { self.surviving_with(move |_| Some(survives)) }
     pub fn surviving_with(self, survives: fn(&ProcessOptions) -> Option<Survives>) -> Self {
         Self { survives: Some(survives), ..self }
     }
     pub fn invariant(mut self, name: &str, check: fn(&[&P]) -> Result<(), String>) -> Self {
-        self.stated.has_invariant = true;
+        self.flags.has_invariant = true;
         self.invariants.push((name, check));
         self
     }
     pub fn eventually(mut self, condition: fn(&[&P]) -> Result<(), String>) -> Self {
-        self.stated.has_conditions = true;
+        self.flags.has_conditions = true;
         self.conditions.push(condition);
         self
     }
@@ -140,9 +162,18 @@ struct ServerStatus {
     fields: Option<fn() -> Vec<Field>>,
 }
 
-struct StatusHead(
-    Option<ServerRole>, bool, Option<Term>, u64, u64, bool, Option<(u32, u32)>, Option<(&str, Span)>, usize,
-);
+// A `ServerStatus` without its log and its fields, which are converted separately.
+struct StatusHead {
+    role: Option<ServerRole>,
+    leads: bool,
+    term: Option<Term>,
+    snapshot: u64,
+    applied: u64,
+    may_diverge: bool,
+    votes: Option<(u32, u32)>,
+    timer: Option<(&str, Span)>,
+    waiting: usize,
+}
 
 impl ServerStatus {
     pub fn new(role: ServerRole) -> Self { Self { role: Some(role), leads: role.is_leading(), ..Self::default() } }
@@ -153,6 +184,7 @@ impl ServerStatus {
     }
     pub fn with_log_after(self, snapshot: u64, entries: impl IntoIterator<Item = LogEntry>, applied: u64) -> Self {
         let log = Vec::from_iter(entries);
+        // If an index overflows, trap here instead of panicking later in the compiled `with_log_after`.
         let _next_index = applied.max(snapshot + log.len() as u64) + 1;
         Self { log: Some(log), snapshot, applied, ..self }
     }
@@ -198,7 +230,8 @@ struct Label {
 
 impl Label {
     pub fn new(kind: &str, words: impl Into<String>) -> Self {
-        let (kind, words): (String, String) = (kind.into(), words.into());
+        let kind: String = kind.into();
+        let words: String = words.into();
         Self { kind, words, is_idle: false, is_action: false, look: None, writes: vec![] }
     }
     pub fn named(kind: &str) -> Self { Self::new(kind, "") }
@@ -206,16 +239,18 @@ impl Label {
     pub fn idle(self) -> Self { Self { is_idle: true, ..self } }
     pub fn carrying(mut self, key: &Key, value: &Value) -> Self { self.writes.push((*key, *value)); self }
     pub fn among(self, kinds: &[MessageKind]) -> Self {
-        Self { look: kinds.iter().find(|it| it.0 == self.kind.as_str()).copied(), ..self }
+        Self { look: kinds.iter().find(|kind| kind.name == self.kind.as_str()).copied(), ..self }
     }
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)] struct MessageKind(&str, Color, &str, Routine);
+#[derive(Clone, Copy, PartialEq, Eq)] struct MessageKind { name: &str, color: Color, meaning: &str, routine: Routine }
 #[derive(Clone, Copy, PartialEq, Eq)] enum Routine { Never, Always, AsReply, OnceKnown }
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Color { Request, Response, Data, Proposal, Ack, Query, Answer, Repair, Election, Transfer, Rejection }
 
 impl MessageKind {
-    pub fn new(name: &str, color: Color, meaning: &str) -> Self { Self(name, color, meaning, Routine::Never) }
-    pub fn routine(self, routine: Routine) -> Self { Self(self.0, self.1, self.2, routine) }
+    pub fn new(name: &str, color: Color, meaning: &str) -> Self {
+        Self { name, color, meaning, routine: Routine::Never }
+    }
+    pub fn routine(self, routine: Routine) -> Self { Self { routine, ..self } }
 }

@@ -1,19 +1,22 @@
-// The covered part of `kvs_zoo`, in the language that `README.md` describes.
+// The interpreter's version of the `kvs_zoo` API that event handlers and mergeable types use.
 //
-// Each type has the encoding of the real one.
+// This file is interpreted, never compiled, and is kept compact because it ships in the download. `README.md` describes
+// its dialect of Rust. Values cross into compiled code as bytes, so each type must have the same encoding as the real
+// one. Explicit discriminants skip the variants that aren't covered.
 
-// The parser knows the members of these two.
+// The members of `Process` and `Crdt` are built into the parser.
 trait Process {}
 trait Crdt {}
 pub trait Merge { pub fn merge(&mut self, other: &Self) -> bool; }
 
+// `Process::X` names a type of the reader's `impl Process`.
 type ProcessState = Process::Self;
 type ProcessMessage = Process::Message;
 type ProcessTimer = Process::Timer;
 type ProcessOptions = Process::Options;
 type RedirectTarget = Option<NodeId>;
 
-// The steps of a server. Each returns its new state.
+// The entry points that `src/store` calls for each event. Each returns the server's new state.
 fn boot() -> ProcessState { ProcessState::boot(&mut context()) }
 fn on_request(mut server: ProcessState, request: Request) -> ProcessState {
     server.on_request(request, &mut context());
@@ -27,18 +30,22 @@ fn on_timer(mut server: ProcessState, timer: ProcessTimer) -> ProcessState {
     server.on_timer(timer, &mut context());
     server
 }
+
+// The default methods of `Process`.
 impl<P> P {
     fn on_request(&mut self, request: Request, cx: &mut Context<P>) { cx.refuse(request.id) }
     fn on_timer(&mut self, timer: ProcessTimer, cx: &mut Context<P>) {}
 }
 
-enum Leaves { AtOnce, WhenWritten, WhenSynced }
-struct Context<P>(Leaves);
+// When a message leaves its server. `src/store/sent.rs` depends on the order of the variants.
+enum SendTiming { AtOnce, WhenWritten, WhenSynced }
+struct Context<P>(SendTiming);
 
-fn context() -> Context<ProcessState> { Context(Leaves::AtOnce) }
-fn send_message(leaves: Leaves, to: NodeId, message: ProcessMessage);
-fn send_reply(leaves: Leaves, id: RequestId, response: KVSResponse);
-fn send_redirect(leaves: Leaves, id: RequestId, to: RedirectTarget);
+fn context() -> Context<ProcessState> { Context(SendTiming::AtOnce) }
+// Functions without a body are implemented in `src/store/host.rs`.
+fn send_message(timing: SendTiming, to: NodeId, message: ProcessMessage);
+fn send_reply(timing: SendTiming, id: RequestId, response: KVSResponse);
+fn send_redirect(timing: SendTiming, id: RequestId, to: RedirectTarget);
 
 impl Context<ProcessState> {
     pub fn me(&self) -> NodeId;
@@ -55,9 +62,9 @@ impl Context<ProcessState> {
     pub fn save<T: Serialize>(&mut self, state: &T);
     pub fn load<T: Deserialize>(&mut self) -> Option<T>;
     pub fn disk(&mut self) -> &mut Disk { &mut Disk(()) }
-    pub fn durably(&mut self) -> Self { Self(Leaves::WhenWritten) }
+    pub fn durably(&mut self) -> Self { Self(SendTiming::WhenWritten) }
     pub fn durably_if(&mut self, waits: bool) -> Self { if waits { self.durably() } else { *self } }
-    pub fn when_synced(&mut self) -> Self { Self(Leaves::WhenSynced) }
+    pub fn when_synced(&mut self) -> Self { Self(SendTiming::WhenSynced) }
     pub fn send(&mut self, to: NodeId, message: ProcessMessage) { send_message(self.0, to, message) }
     pub fn broadcast(&mut self, message: ProcessMessage) {
         for &server in self.servers() { if server != self.me() { self.send(server, message); } }
@@ -79,6 +86,7 @@ impl Disk {
     pub fn sync_directory(&mut self);
 }
 
+// A bit mask of the rules that are turned off.
 #[derive(Clone, Copy, PartialEq, Eq)] struct RuleSet<R>(u64);
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Display)] struct NodeId(pub u32);
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Display)]
@@ -87,7 +95,7 @@ struct Ballot { pub num: u32, pub proposer_id: u32 }
 impl<R> RuleSet<R> { pub fn is_on(self, rule: R) -> bool { self.0 >> identity::<R, u64>(rule) & 1 == 0 } }
 impl NodeId { pub fn index(self) -> usize { self.0 as usize } }
 
-// Microseconds.
+// All three time types count microseconds.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Display)] struct Span(u64);
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)] struct Instant(u64);
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)] struct Time(u64);
@@ -232,7 +240,7 @@ impl VectorClock {
 }
 
 impl Merge for VectorClock {
-    fn merge(&mut self, other: &Self) -> bool { other.iter().filter(|it| self.raise(it.0, it.1)).count() > 0 }
+    fn merge(&mut self, other: &Self) -> bool { other.iter().filter(|dot| self.raise(dot.0, dot.1)).count() > 0 }
 }
 
 impl PartialOrd for VectorClock {
@@ -245,6 +253,7 @@ impl PartialOrd for VectorClock {
     fn lt(&self, other: &Self) -> bool { other > self }
 }
 
+// The mergeable types. `Crdt::Self` is the type of the reader's `impl Crdt`.
 type CrdtState = Crdt::Self;
 
 #[derive(Clone, Copy)] struct Replica { pub id: ReplicaId }
@@ -261,7 +270,7 @@ impl<A, B> Merge for Pair<A, B> {
     fn merge(&mut self, other: &Self) -> bool { self.0.merge(&other.0) | self.1.merge(&other.1) }
 }
 impl<T: Ord> Merge for SetUnion<T> {
-    fn merge(&mut self, other: &Self) -> bool { other.0.iter().filter(|it| self.0.insert(**it)).count() > 0 }
+    fn merge(&mut self, other: &Self) -> bool { other.0.iter().filter(|item| self.0.insert(**item)).count() > 0 }
 }
 impl<K: Ord, V> Merge for MapUnion<K, V> {
     fn merge(&mut self, other: &Self) -> bool {

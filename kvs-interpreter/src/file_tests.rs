@@ -46,8 +46,13 @@ impl From<Error> for TestFailure {
 /// calls a function only available to compiled code, such as `hunt`.
 pub(crate) fn file_notes(library: &[File], text: &str, program: &CheckedProgram) -> Result<FileNotes> {
     let mut notes = FileNotes { has_hash_order: program.has_hash_order(), ..FileNotes::default() };
+
+    // `program` leaves out `#[test]` and `#[cfg(test)]` items, so running them takes a second parse and type check.
+    // Most files have no tests, and can skip that work.
+    if !text.contains("test") {
+        return Ok(notes);
+    }
     let file = File::parse_with_tests(text);
-    // Most files have no tests, and needn't be checked a second time.
     if file.as_ref().is_ok_and(|file| file.tests.is_empty()) {
         return Ok(notes);
     }

@@ -27,7 +27,7 @@ use crate::machine::{self, MachineOutcome, NoHost};
 use crate::program::{FunctionId, OwnLines};
 use crate::suggestion::Completion;
 use crate::syntax::{File, FileOrigin};
-use crate::trace::{LineValues, Trace};
+use crate::trace::{ExprTrace, LineValues};
 use crate::value::Value;
 use crate::view::{Printer, View, shortened};
 
@@ -298,7 +298,7 @@ impl Lattice {
             let mut host = self.host_for(&arguments);
             let MachineOutcome { result, visits, .. } =
                 machine::run(program, code.function(entry), arguments, &mut host);
-            let trace = Trace { program, visits, is_complete: !result.is_err_and(|trap| trap.is_limit) };
+            let trace = ExprTrace { program, visits, is_complete: !result.is_err_and(|trap| trap.is_limit) };
             for line in trace.lines(trace.own_calls().pop(), "NoServer", &|_, _, _| Vec::new(), Printer::new(names)) {
                 // If several calls run the same line, show the values of the first call.
                 if let Err(index) = lines.binary_search_by_key(&line.line, |known| known.line) {

@@ -30,7 +30,7 @@ use crate::error::{Position, Trap, TrapResult};
 use crate::fuel::Fuel;
 use crate::layout::Layout;
 use crate::program::{CheckedProgram, FunctionId, LabelId};
-use crate::trace::Visit;
+use crate::trace::ProbeVisit;
 use crate::value::Value;
 
 /// The maximum nesting of expressions and calls. The machine recurses, and must fit into the stack of a web worker.
@@ -68,7 +68,7 @@ pub(crate) struct MachineOutcome {
     /// or else the last of the reader's lines that ran. `None` if none of the reader's lines ran.
     pub(crate) suspect_position: Option<Position>,
     /// The recorded values of expressions. Empty unless the program is traced.
-    pub(crate) visits: Vec<Visit>,
+    pub(crate) visits: Vec<ProbeVisit>,
 }
 
 /// Calls a function with the fuel of one step.
@@ -145,7 +145,7 @@ struct Machine<'a> {
     host_calls: usize,
     /// The line of the most recent call in the reader's file. Calls within the library don't count.
     calling_line: u32,
-    visits: Vec<Visit>,
+    visits: Vec<ProbeVisit>,
 }
 
 impl Machine<'_> {

@@ -1,8 +1,8 @@
 //! Records the values of expressions, so that the editor can show them beside the code.
 //!
-//! In a traced program, the type checker wraps each expression in a probe. Every evaluation of a probe adds a [`Visit`]
-//! to the trace. The visit is added before the expression runs and completed afterward, so the visits of subexpressions
-//! directly follow their parent.
+//! In a traced program, the type checker wraps each expression in a probe. Every evaluation of a probe adds a
+//! [`ProbeVisit`] to the trace. The visit is added before the expression runs and completed afterward, so the visits of
+//! subexpressions directly follow their parent.
 
 use alloc::vec::Vec;
 
@@ -10,7 +10,7 @@ use super::{Exit, Flow, Machine};
 use crate::error::{Trap, TrapResult};
 use crate::layout::Layout;
 use crate::program::{Expr, ProbeRole, RETURN};
-use crate::trace::{Visit, children};
+use crate::trace::{ProbeVisit, children};
 use crate::value::Value;
 
 /// The maximum length of a trace. A program that needs more visits traps.
@@ -53,7 +53,7 @@ impl<'a> Machine<'a> {
         if index == VISITS_MAX {
             return Err(Trap::limit_exceeded("a trace that is so long"));
         }
-        self.visits.push(Visit {
+        self.visits.push(ProbeVisit {
             probe,
             end: index + 1,
             calls: self.host_calls..self.host_calls,

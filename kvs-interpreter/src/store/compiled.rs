@@ -1,4 +1,8 @@
-//! The compiled process with its types erased. It describes and checks the servers that run its text.
+//! Type-erased access to the compiled version of an interpreted process.
+//!
+//! When the reader edits an existing store, only its event handlers are interpreted. Statuses, labels and invariants
+//! still come from compiled code. To use that code, the interpreter encodes a value with `postcard`, and
+//! [`CompiledProcess`] decodes the bytes as the compiled type.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -16,23 +20,28 @@ use kvs_process::store::{AnyProtocol, ProcessOptions, ProcessProtocol};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-pub(super) trait Compiled: Sync {
-    fn state(&self, bytes: &[u8]) -> Option<Arc<dyn State>>;
-    fn message(&self, bytes: &[u8]) -> Option<PeerMessage>;
-    fn timer(&self, bytes: &[u8]) -> Option<Timer>;
+/// The operations that need to know the types of a compiled [`Process`].
+pub(super) trait CompiledProcess: Sync {
+    fn decode_state(&self, bytes: &[u8]) -> Option<Arc<dyn InspectState>>;
+    fn decode_message(&self, bytes: &[u8]) -> Option<PeerMessage>;
+    fn decode_timer(&self, bytes: &[u8]) -> Option<Timer>;
+    /// Encodes the option values of `protocol` as the process's `Options` type.
     fn encode_options(&self, protocol: &dyn Options) -> Vec<u8>;
+    /// Returns the switch of each safety rule, in declaration order.
     fn rules(&self) -> &'static [OptionSpec];
-    fn check_invariants(&self, protocol: &AnyProtocol, servers: &[&dyn State]) -> Checked;
+    /// Checks the invariants of `protocol` on states that [`Self::decode_state`] has returned.
+    fn check_invariants(&self, protocol: &AnyProtocol, servers: &[&dyn InspectState]) -> Checked;
 }
 
-/// The state of a server as pictures and checks see it, such as the compiled type.
-pub(super) trait State: Any + Debug + Send + Sync {
+/// A server's state in a form that figures and checkers can inspect.
+pub(super) trait InspectState: Any + Debug + Send + Sync {
     fn status(&self) -> ServerStatus<'_>;
     fn values(&self) -> ServerValues<'_>;
+    /// Returns the encoding of each timer in [`Process::actions`].
     fn encoded_actions(&self) -> Vec<Vec<u8>>;
 }
 
-impl<P: Process<Timer: Serialize>> State for P {
+impl<P: Process<Timer: Serialize>> InspectState for P {
     fn status(&self) -> ServerStatus<'_> {
         Process::status(self)
     }
@@ -46,26 +55,27 @@ impl<P: Process<Timer: Serialize>> State for P {
     }
 }
 
-pub(super) struct Types<P, R>(PhantomData<fn() -> (P, R)>);
+/// Implements [`CompiledProcess`] for the process `P` with the safety rules `R`.
+pub(super) struct ProcessTypes<P, R>(PhantomData<fn() -> (P, R)>);
 
-impl<P, R> Types<P, R> {
+impl<P, R> ProcessTypes<P, R> {
     pub(super) const NEW: Self = Self(PhantomData);
 }
 
-impl<P, R> Compiled for Types<P, R>
+impl<P, R> CompiledProcess for ProcessTypes<P, R>
 where
     P: Process<Message: Data, Timer: Data, Options: ProcessOptions + Serialize> + DeserializeOwned,
     R: SafetyRule,
 {
-    fn state(&self, bytes: &[u8]) -> Option<Arc<dyn State>> {
+    fn decode_state(&self, bytes: &[u8]) -> Option<Arc<dyn InspectState>> {
         Some(Arc::new(postcard::from_bytes::<P>(bytes).ok()?))
     }
 
-    fn message(&self, bytes: &[u8]) -> Option<PeerMessage> {
+    fn decode_message(&self, bytes: &[u8]) -> Option<PeerMessage> {
         Some(PeerMessage::new(postcard::from_bytes(bytes).ok()?, P::describe))
     }
 
-    fn timer(&self, bytes: &[u8]) -> Option<Timer> {
+    fn decode_timer(&self, bytes: &[u8]) -> Option<Timer> {
         Some(Timer::new(postcard::from_bytes(bytes).ok()?, P::describe_timer))
     }
 
@@ -83,7 +93,7 @@ where
         R::OPTIONS
     }
 
-    fn check_invariants(&self, protocol: &AnyProtocol, servers: &[&dyn State]) -> Checked {
+    fn check_invariants(&self, protocol: &AnyProtocol, servers: &[&dyn InspectState]) -> Checked {
         let Some(protocol) = protocol.downcast_ref::<ProcessProtocol<P>>() else { return Ok(()) };
         let servers: Vec<&P> = servers.iter().filter_map(|&server| (server as &dyn Any).downcast_ref()).collect();
         protocol.invariants.iter().try_for_each(|invariant| invariant.check(&servers))

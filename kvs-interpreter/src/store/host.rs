@@ -1,20 +1,23 @@
-//! Passes the calls of a text on to its [`Context`]. It checks all that the context would panic at.
+//! Connects interpreted code to the simulator.
+//!
+//! A call such as `cx.send(…)` arrives at [`StepHost`] as a [`HostCall`] with interpreted arguments. The host converts
+//! them, and calls the real [`Context`]. It first checks for anything that would make the context panic, so that a
+//! mistake in the reader's code stops only its own server.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use core::fmt;
 
 use kvs_process::disk::Disk;
 use kvs_process::process::{Context, NodeId, SourceLine, StoreContext, SyncContext};
 use kvs_process::time::{Instant, Span};
-use serde::de::{SeqAccess, Visitor};
-use serde::ser::SerializeTuple;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::limits::{self, SIZE_MAX, SMALL_SIZE_MAX, Usage, file_name};
-use super::process::Interpreted;
-use super::record::Call;
-use super::text::Code;
+use super::code::StoreCode;
+use super::encoding::{RawBytes, newtype, node_value};
+use super::execution::RecordedCall;
+use super::limits::{self, ResourceUsage, SIZE_MAX, SMALL_SIZE_MAX, file_name};
+use super::payload::InterpretedPayload;
+use super::process::InterpretedServer;
+use super::sent::{WHEN_SYNCED_TAG, WHEN_WRITTEN_TAG};
 use crate::builtin::HostCall;
 use crate::error::{Trap, TrapResult};
 use crate::fuel::Fuel;
@@ -22,23 +25,24 @@ use crate::layout::Layout;
 use crate::machine::Host;
 use crate::value::Value;
 
-/// The number of orders that a server's hash maps can have. It draws one when it first goes through a map.
+/// The number of possible iteration orders for a server's hash maps. The server draws one on its first iteration.
 const HASH_SEEDS: u32 = 1_000;
 
-pub(super) struct Step<'a, 'b> {
-    pub(super) code: &'a Arc<Code>,
-    pub(super) cx: &'a mut Context<'b, Interpreted>,
-    pub(super) usage: &'a mut Usage,
-    /// The calls so far, if the program compares or records its steps.
-    pub(super) calls: Vec<Call>,
-    /// The disk before the first write, if the program compares its steps.
+/// The host for a single step of a server.
+pub(super) struct StepHost<'a, 'b> {
+    code: &'a Arc<StoreCode>,
+    cx: &'a mut Context<'b, InterpretedServer>,
+    usage: &'a mut ResourceUsage,
+    /// The calls made so far. Only collected if the program records its steps or compares them with reference code.
+    pub(super) calls: Vec<RecordedCall>,
+    /// A copy of the disk before the step's first write, on which the reference code can repeat the step.
     pub(super) disk_before: Option<Disk>,
-    /// The index of the first effect of the last call.
-    pub(super) first_effect: usize,
+    /// The index in the context's effects at which those of the most recent call begin.
+    first_effect: usize,
 }
 
-impl Host for Step<'_, '_> {
-    /// The first argument is the context or the disk; for a message, it says when that leaves.
+impl Host for StepHost<'_, '_> {
+    /// For calls that send something, `arguments[0]` says when to send it. For methods, it is `self`, and is ignored.
     fn call(
         &mut self,
         kind: HostCall,
@@ -55,22 +59,37 @@ impl Host for Step<'_, '_> {
                 Value::Number(seed.into())
             }
             (HostCall::Rule, [_, rule, applies]) => {
-                let (switch, _) = cx.options().rules.get(rule.index()?).ok_or_else(Trap::invalid)?;
-                (applies.is_true() && switch.is_none_or(|switch| cx.apply_rule(switch))).into()
+                let rule = cx.options().rules.get(rule.index()?).ok_or_else(Trap::invalid)?;
+                match rule.spec {
+                    Some(spec) if applies.is_true() => cx.apply_rule(spec).into(),
+                    _ => applies.is_true().into(),
+                }
             }
-            (HostCall::Load, _) => decode_saved(cx.load().map(|Raw(bytes)| bytes), layout, fuel)?,
+            (HostCall::Load, _) => decode_saved(cx.load().map(|RawBytes(bytes)| bytes), layout, fuel)?,
             (HostCall::Read, [_, file]) => read_file(cx.disk(), file, fuel)?,
-            _ if let Some(value) = look_up(kind, cx) => fuel.burn(value.parts().len()).map(|()| value)?,
-            _ => {
-                let before = fuel.left();
-                self.effect(kind, arguments, layout, fuel)?;
-                self.usage.count_output(before - fuel.left(), self.cx.now(), fuel)?;
-                Value::UNIT
-            }
+            _ => match query_context(kind, cx) {
+                Some(value) => {
+                    fuel.burn(value.parts().len())?;
+                    value
+                }
+                None => {
+                    // Encoding burns fuel in proportion to the data, so the burned fuel measures the effect's size.
+                    let fuel_before = fuel.left();
+                    self.perform_effect(kind, arguments, layout, fuel)?;
+                    self.usage.count_output(fuel_before - fuel.left(), self.cx.now(), fuel)?;
+                    Value::UNIT
+                }
+            },
         };
+
         let program = &self.cx.options().program;
         if program.records_steps || program.reference.is_some() {
-            self.calls.push(Call { kind, arguments: arguments.into(), layout: layout.clone(), result: result.clone() });
+            self.calls.push(RecordedCall {
+                kind,
+                arguments: arguments.into(),
+                layout: layout.clone(),
+                result: result.clone(),
+            });
         }
         Ok(result)
     }
@@ -80,34 +99,49 @@ impl Host for Step<'_, '_> {
     }
 }
 
-impl Step<'_, '_> {
-    /// Requests an effect. It burns fuel for all that the simulator has to keep.
-    fn effect(&mut self, kind: HostCall, arguments: &[Value], layout: &Layout, fuel: &mut Fuel) -> TrapResult<()> {
+impl<'a, 'b> StepHost<'a, 'b> {
+    pub(super) fn new(
+        code: &'a Arc<StoreCode>,
+        cx: &'a mut Context<'b, InterpretedServer>,
+        usage: &'a mut ResourceUsage,
+    ) -> Self {
+        Self { code, cx, usage, calls: Vec::new(), disk_before: None, first_effect: 0 }
+    }
+
+    /// Performs a call that sends something, changes a timer, or writes to the disk.
+    fn perform_effect(
+        &mut self,
+        kind: HostCall,
+        arguments: &[Value],
+        layout: &Layout,
+        fuel: &mut Fuel,
+    ) -> TrapResult<()> {
         let code = self.code;
         match (kind, arguments) {
-            (HostCall::SendMessage, [leaves, to, message]) => {
-                let (to, message) = (self.server(to)?, code.message(message, fuel)?);
-                self.leaving(leaves).send(to, message);
+            (HostCall::SendMessage, [timing, to, message]) => {
+                let to = self.checked_server(to)?;
+                let message = InterpretedPayload::message(code, message, fuel)?;
+                self.sending_context(timing).send(to, message);
             }
-            (HostCall::SendReply, [leaves, id, response]) => {
+            (HostCall::SendReply, [timing, id, response]) => {
                 let bytes = limits::encode(&code.response, response, SMALL_SIZE_MAX, "such a large reply", fuel)?;
                 let response = postcard::from_bytes(&bytes).map_err(|_| Trap::invalid())?;
-                self.leaving(leaves).reply(code.request_id.to_compiled(id, fuel)?, response);
+                self.sending_context(timing).reply(code.request_id.to_compiled(id, fuel)?, response);
             }
-            (HostCall::SendRedirect, [leaves, id, to]) => {
-                let to = to.to_option().map(|to| self.server(&to)).transpose()?;
-                self.leaving(leaves).redirect(code.request_id.to_compiled(id, fuel)?, to);
+            (HostCall::SendRedirect, [timing, id, to]) => {
+                let to = to.to_option().map(|to| self.checked_server(&to)).transpose()?;
+                self.sending_context(timing).redirect(code.request_id.to_compiled(id, fuel)?, to);
             }
             (HostCall::SetTimer, [_, timer, after]) => {
-                self.cx.set_timer(code.timer(timer, fuel)?, Span::from_us(after.part(0)?.to()?));
+                self.cx.set_timer(InterpretedPayload::timer(code, timer, fuel)?, Span::from_us(after.part(0)?.to()?));
                 self.usage.start_timer(timer, fuel)?;
             }
             (HostCall::CancelTimer, [_, timer]) => {
-                self.cx.cancel_timer(code.timer(timer, fuel)?);
+                self.cx.cancel_timer(InterpretedPayload::timer(code, timer, fuel)?);
                 self.usage.end_timer(timer, fuel);
             }
             (HostCall::Save, [_, state]) => {
-                self.cx.save(&Raw(limits::encode(layout, state, SIZE_MAX, "saving so much", fuel)?));
+                self.cx.save(&RawBytes(limits::encode(layout, state, SIZE_MAX, "saving so much", fuel)?));
             }
             _ => {
                 if self.cx.options().program.reference.is_some() {
@@ -119,27 +153,27 @@ impl Step<'_, '_> {
         Ok(())
     }
 
-    /// Returns the context for a variant of the library's `Leaves`.
-    fn leaving(&mut self, leaves: &Value) -> Context<'_, Interpreted> {
-        match leaves {
-            Value::Number(1) => self.cx.durably(),
-            Value::Number(2) => self.cx.when_synced(),
+    /// Returns a context that holds messages back as `timing` requires, for example until the disk is synced.
+    fn sending_context(&mut self, timing: &Value) -> Context<'_, InterpretedServer> {
+        match timing {
+            Value::Number(WHEN_WRITTEN_TAG) => self.cx.durably(),
+            Value::Number(WHEN_SYNCED_TAG) => self.cx.when_synced(),
             _ => self.cx.durably_if(false),
         }
     }
 
-    fn server(&self, node: &Value) -> TrapResult<NodeId> {
+    fn checked_server(&self, node: &Value) -> TrapResult<NodeId> {
         let node = NodeId(node.part(0)?.to()?);
         if self.cx.servers().contains(&node) { Ok(node) } else { Err(Trap::panic(format!("{node:?} is not a server"))) }
     }
 }
 
-/// Answers a call whose result is the same throughout a step. None for other calls.
-pub(super) fn look_up(kind: HostCall, cx: &Context<'_, Interpreted>) -> Option<Value> {
+/// Answers a call whose result is constant during a step, such as `cx.me()`. Returns `None` for all other calls.
+pub(super) fn query_context(kind: HostCall, cx: &Context<'_, InterpretedServer>) -> Option<Value> {
     Some(match kind {
         HostCall::Me => node_value(cx.me()),
         HostCall::Servers => cx.servers().iter().copied().map(node_value).collect::<Vec<_>>().into(),
-        HostCall::Options => cx.options().options.clone(),
+        HostCall::Options => cx.options().value.clone(),
         HostCall::Incarnation => Value::Number(cx.incarnation().into()),
         HostCall::Now => newtype(cx.now().since(Instant::START).as_us()),
         HostCall::WallClock => newtype(cx.wall_clock().as_us()),
@@ -147,13 +181,13 @@ pub(super) fn look_up(kind: HostCall, cx: &Context<'_, Interpreted>) -> Option<V
     })
 }
 
-/// Returns the result of `cx.load()`.
+/// Decodes the saved bytes, if any, into the `Option` that `cx.load()` returns.
 pub(super) fn decode_saved(bytes: Option<Vec<u8>>, layout: &Layout, fuel: &mut Fuel) -> TrapResult<Value> {
     let Some(bytes) = bytes else { return Ok(None.into()) };
     fuel.burn(bytes.len())?;
     let mut bytes = bytes.into_iter();
     let value = layout.decode(&mut bytes, fuel);
-    // Decoding also fails when the fuel runs out.
+    // If decoding failed because the fuel ran out, report that instead of a type mismatch.
     fuel.burn(1)?;
     match (value, bytes.next()) {
         (value @ Some(_), None) => Ok(value.into()),
@@ -181,58 +215,4 @@ pub(super) fn write_file(disk: &mut Disk, kind: HostCall, arguments: &[Value], f
         _ => return Err(Trap::invalid()),
     }
     limits::check_disk(disk, fuel)
-}
-
-pub(super) fn newtype(number: u64) -> Value {
-    Value::Data(0, [Value::Number(number.into())].into())
-}
-
-pub(super) fn node_value(node: NodeId) -> Value {
-    newtype(node.0.into())
-}
-
-/// Decodes a value that takes all of these bytes.
-pub(super) fn decode(layout: &Layout, bytes: &[u8]) -> Option<Value> {
-    let mut bytes = bytes.iter().copied();
-    let value = layout.decode(&mut bytes, &mut Fuel::full())?;
-    bytes.next().is_none().then_some(value)
-}
-
-/// Bytes that are encoded already. `postcard` writes a tuple without its length, and so leaves them as they are.
-struct Raw(Vec<u8>);
-
-pub(super) fn serialize_raw<S: Serializer>(bytes: &[u8], serializer: S) -> Result<S::Ok, S::Error> {
-    let mut tuple = serializer.serialize_tuple(bytes.len())?;
-    for byte in bytes {
-        tuple.serialize_element(byte)?;
-    }
-    tuple.end()
-}
-
-impl Serialize for Raw {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serialize_raw(&self.0, serializer)
-    }
-}
-
-impl<'de> Deserialize<'de> for Raw {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_tuple(usize::MAX, Self(Vec::new()))
-    }
-}
-
-impl<'de> Visitor<'de> for Raw {
-    type Value = Self;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("bytes")
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(mut self, mut bytes: A) -> Result<Self, A::Error> {
-        // Reading a byte fails only at the end of the input.
-        while let Ok(Some(byte)) = bytes.next_element() {
-            self.0.push(byte);
-        }
-        Ok(self)
-    }
 }

@@ -1,4 +1,7 @@
-//! The limits on the time and the memory that a server takes over many steps. [`Fuel`] limits each single step.
+//! Limits on the time and memory that an interpreted server may use across steps.
+//!
+//! [`Fuel`] bounds a single step, but code whose steps all finish can still overwhelm the simulator, for example by
+//! answering every message with two more. A server that exceeds one of these limits stops with a [`Trap`].
 
 use alloc::vec::Vec;
 
@@ -10,22 +13,21 @@ use crate::fuel::Fuel;
 use crate::layout::Layout;
 use crate::value::Value;
 
-/// The fuel for an average step of a server. Only the costliest steps of the book's stores need as much.
+/// The fuel that a server may burn per step on average. Only the costliest steps of the book's stores need this much.
 const FUEL_PER_STEP: usize = 40_000;
-/// The fuel that it may burn beyond that.
+/// The total fuel that a server may burn in excess of [`FUEL_PER_STEP`].
 const DEBT_MAX: usize = 2_000_000;
 
-/// The most messages, timers and writes of a server in a simulated second. Without a limit, steps that all end could
-/// still keep a run from ending, for example with two messages for each one.
+/// The maximum number of outputs (messages, timer changes and disk writes) per server and simulated second.
 const OUTPUT_MAX: usize = 20_000;
-/// The fuel for the simulator's work on each of them.
+/// The fuel charged for the simulator's work on each output.
 const FUEL_PER_OUTPUT: usize = 100;
-/// A large one counts once more for so many values or bytes.
+/// Large outputs count several times: once more for each chunk of this many values or bytes.
 const SIZE_PER_OUTPUT: usize = 256;
 
-/// The most values and bytes in a state or a message.
+/// The maximum size of a state or a message, counting each nested value and each byte of a string.
 pub(super) const SIZE_MAX: usize = 100_000;
-/// The most values and bytes in a timer or a reply, which the simulator keeps for long.
+/// The maximum size of a timer or a reply. It is lower because the simulator keeps these for a long time.
 pub(super) const SMALL_SIZE_MAX: usize = 2_000;
 
 const TIMERS_MAX: usize = 250;
@@ -35,19 +37,20 @@ const DISK_BYTES_MAX: usize = 1 << 20;
 
 /// The resources that a server has used since its boot.
 #[derive(Clone, Default)]
-pub(super) struct Usage {
+pub(super) struct ResourceUsage {
+    /// The fuel burned in excess of [`FUEL_PER_STEP`]. Cheaper steps pay it back.
     debt: usize,
     /// The start of the second in which `output` is counted.
-    since: Instant,
+    window_start: Instant,
     output: usize,
     /// The timers that are running.
     timers: Vec<Value>,
-    /// The number that decides the order of its hash maps, once it has drawn one.
+    /// Determines the iteration order of the server's hash maps. Drawn when it is first needed.
     pub(super) hash_seed: Option<u32>,
 }
 
-impl Usage {
-    /// Counts a step that has burned this much fuel.
+impl ResourceUsage {
+    /// Accounts for the fuel that a step has burned. Traps if the server's debt grows too large.
     pub(super) fn count_step(&mut self, burned: usize) -> TrapResult<()> {
         self.debt = (self.debt + burned).saturating_sub(FUEL_PER_STEP);
         if self.debt > DEBT_MAX {
@@ -58,9 +61,11 @@ impl Usage {
         Ok(())
     }
 
+    /// Accounts for a message, a timer change or a disk write. Traps if there are too many in the current second.
     pub(super) fn count_output(&mut self, size: usize, now: Instant, fuel: &mut Fuel) -> TrapResult<()> {
-        if now.since(self.since) >= Span::from_secs(1) {
-            (self.since, self.output) = (now, 0);
+        if now.since(self.window_start) >= Span::from_secs(1) {
+            self.window_start = now;
+            self.output = 0;
         }
         self.output += 1 + size / SIZE_PER_OUTPUT;
         if self.output > OUTPUT_MAX {
@@ -80,7 +85,7 @@ impl Usage {
     }
 }
 
-/// Encodes a value that outlasts its step, and has at most `size_max` values and bytes. `what` names a larger one.
+/// Encodes a value that outlives its step. If it is larger than `size_max`, traps with an error that mentions `what`.
 pub(super) fn encode(
     layout: &Layout,
     value: &Value,
@@ -88,23 +93,35 @@ pub(super) fn encode(
     what: &str,
     fuel: &mut Fuel,
 ) -> TrapResult<Vec<u8>> {
-    let mut room = Fuel::new(size_max);
-    let bytes =
-        layout.encode(value, &mut room).map_err(|it| if it.is_limit { Trap::limit_exceeded(what) } else { it })?;
-    fuel.burn(size_max - room.left())?;
+    // Encoding burns one unit of fuel per value or byte, so a separate budget enforces the size limit.
+    let mut budget = Fuel::new(size_max);
+    let bytes = layout
+        .encode(value, &mut budget)
+        .map_err(|trap| if trap.is_limit { Trap::limit_exceeded(what) } else { trap })?;
+    fuel.burn(size_max - budget.left())?;
     Ok(bytes)
 }
 
 pub(super) fn file_name(name: &Value) -> TrapResult<&str> {
-    if name.text()?.len() > FILE_NAME_MAX { Err(Trap::not_covered("a file name that is so long")) } else { name.text() }
+    let name = name.text()?;
+    if name.len() > FILE_NAME_MAX {
+        return Err(Trap::not_covered("a file name that is so long"));
+    }
+    Ok(name)
 }
 
+/// Traps if the disk has too many files or bytes. Called after each write.
 pub(super) fn check_disk(disk: &Disk, fuel: &mut Fuel) -> TrapResult<()> {
-    let sizes = disk.files().map(|file| disk.read(file).map_or(0, <[u8]>::len));
-    let (files, bytes) = sizes.fold((0, 0), |(files, bytes), size| (files + 1, bytes + size));
+    let mut files = 0;
+    let mut bytes = 0;
+    for file in disk.files() {
+        files += 1;
+        bytes += disk.read(file).map_or(0, <[u8]>::len);
+    }
     if files > FILES_MAX || bytes > DISK_BYTES_MAX {
         return Err(Trap::limit_exceeded("so much data on a disk"));
     }
-    // The simulator's work grows with both.
+
+    // The simulator's work grows with the number of files and of pending writes.
     fuel.burn(files + disk.pending().len())
 }

@@ -1,160 +1,86 @@
-//! A store whose servers run a text: a reader's change of a compiled process, or a file by itself.
+//! Stores whose servers interpret source code.
+//!
+//! There are two kinds. An [`editable`] store has a compiled version, and interprets the reader's edits of its source.
+//! A *standalone* store is [loaded](load) from a file, and has no compiled version.
+//!
+//! - `code` type-checks the source. `program` adds the settings for running it, and `protocol` installs it in a store.
+//! - `process` is the server. It reaches the simulator through `host`, within the resource `limits`. `payload` wraps
+//!   its messages and timers, and `invariants` reports its run-time errors.
+//! - Statuses, labels and the store's own invariants come from `compiled`, or from `file` for a standalone store.
+//! - To find the reader's mistake, `reference` repeats a step with correct code. `effects` compares the two
+//!   `execution`s, `difference` puts the result into words, and `record` offers it to the debugger.
 
+mod code;
 mod compiled;
 mod difference;
 mod effects;
+mod encoding;
+mod execution;
 mod file;
 mod host;
+mod invariants;
 mod limits;
+mod payload;
 mod process;
 mod program;
+mod protocol;
 mod record;
 mod reference;
-mod text;
+mod sent;
 
-use alloc::string::String;
-use alloc::sync::Arc;
 use alloc::vec::Vec;
-use core::fmt;
 
-use kvs_process::model::{KeyValue, OperationKinds};
-use kvs_process::options::{OptionSpec, OptionValue, Options};
-use kvs_process::process::{NodeId, Server};
-use kvs_process::store::invariant::{ClusterView, InvariantList};
-use kvs_process::store::{
-    AnyProtocol, Claim, ClusterConfig, OptionError, PartNames, Store, StoreInfo, StoreProtocol, Survives, Testability,
-};
+use kvs_process::store::{AnyProtocol, ClusterConfig, Store, StoreInfo};
 
+pub use self::code::Listing;
+use self::code::{Describer, standalone_library};
 pub use self::difference::Difference;
-use self::process::{CompiledInvariant, Interpreted, Setup, StepInvariant};
-pub use self::process::{DIFFERENCE, ERROR, PANIC, has_differed};
+pub use self::invariants::{DIFFERENCE, ERROR, PANIC, has_differed};
+pub use self::process::last_step;
 pub use self::program::Program;
-pub use self::record::{StepId, StepRecord, last_step};
-pub use self::text::Listing;
-use self::text::{Describer, whole_library};
+use self::protocol::EditableProtocol;
+pub use self::record::{StepId, StepRecord};
 use crate::assist;
 use crate::error::Error;
 use crate::file_tests::file_notes;
 use crate::suggestion::Completion;
 
-/// Returns the store of a file that has no compiled twin. Its name is `path`, and it is [`editable`].
+/// Builds a standalone store from a source file. The store is named `path`, and is [`editable`].
 ///
-/// The file has an `impl Process`, and a function `server` that returns its `Servers`. A copy of the text is never
-/// freed, because stores name their texts for as long as the program runs.
+/// The file must have an `impl Process`, and a function `server` that returns its `Servers`. Each call leaks a copy of
+/// the text, because stores refer to their source by `&'static str`.
 ///
 /// # Errors
 ///
-/// Returns the mistakes, the parts that the interpreter doesn't cover, or the places at which its `#[test]` functions
-/// fail.
+/// Fails if the file has a syntax or type error, uses Rust that the interpreter doesn't cover, or has a failing test.
 pub fn load(path: &str, text: &str) -> Result<Store, Error> {
-    let listing = Listing::of_file(path, text);
-    let (program, info) = (Program::new(listing, text, &[])?, StoreInfo::named(listing.path));
-    let Describer::File(file) = &program.code.describer else { unreachable!("this listing has no twin") };
+    let listing = Listing::leak_standalone(path, text);
+    let program = Program::new(listing, text, &[])?;
+    let Describer::File(file) = &program.code.describer else { unreachable!("this listing is standalone") };
+
+    let info = StoreInfo::named(listing.path);
     let mut defaults = file::compose(&program, file, info)?;
-    defaults.custom.file = file_notes(whole_library()?, text, &program.code.program)?;
-    defaults.protocol = AnyProtocol::new(Editable { original: defaults.protocol, listing, program: Some(program) });
+    defaults.custom.file = file_notes(standalone_library()?, text, &program.code.program)?;
+    defaults.protocol =
+        AnyProtocol::new(EditableProtocol { original: defaults.protocol, listing, program: Some(program) });
     Ok(Store::new(info, defaults))
 }
 
-/// Returns the names that can stand at the byte `offset` of an unfinished file for [`load`], where a word begins.
+/// Returns the editor's completions for the word that starts at the byte `offset` of an unfinished standalone file.
 pub fn complete(text: &str, offset: usize) -> Vec<Completion> {
-    whole_library().ok().and_then(|files| assist::complete(files, text, offset)).unwrap_or_default()
+    standalone_library().ok().and_then(|files| assist::complete(files, text, offset)).unwrap_or_default()
 }
 
-/// Returns a store that can also run a changed text of its listing.
+/// Attaches the source code to a compiled store, so that an edited version can be [installed](Program::install).
 ///
 /// The store's protocol must be the [`ProcessProtocol`](kvs_process::store::ProcessProtocol) of the listing's process.
 pub fn editable(store: &Store, listing: &'static Listing) -> Store {
     let mut defaults = store.config();
-    defaults.protocol = AnyProtocol::new(Editable { original: defaults.protocol, listing, program: None });
+    defaults.protocol = AnyProtocol::new(EditableProtocol { original: defaults.protocol, listing, program: None });
     Store::new(**store, defaults)
 }
 
 /// Returns the listing of a store, if it is [`editable`].
 pub fn listing(config: &ClusterConfig) -> Option<&'static Listing> {
-    Some(config.protocol.downcast_ref::<Editable>()?.listing)
-}
-
-#[derive(Clone)]
-struct Editable {
-    /// It has the options, and says what the store promises.
-    original: AnyProtocol,
-    listing: &'static Listing,
-    /// None while the servers run the compiled process.
-    program: Option<Program>,
-}
-
-impl StoreProtocol for Editable {
-    fn part(&self) -> PartNames {
-        self.original.part()
-    }
-
-    fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
-        let Some(program) = &self.program else { return self.original.build(config, servers) };
-        config.servers_running::<Interpreted, KeyValue>(Setup::new(program, self), servers)
-    }
-
-    fn claims(&self, config: &ClusterConfig) -> Vec<Claim> {
-        self.original.claims(config)
-    }
-
-    fn survives(&self, config: &ClusterConfig) -> Option<Survives> {
-        self.original.survives(config)
-    }
-
-    fn eventually(&self, servers: &[NodeId], cluster: &dyn ClusterView) -> Option<Result<(), String>> {
-        self.original.eventually(servers, cluster)
-    }
-
-    fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
-        if self.program.is_some() {
-            list.add(StepInvariant);
-        }
-        self.original.invariants(config, list);
-        if let (Some(_), Some(twin)) = (&self.program, self.listing.twin) {
-            for servers in config.groups() {
-                let protocol = Arc::new(self.original.clone());
-                list.add_for(servers.clone(), CompiledInvariant { servers, twin, protocol });
-            }
-        }
-    }
-
-    fn operations(&self) -> OperationKinds {
-        self.original.operations()
-    }
-
-    fn testability(&self) -> Testability {
-        let compiled = self.original.testability();
-        if self.program.is_some() { Testability { can_encode: false, step_cost: 20, ..compiled } } else { compiled }
-    }
-
-    fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
-        self.original.validate(config)
-    }
-}
-
-impl Options for Editable {
-    fn specs(&self) -> Vec<&'static OptionSpec> {
-        self.original.specs()
-    }
-
-    fn get(&self, option: &str) -> Option<OptionValue> {
-        self.original.get(option)
-    }
-
-    fn set(&mut self, option: &str, value: OptionValue) {
-        self.original.set(option, value);
-    }
-}
-
-impl PartialEq for Editable {
-    fn eq(&self, other: &Self) -> bool {
-        self.original == other.original && self.program == other.program
-    }
-}
-
-impl fmt::Debug for Editable {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.original.fmt(f)
-    }
+    Some(config.protocol.downcast_ref::<EditableProtocol>()?.listing)
 }

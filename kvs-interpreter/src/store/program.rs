@@ -1,48 +1,55 @@
-//! A reader's checked text, and the ways in which servers can run it.
+//! Type-checked source code, together with the settings for running it.
+//!
+//! A [`Program`] can be compared with a *reference*, usually the book's solution. Servers then run both versions of a
+//! step to find where the reader's code first behaves differently. Changing a setting returns a cheap copy, so the code
+//! is type-checked only once.
 
 use alloc::sync::Arc;
 use core::fmt;
 use core::ops::Range;
 use core::sync::atomic::{AtomicU32, Ordering};
 
-use kvs_process::store::{AnyProtocol, ClusterConfig};
-
-use super::Editable;
+use super::code::{Listing, StoreCode};
 use super::record::StepId;
-use super::text::{Code, Listing};
 use crate::error::Result;
 use crate::program::OwnLines;
 
-/// A checked text of a [`Listing`]. Its clones share the code.
+/// The work that the simulator itself does for each step, in units of fuel.
+const STEP_OVERHEAD: usize = 500;
+
+/// A type-checked version of a [`Listing`]. Clones share the code and the counters.
 #[derive(Clone)]
 pub struct Program {
-    pub(super) code: Arc<Code>,
-    pub(super) reference: Option<Reference>,
+    pub(super) code: Arc<StoreCode>,
+    pub(super) reference: Option<ReferenceCode>,
     pub(super) fails_at_difference: bool,
     pub(super) records_steps: bool,
+    /// The step in which the reference runs instead of `code`.
     corrected_step: Option<StepId>,
     compared_steps: Arc<AtomicU32>,
     work: Arc<AtomicU32>,
 }
 
-/// The text with which a program is compared.
+/// The correct code that a program is compared with.
 #[derive(Clone, PartialEq)]
-pub(super) struct Reference {
-    pub(super) code: Arc<Code>,
-    /// Whether the two texts can use each other's states, messages and timers as they are.
+pub(super) struct ReferenceCode {
+    pub(super) code: Arc<StoreCode>,
+    /// Whether the program and the reference can use each other's states, messages and timers without conversion.
     pub(super) has_same_types: bool,
 }
 
 impl Program {
-    /// Checks a text. `own_lines` are the lines that the reader has written, from 1. They may be blank, or comments:
-    /// they run when control reaches their place in a block.
+    /// Type-checks `text`, an edited version of the listing.
+    ///
+    /// `own_lines` are the lines that the reader has written, counted from 1. A blank line or a comment counts as
+    /// having run when execution passes its position.
     ///
     /// # Errors
     ///
-    /// Returns the first mistake, or the first part that the interpreter doesn't cover.
+    /// Returns the first syntax or type error, or the first construct that the interpreter doesn't cover.
     pub fn new(listing: &'static Listing, text: &str, own_lines: &[Range<u32>]) -> Result<Self> {
         Ok(Self {
-            code: Code::new(listing, text, OwnLines(own_lines.into()))?.into(),
+            code: StoreCode::new(listing, text, OwnLines(own_lines.into()))?.into(),
             reference: None,
             fails_at_difference: false,
             records_steps: false,
@@ -52,76 +59,71 @@ impl Program {
         })
     }
 
-    /// Lets the `reference` take each step in which own lines run, too, and compares the two. It starts from the same
-    /// state and event, and has no effect on the run. With own lines outside of functions, it takes all steps.
+    /// Returns a program that compares its steps with those of `reference`.
+    ///
+    /// Whenever the reader's lines run, the reference repeats the step from the same state and event, without affecting
+    /// the simulation. If the reader has written lines outside of function bodies, every step is compared.
     #[must_use]
     pub fn compared_with(&self, reference: &Self) -> Self {
-        let has_same_types = self.code.has_types_of(&reference.code);
-        Self { reference: Some(Reference { code: reference.code.clone(), has_same_types }), ..self.clone() }
+        let has_same_types = self.code.has_same_types(&reference.code);
+        Self { reference: Some(ReferenceCode { code: reference.code.clone(), has_same_types }), ..self.clone() }
     }
 
-    /// Lets a step that differs from that of the reference violate [`DIFFERENCE`](super::DIFFERENCE).
+    /// Returns a program that violates [`DIFFERENCE`](super::DIFFERENCE) as soon as a step differs from the reference.
     #[must_use]
     pub fn failing_at_difference(&self) -> Self {
         Self { fails_at_difference: true, ..self.clone() }
     }
 
-    /// Lets the reference take this one step in place of the text. Has no effect if their types differ.
+    /// Returns a program that runs the reference's code for the given step, and its own code for all other steps.
+    ///
+    /// This has no effect if the two have different state, message or timer types.
     #[must_use]
     pub fn corrected_at(&self, step: StepId) -> Self {
         Self { corrected_step: Some(step), ..self.clone() }
     }
 
-    /// Lets each server keep a record of its [last step](super::last_step).
+    /// Returns a program whose servers keep a record of their [last step](super::last_step).
     #[must_use]
     pub fn recording_steps(&self) -> Self {
         Self { records_steps: true, ..self.clone() }
     }
 
-    /// Returns the number of steps compared so far by all programs that come from the same [`new`](Self::new).
+    /// Returns the number of steps that this program and all its copies have compared so far.
     pub fn compared_steps(&self) -> u32 {
         self.compared_steps.load(Ordering::Relaxed)
     }
 
-    /// Returns the work of those programs since the last call, in operations. It grows with the time that their runs
-    /// take, but is the same on each machine.
+    /// Returns the work that this program and all its copies have done, and resets the counter.
+    ///
+    /// Work is counted in interpreter operations. It grows with the running time, but is the same on every machine.
     pub fn take_work(&self) -> u32 {
         self.work.swap(0, Ordering::Relaxed)
     }
 
-    /// Returns the store with servers that run this program. One that isn't [`editable`](super::editable) with the
-    /// program's listing stays as it is.
-    pub fn install(&self, store: &ClusterConfig) -> ClusterConfig {
-        let mut store = store.clone();
-        if let Some(editable) = store.protocol.downcast_ref::<Editable>()
-            && core::ptr::eq(editable.listing, self.code.listing)
-        {
-            store.protocol = AnyProtocol::new(Editable { program: Some(self.clone()), ..editable.clone() });
-        }
-        store
-    }
-
-    pub(super) fn count_step(&self, operations: usize) {
-        /// The simulator's share of a step.
-        const OVERHEAD: usize = 500;
-        self.work.fetch_add(u32::try_from(operations + OVERHEAD).unwrap_or(u32::MAX), Ordering::Relaxed);
+    pub(super) fn count_step(&self, fuel_burned: usize) {
+        let work = u32::try_from(fuel_burned + STEP_OVERHEAD).unwrap_or(u32::MAX);
+        self.work.fetch_add(work, Ordering::Relaxed);
     }
 
     pub(super) fn count_comparison(&self) {
         self.compared_steps.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Returns the code of the reference, if that takes this step.
-    pub(super) fn correction(&self, step: StepId) -> Option<&Arc<Code>> {
-        let Reference { code, has_same_types } = self.reference.as_ref()?;
+    /// Returns the reference's code if it is to run `step`. See [`Self::corrected_at`].
+    pub(super) fn correction(&self, step: StepId) -> Option<&Arc<StoreCode>> {
+        let ReferenceCode { code, has_same_types } = self.reference.as_ref()?;
         (*has_same_types && self.corrected_step == Some(step)).then_some(code)
     }
 }
 
 impl PartialEq for Program {
     fn eq(&self, other: &Self) -> bool {
-        let settings = |it: &Self| (it.fails_at_difference, it.records_steps, it.corrected_step);
-        self.code == other.code && self.reference == other.reference && settings(self) == settings(other)
+        self.code == other.code
+            && self.reference == other.reference
+            && self.fails_at_difference == other.fails_at_difference
+            && self.records_steps == other.records_steps
+            && self.corrected_step == other.corrected_step
     }
 }
 

@@ -1,4 +1,7 @@
-//! Lets the reference take a step that the reader's text has just taken, without an effect on the run.
+//! Repeats a step of the reader's code with the *reference*, the correct code that it is compared with.
+//!
+//! The reference starts from the same state, event and disk. It must not affect the simulation, so it runs on a
+//! [`DryRunHost`], which sends nothing, draws no random numbers, and writes to a copy of the disk.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -7,10 +10,12 @@ use kvs_process::disk::Disk;
 use kvs_process::disk::journal::Journal;
 use kvs_process::process::Context;
 
-use super::host::{decode, decode_saved, look_up, read_file, write_file};
-use super::process::Interpreted;
-use super::program::Reference;
-use super::record::{Call, Event, Execution};
+use super::code::ServerEvent;
+use super::encoding::decode;
+use super::execution::{Execution, RecordedCall};
+use super::host::{decode_saved, query_context, read_file, write_file};
+use super::process::InterpretedServer;
+use super::program::ReferenceCode;
 use crate::builtin::HostCall;
 use crate::error::{Trap, TrapResult};
 use crate::fuel::Fuel;
@@ -18,51 +23,65 @@ use crate::layout::{Layout, Projection};
 use crate::machine::{self, Host};
 use crate::value::Value;
 
-impl Reference {
-    /// Takes the step `own`. `disk` is the disk before that step, if the step has written to it.
-    pub(super) fn repeat(&self, own: &Execution, disk: Option<Disk>, cx: &mut Context<'_, Interpreted>) -> Execution {
-        let (code, mut host) = (self.code.clone(), DryRun { own, cx, disk, calls: Vec::new() });
-        let Some((before, event)) = self.inputs(own) else {
+impl ReferenceCode {
+    /// Repeats the reader's step `own`. If that step wrote to the disk, `disk` must be a copy from before the writes.
+    pub(super) fn repeat(
+        &self,
+        own: &Execution,
+        disk: Option<Disk>,
+        cx: &mut Context<'_, InterpretedServer>,
+    ) -> Execution {
+        let code = self.code.clone();
+        let Some((before, event)) = self.convert_inputs(own) else {
             let after = Err(Trap::invalid());
-            return Execution { code, before: Value::UNSET, event: Event::Boot, calls: Vec::new(), after };
+            return Execution { code, before: Value::UNSET, event: ServerEvent::Boot, calls: Vec::new(), after };
         };
+
+        let mut host = DryRunHost { own, cx, disk, calls: Vec::new() };
         let (function, arguments) = code.handler(&before, &event);
         let after = machine::run(&code.program, function, arguments, &mut host).result;
         Execution { code, before, event, calls: host.calls, after }
     }
 
-    /// Returns the state and the event of a step in the types of the reference. None if it has no such values.
-    fn inputs(&self, Execution { code, before, event, .. }: &Execution) -> Option<(Value, Event)> {
+    /// Converts the state and the event of a step to the reference's types. Returns `None` if that is impossible, for
+    /// example because the event is a kind of message that the reader has added.
+    fn convert_inputs(&self, Execution { code, before, event, .. }: &Execution) -> Option<(Value, ServerEvent)> {
         let mut event = event.clone();
-        if self.has_same_types || matches!(event, Event::Boot) {
+        if self.has_same_types || matches!(event, ServerEvent::Boot) {
             return Some((before.clone(), event));
         }
         match &mut event {
-            Event::Message { message, .. } => *message = convert(message, &code.message.own, &self.code.message.own)?,
-            Event::Timer(timer) => *timer = convert(timer, &code.timer.own, &self.code.timer.own)?,
-            Event::Boot | Event::Request(_) => {}
+            ServerEvent::Message { message, .. } => {
+                *message = convert(message, &code.message.own, &self.code.message.own)?
+            }
+            ServerEvent::Timer(timer) => *timer = convert(timer, &code.timer.own, &self.code.timer.own)?,
+            ServerEvent::Boot | ServerEvent::Request(_) => {}
         }
         Some((convert(before, &code.state.own, &self.code.state.own)?, event))
     }
 }
 
+/// Converts a value between two versions of a type, matching fields and variants by name.
 fn convert(value: &Value, from: &Layout, to: &Layout) -> Option<Value> {
     if from.is_same(to) {
         return Some(value.clone());
     }
-    decode(to, &from.project(to, Projection::Partial).ok()?.encode(value, &mut Fuel::full()).ok()?)
+    let projection = from.project(to, Projection::Partial).ok()?;
+    let bytes = projection.encode(value, &mut Fuel::full()).ok()?;
+    decode(to, &bytes)
 }
 
-/// A host that only notes effects.
-struct DryRun<'a, 'b> {
+/// A host that records calls without passing their effects on to the simulator.
+struct DryRunHost<'a, 'b> {
+    /// The step of the reader's code that is being repeated.
     own: &'a Execution,
-    cx: &'a mut Context<'b, Interpreted>,
+    cx: &'a mut Context<'b, InterpretedServer>,
     /// A copy of the server's disk, once one is needed.
     disk: Option<Disk>,
-    calls: Vec<Call>,
+    calls: Vec<RecordedCall>,
 }
 
-impl Host for DryRun<'_, '_> {
+impl Host for DryRunHost<'_, '_> {
     fn call(
         &mut self,
         kind: HostCall,
@@ -72,42 +91,67 @@ impl Host for DryRun<'_, '_> {
     ) -> TrapResult<Value> {
         let result = match (kind, arguments) {
             (HostCall::RandomBelow, [_, bound]) => self.random_below(bound.number()?),
-            (HostCall::Rule, [_, rule, applies]) => (applies.is_true()
-                && self.cx.options().rules.get(rule.index()?).is_some_and(|(_, is_on)| *is_on))
-            .into(),
+            (HostCall::Rule, [_, rule, applies]) => (applies.is_true() && self.is_rule_on(rule.index()?)).into(),
             (HostCall::Load, _) => self.load(layout, fuel)?,
             (HostCall::Read, [_, file]) => read_file(self.disk(), file, fuel)?,
-            _ if kind.writes_file() => write_file(self.disk(), kind, arguments, fuel).map(|()| Value::UNIT)?,
-            _ => look_up(kind, self.cx).unwrap_or(Value::UNIT),
+            (kind, _) if kind.writes_file() => {
+                write_file(self.disk(), kind, arguments, fuel)?;
+                Value::UNIT
+            }
+            _ => query_context(kind, self.cx).unwrap_or(Value::UNIT),
         };
-        self.calls.push(Call { kind, arguments: arguments.into(), layout: layout.clone(), result: result.clone() });
+        self.calls.push(RecordedCall {
+            kind,
+            arguments: arguments.into(),
+            layout: layout.clone(),
+            result: result.clone(),
+        });
         Ok(result)
     }
 }
 
-impl DryRun<'_, '_> {
+impl DryRunHost<'_, '_> {
     fn disk(&mut self) -> &mut Disk {
         self.disk.get_or_insert_with(|| self.cx.disk().clone())
     }
 
-    /// Returns the text's number for the same draw, or else the highest: a new draw would change the run.
-    fn random_below(&self, bound: i128) -> Value {
-        let is_draw = |it: &&Call| it.kind == HostCall::RandomBelow && it.arguments[1].number().ok() == Some(bound);
-        let draw = self.own.calls.iter().filter(is_draw).nth(self.calls.iter().filter(is_draw).count());
-        draw.map_or(Value::Number((bound - 1).max(0)), |draw| draw.result.clone())
+    fn is_rule_on(&self, index: usize) -> bool {
+        self.cx.options().rules.get(index).is_some_and(|rule| rule.is_on)
     }
 
+    /// Reuses the number that the reader's code got from the corresponding draw, because a new draw would change the
+    /// simulation. If there was no such draw, returns the highest possible number.
+    fn random_below(&self, bound: i128) -> Value {
+        let has_same_bound =
+            |call: &&RecordedCall| call.kind == HostCall::RandomBelow && call.arguments[1].number().ok() == Some(bound);
+        let earlier_draws = self.calls.iter().filter(has_same_bound).count();
+        match self.own.calls.iter().filter(has_same_bound).nth(earlier_draws) {
+            Some(draw) => draw.result.clone(),
+            None => Value::Number((bound - 1).max(0)),
+        }
+    }
+
+    /// Answers `cx.load()` with the value that the reference has saved in this step, or else the value from before it.
     fn load(&mut self, layout: &Layout, fuel: &mut Fuel) -> TrapResult<Value> {
-        let first = self.own.calls.iter().find(|call| matches!(call.kind, HostCall::Load | HostCall::Save));
-        let (value, saved_as) = match (self.calls.iter().rfind(|call| call.kind == HostCall::Save), first) {
-            (Some(save), _) => (Some(save.arguments[1].clone()), &save.layout),
-            (_, Some(load)) if load.kind == HostCall::Load => (load.result.to_option(), &load.layout),
-            _ => {
-                // `Context::load` would rewrite its journal, and would see what the text has just saved.
-                let found = Journal::<Vec<u8>, ()>::default().recover(self.disk()).map_err(|_| Trap::invalid())?;
-                return decode_saved(found.map(|(bytes, _)| bytes), layout, fuel);
-            }
-        };
-        Ok(value.map(|value| convert(&value, saved_as, layout).ok_or_else(Trap::invalid)).transpose()?.into())
+        let convert_saved =
+            |value: &Value, saved_as: &Layout| convert(value, saved_as, layout).ok_or_else(Trap::invalid);
+
+        if let Some(save) = self.calls.iter().rfind(|call| call.kind == HostCall::Save) {
+            let value = convert_saved(&save.arguments[1], &save.layout)?;
+            return Ok(Some(value).into());
+        }
+
+        // If the reader's code loaded before it saved anything, it has already read the value that we need.
+        let first_access = self.own.calls.iter().find(|call| matches!(call.kind, HostCall::Load | HostCall::Save));
+        if let Some(load) = first_access
+            && load.kind == HostCall::Load
+        {
+            let value = load.result.to_option().map(|value| convert_saved(&value, &load.layout)).transpose()?;
+            return Ok(value.into());
+        }
+
+        // We can't use `Context::load`: it would rewrite the real journal, and see what the reader's code just saved.
+        let found = Journal::<Vec<u8>, ()>::default().recover(self.disk()).map_err(|_| Trap::invalid())?;
+        decode_saved(found.map(|(bytes, _)| bytes), layout, fuel)
     }
 }

@@ -205,7 +205,10 @@ fn unfinished_code_gets_the_names_that_fit() {
         ("let a: $", "Position -mine"),
         ("let a = nonsense(); let b = mine\nb.$", "term"),
         ("fn f(p: Position) -> bool { p.$", "term"),
-        ("{ let gone = 1; } $", "mine self majority HEARTBEAT Self Role -gone -is_behind -Rule -Leaves -Slice -fit"),
+        (
+            "{ let gone = 1; } $",
+            "mine self majority HEARTBEAT Self Role -gone -is_behind -Rule -SendTiming -Slice -fit",
+        ),
         ("// mine.$", "-term -mine"),
         ("\"$\";", "-mine"),
         ("Rule::$", "-VoteOnce"),

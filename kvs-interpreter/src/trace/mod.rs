@@ -1,49 +1,56 @@
-//! The trace of a step: each expression of the reader's file that was evaluated, with its value.
+//! The trace of a step: every expression of the reader's file that was evaluated, with its value.
 //!
-//! A traced program has a [`Probe`] around each expression. The machine notes a [`Visit`] of each, and `lines` picks
-//! the values that are worth showing.
+//! A traced program has a [`Probe`] around each expression, and the machine records a [`ProbeVisit`] each time it
+//! evaluates one. The visits form a tree, which is stored in preorder; a visit is identified by its index.
+//!
+//! The editor shows a selection of these values beside the code. `lines` chooses which visits to show, `expression`
+//! decides what to say about each, and `margin` collects the results by line.
 
+mod expression;
 mod lines;
+mod margin;
 
 use alloc::vec::Vec;
 use core::iter::successors;
 use core::ops::Range;
 
-pub use self::lines::{InlineValue, InlineValueKind, LineValues};
+pub use self::margin::{InlineValue, InlineValueKind, LineValues};
 use crate::fuel::Fuel;
 use crate::program::{CheckedProgram, Probe, ProbeRole};
 use crate::value::Value;
 use crate::view::View;
 
 /// One evaluation of a [`Probe`].
-pub(crate) struct Visit {
+pub(crate) struct ProbeVisit {
+    /// An index into [`CheckedProgram::probes`].
     pub(crate) probe: usize,
     /// The index of the first visit that began after this one had ended.
     pub(crate) end: usize,
-    /// The calls of the host during it, counted from the start of the step.
+    /// The host calls, such as sends, that were made during this visit. They are numbered from the start of the step.
     pub(crate) calls: Range<usize>,
-    /// [`Value::UNSET`] if control has left the expression early.
+    /// The expression's value, or [`Value::UNSET`] if a jump or an error ended it early.
     pub(crate) value: Value,
-    /// The address of the value, if the expression around it may change it.
+    /// The address of the value, if the enclosing expression may mutate it.
     pub(crate) address: Option<usize>,
-    /// The value at that address when the expression around it had ended.
+    /// The value at `address` after the enclosing expression has finished.
     pub(crate) value_after: Value,
 }
 
-/// Iterates over the visits directly inside one.
-pub(crate) fn children(visits: &[Visit], parent: usize) -> impl Iterator<Item = usize> {
-    successors(Some(parent + 1), |&child| Some(visits.get(child)?.end)).take_while(move |&it| it < visits[parent].end)
+/// Iterates over the visits directly inside `parent`.
+pub(crate) fn children(visits: &[ProbeVisit], parent: usize) -> impl Iterator<Item = usize> {
+    successors(Some(parent + 1), |&child| Some(visits.get(child)?.end))
+        .take_while(move |&child| child < visits[parent].end)
 }
 
-pub(crate) struct Trace<'a> {
+pub(crate) struct ExprTrace<'a> {
     pub(crate) program: &'a CheckedProgram,
-    /// In the order in which they began.
-    pub(crate) visits: Vec<Visit>,
-    /// Whether it goes as far as the step did. If not, a line without a visit may have run.
+    /// All visits, in the order in which they began.
+    pub(crate) visits: Vec<ProbeVisit>,
+    /// False if tracing hit a resource limit. In that case, a line may have run even though it has no visit.
     pub(crate) is_complete: bool,
 }
 
-impl Trace<'_> {
+impl ExprTrace<'_> {
     fn probe(&self, visit: usize) -> &Probe {
         &self.program.probes[self.visits[visit].probe]
     }
@@ -56,11 +63,12 @@ impl Trace<'_> {
         View::new(&self.visits[visit].value, &self.probe(visit).layout)
     }
 
-    /// Returns a visit and all those inside it.
-    fn within(&self, visit: usize) -> Range<usize> {
+    /// Returns the indexes of a visit and of all its descendants.
+    fn subtree(&self, visit: usize) -> Range<usize> {
         visit..self.visits[visit].end
     }
 
+    /// If `visit` covers the whole body of a function, returns the function's name.
     fn function_name(&self, visit: usize) -> Option<&str> {
         if let ProbeRole::Function(name) = self.role(visit) { Some(name) } else { None }
     }
@@ -69,14 +77,15 @@ impl Trace<'_> {
         (0..self.visits.len()).filter(move |&visit| self.function_name(visit) == name)
     }
 
-    /// Returns the outermost calls that have reached own lines in their function.
+    /// Returns the outermost function calls whose own body ran a line that the reader has written.
     pub(crate) fn own_calls(&self) -> Vec<usize> {
-        let (mut calls, mut visit) = (Vec::new(), 0);
+        let mut calls = Vec::new();
+        let mut visit = 0;
         while visit < self.visits.len() {
             let function = self.probe(visit).function;
             let is_own =
                 |inner| matches!(self.role(inner), ProbeRole::OwnLines) && self.probe(inner).function == function;
-            if self.function_name(visit).is_some() && self.within(visit).any(is_own) {
+            if self.function_name(visit).is_some() && self.subtree(visit).any(is_own) {
                 calls.push(visit);
                 visit = self.visits[visit].end;
             } else {
@@ -86,10 +95,14 @@ impl Trace<'_> {
         calls
     }
 
-    /// Returns the first of these calls whose result is unlike that of the same call in another trace.
-    pub(crate) fn first_unlike(&self, calls: &[usize], other: &Self) -> Option<usize> {
-        let (name, fuel) = (self.function_name(*calls.last()?), &mut Fuel::for_comparing());
-        let mut pairs = self.calls_of(name).zip(other.calls_of(name));
-        Some(pairs.find(|&(own, theirs)| !self.view(own).is_like(other.view(theirs), fuel) && calls.contains(&own))?.0)
+    /// Returns the first of `calls` whose result differs from that of the corresponding call in `other`. Only calls to
+    /// the same function as the last of `calls` are considered.
+    pub(crate) fn first_differing_call(&self, calls: &[usize], other: &Self) -> Option<usize> {
+        let name = self.function_name(*calls.last()?);
+        let fuel = &mut Fuel::for_comparing();
+        self.calls_of(name)
+            .zip(other.calls_of(name))
+            .find(|&(own, theirs)| !self.view(own).is_like(other.view(theirs), fuel) && calls.contains(&own))
+            .map(|(own, _)| own)
     }
 }

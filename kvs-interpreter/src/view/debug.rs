@@ -1,4 +1,7 @@
-//! Writes a value as `{:?}` and `{}` do in the compiled program.
+//! Formats interpreted values as `{:?}` and `{}` would in the compiled program.
+//!
+//! A program can inspect the result of `format!`, so [`View::debug`] must match compiled Rust exactly, and traps where
+//! it can't be sure of that. [`View::lenient`] makes a best effort instead, for text that only people read.
 
 use alloc::string::{String, ToString};
 use core::fmt::{self, Debug, Write};
@@ -15,25 +18,27 @@ use crate::fuel::Fuel;
 use crate::layout::Layout;
 
 impl<'a> View<'a> {
-    /// Returns the text of `{:?}`, or that of `{:#?}` if it `is_pretty`.
+    /// Formats the value with `{:?}`, or with `{:#?}` if `is_pretty`.
     pub(crate) fn debug(self, is_pretty: bool, fuel: &mut Fuel) -> TrapResult<String> {
-        let (mut output, exact) = (Metered { text: String::new(), fuel, trap: None }, self.exact());
-        match if is_pretty { write!(output, "{exact:#?}") } else { write!(output, "{exact:?}") } {
+        let view = DebugView { view: self, is_exact: true };
+        let mut output = MeteredWriter { text: String::new(), fuel, trap: None };
+        let result = if is_pretty { write!(output, "{view:#?}") } else { write!(output, "{view:?}") };
+        match result {
             Ok(()) => Ok(output.text),
             Err(fmt::Error) => Err(output.trap.unwrap_or_else(|| Trap::not_covered("`{:?}` for this value"))),
         }
     }
 
-    /// Returns the beginning of the text of [`lenient`](Self::lenient), with at most this many bytes.
+    /// Formats the value [leniently](Self::lenient), and cuts the text off with `…` if it exceeds `bytes_max`.
     pub(crate) fn lenient_text(self, bytes_max: usize) -> String {
-        let mut output = Metered { text: String::new(), fuel: &mut Fuel::new(bytes_max), trap: None };
+        let mut output = MeteredWriter { text: String::new(), fuel: &mut Fuel::new(bytes_max), trap: None };
         if write!(output, "{:?}", self.lenient()).is_err() {
             output.text.push('…');
         }
         output.text
     }
 
-    /// Returns the text of `{}` for a type of the zoo.
+    /// Formats a value of a `kvs-zoo` type with `{}`, by calling the compiled type's `Display`.
     pub(crate) fn display(self, fuel: &mut Fuel) -> TrapResult<String> {
         Ok(match self.library_struct() {
             "Key" | "Value" => self.to_compiled::<Value>(fuel)?.to_string(),
@@ -45,18 +50,14 @@ impl<'a> View<'a> {
         })
     }
 
-    /// Its `Debug` fails where the compiled program might write something else.
-    fn exact(self) -> Debugged<'a> {
-        Debugged { view: self, is_exact: true }
-    }
-
-    /// Its `Debug` never fails. It is for the simulator, and no program can observe it.
+    /// Returns a `Debug` implementation that accepts any value, but may differ from the compiled program's output.
     pub(crate) fn lenient(self) -> impl Debug + 'a {
-        Debugged { view: self, is_exact: false }
+        DebugView { view: self, is_exact: false }
     }
 
-    /// Whether its type has an unknown `Debug`, or other fields here than in the compiled program.
-    fn has_other_debug(self) -> bool {
+    /// Whether the compiled program might print something else, because the type doesn't derive `Debug`, or the
+    /// interpreter's library declares it with different fields.
+    fn may_differ_from_compiled(self) -> bool {
         const INCOMPLETE: [&str; 8] =
             ["PhantomData", "Range", "Request", "RuleSet", "TooLong", "Utf8Error", "fmt_Error", "postcard_Error"];
         INCOMPLETE.contains(&self.library_struct())
@@ -66,12 +67,13 @@ impl<'a> View<'a> {
 }
 
 #[derive(Clone, Copy)]
-struct Debugged<'a> {
+struct DebugView<'a> {
     view: View<'a>,
+    /// Whether to fail instead of writing text that might differ from the compiled program's.
     is_exact: bool,
 }
 
-impl Debugged<'_> {
+impl DebugView<'_> {
     fn part(self, index: usize) -> Self {
         Self { view: self.view.part(index), ..self }
     }
@@ -80,6 +82,25 @@ impl Debugged<'_> {
         (0..self.view.len()).map(move |index| self.part(index))
     }
 
+    /// Formats a value whose type needs no special treatment: a collection, a struct, a tuple or an enum.
+    fn fmt_by_shape(self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.is_exact && self.view.may_differ_from_compiled() {
+            return Err(fmt::Error);
+        }
+        if self.view.is_unit() {
+            return f.write_str("()");
+        }
+        let Some((kind, list)) = self.view.collection() else { return self.fmt_derived(f) };
+
+        let items = Self { view: list, ..self }.parts();
+        match kind {
+            Collection::List => f.debug_list().entries(items).finish(),
+            Collection::Set => f.debug_set().entries(items.map(|pair| pair.part(0))).finish(),
+            Collection::Map => f.debug_map().entries(items.map(|pair| (pair.part(0), pair.part(1)))).finish(),
+        }
+    }
+
+    /// Formats the value as `#[derive(Debug)]` does.
     fn fmt_derived(self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.view.field_name(0).is_some() {
             let mut fields = f.debug_struct(self.view.name());
@@ -96,13 +117,13 @@ impl Debugged<'_> {
     }
 }
 
-impl Debug for Debugged<'_> {
+impl Debug for DebugView<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let view = self.view;
         match (view.layout, view.library_struct()) {
             (Layout::Integer(_), _) => view.number().fmt(f),
             (Layout::Char, _) => view.value.char().unwrap_or_default().fmt(f),
-            // The machine has put the output of the type's `impl Debug` in the place of the value.
+            // The machine has already run the type's own `impl Debug`, and replaced the value with its output.
             (Layout::Override(_), _) => f.write_str(view.value.text().unwrap_or_default()),
             (Layout::Text, _) => view.value.text().unwrap_or_default().fmt(f),
             (_, "Key" | "Value") => self.part(0).fmt(f),
@@ -110,28 +131,20 @@ impl Debug for Debugged<'_> {
             (_, "ReplicaId") if let Ok(id) = view.to_compiled::<ReplicaId>(&mut Fuel::full()) => id.fmt(f),
             (_, "Duration") if let Ok(duration) = view.to_compiled::<Duration>(&mut Fuel::full()) => duration.fmt(f),
             (_, "KeyValue" | "VectorClock") => self.fmt_derived(f),
-            _ if self.is_exact && view.has_other_debug() => Err(fmt::Error),
-            _ if view.is_unit() => f.write_str("()"),
-            _ => match view.collection().map(|(kind, view)| (kind, Self { view, ..*self }.parts())) {
-                Some((Collection::List, items)) => f.debug_list().entries(items).finish(),
-                Some((Collection::Set, pairs)) => f.debug_set().entries(pairs.map(|pair| pair.part(0))).finish(),
-                Some((Collection::Map, pairs)) => {
-                    f.debug_map().entries(pairs.map(|pair| (pair.part(0), pair.part(1)))).finish()
-                }
-                None => self.fmt_derived(f),
-            },
+            _ => self.fmt_by_shape(f),
         }
     }
 }
 
-/// A text that costs fuel as it grows.
-struct Metered<'a> {
+/// Collects text, and burns one unit of fuel per byte.
+struct MeteredWriter<'a> {
     text: String,
     fuel: &'a mut Fuel,
+    /// The reason why writing failed, which `fmt::Error` can't carry.
     trap: Option<Trap>,
 }
 
-impl Write for Metered<'_> {
+impl Write for MeteredWriter<'_> {
     fn write_str(&mut self, text: &str) -> fmt::Result {
         if let Err(trap) = self.fuel.burn(text.len()) {
             self.trap = Some(trap);

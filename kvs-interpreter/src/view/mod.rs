@@ -1,11 +1,19 @@
-//! A value together with its layout, which gives names to its parts.
+//! Inspects, compares and formats interpreted values.
+//!
+//! A [`Value`] doesn't know its type. A [`View`] pairs it with its [`Layout`], which gives names to its variant and its
+//! *parts* (fields or items). Navigating a view never fails: a missing part is [`View::ABSENT`].
+//!
+//! - `debug` formats a value exactly as compiled Rust would.
+//! - `brief` abbreviates a value to fit beside a line of code, or into a sentence.
+//! - `compact` leaves out field names, for the small labels in figures.
 
 mod brief;
+mod compact;
 mod debug;
 
 use serde::de::DeserializeOwned;
 
-pub(crate) use self::brief::{Printer, WIDTH, shortened};
+pub(crate) use self::brief::{Printer, WIDTH, format_duration, shortened};
 use crate::error::{Position, TrapResult};
 use crate::fuel::Fuel;
 use crate::layout::{Layout, Variant};
@@ -27,7 +35,7 @@ pub(crate) enum Collection {
 }
 
 impl<'a> View<'a> {
-    /// Stands for a part that a value lacks.
+    /// A placeholder for a part that doesn't exist or can't be inspected.
     pub(crate) const ABSENT: View<'static> = View { value: &Value::UNSET, layout: &Layout::Opaque };
 
     pub(crate) fn new(value: &'a Value, layout: &'a Layout) -> Self {
@@ -42,12 +50,13 @@ impl<'a> View<'a> {
         self.layout.variant_of(self.value)
     }
 
-    /// Returns the name of its struct or variant. Other values have the empty name.
+    /// Returns the name of the value's struct or enum variant, or an empty string for any other value.
     pub(crate) fn name(self) -> &'a str {
         self.variant().map_or("", |variant| &variant.name)
     }
 
-    /// Returns the name of its struct, unless the reader's file defines that.
+    /// Returns the name of the value's type if it is a struct defined outside the reader's file, or else an empty
+    /// string. This keeps a reader's own `Key`, for example, from being mistaken for the library's.
     pub(crate) fn library_struct(self) -> &'a str {
         match self.layout {
             Layout::Struct(variant) if variant.at == Position::HIDDEN => &variant.name,
@@ -55,30 +64,41 @@ impl<'a> View<'a> {
         }
     }
 
-    /// Whether its type is the enum of the library that begins with this variant.
-    fn is_library_enum(self, first: &str) -> bool {
+    /// Recognizes an enum of the library by its first variant, because layouts don't record the names of enums.
+    fn is_library_enum(self, first_variant: &str) -> bool {
         let Layout::Enum(variants) = self.layout else { return false };
-        variants.first().is_some_and(|variant| variant.at == Position::HIDDEN && variant.name == first)
+        variants.first().is_some_and(|variant| variant.at == Position::HIDDEN && variant.name == first_variant)
     }
 
     pub(crate) fn is_bool(self) -> bool {
         self.is_library_enum("false")
     }
 
+    /// Whether this is a client's `KVSOperation`.
     pub(crate) fn is_operation(self) -> bool {
         self.is_library_enum("Put")
+    }
+
+    pub(crate) fn is_request_id(self) -> bool {
+        self.library_struct() == "RequestId"
+    }
+
+    /// For a `RequestId`, returns `self.client.node`.
+    pub(crate) fn client_node(self) -> Self {
+        self.part(0).part(0)
     }
 
     pub(crate) fn is_unit(self) -> bool {
         self.variant().is_some_and(|variant| variant.name.is_empty() && variant.fields.is_empty())
     }
 
+    /// Whether the value is absent, or has no contents worth showing, like a closure or the server's `Context`.
     pub(crate) fn is_opaque(self) -> bool {
         const OPAQUE: [&str; 6] = ["Context", "DefaultHasher", "Disk", "Formatter", "OccupiedEntry", "VacantEntry"];
         matches!(self.layout, Layout::Opaque) || OPAQUE.contains(&self.library_struct())
     }
 
-    /// Whether people read it as one word, although it has parts.
+    /// Whether the value is shown as a unit instead of field by field, like the ballot `1.2`.
     pub(crate) fn is_atom(self) -> bool {
         const ATOMS: [&str; 12] = [
             "NodeId",
@@ -101,7 +121,7 @@ impl<'a> View<'a> {
         self.value.number().unwrap_or_default()
     }
 
-    /// Returns the number of its fields or items.
+    /// Returns the number of fields or items.
     pub(crate) fn len(self) -> usize {
         self.value.parts().len()
     }
@@ -122,7 +142,7 @@ impl<'a> View<'a> {
         (0..self.len()).filter_map(move |index| Some((self.field_name(index)?, self.part(index))))
     }
 
-    /// Returns the name of the first variant in it whose enum the reader's file defines.
+    /// Searches the value and its fields for an enum that the reader's file defines, and returns its variant's name.
     pub(crate) fn own_variant(self) -> Option<&'a str> {
         match (self.layout, self.variant()?) {
             (Layout::Enum(_), variant) if variant.at != Position::HIDDEN => Some(&variant.name),
@@ -130,18 +150,19 @@ impl<'a> View<'a> {
         }
     }
 
-    /// Returns the compiled counterpart of a value of the library.
+    /// Converts the value to the compiled type `T`, which must have the same encoding.
     pub(crate) fn to_compiled<T: DeserializeOwned>(self, fuel: &mut Fuel) -> TrapResult<T> {
         self.layout.to_compiled(self.value, fuel)
     }
 
-    /// Returns the name of a field. None in a tuple or a list.
+    /// Returns the name of the field at `index`, or `None` for a tuple or a list.
     pub(crate) fn field_name(self, index: usize) -> Option<&'a str> {
         let name = &self.variant()?.fields.get(index)?.name;
         (!name.starts_with(|first: char| first.is_ascii_digit())).then_some(name)
     }
 
-    /// Returns the part that stands for a part of `other`, whose type may be that of another text.
+    /// Returns the part of `self` that corresponds to `other.part(index)`. Fields are matched by name, because the two
+    /// values may come from different versions of a type.
     pub(crate) fn counterpart(self, other: View<'_>, index: usize) -> Self {
         let name = other.field_name(index);
         if self.name() != other.name() {
@@ -163,10 +184,16 @@ impl<'a> View<'a> {
         }
     }
 
-    /// Whether it equals `other`, apart from fields that only one of their types has. False if the fuel runs out.
+    /// Returns the list of a collection's items. Any other value is returned unchanged.
+    pub(crate) fn items_or_self(self) -> Self {
+        self.collection().map_or(self, |(_, items)| items)
+    }
+
+    /// Whether two values are equal, ignoring fields that were added to one version of their type. Returns `false` if
+    /// the fuel runs out.
     pub(crate) fn is_like(self, other: View<'_>, fuel: &mut Fuel) -> bool {
+        let Ok(()) = fuel.burn(1) else { return false };
         match (self.layout, other.layout) {
-            _ if fuel.burn(1).is_err() => false,
             (Layout::Integer(_), Layout::Integer(_)) | (Layout::Char, Layout::Char) | (Layout::Text, Layout::Text) => {
                 self.value.equals(other.value, fuel)
             }
@@ -180,10 +207,11 @@ impl<'a> View<'a> {
     }
 
     fn has_parts_of(self, other: View<'_>, fuel: &mut Fuel) -> bool {
+        // Clones share their parts, so an unchanged clone needs no deep comparison.
         core::ptr::eq(self.value.parts(), other.value.parts()) || other.next_difference(self, 0, fuel).is_none()
     }
 
-    /// Returns the index of the first part from `start` on that is unlike its counterpart in `other`.
+    /// Returns the index of the first part, at or after `start`, that differs from its counterpart in `other`.
     pub(crate) fn next_difference(self, other: View<'_>, start: usize, fuel: &mut Fuel) -> Option<usize> {
         (start..self.len()).find(|&index| !other.counterpart(self, index).is_like(self.part(index), fuel))
     }

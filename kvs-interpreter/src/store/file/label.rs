@@ -1,4 +1,8 @@
-//! The label of a message or a timer: by the file's `describe`, or else by its variant and its fields.
+//! Labels for the messages and timers of a standalone file.
+//!
+//! A [`Label`] is how figures and schedules refer to a message or a timer. If the file implements `describe` or
+//! `describe_timer`, that function provides the label. Otherwise, the label is derived from the value's variant and
+//! fields.
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -9,108 +13,89 @@ use kvs_process::message::{Color, Label, MessageKind, Payload, Routine};
 use kvs_process::model::{self, Key, Write};
 use serde::Deserialize;
 
-use super::{Description, Entry, TEXT_MAX, intern, intern_in};
+use super::{EntryPoint, FileHooks, TEXT_MAX, intern, intern_in};
 use crate::error::TrapResult;
 use crate::fuel::Fuel;
 use crate::layout::Layout;
-use crate::store::text::Code;
+use crate::store::code::StoreCode;
 use crate::value::Value;
 use crate::view::{Printer, View, shortened};
 
-/// The characters of a message that the file doesn't describe.
+/// The width in characters of a derived label, and the maximum width of a custom label's kind.
 const WIDTH: usize = 40;
 
-/// The library's `Label`.
-#[derive(Deserialize)]
-struct Written {
-    kind: String,
-    words: String,
-    is_idle: bool,
-    is_action: bool,
-    look: Option<(String, Color, String, Routine)>,
-    writes: Vec<(Key, model::Value)>,
+#[derive(Clone, Copy)]
+pub(in crate::store) enum PayloadKind {
+    Message,
+    Timer,
 }
 
-struct OwnLabel {
-    written: Written,
-    kinds: &'static [MessageKind],
-}
-
-impl OwnLabel {
-    fn new(entry: &Entry, code: &Code, value: &Value, fuel: &mut Fuel) -> TrapResult<Self> {
-        static KINDS: boxcar::Vec<MessageKind> = boxcar::Vec::new();
-        let mut written: Written = entry.get(&code.program, vec![value.clone()], fuel)?;
-        (written.kind, written.words) = (shortened(&written.kind, WIDTH), shortened(&written.words, TEXT_MAX));
-        let mut kinds = &[][..];
-        if let Some((name, color, meaning, routine)) = written.look.take() {
-            let kind = MessageKind { name: intern(&name)?, color, meaning: intern(&meaning)?, routine };
-            kinds = slice::from_ref(intern_in(&KINDS, kind)?);
-        }
-        Ok(Self { kinds, written })
-    }
-
-    fn label(&self) -> Label<'_> {
-        let Written { kind, words, is_idle, is_action, writes, .. } = &self.written;
-        let mut label = Label::new("", words.clone()).among(self.kinds);
-        (label.kind, label.is_idle, label.is_action) = (kind.clone().into(), *is_idle, *is_action);
-        writes.iter().fold(label, |label, (key, value)| label.carrying(key, value))
-    }
-}
-
-/// A message or a timer of a file.
+/// A message or a timer of a standalone file.
 #[derive(Clone)]
-pub(in crate::store) struct Labeled {
-    code: Arc<Code>,
+pub(in crate::store) struct FilePayload {
+    code: Arc<StoreCode>,
     value: Value,
-    is_timer: bool,
-    own: Option<Arc<OwnLabel>>,
+    kind: PayloadKind,
+    custom_label: Option<Arc<CustomLabel>>,
 }
 
-impl Labeled {
+impl FilePayload {
     pub(in crate::store) fn new(
-        (code, file): (&Arc<Code>, &Description),
+        code: &Arc<StoreCode>,
+        hooks: &FileHooks,
         value: &Value,
-        is_timer: bool,
+        kind: PayloadKind,
         fuel: &mut Fuel,
     ) -> TrapResult<Self> {
-        let describe = if is_timer { &file.describe_timer } else { &file.describe };
-        let own = describe.as_ref().map(|entry| OwnLabel::new(entry, code, value, fuel)).transpose()?;
-        Ok(Self { code: code.clone(), value: value.clone(), is_timer, own: own.map(Arc::new) })
+        let describe = match kind {
+            PayloadKind::Message => &hooks.describe,
+            PayloadKind::Timer => &hooks.describe_timer,
+        };
+        let custom_label = match describe {
+            Some(describe) => Some(Arc::new(CustomLabel::new(describe, code, value, fuel)?)),
+            None => None,
+        };
+        Ok(Self { code: code.clone(), value: value.clone(), kind, custom_label })
     }
 
     fn view(&self) -> View<'_> {
-        View::new(&self.value, if self.is_timer { &self.code.timer.own } else { &self.code.message.own })
+        let layout = match self.kind {
+            PayloadKind::Message => &self.code.message.own,
+            PayloadKind::Timer => &self.code.timer.own,
+        };
+        View::new(&self.value, layout)
     }
 
-    /// The kind is that of the compiled file, so that both take the same schedules.
     pub(in crate::store) fn label(&self) -> Label<'_> {
-        if let Some(own) = &self.own {
-            return own.label();
+        if let Some(custom) = &self.custom_label {
+            return custom.label();
         }
+
+        // Derive the label's kind as compiled code does, so that a schedule still works if the file is compiled.
+        let fallback = match self.kind {
+            PayloadKind::Message => "Message",
+            PayloadKind::Timer => "Timer",
+        };
         let mut label = Label::lazy("", self);
-        label.kind = Label::debug(self, if self.is_timer { "Timer" } else { "Message" }).kind;
+        label.kind = Label::debug(self, fallback).kind;
         label
     }
 }
 
-/// Collects the texts of all parts that have one of the library's types `Key` and `Value`.
-fn texts<'a>(view: View<'a>, name: &str) -> Vec<&'a str> {
-    if view.library_struct() == name {
-        return view.part(0).value.text().into_iter().collect();
-    }
-    view.parts().flat_map(|part| texts(part, name)).collect()
-}
-
-impl Payload for Labeled {
+impl Payload for FilePayload {
     fn carries(&self, Write { key, value }: &Write) -> bool {
-        let has = |name, text| texts(self.view(), name).contains(&text);
+        let has = |name, text| find_strings(self.view(), name).contains(&text);
         has("Key", key.as_str()) && value.as_ref().is_some_and(|value| has("Value", value.as_str()))
     }
 
     fn brief(&self) -> Option<String> {
         let view = self.view();
-        let name = view.own_variant().or(Some(view.name()).filter(|name| !name.is_empty()))?;
-        Some(match (&texts(view, "Key")[..], &texts(view, "Value")[..]) {
+        let name = view.own_variant().unwrap_or(view.name());
+        if name.is_empty() {
+            return None;
+        }
+
+        Some(match (&find_strings(view, "Key")[..], &find_strings(view, "Value")[..]) {
             ([key], [value]) => format!("{name}: {key}={value}"),
             ([], [value]) => format!("{name}: {value}"),
             _ => name.into(),
@@ -118,7 +103,7 @@ impl Payload for Labeled {
     }
 }
 
-impl fmt::Display for Labeled {
+impl fmt::Display for FilePayload {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let view = self.view();
         let words = match view.layout {
@@ -128,17 +113,84 @@ impl fmt::Display for Labeled {
             }
             _ => Printer::without_names().terse(view, WIDTH),
         };
-        match (words.trim_start(), self.is_timer) {
-            ("", true) => f.write_str("the timer fires"),
-            ("", false) => f.write_str("a message"),
-            (words, true) => write!(f, "the timer {words} fires"),
-            (words, false) => f.write_str(words),
+        match (words.trim_start(), self.kind) {
+            ("", PayloadKind::Timer) => f.write_str("the timer fires"),
+            ("", PayloadKind::Message) => f.write_str("a message"),
+            (words, PayloadKind::Timer) => write!(f, "the timer {words} fires"),
+            (words, PayloadKind::Message) => f.write_str(words),
         }
     }
 }
 
-impl fmt::Debug for Labeled {
+impl fmt::Debug for FilePayload {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.view().lenient().fmt(f)
+    }
+}
+
+/// Collects the contents of all `Key`s or all `Value`s nested in `view`, depending on `type_name`.
+fn find_strings<'a>(view: View<'a>, type_name: &str) -> Vec<&'a str> {
+    if view.library_struct() == type_name {
+        return view.part(0).value.text().into_iter().collect();
+    }
+    view.parts().flat_map(|part| find_strings(part, type_name)).collect()
+}
+
+/// The result of the file's `describe` or `describe_timer`.
+struct CustomLabel {
+    fields: LibraryLabel,
+    /// The color and meaning of the label's kind, as a list for [`Label::among`]. Empty if the file gives none.
+    kinds: &'static [MessageKind],
+}
+
+impl CustomLabel {
+    fn new(describe: &EntryPoint, code: &StoreCode, value: &Value, fuel: &mut Fuel) -> TrapResult<Self> {
+        let mut fields: LibraryLabel = describe.call_as(&code.program, vec![value.clone()], fuel)?;
+        fields.kind = shortened(&fields.kind, WIDTH);
+        fields.words = shortened(&fields.words, TEXT_MAX);
+        let kinds = match fields.look.take() {
+            Some(kind) => slice::from_ref(kind.intern()?),
+            None => &[],
+        };
+        Ok(Self { fields, kinds })
+    }
+
+    fn label(&self) -> Label<'_> {
+        let mut label = Label::new("", self.fields.words.clone()).among(self.kinds);
+        label.kind = self.fields.kind.clone().into();
+        label.is_idle = self.fields.is_idle;
+        label.is_action = self.fields.is_action;
+        for (key, value) in &self.fields.writes {
+            label = label.carrying(key, value);
+        }
+        label
+    }
+}
+
+/// Decodes the `Label` of `library/file.rs`. The fields must be in the same order.
+#[derive(Deserialize)]
+struct LibraryLabel {
+    kind: String,
+    words: String,
+    is_idle: bool,
+    is_action: bool,
+    look: Option<LibraryMessageKind>,
+    writes: Vec<(Key, model::Value)>,
+}
+
+/// Decodes the `MessageKind` of `library/file.rs`. The fields must be in the same order.
+#[derive(Deserialize)]
+struct LibraryMessageKind {
+    name: String,
+    color: Color,
+    meaning: String,
+    routine: Routine,
+}
+
+impl LibraryMessageKind {
+    fn intern(self) -> TrapResult<&'static MessageKind> {
+        static KINDS: boxcar::Vec<MessageKind> = boxcar::Vec::new();
+        let Self { name, color, meaning, routine } = self;
+        intern_in(&KINDS, MessageKind { name: intern(&name)?, color, meaning: intern(&meaning)?, routine })
     }
 }

@@ -1,4 +1,11 @@
-//! A store that is one file, without a compiled twin. The functions that compose and describe it are interpreted, too.
+//! Standalone stores: a single source file without a compiled version.
+//!
+//! Besides its event handlers, such a file has functions that compose and describe the store, which have to be
+//! interpreted, too. [`FileHooks`] holds an [`EntryPoint`] for each of them.
+//!
+//! - `protocol` builds the store from the result of the file's `server` function.
+//! - `settings` handles its `rules!` and `options!`.
+//! - `status` describes its servers, and `label` describes its messages and timers.
 
 mod label;
 mod protocol;
@@ -10,86 +17,64 @@ use alloc::vec::Vec;
 
 use serde::de::DeserializeOwned;
 
-pub(super) use self::label::Labeled;
+pub(super) use self::label::{FilePayload, PayloadKind};
 pub(super) use self::protocol::compose;
-pub(super) use self::status::Shown;
+pub(super) use self::status::FileState;
 use crate::check::TypeChecker;
 use crate::error::{Position, Result, Trap, TrapResult};
 use crate::fuel::Fuel;
 use crate::layout::Layout;
-use crate::machine::{self, MachineOutcome, NoHost};
+use crate::machine::{self, NoHost};
 use crate::program::{CheckedProgram, FunctionId};
 use crate::syntax::{File, Function, SettingDecl};
 use crate::value::Value;
 use crate::view::shortened;
 
-/// The most characters of a label, a field or a complaint.
+/// The maximum number of characters in a label, a field, or the message of a failed check.
 const TEXT_MAX: usize = 400;
+/// The maximum size of a table of interned values. The interpreter doesn't check lifetimes, so code that rustc would
+/// reject could otherwise leak an unlimited number of names.
+const INTERNED_MAX: usize = 5_000;
 
-/// A function of `library/file.rs`, which calls one of the file.
-struct Entry {
-    function: FunctionId,
-    result: Layout,
-    /// The place of the file's function.
-    at: Position,
-}
-
-impl Entry {
-    fn new(name: &str, called: &Function, checker: &mut TypeChecker<'_>) -> Result<Self> {
-        let function = checker.entry_at(&format!("entry_{name}"), called.at)?;
-        Ok(Self { function, result: checker.result_of(function)?, at: called.at })
-    }
-
-    fn call(&self, program: &CheckedProgram, arguments: Vec<Value>, fuel: &mut Fuel) -> TrapResult<Value> {
-        let MachineOutcome { result, fuel: rest, .. } =
-            machine::run(program, self.function, arguments, &mut NoHost::default());
-        let result = result.and_then(|value| fuel.burn(Fuel::full().left() - rest.left()).map(|()| value));
-        result.map_err(|trap| trap.or_at(self.at))
-    }
-
-    fn get<T: DeserializeOwned>(
-        &self,
-        program: &CheckedProgram,
-        arguments: Vec<Value>,
-        fuel: &mut Fuel,
-    ) -> TrapResult<T> {
-        self.result.to_compiled(&self.call(program, arguments, fuel)?, fuel).map_err(|trap| trap.or_at(self.at))
-    }
-}
-
-/// The parts of a file besides its steps.
-pub(super) struct Description {
+/// The settings of a standalone file, and the functions that compose and describe its store.
+pub(super) struct FileHooks {
     settings: Vec<SettingDecl>,
-    composition: Entry,
-    survives: Entry,
-    invariant: Entry,
-    eventually: Entry,
-    status: Option<Entry>,
-    fields: Option<Entry>,
-    values: Option<Entry>,
-    actions: Option<Entry>,
-    describe: Option<Entry>,
-    describe_timer: Option<Entry>,
+
+    // These call the file's `server` function, and evaluate parts of its result.
+    composition: EntryPoint,
+    survives: EntryPoint,
+    invariant: EntryPoint,
+    eventually: EntryPoint,
+
+    // These call optional methods of the file's `impl Process`.
+    status: Option<EntryPoint>,
+    fields: Option<EntryPoint>,
+    values: Option<EntryPoint>,
+    actions: Option<EntryPoint>,
+    describe: Option<EntryPoint>,
+    describe_timer: Option<EntryPoint>,
 }
 
-impl Description {
+impl FileHooks {
     /// Checks that a file has what a store needs, and nothing that the interpreter would skip.
     pub(super) fn expect_store(file: &File, text: &str) -> Result<()> {
         if !file.implements("Process") {
             return Err(Position::START.error("a store needs an `impl Process` for the state of its servers"));
         }
-        server_of(file)?;
+        find_server_function(file)?;
         File::expect_imports(text)?;
         file.expect_public_types()?;
         file.skipped.clone().map_or(Ok(()), Err)
     }
 
     pub(super) fn new(file: &File, checker: &mut TypeChecker<'_>) -> Result<Self> {
-        let server = server_of(file)?;
+        let server = find_server_function(file)?;
+        // This function is never called. Type-checking it verifies that the file's types have the required derives.
         checker.entry("entry_derives")?;
+
         let mut optional = |name, method: &str| {
             let called = file.functions.iter().find(|function| function.describes && function.name == method);
-            called.map(|called| Entry::new(name, called, checker)).transpose()
+            called.map(|called| EntryPoint::new(name, called, checker)).transpose()
         };
         Ok(Self {
             settings: file.settings.clone(),
@@ -99,15 +84,15 @@ impl Description {
             actions: optional("actions", "actions")?,
             describe: optional("describe", "describe")?,
             describe_timer: optional("describe_timer", "describe_timer")?,
-            composition: Entry::new("composition", server, checker)?,
-            survives: Entry::new("survives", server, checker)?,
-            invariant: Entry::new("invariant", server, checker)?,
-            eventually: Entry::new("eventually", server, checker)?,
+            composition: EntryPoint::new("composition", server, checker)?,
+            survives: EntryPoint::new("survives", server, checker)?,
+            invariant: EntryPoint::new("invariant", server, checker)?,
+            eventually: EntryPoint::new("eventually", server, checker)?,
         })
     }
 }
 
-fn server_of(file: &File) -> Result<&Function> {
+fn find_server_function(file: &File) -> Result<&Function> {
     file.server().ok_or_else(|| {
         Position::START.error(
             "a store needs a function `server` that says what it guarantees, such as `pub fn server() -> \
@@ -116,18 +101,51 @@ fn server_of(file: &File) -> Result<&Function> {
     })
 }
 
-/// Returns a copy of a name that lives as long as the program, as names in compiled code do.
+/// An `entry_…` function of `library/file.rs`, which wraps a function of the reader's file.
+struct EntryPoint {
+    function: FunctionId,
+    result: Layout,
+    /// The position of the wrapped function. Errors without a position of their own are reported here.
+    at: Position,
+}
+
+impl EntryPoint {
+    fn new(name: &str, called: &Function, checker: &mut TypeChecker<'_>) -> Result<Self> {
+        let function = checker.entry_at(&format!("entry_{name}"), called.at)?;
+        Ok(Self { function, result: checker.result_of(function)?, at: called.at })
+    }
+
+    /// Calls the function, and charges its work to `fuel`.
+    fn call(&self, program: &CheckedProgram, arguments: Vec<Value>, fuel: &mut Fuel) -> TrapResult<Value> {
+        let outcome = machine::run(program, self.function, arguments, &mut NoHost::default());
+        let value = outcome.result.map_err(|trap| trap.or_at(self.at))?;
+        let burned = Fuel::full().left() - outcome.fuel.left();
+        fuel.burn(burned).map_err(|trap| trap.or_at(self.at))?;
+        Ok(value)
+    }
+
+    /// Calls the function, and converts its result to the compiled type `T`, which must have the same encoding.
+    fn call_as<T: DeserializeOwned>(
+        &self,
+        program: &CheckedProgram,
+        arguments: Vec<Value>,
+        fuel: &mut Fuel,
+    ) -> TrapResult<T> {
+        let value = self.call(program, arguments, fuel)?;
+        self.result.to_compiled(&value, fuel).map_err(|trap| trap.or_at(self.at))
+    }
+}
+
+/// Interns a name, because the simulator's API takes names as `&'static str`.
 fn intern(name: &str) -> TrapResult<&'static str> {
     static NAMES: boxcar::Vec<String> = boxcar::Vec::new();
     intern_in(&NAMES, shortened(name, TEXT_MAX)).map(String::as_str)
 }
 
 fn intern_in<T: PartialEq>(table: &'static boxcar::Vec<T>, item: T) -> TrapResult<&'static T> {
-    // Only a text that rustc rejects can make up ever new names.
-    const ITEMS_MAX: usize = 5_000;
     match table.iter().find(|(_, known)| **known == item) {
         Some((_, known)) => Ok(known),
-        None if table.count() >= ITEMS_MAX => Err(Trap::limit_exceeded("so many names of fields and messages")),
+        None if table.count() >= INTERNED_MAX => Err(Trap::limit_exceeded("so many names of fields and messages")),
         None => Ok(&table[table.push(item)]),
     }
 }

@@ -1,5 +1,10 @@
-//! The store that the file's function `server` composes. It acts as a compiled `Servers` does.
+//! Builds a store from the `server` function of a standalone file.
+//!
+//! That function returns a `Servers` builder with the store's replica count, routing, guarantees and invariants.
+//! [`compose`] interprets it, and [`FileProtocol`] then behaves like the protocol of a compiled `Servers`. The
+//! builder's closures can't outlive a run of the interpreter, so each check calls `server` again to get them.
 
+use alloc::boxed::Box;
 use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -20,84 +25,96 @@ use kvs_process::store::{
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use super::{Description, Entry, TEXT_MAX, intern};
-use crate::error::{self, TrapResult};
+use super::{EntryPoint, FileHooks, TEXT_MAX, intern};
+use crate::error::{self, Error, TrapResult};
 use crate::fuel::Fuel;
-use crate::store::process::{ERROR, Interpreted, Setup};
+use crate::store::invariants::ERROR;
+use crate::store::process::{InterpretedOptions, InterpretedServer};
 use crate::store::program::Program;
 use crate::view::shortened;
 
+/// The plain data of a `Servers` builder. The fields must be in the same order as in `library/file.rs`.
 #[derive(Deserialize)]
-struct Composition {
+struct ServersSummary {
+    /// Each guarantee, with the faults that end it.
     claims: Vec<(Guarantee, Vec<Fault>)>,
-    stated: Stated,
-    router: String,
+    flags: StoreFlags,
+    routing: String,
     replicas: u32,
+    /// The name and the value of each option that the builder sets.
     options: Vec<(String, String)>,
 }
 
+/// What the file declares about its store. The fields must be in the same order as in `library/file.rs`.
 #[derive(Clone, Copy, Deserialize)]
-struct Stated {
+struct StoreFlags {
     takes_cas: bool,
     takes_deletes: bool,
     takes_concurrent_requests: bool,
     tolerates_early_timers: bool,
     lacks_clients: bool,
     has_invariant: bool,
+    /// Whether the file declares a liveness condition with `Servers::eventually`.
     has_conditions: bool,
 }
 
-/// Runs the function `server`.
+/// Runs the file's `server` function, and returns the store's default configuration.
 pub(in crate::store) fn compose(
     program: &Program,
-    file: &Arc<Description>,
+    hooks: &Arc<FileHooks>,
     info: StoreInfo,
 ) -> error::Result<ClusterConfig> {
-    let (code, at) = (&program.code, file.composition.at);
-    let Composition { claims, stated, router, replicas, mut options } =
-        file.composition.get(&code.program, Vec::new(), &mut Fuel::full()).map_err(|trap| *trap.error)?;
-    let protocol = Protocol {
+    let code = &program.code;
+    let ServersSummary { claims, flags, routing, replicas, mut options } =
+        hooks.composition.call_as(&code.program, Vec::new(), &mut Fuel::full()).map_err(|trap| *trap.error)?;
+
+    let settings = hooks.settings_of(&code.options)?;
+    let protocol = FileProtocol {
         program: program.clone(),
-        file: file.clone(),
+        hooks: hooks.clone(),
         claims: claims.iter().map(|(guarantee, ended_by)| Claim::new(*guarantee, ended_by)).collect(),
-        stated,
-        options: file.settings_of(&code.options)?.iter().map(|it| (it.spec(&code.text), it.default)).collect(),
+        flags,
+        options: settings.iter().map(|setting| (setting.leak_spec(&code.text), setting.default)).collect(),
     };
-    let routing = match router.as_str() {
+    let routing = match routing.as_str() {
         "leader" => RoutingOptions::Leader,
         "round-robin" => RoutingOptions::RoundRobin,
         _ => RoutingOptions::Sticky,
     };
-    ClusterConfig::add_replicas_option(&mut options, replicas);
     let store = Store::new(info, ClusterConfig::without_retries(AnyProtocol::new(protocol)).routed(routing));
-    let mut store = store.with_options(&options).map_err(|why| at.error(why))?;
-    store.custom.fixed_options = options.into_iter().map(|(name, _)| name).collect();
-    Ok(store)
+
+    ClusterConfig::add_replicas_option(&mut options, replicas);
+    let mut config = store.with_options(&options).map_err(|error| hooks.composition.at.error(error.to_string()))?;
+    config.custom.fixed_options = options.into_iter().map(|(name, _)| name).collect();
+    Ok(config)
 }
 
 #[derive(Clone)]
-struct Protocol {
+struct FileProtocol {
     program: Program,
-    file: Arc<Description>,
+    hooks: Arc<FileHooks>,
     claims: Vec<Claim>,
-    stated: Stated,
+    flags: StoreFlags,
+    /// The file's rules and options, with their current values.
     options: Vec<(&'static OptionSpec, OptionValue)>,
 }
 
-impl Protocol {
-    fn stated_survival(&self) -> TrapResult<Option<Survives>> {
+impl FileProtocol {
+    /// Returns the faults that the file says its store survives with the current options.
+    fn declared_survival(&self) -> TrapResult<Option<Survives>> {
         let code = &self.program.code;
-        self.file.survives.get(&code.program, vec![self.file.options(&code.options, self)], &mut Fuel::full())
+        let options = self.hooks.options_value(&code.options, self);
+        self.hooks.survives.call_as(&code.program, vec![options], &mut Fuel::full())
     }
 }
 
-impl StoreProtocol for Protocol {
+impl StoreProtocol for FileProtocol {
     fn part(&self) -> PartNames {
         PartNames::PROCESS
     }
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
-        config.servers_running::<Interpreted, KeyValue>(Setup::new(&self.program, self), servers)
+        config.servers_running::<InterpretedServer, KeyValue>(InterpretedOptions::new(&self.program, self), servers)
     }
 
     fn claims(&self, _: &ClusterConfig) -> Vec<Claim> {
@@ -105,55 +122,61 @@ impl StoreProtocol for Protocol {
     }
 
     fn survives(&self, _: &ClusterConfig) -> Option<Survives> {
-        // `validate` reports a trap.
-        self.stated_survival().ok()?.or(self.stated.has_conditions.then_some(Survives::TransientFaults))
+        // An error can be ignored here, because `validate` reports it.
+        let declared = self.declared_survival().ok()?;
+        declared.or(self.flags.has_conditions.then_some(Survives::TransientFaults))
     }
 
     fn eventually(&self, servers: &[NodeId], cluster: &dyn ClusterView) -> Option<Result<(), String>> {
-        let check = || match complaint::<String>(|file| &file.eventually, servers.iter().copied(), cluster)? {
-            Some(why) => Err(shortened(&why, TEXT_MAX)),
-            None => Ok(()),
-        };
-        self.stated.has_conditions.then(check)
+        if !self.flags.has_conditions {
+            return None;
+        }
+        Some(match run_check::<String>(|hooks| &hooks.eventually, servers.iter().copied(), cluster) {
+            Ok(None) => Ok(()),
+            Ok(Some(why)) => Err(shortened(&why, TEXT_MAX)),
+            Err(error) => Err(error.to_string()),
+        })
     }
 
     fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
         for servers in config.groups() {
             list.add_for(servers.clone(), ConsensusInvariants::default());
-            if self.stated.has_invariant {
-                list.add_for(servers.clone(), OwnInvariants(servers));
+            if self.flags.has_invariant {
+                list.add_for(servers.clone(), FileInvariants(servers));
             }
         }
     }
 
     fn operations(&self) -> OperationKinds {
-        let stated = [
-            (OperationKind::PutAndGet, !self.stated.lacks_clients),
-            (OperationKind::Delete, self.stated.takes_deletes),
-            (OperationKind::CompareAndSet, self.stated.takes_cas),
-        ];
-        stated
-            .into_iter()
-            .filter(|(_, is_taken)| *is_taken)
-            .fold(OperationKinds::NONE, |kinds, (kind, _)| kinds.with(kind))
+        let mut kinds = OperationKinds::NONE;
+        if !self.flags.lacks_clients {
+            kinds = kinds.with(OperationKind::PutAndGet);
+        }
+        if self.flags.takes_deletes {
+            kinds = kinds.with(OperationKind::Delete);
+        }
+        if self.flags.takes_cas {
+            kinds = kinds.with(OperationKind::CompareAndSet);
+        }
+        kinds
     }
 
     fn testability(&self) -> Testability {
         Testability {
-            has_invariants: self.stated.has_invariant || self.stated.has_conditions,
-            tolerates_early_timers: self.stated.tolerates_early_timers,
-            takes_concurrent_requests: self.stated.takes_concurrent_requests,
+            has_invariants: self.flags.has_invariant || self.flags.has_conditions,
+            tolerates_early_timers: self.flags.tolerates_early_timers,
+            takes_concurrent_requests: self.flags.takes_concurrent_requests,
             ..Testability::UNSTATED
         }
     }
 
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
-        self.stated_survival().map_err(|trap| OptionError::Contradiction(trap.error.to_string()))?;
+        self.declared_survival().map_err(|trap| OptionError::Contradiction(trap.error.to_string()))?;
         config.check_process_count()
     }
 }
 
-impl Options for Protocol {
+impl Options for FileProtocol {
     fn specs(&self) -> Vec<&'static OptionSpec> {
         self.options.iter().map(|(spec, _)| *spec).collect()
     }
@@ -169,42 +192,50 @@ impl Options for Protocol {
     }
 }
 
-impl PartialEq for Protocol {
+impl PartialEq for FileProtocol {
     fn eq(&self, other: &Self) -> bool {
         self.program == other.program && self.options.iter().all(|(spec, value)| other.get(spec.name) == Some(*value))
     }
 }
 
-impl fmt::Debug for Protocol {
+impl fmt::Debug for FileProtocol {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_map().entries(self.options.iter().map(|(spec, value)| (spec.name, value))).finish()
     }
 }
 
-/// Calls a check with the states of those servers that run, and returns what it complains of. The check is that of
-/// their own text, which has their types. Fails if the check itself stops.
-fn complaint<T: DeserializeOwned>(
-    entry: fn(&Description) -> &Entry,
-    servers: impl Iterator<Item = NodeId>,
-    cluster: &dyn ClusterView,
-) -> Result<Option<T>, String> {
-    let running: Vec<_> = servers.filter_map(|node| cluster.node(node).get::<Interpreted>()?.own_view()).collect();
-    let Some(first) = running.first() else { return Ok(None) };
-    let states = running.iter().map(|server| server.state.clone()).collect::<Vec<_>>().into();
-    let result = entry(&first.file).get(&first.code.program, vec![states], &mut Fuel::full());
-    result.map_err(|trap| format!("its check stops in {}", trap.error))
-}
-
-/// The invariants that the file's function `server` states, for these servers.
+/// Checks the invariants that the file declares, on the servers with these IDs.
 #[derive(Clone)]
-struct OwnInvariants(Range<u32>);
+struct FileInvariants(Range<u32>);
 
-impl Invariant for OwnInvariants {
+impl Invariant for FileInvariants {
     fn after_step(&mut self, cluster: &dyn ClusterView, _: &Facts) -> Checked {
-        match complaint::<(String, String)>(|file| &file.invariant, self.0.clone().map(NodeId), cluster) {
+        match run_check::<(String, String)>(|hooks| &hooks.invariant, self.0.clone().map(NodeId), cluster) {
             Ok(None) => Ok(()),
             Ok(Some((name, why))) => broken_invariant(intern(&name).unwrap_or(ERROR), &shortened(&why, TEXT_MAX)),
             Err(why) => violated(ERROR, format!("an invariant can't be checked: {why}")),
         }
     }
 }
+
+/// Runs one of the file's checks on the states of the running `servers`. Returns the violation that it finds, if any.
+fn run_check<T: DeserializeOwned>(
+    entry: fn(&FileHooks) -> &EntryPoint,
+    servers: impl Iterator<Item = NodeId>,
+    cluster: &dyn ClusterView,
+) -> Result<Option<T>, FileCheckError> {
+    let running: Vec<_> =
+        servers.filter_map(|node| cluster.node(node).get::<InterpretedServer>()?.file_state()).collect();
+    let Some(first) = running.first() else { return Ok(None) };
+    let states = running.iter().map(|server| server.state.clone()).collect::<Vec<_>>().into();
+
+    // Use the servers' own code: if an edited program is installed, its state type may differ from the original's.
+    entry(&first.hooks)
+        .call_as(&first.code.program, vec![states], &mut Fuel::full())
+        .map_err(|trap| FileCheckError(trap.error))
+}
+
+/// A run-time error inside one of the file's checks.
+#[derive(Debug, thiserror::Error)]
+#[error("its check stops in {0}")]
+struct FileCheckError(Box<Error>);

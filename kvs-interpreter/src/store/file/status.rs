@@ -1,4 +1,8 @@
-//! The state of a server as pictures and checks see it: by the file's `status` and `values`, or else by its fields.
+//! Describes the servers of a standalone file to figures and checkers.
+//!
+//! [`FileState`] interprets the file's `status`, `values` and `actions` methods, and converts their results to the
+//! simulator's types. The methods are optional. Without them, figures show the first few fields of the server's state,
+//! and the first map that has the clients' keys.
 
 use alloc::boxed::Box;
 use alloc::string::{String, ToString};
@@ -12,25 +16,230 @@ use kvs_process::status::{Field, FieldValue, LogEntry, ServerRole, ServerStatus,
 use kvs_process::time::Span;
 use serde::Deserialize;
 
-use super::{Description, TEXT_MAX, intern};
+use super::{FileHooks, TEXT_MAX, intern};
 use crate::error::{Trap, TrapResult};
 use crate::fuel::Fuel;
 use crate::layout::Layout;
-use crate::store::compiled::State;
-use crate::store::text::Code;
+use crate::store::code::StoreCode;
+use crate::store::compiled::InspectState;
+use crate::store::payload::InterpretedPayload;
 use crate::value::Value;
 use crate::view::{Collection, Printer, View, shortened};
 
-/// The most fields on a card that the file doesn't describe, and the characters of each.
+/// The maximum number of fields to show if the file doesn't choose them.
 const FIELDS_MAX: usize = 6;
+/// The preferred width of a field, a key or a value, in characters.
 const FIELD_WIDTH: usize = 24;
-/// The most keys below such a server.
+/// The maximum number of keys to show if the file has no `values` method.
 const LINES_MAX: usize = 20;
+/// The maximum number of timers that the file's `actions` method may return.
 const ACTIONS_MAX: usize = 50;
 
-/// The library's `StatusHead`.
+/// A server's state, and the results of the methods that describe it. These methods are called as part of the step, so
+/// that a panic in one of them fails the run.
+pub(in crate::store) struct FileState {
+    pub(super) code: Arc<StoreCode>,
+    pub(super) hooks: Arc<FileHooks>,
+    pub(super) state: Value,
+    head: StatusHead,
+    /// The timer from `head`, with its name interned.
+    timer: Option<(&'static str, Span)>,
+    log: Option<Vec<CachedLogEntry>>,
+    values: LibraryValues,
+    /// The encoded timers that the file's `actions` method has returned.
+    actions: Vec<Vec<u8>>,
+}
+
+impl FileState {
+    pub(in crate::store) fn new(
+        code: &Arc<StoreCode>,
+        hooks: &Arc<FileHooks>,
+        state: &Value,
+        previous: Option<&Self>,
+        fuel: &mut Fuel,
+    ) -> TrapResult<Self> {
+        let mut head = StatusHead::default();
+        let mut log = None;
+        if let Some(entry) = &hooks.status {
+            // The result has the type `(StatusHead, Option<Vec<LogEntry>>)`.
+            let status = entry.call(&code.program, vec![state.clone()], fuel)?;
+            let status = View::new(&status, &entry.result);
+            head = status.part(0).to_compiled(fuel)?;
+            if let Some(entries) = status.part(1).parts().next() {
+                let cache = previous.and_then(|previous| previous.log.as_deref()).unwrap_or_default();
+                log = Some(convert_log(entries, cache, fuel)?);
+            }
+        }
+
+        let values = match &hooks.values {
+            Some(entry) => entry.call_as(&code.program, vec![state.clone()], fuel)?,
+            None => LibraryValues::Hidden,
+        };
+
+        let mut actions = Vec::new();
+        if let Some(entry) = &hooks.actions {
+            let timers = entry.call(&code.program, vec![state.clone()], fuel)?;
+            if timers.parts().len() > ACTIONS_MAX {
+                return Err(Trap::not_covered("so many actions").or_at(entry.at));
+            }
+            for timer in timers.parts() {
+                actions.push(InterpretedPayload::timer(code, timer, fuel)?.bytes);
+            }
+        }
+
+        let timer = match head.timer.take() {
+            Some((name, span)) => Some((intern(&name)?, span)),
+            None => None,
+        };
+        Ok(Self { code: code.clone(), hooks: hooks.clone(), state: state.clone(), head, timer, log, values, actions })
+    }
+
+    fn view(&self) -> View<'_> {
+        View::new(&self.state, &self.code.state.own)
+    }
+
+    /// Returns the fields that the file's `status` declares, or else the default fields.
+    fn fields(&self) -> TrapResult<Vec<Field>> {
+        let declared = match &self.hooks.fields {
+            Some(entry) => entry.call_as(&self.code.program, vec![self.state.clone()], &mut Fuel::full())?,
+            None => None,
+        };
+        declared
+            .unwrap_or_else(|| self.default_fields())
+            .into_iter()
+            .map(|(name, value)| Ok(Field { name: intern(&name)?, value: value.map(Into::into) }))
+            .collect()
+    }
+
+    /// Returns the name and the value of the state's first few fields, except those that the status already shows.
+    ///
+    /// All values are plain text. Other kinds of fields guide the search for bugs, which must behave the same as if the
+    /// file were compiled.
+    fn default_fields(&self) -> Vec<(String, Option<LibraryFieldValue>)> {
+        let is_in_status = |name: &str, part: View<'_>| match name {
+            "role" => self.head.role.is_some(),
+            "term" => self.head.term.is_some(),
+            "log" => self.log.is_some(),
+            _ => part.library_struct() == "KeyValue" && (self.log.is_some() || self.hooks.values.is_some()),
+        };
+        flattened_fields(self.view())
+            .into_iter()
+            .filter(|(name, part)| !is_in_status(name, *part))
+            .take(FIELDS_MAX)
+            .map(|(name, part)| {
+                let is_option = matches!(part.name(), "None" | "Some");
+                let content = if is_option { part.parts().next() } else { Some(part) };
+                let text = content.map(|content| Printer::with_ids().terse(content, FIELD_WIDTH));
+                (name.replace('_', " "), text.map(LibraryFieldValue::Text))
+            })
+            .collect()
+    }
+
+    /// Returns a `key = value` line for each entry of the state's first map whose keys have the type `Key`.
+    fn lines(&self) -> Vec<String> {
+        let pairs = flattened_fields(self.view()).into_iter().find_map(|(_, part)| match part.collection()? {
+            (Collection::Map, pairs) if has_client_keys(pairs.layout) => Some(pairs),
+            _ => None,
+        });
+        let Some(pairs) = pairs else { return Vec::new() };
+
+        let write = |part| Printer::without_names().terse(part, FIELD_WIDTH);
+        pairs.parts().take(LINES_MAX).map(|pair| format!("{} = {}", write(pair.part(0)), write(pair.part(1)))).collect()
+    }
+}
+
+impl InspectState for FileState {
+    fn status(&self) -> ServerStatus<'_> {
+        let StatusHead { role, leads, term, snapshot, applied, may_diverge, votes, waiting, .. } = self.head;
+        let mut status = ServerStatus {
+            role,
+            leads,
+            term,
+            may_diverge,
+            votes,
+            timer: self.timer,
+            waiting: waiting as usize,
+            ..Default::default()
+        };
+        if let Some(log) = &self.log {
+            status = status.with_log_after(snapshot, log.iter().map(|entry| entry.converted.clone()), applied);
+        }
+        if self.hooks.values.is_none() {
+            status.lines = Some(Box::new(|| self.lines()));
+        }
+        let error_field = |trap: Trap| vec![Field::text("error", Some(trap.error.to_string()))];
+        status.with_fields(move || self.fields().unwrap_or_else(error_field))
+    }
+
+    fn values(&self) -> ServerValues<'_> {
+        match &self.values {
+            LibraryValues::Hidden => ServerValues::Hidden,
+            LibraryValues::Pairs(pairs) => pairs.iter().map(|(key, value)| (key, value)).collect(),
+            LibraryValues::Siblings(pairs) => {
+                ServerValues::Siblings(pairs.iter().map(|(key, value)| (key, value)).collect())
+            }
+        }
+    }
+
+    fn encoded_actions(&self) -> Vec<Vec<u8>> {
+        self.actions.clone()
+    }
+}
+
+impl fmt::Debug for FileState {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.view().lenient().fmt(f)
+    }
+}
+
+/// Whether `pairs` is a list of pairs whose first element is the library's `Key`.
+fn has_client_keys(pairs: &Layout) -> bool {
+    let Layout::List(pair, _) = pairs else { return false };
+    let Layout::Struct(pair) = &**pair else { return false };
+    View::new(&Value::UNIT, &pair.fields[0].layout).library_struct() == "Key"
+}
+
+/// Returns the named fields of a state. If a field is a struct that the file defines, its fields are listed instead.
+fn flattened_fields(state: View<'_>) -> Vec<(&str, View<'_>)> {
+    let mut fields = Vec::new();
+    for (name, part) in state.named_parts() {
+        let is_user_struct = matches!(part.layout, Layout::Struct(_)) && part.library_struct().is_empty();
+        if is_user_struct && part.field_name(0).is_some() {
+            fields.extend(part.named_parts());
+        } else {
+            fields.push((name, part));
+        }
+    }
+    if fields.is_empty() && state.len() > 0 { vec![("state", state)] } else { fields }
+}
+
+/// A log entry in its interpreted and its compiled form.
+#[derive(Clone)]
+struct CachedLogEntry {
+    value: Value,
+    converted: LogEntry,
+}
+
+/// Converts a log. Most entries are unchanged since the previous state, and are copied from that state's `cache`.
+fn convert_log(entries: View<'_>, cache: &[CachedLogEntry], fuel: &mut Fuel) -> TrapResult<Vec<CachedLogEntry>> {
+    let mut log = Vec::with_capacity(entries.len());
+    for (index, entry) in entries.parts().enumerate() {
+        log.push(match cache.get(index) {
+            Some(cached) if cached.value.equals(entry.value, fuel) => cached.clone(),
+            _ => CachedLogEntry {
+                value: entry.value.clone(),
+                converted: entry.to_compiled::<LibraryLogEntry>(fuel)?.into(),
+            },
+        });
+    }
+    Ok(log)
+}
+
+// The following types decode values of `library/file.rs`. Fields and variants must be in the same order as there.
+
+/// The parts of a [`ServerStatus`] other than its log and its fields.
 #[derive(Default, Deserialize)]
-struct Head {
+struct StatusHead {
     role: Option<ServerRole>,
     leads: bool,
     term: Option<Term>,
@@ -43,199 +252,51 @@ struct Head {
 }
 
 #[derive(Deserialize)]
-enum Command {
+enum LogCommand {
     Nothing,
     Request(RequestId, KVSOperation),
     Custom(String),
 }
 
 #[derive(Deserialize)]
-struct Entry(Command, Option<Term>);
+struct LibraryLogEntry {
+    command: LogCommand,
+    term: Option<Term>,
+}
 
-impl From<Entry> for LogEntry {
-    fn from(Entry(command, term): Entry) -> Self {
+impl From<LibraryLogEntry> for LogEntry {
+    fn from(LibraryLogEntry { command, term }: LibraryLogEntry) -> Self {
         let entry = match command {
-            Command::Nothing => Self::no_op(),
-            Command::Request(id, op) => Self::of(id, op),
-            Command::Custom(text) => Self::custom(&format_args!("{text}")),
+            LogCommand::Nothing => Self::no_op(),
+            LogCommand::Request(id, op) => Self::of(id, op),
+            LogCommand::Custom(text) => Self::custom(&format_args!("{text}")),
         };
         Self { term, ..entry }
     }
 }
 
-/// The library's `FieldValue`.
 #[derive(Deserialize)]
-enum Content {
+enum LibraryFieldValue {
     Text(String),
     Server(NodeId),
     Term(Term),
-    Entry(Entry),
+    Entry(LibraryLogEntry),
 }
 
-impl From<Content> for FieldValue {
-    fn from(content: Content) -> Self {
-        match content {
-            Content::Text(text) => Self::Text(shortened(&text, TEXT_MAX)),
-            Content::Server(server) => Self::Server(server),
-            Content::Term(term) => Self::Term(term),
-            Content::Entry(entry) => Self::Entry(entry.into()),
+impl From<LibraryFieldValue> for FieldValue {
+    fn from(value: LibraryFieldValue) -> Self {
+        match value {
+            LibraryFieldValue::Text(text) => Self::Text(shortened(&text, TEXT_MAX)),
+            LibraryFieldValue::Server(server) => Self::Server(server),
+            LibraryFieldValue::Term(term) => Self::Term(term),
+            LibraryFieldValue::Entry(entry) => Self::Entry(entry.into()),
         }
     }
 }
 
 #[derive(Deserialize)]
-enum Values {
+enum LibraryValues {
     Hidden,
     Pairs(Vec<(Key, model::Value)>),
     Siblings(Vec<(Key, model::Value)>),
-}
-
-/// A state, and the results of the functions that describe it. They run with the step, so that a panic fails the run.
-pub(in crate::store) struct Shown {
-    pub(super) code: Arc<Code>,
-    pub(super) file: Arc<Description>,
-    pub(super) state: Value,
-    head: Head,
-    timer: Option<(&'static str, Span)>,
-    /// Each entry as the text has it, too. Most are the same in the next state, and need no conversion then.
-    log: Option<Vec<(Value, LogEntry)>>,
-    values: Values,
-    actions: Vec<Vec<u8>>,
-}
-
-impl Shown {
-    pub(in crate::store) fn new(
-        (code, file): (&Arc<Code>, &Arc<Description>),
-        state: &Value,
-        previous: Option<&Self>,
-        fuel: &mut Fuel,
-    ) -> TrapResult<Self> {
-        let (mut head, mut log, mut values, mut actions) = (Head::default(), None, Values::Hidden, Vec::new());
-        if let Some(entry) = &file.status {
-            let status = entry.call(&code.program, vec![state.clone()], fuel)?;
-            let status = View::new(&status, &entry.result);
-            head = status.part(0).to_compiled(fuel)?;
-            let known = previous.and_then(|previous| previous.log.as_deref()).unwrap_or_default();
-            log = status.part(1).parts().next().map(|entries| convert_log(entries, known, fuel)).transpose()?;
-        }
-        if let Some(entry) = &file.values {
-            values = entry.get(&code.program, vec![state.clone()], fuel)?;
-        }
-        if let Some(entry) = &file.actions {
-            let timers = entry.call(&code.program, vec![state.clone()], fuel)?;
-            if timers.parts().len() > ACTIONS_MAX {
-                return Err(Trap::not_covered("so many actions").or_at(entry.at));
-            }
-            for timer in timers.parts() {
-                actions.push(code.timer(timer, fuel)?.bytes);
-            }
-        }
-        let timer = head.timer.take().map(|(name, span)| intern(&name).map(|name| (name, span))).transpose()?;
-        Ok(Self { code: code.clone(), file: file.clone(), state: state.clone(), head, timer, log, values, actions })
-    }
-
-    fn view(&self) -> View<'_> {
-        View::new(&self.state, &self.code.state.own)
-    }
-
-    /// Returns the fields that the file offers, or else those of its state.
-    fn fields(&self) -> TrapResult<Vec<Field>> {
-        let mut offered: Option<Vec<(String, Option<Content>)>> = None;
-        if let Some(entry) = &self.file.fields {
-            offered = entry.get(&self.code.program, vec![self.state.clone()], &mut Fuel::full())?;
-        }
-        let fields = offered.unwrap_or_else(|| self.fields_of_state()).into_iter();
-        fields.map(|(name, value)| Ok(Field { name: intern(&name)?, value: value.map(Into::into) })).collect()
-    }
-
-    /// All are texts. The search is guided by other kinds, and must be the same as for the compiled file.
-    fn fields_of_state(&self) -> Vec<(String, Option<Content>)> {
-        let is_in_status = |name: &str, part: View<'_>| match name {
-            "role" => self.head.role.is_some(),
-            "term" => self.head.term.is_some(),
-            "log" => self.log.is_some(),
-            _ => part.library_struct() == "KeyValue" && (self.log.is_some() || self.file.values.is_some()),
-        };
-        let leaves = leaves(self.view()).into_iter().filter(|(name, part)| !is_in_status(name, *part));
-        let field = |(name, part): (&str, View<'_>)| {
-            let part = if matches!(part.name(), "None" | "Some") { part.parts().next() } else { Some(part) };
-            (name.replace('_', " "), part.map(|part| Content::Text(Printer::with_ids().terse(part, FIELD_WIDTH))))
-        };
-        leaves.take(FIELDS_MAX).map(field).collect()
-    }
-
-    /// Writes the first map of the state that has the clients' keys.
-    fn lines(&self) -> Vec<String> {
-        let pairs = leaves(self.view()).into_iter().find_map(|(_, part)| match part.collection()? {
-            (Collection::Map, pairs) if has_keys(pairs.layout) => Some(pairs),
-            _ => None,
-        });
-        let write = |part| Printer::without_names().terse(part, FIELD_WIDTH);
-        let pairs = pairs.into_iter().flat_map(View::parts).take(LINES_MAX);
-        pairs.map(|pair| format!("{} = {}", write(pair.part(0)), write(pair.part(1)))).collect()
-    }
-}
-
-fn has_keys(pairs: &Layout) -> bool {
-    let Layout::List(pair, _) = pairs else { return false };
-    matches!(&**pair, Layout::Struct(pair) if View::new(&Value::UNIT, &pair.fields[0].layout).library_struct() == "Key")
-}
-
-/// Returns the named fields of a state. A struct of the file, such as the part that is saved, is replaced by its own.
-fn leaves(state: View<'_>) -> Vec<(&str, View<'_>)> {
-    let mut leaves = Vec::new();
-    for (name, part) in state.named_parts() {
-        if matches!(part.layout, Layout::Struct(_)) && part.library_struct().is_empty() && part.field_name(0).is_some()
-        {
-            leaves.extend(part.named_parts());
-        } else {
-            leaves.push((name, part));
-        }
-    }
-    if leaves.is_empty() && state.len() > 0 { vec![("state", state)] } else { leaves }
-}
-
-fn convert_log(entries: View<'_>, known: &[(Value, LogEntry)], fuel: &mut Fuel) -> TrapResult<Vec<(Value, LogEntry)>> {
-    let mut log = Vec::with_capacity(entries.len());
-    for (index, entry) in entries.parts().enumerate() {
-        log.push(match known.get(index) {
-            Some(same) if same.0.equals(entry.value, fuel) => same.clone(),
-            _ => (entry.value.clone(), entry.to_compiled::<Entry>(fuel)?.into()),
-        });
-    }
-    Ok(log)
-}
-
-impl State for Shown {
-    fn status(&self) -> ServerStatus<'_> {
-        let Head { role, leads, term, snapshot, applied, may_diverge, votes, waiting, .. } = self.head;
-        let (timer, waiting) = (self.timer, waiting as usize);
-        let mut status = ServerStatus { role, leads, term, may_diverge, votes, timer, waiting, ..Default::default() };
-        if let Some(log) = &self.log {
-            status = status.with_log_after(snapshot, log.iter().map(|(_, entry)| entry.clone()), applied);
-        }
-        if self.file.values.is_none() {
-            status.lines = Some(Box::new(|| self.lines()));
-        }
-        let complaint = |trap: Trap| vec![Field::text("error", Some(trap.error.to_string()))];
-        status.with_fields(move || self.fields().unwrap_or_else(complaint))
-    }
-
-    fn values(&self) -> ServerValues<'_> {
-        match &self.values {
-            Values::Hidden => ServerValues::Hidden,
-            Values::Pairs(pairs) => pairs.iter().map(|(key, value)| (key, value)).collect(),
-            Values::Siblings(pairs) => ServerValues::Siblings(pairs.iter().map(|(key, value)| (key, value)).collect()),
-        }
-    }
-
-    fn encoded_actions(&self) -> Vec<Vec<u8>> {
-        self.actions.clone()
-    }
-}
-
-impl fmt::Debug for Shown {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.view().lenient().fmt(f)
-    }
 }

@@ -1,0 +1,158 @@
+//! Explains in one sentence how a step of the reader's code differs from the same step of the reference code.
+//!
+//! For example: "With your code, Lima *sends nothing*. With the book's, it *sends `Vote` to Tokyo*." Two steps can
+//! differ in many ways, so [`Differ`] reports only the first difference that it finds, looking in this order:
+//!
+//! - `messages`: the messages and replies that were sent.
+//! - `state`: the server's new state.
+//! - `disk`: the saved value, and then the writes to files.
+//! - The timers that were set or canceled.
+//!
+//! `values` has the helpers that locate and format a difference inside two large values.
+
+mod disk;
+mod messages;
+mod state;
+mod values;
+
+use alloc::string::String;
+use core::ops::Index;
+
+use serde::{Deserialize, Serialize};
+
+use super::effects::StepEffects;
+use super::execution::Execution;
+use crate::view::{Printer, View, format_duration};
+
+/// The preferred width of a value within a sentence, in characters.
+const WIDTH: usize = 44;
+
+/// Two phrases that complete "With your code, Lima {own}. With the book's, it {reference}."
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Difference {
+    /// What the reader's code does. Code within the phrase is in backticks.
+    pub own: String,
+    /// What the reference does. The phrase may refer back to `own`, as in "keeps it", and never equals `own`.
+    pub reference: String,
+}
+
+impl Difference {
+    fn from_fn(phrase: &mut dyn FnMut(CodeSide) -> String) -> Self {
+        Self { own: phrase(CodeSide::Own), reference: phrase(CodeSide::Reference) }
+    }
+}
+
+/// Describes the difference between two executions that are known to differ.
+pub(super) fn describe(own: &Execution, reference: &Execution, mut printer: Printer<'_>) -> Difference {
+    let state_before = View::new(&own.before, &own.code.state.own);
+    let mut difference = match (own.effects(&mut printer.fuel), reference.effects(&mut printer.fuel)) {
+        (Some(own), Some(reference)) => {
+            Differ { effects: &Sides { own, reference }, printer }.first_difference(state_before)
+        }
+        _ => describe_trap(own, reference),
+    };
+    // The phrases abbreviate values, which can hide the part that differs.
+    if difference.own == difference.reference {
+        difference.reference = "does the same with different data".into();
+    }
+    difference
+}
+
+/// Describes two executions of which at least one stopped with a run-time error.
+fn describe_trap(own: &Execution, reference: &Execution) -> Difference {
+    let own = match &own.after {
+        Ok(_) => "continues".into(),
+        Err(trap) => format!("stops in line {}", trap.error.line),
+    };
+    let reference = if reference.after.is_ok() { "continues" } else { "can't take this step" };
+    Difference { own, reference: reference.into() }
+}
+
+/// Compares the effects of two steps. Each `diff_…` method returns `None` if it finds no difference to describe.
+struct Differ<'a> {
+    effects: &'a Sides<StepEffects<'a>>,
+    printer: Printer<'a>,
+}
+
+impl<'a> Differ<'a> {
+    fn first_difference(&mut self, state_before: View<'a>) -> Difference {
+        self.diff_messages()
+            .or_else(|| self.diff_state(state_before))
+            .or_else(|| self.diff_saved())
+            .or_else(|| self.diff_writes())
+            .or_else(|| self.diff_timers())
+            .unwrap_or_else(|| Difference {
+                own: "does too much to compare".into(),
+                reference: "may do something else".into(),
+            })
+    }
+
+    fn diff_timers(&mut self) -> Option<Difference> {
+        let Sides { own, reference } = self.effects;
+        let fuel = &mut self.printer.fuel;
+        let timer = own.unmatched_timer(reference, fuel).or_else(|| reference.unmatched_timer(own, fuel))?;
+        let calls = self.effects.map(|effects| effects.call_for(timer, fuel));
+
+        let name = format!("the timer {}", self.quote(timer));
+        Some(Difference::from_fn(&mut |side| {
+            let name = side.name_or_pronoun(&name);
+            let other_sets_it = calls[side.other()].is_some_and(|call| call.after.is_some());
+            let Some(call) = calls[side] else {
+                return if other_sets_it { format!("doesn't set {name}") } else { format!("doesn't cancel {name}") };
+            };
+            match call.after {
+                Some(after) if other_sets_it => format!("sets {name} to {}", format_duration(after)),
+                Some(_) => format!("sets {name}"),
+                None => format!("cancels {name}"),
+            }
+        }))
+    }
+}
+
+/// A side of the comparison: the reader's own code, or the reference.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum CodeSide {
+    Own,
+    Reference,
+}
+
+impl CodeSide {
+    fn other(self) -> Self {
+        match self {
+            Self::Own => Self::Reference,
+            Self::Reference => Self::Own,
+        }
+    }
+
+    /// The reference's phrase comes second, so it says "it" instead of repeating a name.
+    fn name_or_pronoun(self, name: &str) -> &str {
+        match self {
+            Self::Own => name,
+            Self::Reference => "it",
+        }
+    }
+}
+
+/// A value for each side of the comparison.
+#[derive(Clone, Copy)]
+struct Sides<T> {
+    own: T,
+    reference: T,
+}
+
+impl<T> Sides<T> {
+    fn map<'a, U>(&'a self, mut f: impl FnMut(&'a T) -> U) -> Sides<U> {
+        Sides { own: f(&self.own), reference: f(&self.reference) }
+    }
+}
+
+impl<T> Index<CodeSide> for Sides<T> {
+    type Output = T;
+
+    fn index(&self, side: CodeSide) -> &T {
+        match side {
+            CodeSide::Own => &self.own,
+            CodeSide::Reference => &self.reference,
+        }
+    }
+}

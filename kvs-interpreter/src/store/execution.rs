@@ -1,0 +1,61 @@
+//! One run of an event handler, with its inputs and outputs.
+//!
+//! A step is a pure function of the server's state, the event, and the host's answers to calls such as `cx.now()`. An
+//! [`Execution`] keeps all three. Servers can therefore run without the cost of tracing, and a step is replayed with a
+//! trace only when the debugger shows it.
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::slice;
+
+use super::code::{ServerEvent, StoreCode};
+use crate::builtin::HostCall;
+use crate::error::{Trap, TrapResult};
+use crate::fuel::Fuel;
+use crate::layout::Layout;
+use crate::machine::{self, Host, MachineOutcome};
+use crate::trace::ExprTrace;
+use crate::value::Value;
+
+/// A step as it was executed by one version of the code.
+pub(super) struct Execution {
+    pub(super) code: Arc<StoreCode>,
+    /// The state before the step. [`Value::UNSET`] if the server is booting.
+    pub(super) before: Value,
+    pub(super) event: ServerEvent,
+    pub(super) calls: Vec<RecordedCall>,
+    /// The state after the step, or the error that stopped it.
+    pub(super) after: TrapResult<Value>,
+}
+
+impl Execution {
+    /// Replays the step, and records the value of each expression. Returns `None` if the instrumented code exceeds the
+    /// type checker's size limits.
+    pub(super) fn trace(&self) -> Option<ExprTrace<'_>> {
+        let program = self.code.traced()?;
+        let (function, arguments) = self.code.handler(&self.before, &self.event);
+        let mut host = ReplayHost(self.calls.iter());
+        let MachineOutcome { result, visits, .. } = machine::run(program, function, arguments, &mut host);
+        Some(ExprTrace { program, visits, is_complete: !result.is_err_and(|trap| trap.is_limit) })
+    }
+}
+
+/// A successful call from interpreted code to its host.
+pub(super) struct RecordedCall {
+    pub(super) kind: HostCall,
+    pub(super) arguments: Vec<Value>,
+    /// For `cx.save` and `cx.load`, the type of the value.
+    pub(super) layout: Arc<Layout>,
+    pub(super) result: Value,
+}
+
+/// Answers each call with its recorded result.
+struct ReplayHost<'a>(slice::Iter<'a, RecordedCall>);
+
+impl Host for ReplayHost<'_> {
+    fn call(&mut self, _: HostCall, _: &[Value], _: &Arc<Layout>, _: &mut Fuel) -> TrapResult<Value> {
+        // A call that trapped wasn't recorded, so the replay runs out of calls and traps at the same point.
+        let call = self.0.next().ok_or_else(Trap::invalid)?;
+        Ok(call.result.clone())
+    }
+}
