@@ -1,5 +1,7 @@
-//! The picture of a puzzle, or of a failure that the search has found, at one of its steps: the space-time diagram, or
-//! a server's memory and files.
+//! The picture that the reader steps through in a puzzle, or in a failing run that a search has found.
+//!
+//! A [`Board`] holds a recording, the instants at which its steps end, and how many of the steps are shown. To draw
+//! itself, it replays the recording up to that step and passes the result to a figure, usually the space-time diagram.
 
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
@@ -12,10 +14,10 @@ use crate::command::Command;
 use crate::figure::{self, Circle, Controls, Drawing, FigureOptions, MoveOptions, Tone};
 use crate::player::Player;
 
-/// The words at a circle if no rule is known to be missing.
-const WITHOUT_DEED: &str = "fails the check here";
+/// The label for the step where a run goes wrong, if it isn't known what the server did wrong.
+const DEFAULT_CULPRIT_LABEL: &str = "fails the check here";
 
-/// A run in steps, one of which is shown.
+/// A run that is divided into steps, and shown up to one of them.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Board {
     recording: Recording,
@@ -24,17 +26,20 @@ pub struct Board {
     instants: Vec<Time>,
     /// The number of steps that are shown.
     shown: usize,
+    /// The names of the fields of the servers' state to show.
     card: Vec<String>,
+    /// The names of the nodes and of the kinds of messages to leave out.
     hidden: Vec<String>,
+    /// Marks the step where the run goes wrong, or where a rule prevents that.
     circle: Option<Circle>,
-    /// None if durations matter.
+    /// How to draw a run that consists of a puzzle's moves. None for a run in real time.
     moves: Option<MoveOptions>,
 }
 
 impl Board {
-    /// Returns the board of a run in real time, after `shown` of its steps, which end at these instants.
+    /// Creates a board that shows the first `shown` steps of a run in real time. The steps end at `instants`.
     pub fn of_steps(recording: Recording, instants: Vec<Time>, culprit: Option<Culprit>, shown: usize) -> Self {
-        let circle = culprit.and_then(|culprit| circle(culprit, &instants, false));
+        let circle = culprit.and_then(|culprit| failure_circle(culprit, &instants));
         Self {
             recording,
             figure: Figure::Time,
@@ -47,26 +52,16 @@ impl Board {
         }
     }
 
-    /// Returns the board of a run that is made of moves, after `shown` of them.
+    /// Creates a board that shows the first `shown` moves of a run that consists of moves.
     pub fn of_moves(recording: Recording, moves: MoveOptions, shown: usize) -> Self {
         Self { moves: Some(moves.clone()), ..Self::of_steps(recording, moves.instants, None, shown) }
     }
 
-    /// Returns it as the header of a scene directs, on this figure.
-    #[must_use]
-    pub fn directed_by(self, front: &SceneHeader, figure: Figure) -> Self {
-        Self { figure, card: front.card.clone(), hidden: front.hidden.clone(), ..self }
-    }
-
-    /// Returns it with a circle at the step in which the run goes wrong, or in which a rule now prevents that.
-    #[must_use]
-    pub fn circling(self, culprit: Option<Culprit>, is_prevented: bool) -> Self {
-        Self { circle: culprit.and_then(|culprit| circle(culprit, &self.instants, is_prevented)), ..self }
-    }
-
-    /// Returns the board of a report after `shown` of its steps. None if it has no steps.
-    pub fn of_report(report: &Report, shown: usize) -> Option<Self> {
-        let (recording, story) = (&report.counterexample.recording, report.story.as_ref()?);
+    /// Creates a board that shows the first `shown` steps of a report's failing run. Returns None if the report has no
+    /// story, which lists the steps.
+    pub fn from_report(report: &Report, shown: usize) -> Option<Self> {
+        let recording = &report.counterexample.recording;
+        let story = report.story.as_ref()?;
         let instants: Vec<Time> = story.steps.iter().map(|step| step.at.time).collect();
         let moves = report.play.as_ref().map(|play| MoveOptions {
             instants: instants.clone(),
@@ -76,12 +71,30 @@ impl Board {
         Some(Self { moves, ..Self::of_steps(recording.clone(), instants, story.culprit.clone(), shown) })
     }
 
-    /// Returns the figure that it draws.
+    /// Sets the figure to draw, and takes the fields to show and the names to hide from a scene's header.
+    #[must_use]
+    pub fn directed_by(self, header: &SceneHeader, figure: Figure) -> Self {
+        Self { figure, card: header.card.clone(), hidden: header.hidden.clone(), ..self }
+    }
+
+    /// Circles the step where the run goes wrong. If a rule now prevents the failure, the circle marks a success
+    /// instead.
+    #[must_use]
+    pub fn circling(self, culprit: Option<Culprit>, is_prevented: bool) -> Self {
+        let mut circle = culprit.and_then(|culprit| failure_circle(culprit, &self.instants));
+        if is_prevented && let Some(circle) = &mut circle {
+            circle.words = None;
+            circle.tone = Tone::Good;
+        }
+        Self { circle, ..self }
+    }
+
+    /// Returns the figure that the board draws.
     pub fn figure(&self) -> Figure {
         self.figure
     }
 
-    /// Returns the number of steps that are shown, and of all steps.
+    /// Returns the number of steps that are shown, and the total number of steps.
     pub fn progress(&self) -> (usize, usize) {
         (self.shown, self.instants.len())
     }
@@ -98,44 +111,50 @@ impl Board {
 
     /// Shows the next page of a node's inbox.
     pub fn turn_inbox(&mut self, node: NodeId) {
-        if let Some(Controls { turned, .. }) = self.moves.as_mut().and_then(|moves| moves.controls.as_mut()) {
-            *turned = Some((node, turned.filter(|(other, _)| *other == node).map_or(0, |(_, turns)| turns) + 1));
-        }
+        let Some(controls) = self.moves.as_mut().and_then(|moves| moves.controls.as_mut()) else { return };
+        let pages_turned = match controls.turned {
+            Some((turned_node, pages)) if turned_node == node => pages,
+            _ => 0,
+        };
+        controls.turned = Some((node, pages_turned + 1));
     }
 
-    /// Draws it in a room of this size, in pixels. With many lines, it is higher.
+    /// Draws the board in an area of this size, in pixels. The drawing is taller if its contents need more room.
     pub fn draw(&self, width: f64, height: f64) -> Drawing {
-        self.draw_in(FigureOptions::new(width, height))
+        self.draw_with(FigureOptions::new(width, height))
     }
 
-    /// Draws it for a file: whole, and without anything to press.
+    /// Draws the whole board without controls, for export to a file.
     pub fn draw_still(&self, width: f64, height: f64) -> Drawing {
         let moves = self.moves.clone().map(|moves| MoveOptions { controls: None, ..moves });
-        Self { moves, ..self.clone() }.draw_in(FigureOptions { is_file: true, ..FigureOptions::new(width, height) })
+        Self { moves, ..self.clone() }.draw_with(FigureOptions { is_file: true, ..FigureOptions::new(width, height) })
     }
 
-    fn draw_in(&self, view: FigureOptions<'_>) -> Drawing {
-        let instant = |steps: usize| steps.checked_sub(1).and_then(|last| self.instants.get(last).copied());
-        // The player first goes to the end, so that all steps share the axis of time.
-        let mut player = Player::at(self.recording.clone(), instant(self.instants.len()).unwrap_or(Time::ZERO));
+    fn draw_with(&self, options: FigureOptions<'_>) -> Drawing {
+        // Play to the end first, so that the time axis is the same whichever step is shown.
+        let mut player = Player::at(self.recording.clone(), self.time_after(self.instants.len()));
         player.finish_seek();
-        let sought = player.apply(Command::Seek(instant(self.shown).unwrap_or(Time::ZERO)));
-        debug_assert!(sought.is_ok(), "a player can go to any moment of its run");
+
+        let result = player.apply(Command::Seek(self.time_after(self.shown)));
+        debug_assert!(result.is_ok(), "a player can go to any moment of its run");
         player.finish_seek();
-        let (circle, moves) = (self.circle.as_ref(), self.moves.as_ref());
-        figure::draw(
-            self.figure,
-            &player,
-            &FigureOptions { card: &self.card, hidden: &self.hidden, circle, moves, ..view },
-        )
+
+        let options = FigureOptions {
+            card: &self.card,
+            hidden: &self.hidden,
+            circle: self.circle.as_ref(),
+            moves: self.moves.as_ref(),
+            ..options
+        };
+        figure::draw(self.figure, &player, &options)
+    }
+
+    fn time_after(&self, steps: usize) -> Time {
+        steps.checked_sub(1).and_then(|last| self.instants.get(last).copied()).unwrap_or(Time::ZERO)
     }
 }
 
-fn circle(Culprit { step, node, action: deed }: Culprit, instants: &[Time], is_prevented: bool) -> Option<Circle> {
-    Some(Circle {
-        at: *instants.get(step)?,
-        node,
-        words: if is_prevented { None } else { deed.or(Some(WITHOUT_DEED.into())) },
-        tone: if is_prevented { Tone::Good } else { Tone::Bad },
-    })
+fn failure_circle(Culprit { step, node, action }: Culprit, instants: &[Time]) -> Option<Circle> {
+    let label = action.unwrap_or_else(|| DEFAULT_CULPRIT_LABEL.into());
+    Some(Circle { at: *instants.get(step)?, node, words: Some(label), tone: Tone::Bad })
 }

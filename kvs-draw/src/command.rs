@@ -7,7 +7,7 @@ use kvs_sim::{Input, Recording};
 /// A command to the player.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Command {
-    /// Apply an input to the world now. This discards everything after the present; [`Command::Undo`] restores it.
+    /// Apply an input to the world now. This discards the rest of the run; [`Command::Undo`] restores it.
     Input(Input),
     /// Start playing.
     Play,
@@ -15,16 +15,17 @@ pub enum Command {
     Pause,
     /// Start playing if paused, else pause.
     TogglePlay,
-    /// Pause, and go on at once to the next quiet moment. This replaces playing for readers who prefer reduced motion.
+    /// Pause, and jump to the next moment at which the network is quiet. This replaces playing for readers who prefer
+    /// reduced motion.
     Skip,
     /// Execute the next event or input, and pause.
     StepForward,
     /// Go back to before the last event or input, and pause.
     StepBack,
-    /// Play the step with this index of the request that is followed, and pause at its end. An index after the last
-    /// step goes to the conclusion.
+    /// Play one step of the request that the reader follows, and pause at its end. An index past the last step shows
+    /// the conclusion.
     ShowStep(usize),
-    /// Go back by this many events and inputs. During a seek, this happens at its end.
+    /// Go back by this many events and inputs. If a seek is in progress, it finishes first.
     StepsBack(u32),
     /// Go to an instant, at most 10 minutes after the latest one simulated so far.
     Seek(Time),
@@ -45,7 +46,7 @@ pub enum Command {
         /// The new value.
         value: String,
     },
-    /// Repeat the run with other options. Another store starts without inputs, with the same seed.
+    /// Repeat the run with another configuration. If the store itself changes, keep the seed but drop the inputs.
     Compose(Box<ClusterConfig>),
     /// Return to the run that a restart, a change of the configuration or [`Command::Open`] has replaced, at the
     /// instant where it was left.
@@ -59,7 +60,7 @@ pub enum Command {
 }
 
 impl Command {
-    /// Whether the command does something to the cluster, and doesn't only move in its time.
+    /// Whether the command acts on the cluster, as opposed to controlling playback or switching between runs.
     pub fn is_action(&self) -> bool {
         use Command::{Compose, Input, Reseed, Restart, SetOption};
         matches!(self, Input(_) | Restart | Reseed(_) | SetOption { .. } | Compose(_))
@@ -71,6 +72,7 @@ impl Command {
 pub struct Speed(usize);
 
 impl Speed {
+    /// The factor and the label of each speed. A `Speed` is an index into this table.
     const STEPS: [(f64, &'static str); 11] = [
         (0.02, "1/50×"),
         (0.05, "1/20×"),
@@ -84,6 +86,9 @@ impl Speed {
         (20.0, "20×"),
         (50.0, "50×"),
     ];
+
+    /// The most real time that a single frame accounts for.
+    const FRAME_MS_MAX: f64 = 250.0;
 
     /// 1×, which is real time.
     pub const REAL: Self = Self(5);
@@ -108,21 +113,21 @@ impl Speed {
         Self::STEPS[self.0].0
     }
 
-    /// The simulated time that passes in `elapsed_ms` of real time. Capped at 250 ms, so that a tab that was hidden for
-    /// an hour doesn't simulate that hour at once.
+    /// The simulated time that passes in `elapsed_ms` of real time. The real time is capped, so that a browser tab that
+    /// was hidden for an hour doesn't simulate that hour at once.
     pub fn passes(self, elapsed_ms: f64) -> Span {
-        let elapsed_us = elapsed_ms.clamp(0.0, 250.0) * 1_000.0 * self.factor();
+        let elapsed_us = elapsed_ms.clamp(0.0, Self::FRAME_MS_MAX) * 1_000.0 * self.factor();
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most 12.5 million")]
         Span::from_us(elapsed_us as u64)
     }
 
-    /// The speed as shown on the page.
+    /// The speed as text, such as `1/20×`.
     pub fn label(self) -> &'static str {
         Self::STEPS[self.0].1
     }
 }
 
-/// 1/20×: slow enough to follow a message by eye. A link takes 20 to 60 simulated milliseconds.
+/// 1/20×: slow enough to follow a message by eye. Crossing a link takes 20 to 60 simulated milliseconds.
 impl Default for Speed {
     fn default() -> Self {
         Self(1)

@@ -7,7 +7,9 @@ pub fn is_used(disk: &Disk) -> bool {
     disk.last_write().0 > 0 || disk.files_on_medium().next().is_some()
 }
 
-/// The amount of pending writes, such as `41 B unsynced`. None if everything is durable.
+/// Describes the writes that are not durable yet, such as `41 B unsynced`, or returns None if there are none.
+///
+/// If the pending changes have no bytes, as when a file is removed, the text counts the changes instead.
 pub fn unsynced(disk: &Disk) -> Option<String> {
     match (disk.pending().len(), disk.pending_bytes()) {
         (0, _) => None,
@@ -17,8 +19,14 @@ pub fn unsynced(disk: &Disk) -> Option<String> {
     }
 }
 
+/// Formats a size as `41 B` or `1.2 kB`, rounding down.
 pub(crate) fn size(bytes: usize) -> String {
-    if bytes < 1_000 { format!("{bytes} B") } else { format!("{}.{} kB", bytes / 1_000, bytes % 1_000 / 100) }
+    if bytes < 1_000 {
+        return format!("{bytes} B");
+    }
+    let kilobytes = bytes / 1_000;
+    let tenths = bytes % 1_000 / 100;
+    format!("{kilobytes}.{tenths} kB")
 }
 
 #[cfg(test)]
@@ -32,8 +40,10 @@ mod tests {
         let mut disk = Disk::new(Honesty::Honest);
         disk.append("store", &[0; 1_234]);
         assert_eq!(unsynced(&disk), Some("1.2 kB unsynced".into()));
+
         disk.reach_medium(disk.last_write());
         assert_eq!(unsynced(&disk), None);
+
         disk.remove("store");
         assert_eq!(unsynced(&disk), Some("1 change unsynced".into()));
     }

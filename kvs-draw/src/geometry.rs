@@ -1,6 +1,9 @@
-//! Points, rectangles and lines in the plane, in CSS pixels.
+//! Points, lines, curves and rectangles in the plane, in CSS pixels. As in SVG, the y axis points down.
 
-use std::ops::{Add, Mul, Sub};
+use std::ops::{Add, Mul, Neg, Sub};
+
+/// A length that is too small to divide by.
+pub(crate) const EPSILON: f64 = 1e-6;
 
 /// A position or a direction.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -16,14 +19,21 @@ pub(crate) const fn point(x: f64, y: f64) -> Point {
 }
 
 impl Point {
-    /// Returns the direction of length 1 at an angle in radians, clockwise from the right.
+    pub(crate) const ORIGIN: Self = point(0.0, 0.0);
+
+    /// Returns the unit vector at an angle in radians, clockwise from the right.
     pub(crate) fn at_angle(angle: f64) -> Self {
         point(angle.cos(), angle.sin())
     }
 
+    /// Returns the angle of this direction in radians, clockwise from the right.
+    pub(crate) fn angle(self) -> f64 {
+        self.y.atan2(self.x)
+    }
+
     /// Returns the point at a fraction of the way from here to `there`.
-    pub(crate) fn towards(self, there: Self, part: f64) -> Self {
-        self + (there - self) * part
+    pub(crate) fn towards(self, there: Self, fraction: f64) -> Self {
+        self + (there - self) * fraction
     }
 
     /// Returns the distance to another point.
@@ -31,9 +41,9 @@ impl Point {
         (there - self).dot(there - self).sqrt()
     }
 
-    /// Returns the direction of length 1 from here to `there`.
+    /// Returns the unit vector from here to `there`.
     pub(crate) fn direction_to(self, there: Self) -> Self {
-        (there - self) * (1.0 / self.distance(there).max(1e-6))
+        (there - self) * (1.0 / self.distance(there).max(EPSILON))
     }
 
     /// Returns this direction, turned clockwise by a right angle.
@@ -68,6 +78,14 @@ impl Sub for Point {
     }
 }
 
+impl Neg for Point {
+    type Output = Self;
+
+    fn neg(self) -> Self {
+        point(-self.x, -self.y)
+    }
+}
+
 impl Mul<f64> for Point {
     type Output = Self;
 
@@ -79,18 +97,19 @@ impl Mul<f64> for Point {
 /// A straight line between two points.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Segment {
-    /// Its beginning.
+    /// The start point.
     pub from: Point,
-    /// Its end.
+    /// The end point.
     pub to: Point,
 }
 
 impl Segment {
-    pub(crate) fn at(self, part: f64) -> Point {
-        self.from.towards(self.to, part)
+    /// Returns the point at a fraction of the way from start to end.
+    pub(crate) fn at(self, fraction: f64) -> Point {
+        self.from.towards(self.to, fraction)
     }
 
-    /// Returns its length.
+    /// Returns the distance between the two ends.
     pub fn length(self) -> f64 {
         self.from.distance(self.to)
     }
@@ -99,27 +118,56 @@ impl Segment {
         self.from.direction_to(self.to)
     }
 
-    /// Returns the distance of a point from the line through this segment. It is positive on the right.
+    /// Returns the signed distance of a point from the line through this segment, positive to the right of its
+    /// direction.
     pub(crate) fn side_of(self, point: Point) -> f64 {
         (point - self.from).dot(self.direction().turned())
     }
 
-    /// Whether a part of it lies in a rectangle.
+    /// Whether any part of this segment lies in a rectangle.
     pub(crate) fn crosses(self, area: Area) -> bool {
         let Self { from, to } = self;
         if from.y.min(to.y) > area.bottom || from.y.max(to.y) < area.top {
             return false;
         }
+
+        // Find the horizontal extent of the part that lies between the rectangle's top and bottom.
         let x_at = |y: f64| self.at(((y - from.y) / (to.y - from.y)).clamp(0.0, 1.0)).x;
-        let (one, other) = if from.y == to.y { (from.x, to.x) } else { (x_at(area.top), x_at(area.bottom)) };
+        let is_horizontal = from.y == to.y;
+        let one = if is_horizontal { from.x } else { x_at(area.top) };
+        let other = if is_horizontal { to.x } else { x_at(area.bottom) };
         one.min(other) < area.right && one.max(other) > area.left
     }
 
-    /// Returns the fraction of this segment at which another one crosses it.
+    /// Returns where `other` crosses this segment, as a fraction of this segment's length, or None if they don't cross.
     pub(crate) fn crossed_by(self, other: Self) -> Option<f64> {
-        let (before, after) = (other.side_of(self.from), other.side_of(self.to));
-        let is_reached = self.side_of(other.from) * self.side_of(other.to) <= 0.0;
-        (before * after < 0.0 && is_reached).then(|| before / (before - after))
+        // Two segments cross if the ends of each lie on opposite sides of the other.
+        let start_side = other.side_of(self.from);
+        let end_side = other.side_of(self.to);
+        let straddles_other = start_side * end_side < 0.0;
+        let is_straddled = self.side_of(other.from) * self.side_of(other.to) <= 0.0;
+        (straddles_other && is_straddled).then(|| start_side / (start_side - end_side))
+    }
+
+    /// Returns the part of this segment that lies in a rectangle, if any.
+    pub(crate) fn clipped_to(mut self, area: Area) -> Option<Self> {
+        for outward in [point(-1.0, 0.0), point(1.0, 0.0), point(0.0, -1.0), point(0.0, 1.0)] {
+            self = self.clipped_at(area.at(outward), outward)?;
+        }
+        Some(self)
+    }
+
+    /// Cuts off the part that lies beyond `limit` in the direction `outward`. Returns None if nothing is left.
+    fn clipped_at(self, limit: Point, outward: Point) -> Option<Self> {
+        let start_excess = (self.from - limit).dot(outward);
+        let end_excess = (self.to - limit).dot(outward);
+        let crossing = || self.at(start_excess / (start_excess - end_excess));
+        match (start_excess > 0.0, end_excess > 0.0) {
+            (true, true) => None,
+            (true, false) => Some(Self { from: crossing(), ..self }),
+            (false, true) => Some(Self { to: crossing(), ..self }),
+            (false, false) => Some(self),
+        }
     }
 }
 
@@ -137,24 +185,24 @@ impl Curve {
     }
 
     /// Returns the point at a fraction of the way.
-    pub(crate) fn at(self, part: f64) -> Point {
-        self.until(part).to
+    pub(crate) fn at(self, fraction: f64) -> Point {
+        self.until(fraction).to
     }
 
     /// Returns the beginning of the curve, up to a fraction of the way, by de Casteljau's algorithm.
-    pub(crate) fn until(self, part: f64) -> Self {
-        let control = self.from.towards(self.control, part);
-        Self { from: self.from, control, to: control.towards(self.control.towards(self.to, part), part) }
+    pub(crate) fn until(self, fraction: f64) -> Self {
+        let control = self.from.towards(self.control, fraction);
+        Self { from: self.from, control, to: control.towards(self.control.towards(self.to, fraction), fraction) }
     }
 
-    /// Returns short straight lines that follow it closely.
+    /// Approximates the curve with short straight lines.
     pub(crate) fn pieces(self) -> impl Iterator<Item = Segment> {
         const PIECES: u32 = 23;
         let corner = move |index: u32| self.at(f64::from(index) / f64::from(PIECES));
         (0..PIECES).map(move |index| Segment { from: corner(index), to: corner(index + 1) })
     }
 
-    /// Returns the straight line between its ends.
+    /// Returns the straight line between the ends of the curve.
     pub(crate) fn chord(self) -> Segment {
         Segment { from: self.from, to: self.to }
     }
@@ -171,8 +219,14 @@ pub(crate) struct Area {
 
 impl Area {
     pub(crate) fn around(middle: Point, width: f64, height: f64) -> Self {
-        let (across, down) = (width / 2.0, height / 2.0);
-        Self { left: middle.x - across, top: middle.y - down, right: middle.x + across, bottom: middle.y + down }
+        let half_width = width / 2.0;
+        let half_height = height / 2.0;
+        Self {
+            left: middle.x - half_width,
+            top: middle.y - half_height,
+            right: middle.x + half_width,
+            bottom: middle.y + half_height,
+        }
     }
 
     pub(crate) fn from_corner(corner: Point, width: f64, height: f64) -> Self {
@@ -191,11 +245,12 @@ impl Area {
         self.at(point(0.0, 0.0))
     }
 
-    /// Returns the point with these coordinates, which go from -1 to 1 in the rectangle.
+    /// Converts relative coordinates to a point: (-1, -1) is the top left corner, and (1, 1) the bottom right.
     pub(crate) fn at(self, place: Point) -> Point {
         point(self.left + self.width() * (place.x + 1.0) / 2.0, self.top + self.height() * (place.y + 1.0) / 2.0)
     }
 
+    /// Moves all four edges inward by `margin`, or outward if it is negative.
     pub(crate) fn shrunk(self, margin: f64) -> Self {
         Self::around(self.middle(), self.width() - 2.0 * margin, self.height() - 2.0 * margin)
     }
@@ -216,11 +271,19 @@ impl Area {
         width.max(0.0) * height.max(0.0)
     }
 
-    /// Moves a rectangle of this size, with its middle at `middle`, into this one. Returns its new middle.
+    /// Returns the point closest to `middle` on which a rectangle of this size can be centered without leaving this
+    /// area.
     pub(crate) fn keep_inside(self, middle: Point, width: f64, height: f64) -> Point {
         let x = middle.x.min(self.right - width / 2.0).max(self.left + width / 2.0);
-        point(x, middle.y.min(self.bottom - height / 2.0).max(self.top + height / 2.0))
+        let y = middle.y.min(self.bottom - height / 2.0).max(self.top + height / 2.0);
+        point(x, y)
     }
+}
+
+/// Returns the average of the points, or the origin if there are none.
+pub(crate) fn centroid(points: &[Point]) -> Point {
+    let sum = points.iter().fold(Point::ORIGIN, |sum, at| sum + *at);
+    sum * (1.0 / points.len().max(1) as f64)
 }
 
 /// Returns the corners of the convex hull, clockwise, by Andrew's monotone chain.
@@ -235,7 +298,7 @@ pub(crate) fn convex_hull(mut points: Vec<Point>) -> Vec<Point> {
     hull
 }
 
-/// Returns the corners on one side of sorted points, without the last one.
+/// Returns the upper or lower half of the hull of sorted points. It omits the last corner, where the other half starts.
 fn half_hull(points: &[Point]) -> Vec<Point> {
     let mut corners: Vec<Point> = Vec::new();
     for &next in points {

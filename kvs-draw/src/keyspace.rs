@@ -1,78 +1,121 @@
-//! The hash ring and the keys on it: which shard owns which arc. The data for the panel *Where keys live*.
+//! Works out which shard owns each key, and which keys the last change of the shard map has moved.
+//!
+//! A [`Keyspace`] is plain data, computed from the current moment of a run. The ring figure draws it, and the
+//! playground summarizes it in words. Shards are identified by their index in the shard map.
 
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 use kvs_process::routing::hash::{HashOf, position_of};
 use kvs_process::routing::map::ShardMap;
+use kvs_process::routing::ring::RingRouter;
 use kvs_process::routing::view::ShardName;
 use kvs_sim::Input;
 
 use crate::player::Player;
 
-/// The hash ring. Positions are fractions of the ring, from 0 to 1.
+/// The distribution of keys over shards. Positions are fractions of the hash ring, from 0 to 1.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Keyspace {
     /// The epoch of the newest shard map.
     pub epoch: u32,
-    /// The shards of that map.
+    /// The shards of the newest shard map.
     pub shards: Vec<ShardShare>,
     /// The arcs of the ring, with their owners. Empty if the store places keys without a ring.
-    pub arcs: Vec<Stretch>,
+    pub arcs: Vec<RingArc>,
     /// The keys stored on servers that are up.
     pub dots: Vec<RingKey>,
-    /// How many of these keys belonged to another shard in the previous shard map.
+    /// How many keys belonged to another shard in the previous shard map.
     pub moved: u32,
-    /// Whether the keys are compared with a previous shard map. The keys of a later `fill` were never there,
-    /// so they aren't after that.
+    /// Whether the keys were compared with a previous shard map. False if there is none, or if [`Input::Fill`] has
+    /// added keys since, because those would count as moved although they never were anywhere else.
     pub is_compared: bool,
 }
 
-/// A shard's share of the ring and the keys.
+/// A shard's share of the keys.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ShardShare {
-    /// Its name.
+    /// The name of the shard.
     pub name: ShardName,
-    /// The fraction of the ring that it owns; None without a ring.
-    pub part: Option<f64>,
-    /// The number of keys it owns.
+    /// The number of keys that the shard owns.
     pub keys: u32,
-    /// How many of them it got with the newest shard map.
+    /// The number of keys that the newest shard map moved to this shard.
     pub gained: u32,
 }
 
 /// An arc of the ring.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Stretch {
-    /// Its beginning.
+pub struct RingArc {
+    /// The position where the arc starts.
     pub from: f64,
-    /// Its end.
+    /// The position where the arc ends.
     pub to: f64,
-    /// The index of the shard that owns it.
+    /// The index of the shard that owns the arc.
     pub shard: usize,
 }
 
 /// A key on the ring.
 #[derive(Clone, Debug, PartialEq)]
 pub struct RingKey {
-    /// Its position.
+    /// The position of the key's hash.
     pub at: f64,
     /// The key.
     pub key: Key,
-    /// The index of the shard that owns it.
+    /// The index of the shard that owns the key.
     pub shard: usize,
-    /// Whether the newest shard map moved it.
+    /// Whether the newest shard map moved the key to another shard.
     pub has_moved: bool,
-    /// The index of its owner in the previous shard map, if there is one.
+    /// The index of the key's owner in the previous shard map, if there is one.
     pub owner_before: Option<usize>,
 }
 
-/// Converts a hash to a position on the ring.
-fn turn(position: u64) -> f64 {
-    position as f64 / (u64::MAX as f64 + 1.0)
+impl Keyspace {
+    /// Computes the keyspace at the player's current moment. Returns None if the store is not sharded.
+    pub fn new(player: &Player) -> Option<Self> {
+        let views = player.sim().views();
+        let newest = views.last()?;
+        let map = ShardMap::new(player.config().sharding.as_ref()?.options.placement, newest.clone());
+        let previous = if is_filled_since_last_view(player) { None } else { views.iter().rev().nth(1) };
+        let previous_map = previous.map(|view| map.of(view.clone()));
+
+        let keys = stored_keys(player);
+        let mut shards: Vec<ShardShare> =
+            newest.shards.iter().map(|shard| ShardShare { name: shard.name.clone(), keys: 0, gained: 0 }).collect();
+        let mut dots = Vec::with_capacity(keys.len());
+        for key in keys {
+            let shard = map.owner(&key);
+            let share = &mut shards[shard];
+            let has_moved = previous_map.as_ref().is_some_and(|previous| previous.shard_of(&key).name != share.name);
+            share.keys += 1;
+            if has_moved {
+                share.gained += 1;
+            }
+            let owner_before = previous_map.as_ref().map(|previous| previous.owner(&key));
+            let at = ring_position(position_of(&key, HashOf::Bytes));
+            dots.push(RingKey { at, key, shard, has_moved, owner_before });
+        }
+
+        let arcs = ring_arcs(&map);
+        let moved = shards.iter().map(|share| share.gained).sum();
+        Some(Self { epoch: newest.epoch, shards, arcs, dots, moved, is_compared: previous_map.is_some() })
+    }
+
+    /// Says how many keys the newest shard map moved. None if there is no map to compare it with, or no key.
+    pub fn moves(&self) -> Option<String> {
+        if !self.is_compared || self.dots.is_empty() {
+            return None;
+        }
+        let total = u32::try_from(self.dots.len()).ok()?;
+        let percent = f64::from(self.moved) * 100.0 / f64::from(total);
+        let keys = if total == 1 { "key" } else { "keys" };
+        Some(format!(
+            "Shard map {}: {} of {total} {keys} in other shards than before ({percent:.0} %)",
+            self.epoch, self.moved
+        ))
+    }
 }
 
-/// Returns the servers that a key belongs to at the player's present: those of its shard, or else all.
+/// Returns the servers of the shard that currently owns a key, or all servers if the store is not sharded.
 pub fn holders(player: &Player, key: &Key) -> Vec<NodeId> {
     let config = player.config();
     match config.sharding.as_ref().zip(player.sim().views().last()) {
@@ -81,95 +124,64 @@ pub fn holders(player: &Player, key: &Key) -> Vec<NodeId> {
     }
 }
 
-impl Keyspace {
-    /// Computes the keyspace at the player's present. None if the store is not sharded.
-    pub fn new(player: &Player) -> Option<Self> {
-        let views = player.sim().views();
-        let newest = views.last()?;
-        let map = ShardMap::new(player.config().sharding.as_ref()?.options.placement, newest.clone());
-        let previous = if is_filled_since_last_view(player) { None } else { views.iter().rev().nth(1) };
-        let before = previous.map(|view| map.of(view.clone()));
-        let keys = keys(player);
-        let mut shards: Vec<ShardShare> = newest
-            .shards
-            .iter()
-            .map(|shard| ShardShare { name: shard.name.clone(), part: None, keys: 0, gained: 0 })
-            .collect();
-        let mut dots = Vec::with_capacity(keys.len());
-        for key in keys {
-            let shard = map.owner(&key);
-            let has_moved = before.as_ref().is_some_and(|before| before.shard_of(&key).name != shards[shard].name);
-            shards[shard].keys += 1;
-            shards[shard].gained += u32::from(has_moved);
-            let owner_before = before.as_ref().map(|before| before.owner(&key));
-            dots.push(RingKey { at: turn(position_of(&key, HashOf::Bytes)), key, shard, has_moved, owner_before });
+/// Returns the servers that are not in the newest shard map, grouped by the shard that they would join.
+pub fn standing_by(player: &Player) -> SortedMap<ShardName, Vec<NodeId>> {
+    let mut spares: SortedMap<ShardName, Vec<_>> = SortedMap::new();
+    let Some(view) = player.sim().newest_view() else { return spares };
+    for server in player.config().server_ids().filter(|server| view.shard_of(*server).is_none()) {
+        if let Some(home) = player.config().home(server) {
+            spares.entry(home).or_default().push(server);
         }
-        let arcs = arcs(&map);
-        for (index, share) in shards.iter_mut().enumerate().filter(|_| !arcs.is_empty()) {
-            share.part = Some(arcs.iter().filter(|arc| arc.shard == index).map(|arc| arc.to - arc.from).sum());
-        }
-        let moved = shards.iter().map(|share| share.gained).sum();
-        Some(Self { epoch: newest.epoch, shards, arcs, dots, moved, is_compared: before.is_some() })
     }
-
-    /// Says how many keys the newest shard map moved. None if there is no map to compare it with, or no key.
-    pub fn moves(&self) -> Option<String> {
-        let all = u32::try_from(self.dots.len()).ok().filter(|all| *all > 0 && self.is_compared)?;
-        let percent = f64::from(self.moved) * 100.0 / f64::from(all);
-        let keys = if all == 1 { "key" } else { "keys" };
-        Some(format!(
-            "Shard map {}: {} of {all} {keys} in other shards than before ({percent:.0} %)",
-            self.epoch, self.moved
-        ))
-    }
+    spares
 }
 
+/// Whether keys were added in bulk since the shard map last changed.
 fn is_filled_since_last_view(player: &Player) -> bool {
-    let latest_first = player.recording().inputs()[..player.inputs_done()].iter().rev().map(|(_, input)| input);
-    latest_first.take_while(|input| !matches!(input, Input::View { .. })).any(|input| matches!(input, Input::Fill(_)))
+    player.recording().inputs()[..player.inputs_done()]
+        .iter()
+        .rev()
+        .map(|(_, input)| input)
+        .take_while(|input| !matches!(input, Input::View { .. }))
+        .any(|input| matches!(input, Input::Fill(_)))
 }
 
-/// All keys stored on servers that are up, including those about to be handed over.
-fn keys(player: &Player) -> SortedSet<Key> {
-    let up = player.config().server_ids().filter(|server| player.world().is_up(*server));
-    let servers = up.filter_map(|server| player.world().node(server).as_server());
-    let stores = servers.flat_map(|server| {
-        server.status().shards.and_then(|shards| shards.leaving).into_iter().chain([server.storage()])
-    });
-    stores.flat_map(|store| store.all().iter().map(|kept| kept.key.clone()).collect::<Vec<_>>()).collect()
+/// Returns all keys stored on servers that are up, including keys that are about to be handed over.
+fn stored_keys(player: &Player) -> SortedSet<Key> {
+    let world = player.world();
+    let mut keys = Vec::new();
+    for node in player.config().server_ids().filter(|node| world.is_up(*node)) {
+        let Some(server) = world.node(node).as_server() else { continue };
+        if let Some(leaving) = server.status().shards.and_then(|shards| shards.leaving) {
+            keys.extend(leaving.all().iter().map(|entry| entry.key.clone()));
+        }
+        keys.extend(server.storage().all().iter().map(|entry| entry.key.clone()));
+    }
+    keys.into_iter().collect()
 }
 
 /// Returns the arcs of the ring. Adjacent arcs of the same shard are merged.
-fn arcs(map: &ShardMap) -> Vec<Stretch> {
-    let Some(points) =
-        map.ring().map(kvs_process::routing::ring::RingRouter::points).filter(|points| !points.is_empty())
-    else {
-        return Vec::new();
-    };
-    let mut arcs: Vec<Stretch> = Vec::new();
+fn ring_arcs(map: &ShardMap) -> Vec<RingArc> {
+    let Some(points) = map.ring().map(RingRouter::points) else { return Vec::new() };
+    let Some(&(_, first_shard)) = points.first() else { return Vec::new() };
+    // Each point owns the arc before it. The ring wraps around, so the first point also owns the arc after the last.
+    let end_of_ring = (u64::MAX, first_shard);
+
+    let mut arcs: Vec<RingArc> = Vec::new();
     let mut from = 0.0;
-    let last = points.first().map(|(_, shard)| (u64::MAX, *shard));
-    for (position, shard) in points.iter().copied().chain(last) {
-        let to = if position == u64::MAX { 1.0 } else { turn(position) };
+    for (hash, shard) in points.iter().copied().chain([end_of_ring]) {
+        let to = if hash == u64::MAX { 1.0 } else { ring_position(hash) };
         let shard = shard as usize;
         match arcs.last_mut() {
             Some(arc) if arc.shard == shard => arc.to = to,
-            _ => arcs.push(Stretch { from, to, shard }),
+            _ => arcs.push(RingArc { from, to, shard }),
         }
         from = to;
     }
     arcs
 }
 
-/// The spare servers of each shard: those that are not in the newest shard map.
-pub fn standing_by(player: &Player) -> SortedMap<ShardName, Vec<NodeId>> {
-    let mut waiting: SortedMap<ShardName, Vec<_>> = SortedMap::new();
-    if let Some(view) = player.sim().newest_view() {
-        for server in player.config().server_ids().filter(|server| view.shard_of(*server).is_none()) {
-            if let Some(home) = player.config().home(server) {
-                waiting.entry(home).or_default().push(server);
-            }
-        }
-    }
-    waiting
+/// Converts a hash to a fraction of the ring.
+fn ring_position(hash: u64) -> f64 {
+    hash as f64 / (u64::MAX as f64 + 1.0)
 }

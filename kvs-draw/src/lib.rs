@@ -1,11 +1,14 @@
 //! Draws simulated runs: a run and a moment go in, and shapes or SVG come out. Uses no web API.
 //!
-//! A [`Player`](player::Player) holds a run at a moment, with as much of its past as the figures show.
-//! [`stage`] draws its people, servers and messages, and [`figure`] one idea of it: the logs, the votes, the ring, and
-//! so on. A [`report`] shows a run that fails as one HTML page.
-//! A [`board`] is the picture of a puzzle or a failure, and [`order`] makes a game of a run's history.
+//! A [`Player`](player::Player) holds a run at one moment, and a [`command`] moves it through time or changes the run.
+//! The pictures are trees of [`markup`] elements:
+//!
+//! - [`stage`] draws the cluster, with its clients, servers and messages.
+//! - [`figure`] draws one aspect of the run, such as the logs, the votes or the hash ring.
+//! - [`board`] shows a puzzle or a failing run step by step, and [`report`] exports a failing run as an HTML page.
+//! - [`order`] turns a run's history into a game, in which the reader looks for a valid order of its operations.
 
-// `wasm-pack test` selects this crate, too, but its tests are native.
+// `wasm-pack test` also builds this crate's tests, which only work natively, so compile them to nothing there.
 #![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 
 pub mod board;

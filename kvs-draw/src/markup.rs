@@ -1,26 +1,28 @@
-//! A picture as a tree of SVG elements. It is printed as text, or painted into a document by changing only what
-//! differs.
+//! A picture as a tree of SVG elements.
+//!
+//! The tree can be printed as SVG text. The playground also uses it as a virtual DOM: it compares each frame's tree
+//! with the previous one, and updates only the elements that differ.
 
 use std::borrow::Cow;
 use std::fmt::Write;
 
 use serde::{Deserialize, Serialize};
 
-/// The name of a tag or an attribute. It is owned only in a picture that a worker has sent.
+/// The name of a tag or an attribute. It is a static string, unless the picture was deserialized from a web worker.
 pub type Name = Cow<'static, str>;
 
 /// An SVG element.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Element {
-    /// Its tag name.
+    /// The tag name, such as `circle`.
     pub tag: Name,
-    /// Identifies it among its siblings, so that a moving element keeps its DOM node.
+    /// Identifies the element among its siblings, so that a moving element keeps its DOM node.
     pub key: String,
-    /// Its attributes.
+    /// The names and unescaped values of the attributes, in the order in which they are printed.
     pub attributes: Vec<(Name, String)>,
-    /// Its text, if it has no children.
+    /// The text content of an element without children.
     pub text: String,
-    /// Its children.
+    /// The child elements. Later children are painted over earlier ones.
     pub children: Vec<Element>,
 }
 
@@ -31,14 +33,14 @@ pub fn element(tag: &'static str) -> Element {
 
 /// Formats a number with one decimal, which is enough for a screen.
 pub fn number(value: f64) -> String {
-    // An integer has neither -0 nor NaN.
+    // Going through an integer turns -0 and NaN into a plain 0.
     #[expect(clippy::cast_possible_truncation, reason = "coordinates are small")]
     let tenths = (value * 10.0).round() as i32;
     (f64::from(tenths) / 10.0).to_string()
 }
 
 impl Element {
-    /// Sets its key.
+    /// Sets the key that identifies the element among its siblings.
     #[must_use]
     pub fn key(mut self, key: impl Into<String>) -> Self {
         self.key = key.into();
@@ -52,13 +54,13 @@ impl Element {
         self
     }
 
-    /// Adds a numeric attribute.
+    /// Adds a numeric attribute, rounded to one decimal.
     #[must_use]
     pub fn at(self, name: &'static str, value: f64) -> Self {
         self.with(name, number(value))
     }
 
-    /// Sets its text. Control characters become escapes, such as `\u{1}`.
+    /// Sets the text content. Control characters become escapes, such as `\u{1}`.
     #[must_use]
     pub fn text(mut self, text: impl Into<String>) -> Self {
         self.text = printable(text.into());
@@ -79,7 +81,7 @@ impl Element {
         self
     }
 
-    /// Prints it as SVG text.
+    /// Appends the element and its descendants to `out`, as SVG text.
     pub fn print(&self, out: &mut String) {
         out.push('<');
         out.push_str(&self.tag);
@@ -96,7 +98,7 @@ impl Element {
     }
 }
 
-/// Escapes a text for XML and HTML. A `>` is a mistake only in `]]>` (XML 1.0, section 2.4).
+/// Escapes a text for XML and HTML. A `>` needs escaping only as part of `]]>` (XML 1.0, section 2.4).
 pub(crate) fn escape(text: &str) -> String {
     printable(text.replace('&', "&amp;").replace('<', "&lt;").replace('"', "&quot;").replace("]]>", "]]&gt;"))
 }
@@ -111,6 +113,7 @@ fn printable(text: String) -> String {
     if !text.contains(needs_escape) {
         return text;
     }
+
     let mut escaped = String::new();
     for character in text.chars() {
         if needs_escape(character) {

@@ -1,4 +1,6 @@
-//! A run that fails, as one HTML page that needs no server: its story, with the diagram after each step.
+//! Exports a failing run as a self-contained HTML page, which lists the run's steps and has a diagram for each.
+//!
+//! All diagrams are drawn in advance and filled into the template `report.html`, so the page needs no simulator.
 
 use kvs_process::process::SourceLine;
 use kvs_sim::story::{Report, StoryStep};
@@ -12,7 +14,8 @@ const TEMPLATE: &str = include_str!("report.html");
 const WIDTHS: [f64; 2] = [900.0, 366.0];
 const HEIGHT: f64 = 360.0;
 
-/// Returns the page. The first line of the verdict is its heading. None if the report has no steps.
+/// Renders a report as HTML, with the first line of its verdict as the heading. Returns None if the report has no
+/// story, which lists the steps.
 pub fn to_html(report: &Report) -> Option<String> {
     let story = report.story.as_ref()?;
     let (heading, details) = report.verdict.split_once('\n').unwrap_or((&report.verdict, ""));
@@ -28,21 +31,36 @@ pub fn to_html(report: &Report) -> Option<String> {
         ("{servers}", escape(&story.servers.join("\n"))),
         ("{conclusion}", escape(&report.conclusion.join("\n"))),
     ];
-    // The parts are in the order of the template, so that no placeholder is looked for in a user's text.
-    let (mut page, mut rest) = (String::new(), TEMPLATE);
-    for (placeholder, part) in parts {
-        let (before, after) = rest.split_once(placeholder).unwrap_or((rest, ""));
-        page.extend([before, &part]);
-        rest = after;
-    }
-    Some(page + rest)
+    Some(fill_template(&parts))
 }
 
+/// Replaces each placeholder with its HTML. `parts` must be in the order of the template.
+///
+/// Unlike repeated calls of `replace`, this never mistakes inserted text for a placeholder.
+fn fill_template(parts: &[(&str, String)]) -> String {
+    let mut page = String::new();
+    let mut rest = TEMPLATE;
+    for (placeholder, html) in parts {
+        let (before, after) = rest.split_once(*placeholder).unwrap_or((rest, ""));
+        page += before;
+        page += html;
+        rest = after;
+    }
+    page + rest
+}
+
+/// Renders a step as a button in a list, with the source location of its rule if it has one.
 fn list_item(step: &StoryStep) -> String {
     let mut text = String::new();
     for (index, part) in escape(&step.text).split('`').enumerate() {
-        text += &if index % 2 == 1 { format!("<code>{part}</code>") } else { part.into() };
+        let is_in_backticks = index % 2 == 1;
+        if is_in_backticks {
+            text += &format!("<code>{part}</code>");
+        } else {
+            text += part;
+        }
     }
+
     let mut class = "";
     if let Some((file, line)) = step.rule.and_then(SourceLine::place) {
         text += &format!(" <small>{}:{line}</small>", escape(file));
@@ -51,11 +69,11 @@ fn list_item(step: &StoryStep) -> String {
     format!("<li{class}><button>{text}</button></li>\n")
 }
 
-/// Returns one `section` for each step.
+/// Renders a `section` for each step, with its diagram in both widths.
 fn pictures(report: &Report, steps: usize) -> Option<String> {
     let mut sections = String::new();
     for shown in 1..=steps {
-        let board = Board::of_report(report, shown)?;
+        let board = Board::from_report(report, shown)?;
         sections += "<section>";
         for width in WIDTHS {
             board.draw_still(width, HEIGHT).root.print(&mut sections);

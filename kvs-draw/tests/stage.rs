@@ -51,15 +51,15 @@ fn center(stage: &Element, node: &str) -> Point {
     find(stage, "g", node).last().unwrap().origin
 }
 
-fn drawn(player: &Player, direction: &StageOptions) -> Element {
-    Stage::new(player, direction, 748.0, 380.0).draw(&Interaction::default())
+fn drawn(player: &Player, options: &StageOptions) -> Element {
+    Stage::new(player, options, 748.0, 380.0).draw(&Interaction::default())
 }
 
 /// Returns the texts that leave the stage or overlap.
-pub(crate) fn misfits(player: &Player, direction: &StageOptions) -> Vec<String> {
+pub(crate) fn misfits(player: &Player, options: &StageOptions) -> Vec<String> {
     let mut found = Vec::new();
     for (width, height) in SIZES {
-        let stage = Stage::new(player, direction, width, height).draw(&Interaction::default());
+        let stage = Stage::new(player, options, width, height).draw(&Interaction::default());
         let extent = |Placed { element, origin, .. }: Placed<'_>| {
             let [x, y, size] = ["x", "y", "font-size"].map(|name| attribute(element, name).parse::<f64>().unwrap());
             // Bold letters are about 7 % wider.
@@ -121,9 +121,9 @@ fn a_running_server_has_a_card_with_the_chosen_fields_even_if_it_has_a_note() {
     let player = run("zoo raft\nfire Election S2\nrun 500ms\ncrash S3");
     assert_eq!(texts(&drawn(&player, &StageOptions::default()), "server-card"), [""; 0]);
     let notes = vec![(NodeId(0), "follows".into())];
-    let direction = StageOptions { card: vec!["voted-for".into()], notes, ..StageOptions::default() };
-    assert_eq!(texts(&drawn(&player, &direction), "server-card"), ["voted for", "S2", "voted for", "S2"]);
-    assert_eq!(misfits(&player, &direction), [""; 0]);
+    let options = StageOptions { card: vec!["voted-for".into()], notes, ..StageOptions::default() };
+    assert_eq!(texts(&drawn(&player, &options), "server-card"), ["voted for", "S2", "voted for", "S2"]);
+    assert_eq!(misfits(&player, &options), [""; 0]);
 }
 
 #[test]
@@ -151,8 +151,8 @@ fn dots_are_counted_and_take_notes_as_people_do() {
     let mut player = run("zoo replicated replicas=40 values=lww\nput x=1 -> R1 expect ok\nsettle");
     let notes = [("R7", "is slow"), ("C1", "is in a hurry")].map(|(at, note)| (player.names().node(at), note));
     let notes = notes.into_iter().map(|(node, note)| (node.unwrap(), note.into())).collect();
-    let direction = StageOptions { notes, ..StageOptions::default() };
-    assert_eq!(texts(&drawn(&player, &direction), "remark"), ["40 of 40 have it", "is slow", "is in a hurry"]);
+    let options = StageOptions { notes, ..StageOptions::default() };
+    assert_eq!(texts(&drawn(&player, &options), "remark"), ["40 of 40 have it", "is slow", "is in a hurry"]);
     player = run("zoo replicated replicas=40 values=lww\nisolate R2\nput x=1 -> R1 expect ok\nrun 30s\ncrash R3");
     assert_eq!(texts(&drawn(&player, &StageOptions::default()), "remark"), ["38 of 40 have it"]);
 }
@@ -209,10 +209,10 @@ fn a_single_cut_is_no_wall() {
 #[test]
 fn a_stroke_divides_the_servers_and_replaces_earlier_cuts() {
     let mut player = run("zoo replicated\ncut R2 | R3");
-    let direction = StageOptions::for_play(&player);
-    let at = center(&drawn(&player, &direction), "R1");
+    let options = StageOptions::for_play(&player);
+    let at = center(&drawn(&player, &options), "R1");
     let stroke = Segment { from: Point { x: at.x + 70.0, y: 100.0 }, to: Point { x: at.x + 70.0, y: 200.0 } };
-    for input in Stage::new(&player, &direction, 748.0, 380.0).partition_by(stroke) {
+    for input in Stage::new(&player, &options, 748.0, 380.0).partition_by(stroke) {
         let _changes = player.apply(Command::Input(input)).unwrap();
     }
     let names = player.names();
@@ -224,8 +224,8 @@ fn a_stroke_divides_the_servers_and_replaces_earlier_cuts() {
 #[test]
 fn quorums_count_the_servers_that_answered() {
     let store = "zoo abd replicas=5 write-quorum=3 read-quorum=2 read-writes-back=off\ncut R1 R4 R5 | R2 R3";
-    let direction = StageOptions { shows_quorums: true, ..StageOptions::default() };
-    let labels = |text: &str| texts(&drawn(&run(&format!("{store}\n{text}")), &direction), "quorum");
+    let options = StageOptions { shows_quorums: true, ..StageOptions::default() };
+    let labels = |text: &str| texts(&drawn(&run(&format!("{store}\n{text}")), &options), "quorum");
     assert_eq!(labels("put x=1 -> R1 expect ok\nC2: get x -> R2 expect none"), ["3 stored x=1", "2 answered C2"]);
     assert_eq!(labels("put x=1 -> R2\nrun 500ms"), ["2 stored x=1"], "a write that still waits for its quorum");
     assert_eq!(labels("hold Update R2->R3\nput x=1 -> R2\nrun 500ms"), ["1 stored x=1"]);

@@ -1,76 +1,99 @@
-//! The bar above the cluster that shows where the time of a request goes, as the spans of a trace do.
+//! Draws the bar above the cluster that breaks down the latency of the request that the reader follows.
+//!
+//! Each step of the request adds up to three spans, as in a distributed trace: the sender's wait before it creates the
+//! message, the wait for its disk, and the flight of the message. All lengths are in pixels.
 
 use kvs_process::time::Time;
+use kvs_sim::path::RequestPath;
 
 use super::Stage;
-use super::shapes::{rect, text, width_of};
+use super::shapes::{rect, text, text_width};
 use crate::figure::duration;
 use crate::geometry::{Area, point};
 use crate::markup::{Element, element};
 
-/// The height that the stage reserves for the bar.
-pub(super) const HEIGHT: f64 = 40.0;
-/// The height of its spans.
-const SPAN_HEIGHT: f64 = 18.0;
+const TITLE: &str = "Where the time goes";
 const FONT_SIZE: f64 = 11.5;
-/// The gap between two spans.
-const GAP: f64 = 1.5;
+/// The gap between the title and the spans.
+const TITLE_GAP: f64 = 4.0;
+const SPAN_HEIGHT: f64 = 18.0;
+const SPAN_WIDTH_MIN: f64 = 1.0;
+const SPAN_GAP: f64 = 1.5;
+const CORNER_RADIUS: f64 = 3.0;
+/// A span shows its label only if more than this much width is left over.
+const LABEL_PADDING: f64 = 2.0;
 
 /// A part of the time between the call and the reply.
 struct TimeSpan {
-    /// The index of its step.
+    /// The index of the step that the span belongs to.
     step: usize,
     class: &'static str,
-    words: String,
+    label: String,
     from: Time,
     to: Time,
 }
 
 impl Stage<'_> {
-    /// Returns the bar. Empty unless a request is followed.
-    pub(super) fn latency_bar(&self, taken: &mut Vec<Area>) -> Vec<Element> {
-        let Some((followed, room)) = self.followed.zip(self.layout.bar) else { return Vec::new() };
+    /// Draws the bar if a request is followed, and adds its area to `taken`, so that messages don't cover it.
+    pub(super) fn draw_latency_bar(&self, taken: &mut Vec<Area>) -> Vec<Element> {
+        let Some(followed) = self.followed else { return Vec::new() };
+        let Some(bar) = self.layout.latency_bar else { return Vec::new() };
         let path = followed.path;
-        let mut spans = Vec::new();
-        for (index, step) in path.steps_before_reply().enumerate() {
-            let mut add = |class, words: &str, from, to| {
-                spans.push(TimeSpan { step: index, class, words: words.into(), from, to });
-            };
-            add("wait", if step.has_timer { "timer" } else { "waits" }, step.start, step.ready);
-            add("disk", "disk", step.ready, step.sent);
-            add("flight", &(index + 1).to_string(), step.sent, step.end);
-        }
-        spans.retain(|span| span.from < span.to);
-        let Some(end) = spans.last().map(|span| span.to) else { return Vec::new() };
+        let spans = time_spans(path);
+        let Some(last_span) = spans.last() else { return Vec::new() };
+        taken.push(bar);
 
-        taken.push(room);
-        // The wait for a disk is mostly too short for its word.
-        let disk_us: u64 = path.steps_before_reply().map(|step| step.disk_wait().as_us()).sum();
-        let title = "Where the time goes";
-        let total = match path.latency() {
-            Some(latency) if disk_us > 0 => format!("{}, {} on disks", duration(latency.as_us()), duration(disk_us)),
-            Some(latency) => duration(latency.as_us()),
-            None => "no reply".into(),
-        };
-        let y = room.top + FONT_SIZE / 2.0;
+        let total = describe_total(path);
+        let y = bar.top + FONT_SIZE / 2.0;
         let mut elements = vec![
-            text("title", point(room.left + width_of(title, FONT_SIZE) / 2.0, y), FONT_SIZE, title).key("title"),
-            text("total", point(room.right - width_of(&total, FONT_SIZE) / 2.0, y), FONT_SIZE, &total).key("total"),
+            text("title", point(bar.left + text_width(TITLE, FONT_SIZE) / 2.0, y), FONT_SIZE, TITLE).key("title"),
+            text("total", point(bar.right - text_width(&total, FONT_SIZE) / 2.0, y), FONT_SIZE, &total).key("total"),
         ];
-        let top = room.top + FONT_SIZE + 4.0;
-        let pixels_per_us = room.width() / end.since(path.called).as_us() as f64;
-        let x_of = |time: Time| room.left + time.since(path.called).as_us() as f64 * pixels_per_us;
+
+        let top = bar.top + FONT_SIZE + TITLE_GAP;
+        let pixels_per_us = bar.width() / last_span.to.since(path.called).as_us() as f64;
+        let x_of = |time: Time| bar.left + time.since(path.called).as_us() as f64 * pixels_per_us;
         for (index, span) in spans.iter().enumerate() {
             let left = x_of(span.from);
-            let area = Area { left, top, right: (x_of(span.to) - GAP).max(left + 1.0), bottom: top + SPAN_HEIGHT };
-            let state = if span.step > followed.position { "ahead" } else { "done" };
-            let mut part = element("g").key(index.to_string()).with("class", format!("span {} {state}", span.class));
-            part = part.child(rect("", area, 3.0));
-            if width_of(&span.words, FONT_SIZE) + 2.0 < area.width() {
-                part = part.child(text("", area.middle(), FONT_SIZE, &span.words));
-            }
-            elements.push(part);
+            let right = (x_of(span.to) - SPAN_GAP).max(left + SPAN_WIDTH_MIN);
+            let area = Area { left, top, right, bottom: top + SPAN_HEIGHT };
+            elements.push(draw_span(span, area, followed.position).key(index.to_string()));
         }
         elements
     }
+}
+
+/// Splits the time until the reply into nonempty spans.
+fn time_spans(path: &RequestPath) -> Vec<TimeSpan> {
+    let mut spans = Vec::new();
+    for (index, step) in path.steps_before_reply().enumerate() {
+        let wait_label = if step.has_timer { "timer" } else { "waits" };
+        spans.extend([
+            TimeSpan { step: index, class: "wait", label: wait_label.into(), from: step.start, to: step.ready },
+            TimeSpan { step: index, class: "disk", label: "disk".into(), from: step.ready, to: step.sent },
+            TimeSpan { step: index, class: "flight", label: (index + 1).to_string(), from: step.sent, to: step.end },
+        ]);
+    }
+    spans.retain(|span| span.from < span.to);
+    spans
+}
+
+/// Describes the total latency. It mentions the time spent on disks, whose spans are usually too narrow for a label.
+fn describe_total(path: &RequestPath) -> String {
+    let disk_us: u64 = path.steps_before_reply().map(|step| step.disk_wait().as_us()).sum();
+    match path.latency() {
+        Some(latency) if disk_us > 0 => format!("{}, {} on disks", duration(latency.as_us()), duration(disk_us)),
+        Some(latency) => duration(latency.as_us()),
+        None => "no reply".into(),
+    }
+}
+
+fn draw_span(span: &TimeSpan, area: Area, current_step: usize) -> Element {
+    let state = if span.step > current_step { "ahead" } else { "done" };
+    let mut group =
+        element("g").with("class", format!("span {} {state}", span.class)).child(rect("", area, CORNER_RADIUS));
+    if text_width(&span.label, FONT_SIZE) + LABEL_PADDING < area.width() {
+        group = group.child(text("", area.middle(), FONT_SIZE, &span.label));
+    }
+    group
 }

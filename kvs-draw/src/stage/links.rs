@@ -1,4 +1,8 @@
-//! Draws the links between nodes.
+//! Draws the links between nodes, and computes the lines along which messages travel.
+//!
+//! Any node can send to any other, but drawing every link would clutter the stage. A person gets a link to the server
+//! that they currently use, and servers get links to the peers that they regularly talk to. Links are straight, except
+//! that a person's link bends around servers in its way. All lengths are in pixels.
 
 use kvs_process::data::SortedSet;
 use kvs_process::process::NodeId;
@@ -6,38 +10,48 @@ use kvs_process::store::Role;
 use kvs_sim::TraceEvent;
 
 use super::layout::is_chain;
-use super::shapes::{button, circle, curve, group, path};
+use super::shapes::{button, circle, curve, group, path, rotated};
 use super::{Interaction, Stage};
-use crate::geometry::{Curve, Point};
-use crate::markup::{Element, element, number};
+use crate::geometry::{Curve, Point, Segment};
+use crate::markup::{Element, element};
 use crate::player::statements::Highlight;
 
 /// How many of the latest trace entries are searched for the server that answered a person.
 const ENTRIES_MAX: usize = 1_000;
-/// The fraction of a link at which its own cut is. In the middle, links cross.
-pub(super) const CUT_AT: f64 = 0.41;
+/// Where a cut is marked, as a fraction of the link's length. It is off center, because links often cross in the
+/// middle.
+const CUT_POSITION: f64 = 0.41;
 /// The radius of the dot at the server's end of a person's link.
-const PLUG: f64 = 4.0;
-/// How far the middle of a person's link may lie below the straight line, in radii of a server. The best come first.
+const PLUG_RADIUS: f64 = 4.0;
+/// How far the middle of a person's link may bend downward, in server radii and in order of preference.
 const DETOURS: [f64; 8] = [0.5, -0.5, 1.0, -1.0, 1.5, -1.5, 2.0, -2.0];
 /// The room between a detour and the server that it avoids.
 const CLEARANCE: f64 = 10.0;
 /// The distance from a person's center at which the link ends.
-const PERSON_RIM: f64 = 27.0;
-/// A short wall across a link that points right.
-const BAR: &str = "M0-19V19";
-/// An arrow that points right at such a wall.
-const BLOCKED: &str = "M0-19V19M-22 0H-8M-14-6L-8 0-14 6";
+const PERSON_RADIUS: f64 = 27.0;
+/// The mark for a cut: a bar across a horizontal link.
+const BAR_PATH: &str = "M0-19V19";
+/// The mark for a one-way cut: an arrow that runs into the bar from the left.
+const ONE_WAY_BAR_PATH: &str = "M0-19V19M-22 0H-8M-14-6L-8 0-14 6";
+
+/// Which directions of a link are cut. Forward is from the lower node ID to the higher.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum LinkState {
+    Up,
+    Cut,
+    CutForward,
+    CutBackward,
+}
 
 impl Stage<'_> {
-    pub(super) fn links(&self, interaction: &Interaction) -> Vec<Element> {
-        let pairs = self.pairs();
-        let stop = interaction.link_stop.filter(|stop| pairs.contains(stop)).or(pairs.first().copied());
-        pairs.into_iter().filter_map(|pair| self.link(pair, stop == Some(pair), interaction)).collect()
+    pub(super) fn draw_links(&self, interaction: &Interaction) -> Vec<Element> {
+        let links = self.visible_links();
+        let tab_stop = interaction.link_stop.filter(|link| links.contains(link)).or(links.first().copied());
+        links.into_iter().filter_map(|link| self.draw_link(link, tab_stop == Some(link), interaction)).collect()
     }
 
-    /// Returns the server that a person's link leads to: the one that the person waits for, that answered last, or that
-    /// gets the next request.
+    /// Returns the server that a person's link leads to. Unless there is a proxy, this is the server that the person is
+    /// waiting for, or else the server that answered last, or else the server that will get the next request.
     pub(super) fn server_of(&self, person: NodeId) -> Option<NodeId> {
         let client = self.world.node(person).as_client()?;
         if let Some(proxy) = self.config.proxy() {
@@ -49,77 +63,112 @@ impl Stage<'_> {
         if let [only] = self.servers[..] {
             return Some(only);
         }
-        let mut recent = self.player.trace().iter().rev().take(ENTRIES_MAX);
-        let last = recent.find_map(|entry| match entry.what {
+
+        let last_to_answer = self.player.trace().iter().rev().take(ENTRIES_MAX).find_map(|entry| match entry.what {
             TraceEvent::Delivered { from, to, .. } if to == person && self.servers.contains(&from) => Some(from),
             _ => None,
         });
-        let first = || client.router().server(0).filter(|_| self.config.sharding.is_none());
-        last.or_else(|| self.direction.servers_of(person).next()).or_else(first)
+        if let Some(server) = last_to_answer.or_else(|| self.options.servers_of(person).next()) {
+            return Some(server);
+        }
+        // With shards, the next server depends on the key, which isn't known yet.
+        if self.config.sharding.is_some() { None } else { client.router().server(0) }
     }
 
-    /// Returns the links to draw, the lower ID first. Among dots, these are only the people's.
-    fn pairs(&self) -> SortedSet<(NodeId, NodeId)> {
-        let mut pairs = SortedSet::new();
+    /// Returns the links to draw, each with the lower ID first. Servers have lower IDs than people.
+    fn visible_links(&self) -> SortedSet<(NodeId, NodeId)> {
+        let mut links = SortedSet::new();
         for seat in &self.layout.seats {
-            pairs.extend(self.server_of(seat.client).map(|server| (server, seat.client)));
+            if let Some(server) = self.server_of(seat.client) {
+                links.insert((server, seat.client));
+            }
         }
         if self.layout.has_dots() {
-            return pairs;
+            return links;
         }
+
         for (index, &one) in self.servers.iter().enumerate() {
-            let wired = self.servers[index + 1..].iter().filter(|other| self.are_wired(one, **other));
-            pairs.extend(wired.map(|other| (one, *other)));
+            let peers = self.servers[index + 1..].iter().filter(|other| self.are_peers(one, **other));
+            links.extend(peers.map(|other| (one, *other)));
         }
+
+        // Every cut has to be visible, either as the wall of a partition or as a mark on its link.
         let cuts = self.world.cuts().filter(|(from, to)| !self.wall.is_between(*from, *to));
-        pairs.extend(cuts.map(|(from, to)| (from.min(to), from.max(to))));
-        pairs
+        links.extend(cuts.map(|(from, to)| (from.min(to), from.max(to))));
+        links
     }
 
-    /// Whether two servers exchange messages as a rule. Different shards do so only when keys move, so they
-    /// have links only if they have no others.
-    fn are_wired(&self, one: NodeId, other: NodeId) -> bool {
+    /// Whether two servers talk to each other regularly enough to get a link. `one` must have the lower ID.
+    fn are_peers(&self, one: NodeId, other: NodeId) -> bool {
         if self.config.proxy() == Some(other) {
-            // It forwards the requests of each client to that client's site.
+            // The proxy forwards each request to its client's site, so it only talks to sites that have a client.
             return one.0 % self.config.sites() < self.config.clients;
         }
+
+        // Shards only talk to each other when keys move, so link them only if they would otherwise have no links.
         let has_other_links = !self.layout.shards.is_empty() || self.config.proxy().is_some();
         if self.config.shard_index(one) != self.config.shard_index(other) && has_other_links {
             return false;
         }
+
+        let roles = (self.config.role(one), self.config.role(other));
         if !self.layout.layers.is_empty() {
-            // The links of the replicas would pass behind the other layers, and take the clicks on theirs.
-            let roles = [one, other].map(|server| self.config.role(server));
+            // Each role has a column. Leave out the replicas' links, which would cross other columns and steal the
+            // clicks that are meant for the links there.
             return matches!(
                 roles,
-                [Role::Proposer, Role::Proxy | Role::Acceptor] | [Role::Proxy | Role::Acceptor, Role::Proposer]
+                (Role::Proposer, Role::Proxy | Role::Acceptor) | (Role::Proxy | Role::Acceptor, Role::Proposer)
             );
         }
-        match (self.config.role(one), self.config.role(other)) {
-            (Role::Acceptor, other) | (other, Role::Acceptor) => other == Role::Proposer,
-            (Role::Proposer, other) | (other, Role::Proposer) => other != Role::Proposer,
-            (Role::Proxy, other) | (other, Role::Proxy) => other == Role::Replica,
+        match roles {
+            (Role::Acceptor, role) | (role, Role::Acceptor) => role == Role::Proposer,
+            (Role::Proposer, role) | (role, Role::Proposer) => role != Role::Proposer,
+            (Role::Proxy, role) | (role, Role::Proxy) => role == Role::Replica,
             (Role::ViewService, _) | (_, Role::ViewService) => true,
-            // In a row, a longer link would cover the short ones, and take their clicks.
-            _ if is_chain(self.config) => !self.servers.iter().any(|between| one < *between && *between < other),
-            _ => true,
+            // A chain stands in a row, where a longer link would cover the links between neighbors.
+            _ => !is_chain(self.config) || self.are_neighbors(one, other),
         }
     }
 
-    /// Returns the course of a link or a message, `aside` pixels to the right of the link. None if an end is hidden.
-    pub(super) fn course(&self, from: NodeId, to: NodeId, aside: f64) -> Option<Curve> {
-        let lane = self.lane(from, to, aside)?;
-        let Some(control) = self.detour(from.min(to), from.max(to)) else { return Some(Curve::straight(lane)) };
-        let shift = lane.direction().turned() * aside;
-        let rim = |node: NodeId| {
-            let center = self.layout.position_of(node)?;
-            Some(center + shift + center.direction_to(control) * self.layout.rim(node))
-        };
-        Some(Curve { from: rim(from)?, control: control + shift, to: rim(to)? })
+    fn are_neighbors(&self, lower: NodeId, higher: NodeId) -> bool {
+        !self.servers.iter().any(|server| lower < *server && *server < higher)
     }
 
-    /// Returns the control point of a curve around the servers that stand between a person and a server, because the
-    /// person would seem to use those. None if the straight line is free, or if no curve is.
+    /// Returns the straight line from the edge of one node to the edge of another, shifted to its right by `offset`.
+    /// Returns None if either node is hidden.
+    pub(super) fn lane(&self, from: NodeId, to: NodeId, offset: f64) -> Option<Segment> {
+        let start = self.layout.position_of(from)?;
+        let end = self.layout.position_of(to)?;
+        let direction = start.direction_to(end);
+        let shift = direction.turned() * offset;
+        // Without this limit, the line between two close nodes would point backward.
+        let inset_max = start.distance(end) / 2.0;
+        Some(Segment {
+            from: start + shift + direction * self.layout.radius_of(from).min(inset_max),
+            to: end + shift - direction * self.layout.radius_of(to).min(inset_max),
+        })
+    }
+
+    /// Like [`Self::lane`], but bends a person's link around the servers in its way.
+    pub(super) fn link_curve(&self, from: NodeId, to: NodeId, offset: f64) -> Option<Curve> {
+        let lane = self.lane(from, to, offset)?;
+        let Some(control) = self.detour(from.min(to), from.max(to)) else { return Some(Curve::straight(lane)) };
+        let shift = lane.direction().turned() * offset;
+        let edge_of = |node: NodeId| {
+            let center = self.layout.position_of(node)?;
+            Some(center + shift + center.direction_to(control) * self.layout.radius_of(node))
+        };
+        Some(Curve { from: edge_of(from)?, control: control + shift, to: edge_of(to)? })
+    }
+
+    /// Returns where a message on a cut link hits the partition's wall or the cut's mark, as a fraction of `curve`.
+    pub(super) fn cut_position(&self, from: NodeId, to: NodeId, curve: Curve) -> f64 {
+        let mark_position = if from < to { CUT_POSITION } else { 1.0 - CUT_POSITION };
+        self.wall.first_crossing(curve.chord()).unwrap_or(mark_position)
+    }
+
+    /// Returns the control point that bends a person's link around other servers, which the link would otherwise seem
+    /// to lead to. Returns None if the straight line is clear, or if no detour is.
     fn detour(&self, server: NodeId, person: NodeId) -> Option<Point> {
         if self.config.is_server(person) || self.layout.has_dots() {
             return None;
@@ -127,9 +176,14 @@ impl Stage<'_> {
         let from = self.layout.position_of(server)?;
         let to = self.layout.position_of(person)?;
         let radius = self.layout.radius;
-        let others = self.servers.iter().filter(|other| **other != server);
-        let obstacles: Vec<Point> = others.filter_map(|other| self.layout.position_of(*other)).collect();
-        // Above a server, the link would end at the button of its menu.
+        let obstacles: Vec<Point> = self
+            .servers
+            .iter()
+            .filter(|other| **other != server)
+            .filter_map(|other| self.layout.position_of(*other))
+            .collect();
+
+        // Prefer bending downward, because a link that arrives from above would end at the server's menu button.
         let across = from.direction_to(to).turned();
         let down = across * across.y.signum();
         let bent = |radii: f64| {
@@ -142,58 +196,88 @@ impl Stage<'_> {
                 is_on_stage && obstacles.iter().all(|obstacle| obstacle.distance(at) > distance)
             })
         };
+
         if is_free(bent(0.0), radius) {
             return None;
         }
         DETOURS.into_iter().map(bent).find(|curve| is_free(*curve, radius + CLEARANCE)).map(|curve| curve.control)
     }
 
-    fn link(&self, (a, b): (NodeId, NodeId), is_stop: bool, interaction: &Interaction) -> Option<Element> {
-        let mut lane = self.course(a, b, 0.0)?;
-        let name_a = self.name(a);
-        let name_b = self.name(b);
-        if !self.config.is_server(b) {
-            // Unlike messages, a link goes on behind a person's bubble.
+    fn draw_link(&self, (a, b): (NodeId, NodeId), is_tab_stop: bool, interaction: &Interaction) -> Option<Element> {
+        let mut wire = self.link_curve(a, b, 0.0)?;
+        let ends_at_person = !self.config.is_server(b);
+        if ends_at_person {
+            // Messages stop at a person's speech bubble, but the link continues behind it.
             let person = self.layout.position_of(b)?;
-            lane.to = person + person.direction_to(lane.control) * PERSON_RIM;
+            wire.to = person + person.direction_to(wire.control) * PERSON_RADIUS;
         }
-        let (there, back) = (self.world.is_cut(a, b), self.world.is_cut(b, a));
-        let (state, words, verb) = match (there, back) {
-            (false, false) => ("up", String::from("up"), "cut"),
-            (true, true) => ("cut", "cut".into(), "heal"),
-            (true, false) => ("cut one-way", format!("cut from {name_a} to {name_b} only"), "heal"),
-            (false, true) => ("cut one-way", format!("cut from {name_b} to {name_a} only"), "heal"),
-        };
-        let kind = if self.config.is_server(b) { String::new() } else { format!(" client f-{}", self.hue_of(b)) };
-        let lit = if interaction.lit == Highlight::Link(a, b) { " lit" } else { "" };
-        let bright = if interaction.spotlight.as_ref().is_some_and(|it| it.shows_link(a, b)) { " bright" } else { "" };
-        let name = format!("{name_a}-{name_b}");
+
+        let state = self.link_state(a, b);
+        let is_cut = state != LinkState::Up;
+        let name = format!("{}-{}", self.name(a), self.name(b));
         let mut link = element("g")
             .key(name.clone())
-            .with("class", format!("link {state}{kind}{lit}{bright}"))
+            .with("class", self.link_class(a, b, state, interaction))
             .with("data-link", name)
             .with("data-a", a.0.to_string())
             .with("data-b", b.0.to_string())
-            .with("aria-pressed", (there || back).to_string())
-            .child(curve("reach", lane))
-            .child(curve("wire", lane));
-        if !self.config.is_server(b) && !self.layout.has_dots() {
-            // It may pass behind another server, so a dot shows where it ends.
-            let plug = lane.from + lane.from.direction_to(lane.control) * PLUG;
-            link = link.child(group("", plug).child(circle("plug", PLUG)));
+            .with("aria-pressed", is_cut.to_string())
+            .child(curve("reach", wire))
+            .child(curve("wire", wire));
+
+        if ends_at_person && !self.layout.has_dots() {
+            // The link may pass behind another server, so a dot shows where it really ends.
+            let plug = wire.from + wire.from.direction_to(wire.control) * PLUG_RADIUS;
+            link = link.child(group("", plug).child(circle("plug", PLUG_RADIUS)));
         }
-        if (there || back) && !self.wall.is_between(a, b) {
-            link = link.child(cut_mark(lane, (there, back)));
+        if is_cut && !self.wall.is_between(a, b) {
+            link = link.child(draw_cut_mark(wire, state));
         }
-        Some(button(link, is_stop, format!("Link {name_a} – {name_b}: {words}. Press Enter to {verb} it.")))
+        Some(button(link, is_tab_stop.into(), describe_link(self.name(a), self.name(b), state)))
+    }
+
+    fn link_state(&self, a: NodeId, b: NodeId) -> LinkState {
+        match (self.world.is_cut(a, b), self.world.is_cut(b, a)) {
+            (false, false) => LinkState::Up,
+            (true, true) => LinkState::Cut,
+            (true, false) => LinkState::CutForward,
+            (false, true) => LinkState::CutBackward,
+        }
+    }
+
+    fn link_class(&self, a: NodeId, b: NodeId, state: LinkState, interaction: &Interaction) -> String {
+        let state = match state {
+            LinkState::Up => "up",
+            LinkState::Cut => "cut",
+            LinkState::CutForward | LinkState::CutBackward => "cut one-way",
+        };
+        let is_in_anomaly = interaction.spotlight.as_ref().is_some_and(|anomaly| anomaly.involves_link(a, b));
+        let kind = if self.config.is_server(b) { String::new() } else { format!(" client f-{}", self.hue_of(b)) };
+        let lit = if interaction.lit == Highlight::Link(a, b) { " lit" } else { "" };
+        let bright = if is_in_anomaly { " bright" } else { "" };
+        format!("link {state}{kind}{lit}{bright}")
     }
 }
 
-/// Returns the mark of a single cut: a short wall, with an arrow if messages are lost in only one direction.
-fn cut_mark(lane: Curve, (there, back): (bool, bool)) -> Element {
-    let direction = lane.chord().direction();
-    let degrees = direction.y.atan2(direction.x).to_degrees() + if there { 0.0 } else { 180.0 };
-    let mark = element("g").with("transform", format!("rotate({})", number(degrees)));
-    let parts = [path("glow", BAR), path("bar", if there == back { BAR } else { BLOCKED })];
-    group("", lane.at(CUT_AT)).child(mark.children(parts))
+/// Describes the link between the nodes named `a` and `b` for screen readers.
+fn describe_link(a: &str, b: &str, state: LinkState) -> String {
+    let words = match state {
+        LinkState::Up => "up".into(),
+        LinkState::Cut => "cut".into(),
+        LinkState::CutForward => format!("cut from {a} to {b} only"),
+        LinkState::CutBackward => format!("cut from {b} to {a} only"),
+    };
+    let verb = if state == LinkState::Up { "cut" } else { "heal" };
+    format!("Link {a} – {b}: {words}. Press Enter to {verb} it.")
+}
+
+/// Draws a bar across a cut link, with an arrow if messages are lost in only one direction.
+fn draw_cut_mark(wire: Curve, state: LinkState) -> Element {
+    let mut degrees = wire.chord().direction().angle().to_degrees();
+    if state == LinkState::CutBackward {
+        degrees += 180.0;
+    }
+    let shape = if state == LinkState::Cut { BAR_PATH } else { ONE_WAY_BAR_PATH };
+    let mark = rotated(element("g"), degrees).child(path("glow", BAR_PATH)).child(path("bar", shape));
+    group("", wire.at(CUT_POSITION)).child(mark)
 }

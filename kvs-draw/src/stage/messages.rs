@@ -1,317 +1,202 @@
-//! Draws messages: a token that says what a message is, or a faint dot if it is routine. A lost message bursts.
-
-use std::borrow::Cow;
+//! Draws the messages that [`flights`](super::flights) has placed. All lengths are in pixels.
+//!
+//! A message is normally a token: a rounded label that says what it is. If the token would cover another text, it steps
+//! aside, then tries a shorter wording, and finally shrinks to a dot. Routine messages, such as heartbeats, are always
+//! dots, and a lost message ends in a burst.
 
 use kvs_process::data::SortedMap;
-use kvs_process::message::Message;
-use kvs_process::process::NodeId;
-use kvs_process::store::invariant::{Loss, Sequence};
-use kvs_process::time::{Span, Time};
-use kvs_sim::TraceEvent;
-use kvs_sim::world::{Envelope, MessageStatus};
+use kvs_sim::world::MessageStatus;
 
-use super::links::CUT_AT;
-use super::shapes::{button, circle, group, line, path, rect, step};
-use super::tokens::Token;
+use super::flights::{DETAILED_MAX, MessageEmphasis, MessageFlight};
+use super::shapes::{button, circle, group, hit_circle, hit_rect, line, path, path_dot};
+use super::tokens::StageToken;
 use super::{Interaction, Stage};
 use crate::Selection;
-use crate::geometry::{Area, Curve, Point, Segment};
+use crate::colors::MUTED_HUE;
+use crate::geometry::{Area, Point, Segment};
 use crate::markup::{Element, number};
 use crate::player::statements::Highlight;
-use crate::player::{Followed, LOSS_SHOWN, Sent};
 
-/// On a stage that is narrower than this, a copy of a write has only its value.
+/// On a stage that is narrower than this, a message that replicates a write shows only the written value.
 const PHONE_WIDTH_MAX: f64 = 440.0;
-/// With more messages in flight than this, only a sample of about this size is drawn.
-pub const MESSAGES_MAX: usize = 400;
-/// With more messages than this, they are specks, which can't be selected.
-const DETAILED_MAX: usize = 60;
-/// The most lost messages that are shown.
-const LOSSES_MAX: usize = 24;
-/// How many of the latest trace entries are searched for the moment at which a lost message was sent.
-const ENTRIES_MAX: usize = 2_000;
-/// The distance of messages from their link, so that the two directions don't meet.
-const ASIDE: f64 = 7.0;
-/// The part of [`LOSS_SHOWN`] in which a message that is lost at once flies to the place where it bursts.
-const APPROACH: f64 = 0.5;
-const BURST: &str = "M6 0h7M-6 0h-7M0 6v7M0-6v-7M4.5 4.5l4.5 4.5M-4.5-4.5l-4.5-4.5M4.5-4.5l4.5-4.5M-4.5 4.5l-4.5 4.5";
+const TRAIL_LENGTH: f64 = 70.0;
 
-/// A message on the stage.
-#[derive(Clone, Copy)]
-pub(super) struct Flight<'a> {
-    pub(super) id: Sequence,
-    link: (NodeId, NodeId),
-    message: &'a Message,
-    /// None if it is lost.
-    status: Option<MessageStatus>,
-    lane: Curve,
-    /// The fraction of the lane that it has covered.
-    part: f64,
-    /// Whether it has reached the place where it is lost.
-    bursts: bool,
-    emphasis: Emphasis,
-}
+const DOT_RADIUS: f64 = 5.0;
+const ROUTINE_RADIUS: f64 = 3.0;
+const CURRENT_STEP_RADIUS: f64 = 8.0;
+const HIT_RADIUS: f64 = 16.0;
+/// How far the clickable area extends beyond a token.
+const TOKEN_HIT_MARGIN: f64 = 8.0;
+/// The largest fraction of its curve that a token skips at each end. It is below one half, so tokens always move.
+const TOKEN_INSET_MAX: f64 = 0.42;
+/// How far a token may step to the right to avoid a text or an oncoming token, in order of preference.
+const SIDESTEPS: [f64; 5] = [0.0, 8.0, 16.0, 26.0, -22.0];
 
-/// How much attention a message gets.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Emphasis {
-    /// A faint dot, as for a heartbeat.
-    Routine,
-    /// A dot: the request that is followed has caused it, but doesn't wait for it.
-    Beside,
-    /// A token.
-    News,
-    /// A large dot on the arrow of the step that is shown, which has its words.
-    OnPath,
-}
+/// Eight rays around the origin.
+const BURST_PATH: &str =
+    "M6 0h7M-6 0h-7M0 6v7M0-6v-7M4.5 4.5l4.5 4.5M-4.5-4.5l-4.5-4.5M4.5-4.5l4.5-4.5M-4.5 4.5l-4.5 4.5";
+const SMALL_BURST_SCALE: f64 = 0.55;
 
-impl Flight<'_> {
-    pub(super) fn position(&self) -> Point {
-        self.lane.at(self.part)
-    }
-}
-
-/// Returns a name by which a scene can hide a message. All heartbeats have the same one.
-fn kind_of(message: &Message) -> Cow<'static, str> {
-    let label = message.label();
-    if label.is_idle { label.look().name.into() } else { label.kind }
-}
-
-/// Whether a message is in the sample of `about` messages out of `all`. The sample changes little while `all` changes
-/// little, so that the picture doesn't flicker. It doesn't depend on the message's age: otherwise all messages drawn
-/// would be near their senders.
-fn is_drawn(id: Sequence, all: usize, about: usize) -> bool {
-    // Knuth's multiplicative hash, because the numbers of similar messages are often equally spaced.
-    let spread = id.0.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
-    spread * (all as u64) < (about as u64) << 32
-}
-
-fn fraction(part: Span, whole: Span) -> f64 {
-    (part.as_us() as f64 / whole.as_us().max(1) as f64).min(1.0)
-}
-
-impl<'a> Stage<'a> {
-    /// Returns the messages to draw: those in flight, oldest first, and then those that have just been lost.
-    pub(super) fn flights(&self, interaction: &Interaction) -> Vec<Flight<'a>> {
-        let mut in_flight = self.world.in_flight();
-        let all = in_flight.len();
-        let are_specks = all > DETAILED_MAX;
-        in_flight
-            .retain(|(id, ..)| is_drawn(*id, all, MESSAGES_MAX) || interaction.selection == Selection::Message(*id));
-        // Held messages on the same link stand behind each other.
-        let mut held: SortedMap<(NodeId, NodeId), u32> = SortedMap::new();
-        let mut flights = Vec::with_capacity(in_flight.len());
-        for (id, status, envelope) in in_flight {
-            let Envelope { from, to, sent, .. } = envelope;
-            let Some(flight) = self.flight(Sent::of(id, envelope), are_specks) else { continue };
-            let part = match status {
-                MessageStatus::Travelling(due) => fraction(self.player.now().since(*sent), due.since(*sent)),
-                MessageStatus::Parked => 0.0,
-                MessageStatus::Held => {
-                    let before = held.entry(flight.link).or_default();
-                    *before += 1;
-                    0.62 * 0.6_f64.powi(i32::try_from(*before - 1).unwrap_or(i32::MAX))
-                }
-            };
-            // It is lost only when it arrives, and gets through if the link is healed before.
-            let limit = if self.world.is_cut(*from, *to) { self.obstacle(flight.link, flight.lane) } else { 1.0 };
-            flights.push(Flight { status: Some(status), part: part.min(limit), ..flight });
-        }
-        let now = self.player.now();
-        let recent = self.player.trace().iter().rev().take_while(|entry| now.since(entry.time) < LOSS_SHOWN);
-        let lost = recent.filter_map(|entry| match entry.what {
-            TraceEvent::Lost { id, from, to, ref message, why } => {
-                let flight = self.flight(Sent { id, from, to, message, at: entry.time }, are_specks)?;
-                Some(self.lost(flight, why, entry.time))
-            }
-            _ => None,
-        });
-        flights.extend(lost.take(LOSSES_MAX));
-        flights
-    }
-
-    /// Returns a message at the beginning of its lane. None if it, its sender or its receiver is hidden, and for a
-    /// server's message to itself, which would cover the server.
-    fn flight(&self, sent: Sent<'a>, is_speck: bool) -> Option<Flight<'a>> {
-        let Sent { id, from, to, message, .. } = sent;
-        let hidden = &self.direction.hidden;
-        let is_hidden = |name: &String| *name == message.kind() || *name == kind_of(message);
-        if from == to || hidden.iter().any(is_hidden) {
-            return None;
-        }
-        let course = self.course(from, to, if self.layout.has_dots() { 0.0 } else { ASIDE })?;
-        let followed = self.followed.filter(|followed| followed.step().is_some());
-        let (lane, emphasis) = match self.arrow_of(id) {
-            Some(arrow) if followed.and_then(Followed::step).is_some_and(|step| step.id == id) => {
-                (arrow, Emphasis::OnPath)
-            }
-            Some(arrow) if followed.is_some() => (arrow, Emphasis::Beside),
-            _ if self.followed.is_some_and(|followed| followed.path.has_caused(id)) => (course, Emphasis::Beside),
-            // Specks all look alike, and there are too many to ask about each.
-            _ if is_speck || self.news.is_routine(sent) => (course, Emphasis::Routine),
-            _ => (course, Emphasis::News),
-        };
-        Some(Flight { id, link: (from, to), message, status: None, lane, part: 0.0, bursts: false, emphasis })
-    }
-
-    /// Returns the fraction of a lane at which its link is cut.
-    pub(super) fn obstacle(&self, (from, to): (NodeId, NodeId), lane: Curve) -> f64 {
-        self.wall.meets(lane.chord()).unwrap_or(if from < to { CUT_AT } else { 1.0 - CUT_AT })
-    }
-
-    /// Places a message that was lost at an instant.
-    fn lost(&self, flight: Flight<'a>, why: Loss, at: Time) -> Flight<'a> {
-        let recent = self.player.trace().iter().rev().take(ENTRIES_MAX);
-        let covered = recent.into_iter().find_map(|entry| match entry.what {
-            TraceEvent::Sent { id, due, .. } if id == flight.id => {
-                Some(fraction(at.since(entry.time), due.since(entry.time)))
-            }
-            _ => None,
-        });
-        let end = if why == Loss::Cut {
-            self.obstacle(flight.link, flight.lane)
-        } else {
-            covered.filter(|part| *part > 0.0).unwrap_or(0.5)
-        };
-        let progress = match covered {
-            Some(covered) if covered > 0.0 => 1.0,
-            // The simulator loses it as it is sent. The reader should see where it was going.
-            _ => fraction(self.player.now().since(at), LOSS_SHOWN) / APPROACH,
-        };
-        Flight { part: end * progress.min(1.0), bursts: progress >= 1.0, ..flight }
-    }
-
-    /// Returns a short line behind each message, which shows its direction in a still picture.
-    pub(super) fn trails(&self, flights: &[Flight<'_>]) -> Vec<Element> {
+impl Stage<'_> {
+    /// Draws a short line behind each message, which shows its direction even in a still picture.
+    pub(super) fn draw_trails(&self, flights: &[MessageFlight<'_>]) -> Vec<Element> {
         if flights.len() > DETAILED_MAX {
             return Vec::new();
         }
-        let trail = |flight: &Flight<'_>| {
-            let behind = flight.lane.at((flight.part - 70.0 / flight.lane.chord().length().max(1.0)).max(0.0));
-            let class = format!("trail f-{}", self.hue_of_message(flight.message, flight.link.1));
-            line(&class, Segment { from: behind, to: flight.position() }).key(flight.id.0.to_string())
-        };
-        flights.iter().filter(|flight| flight.emphasis == Emphasis::News).map(trail).collect()
+        let mut trails = Vec::new();
+        for flight in flights.iter().filter(|flight| flight.emphasis == MessageEmphasis::Normal) {
+            let trail_fraction = TRAIL_LENGTH / flight.curve.chord().length().max(1.0);
+            let start = flight.curve.at((flight.progress - trail_fraction).max(0.0));
+            let class = format!("trail f-{}", self.hue_of_message(flight.message, flight.to));
+            trails.push(line(&class, Segment { from: start, to: flight.position() }).key(flight.id.0.to_string()));
+        }
+        trails
     }
 
-    /// Returns the messages. A token that would cover a text gets fewer words, and at last shrinks to a dot.
-    pub(super) fn messages(
+    /// Draws the messages. Each token avoids the areas in `taken`, and adds its own.
+    pub(super) fn draw_messages(
         &self,
-        flights: &[Flight<'_>],
+        flights: &[MessageFlight<'_>],
         interaction: &Interaction,
         taken: &mut Vec<Area>,
     ) -> Vec<Element> {
         if flights.len() <= DETAILED_MAX {
-            return flights.iter().map(|flight| self.message(flight, interaction, taken)).collect();
+            return flights.iter().map(|flight| self.draw_message(flight, interaction, taken)).collect();
         }
-        // A browser moves few large shapes much faster than many small ones.
-        let mut specks: SortedMap<&str, String> = SortedMap::new();
-        let mut elements = Vec::new();
+
+        // Merge all messages of one color into one path. Browsers update a few large shapes much faster than many
+        // small ones.
+        let mut specks_by_hue: SortedMap<&str, String> = SortedMap::new();
+        let mut selected = Vec::new();
         for flight in flights {
             if interaction.selection == Selection::Message(flight.id) {
-                elements.push(self.message(flight, interaction, taken));
+                selected.push(self.draw_message(flight, interaction, taken));
                 continue;
             }
-            let writer = self.news.write_in(flight.message, flight.link.1);
-            let hue = writer.map_or("rule", |(_, client)| self.hue_of(*client));
-            // A line of length 0 with round ends is a dot.
-            *specks.entry(hue).or_default() += &(step("M", flight.position()) + "h0");
+            let write = self.recent_writes.write_in(flight.message, flight.to);
+            let hue = write.map_or("rule", |(_, client)| self.hue_of(*client));
+            *specks_by_hue.entry(hue).or_default() += &path_dot(flight.position());
         }
-        let specks = specks.into_iter().map(|(hue, dots)| path(&format!("specks f-{hue}"), dots).key(hue));
-        specks.chain(elements).collect()
+        specks_by_hue
+            .into_iter()
+            .map(|(hue, dots)| path(&format!("specks f-{hue}"), dots).key(hue))
+            .chain(selected)
+            .collect()
     }
 
-    fn message(&self, flight: &Flight<'_>, interaction: &Interaction, taken: &mut Vec<Area>) -> Element {
-        let Flight { id, link: (from, to), message, status, emphasis, .. } = *flight;
-        let is_routine = emphasis == Emphasis::Routine;
-        let hue = match (emphasis, self.followed) {
-            (Emphasis::Routine, _) => "muted",
-            (Emphasis::OnPath | Emphasis::Beside, Some(followed)) => self.hue_of(followed.path.client),
+    fn draw_message(&self, flight: &MessageFlight<'_>, interaction: &Interaction, taken: &mut Vec<Area>) -> Element {
+        if flight.bursts {
+            return self.draw_burst(flight);
+        }
+
+        let class = self.message_class(flight, interaction);
+        let element = match self.choose_token(flight, taken) {
+            Some((token, at)) => {
+                taken.push(token.area_at(at));
+                group(class, at)
+                    .child(hit_rect(token.area_at(Point::ORIGIN), TOKEN_HIT_MARGIN, HIT_RADIUS))
+                    .child(token.draw(Point::ORIGIN))
+            }
+            None => group(class, flight.position()).children(draw_dot(flight, taken)),
+        };
+        let element = element.key(flight.id.0.to_string());
+
+        // A lost message can't be selected.
+        let Some(status) = flight.status else { return element };
+        let state = match status {
+            MessageStatus::Travelling(_) => "on its way",
+            MessageStatus::Held => "held",
+            MessageStatus::Parked => "waiting for the sender's disk",
+        };
+        let route = format!("{} from {} to {}", flight.message.kind(), self.name(flight.from), self.name(flight.to));
+        let label = format!("{}; {state}.", flight.message.label().after(&route));
+        let is_tab_stop = status == MessageStatus::Held;
+        button(element.with("data-message", flight.id.0.to_string()), is_tab_stop.into(), label)
+    }
+
+    fn draw_burst(&self, flight: &MessageFlight<'_>) -> Element {
+        let is_routine = flight.emphasis == MessageEmphasis::Routine;
+        let class = if is_routine { "lost routine" } else { "lost" };
+        let scale = if self.layout.has_dots() || is_routine { SMALL_BURST_SCALE } else { 1.0 };
+        let burst = path("", BURST_PATH).with("transform", format!("scale({})", number(scale)));
+        group(class, flight.position()).key(format!("lost{}", flight.id.0)).child(burst)
+    }
+
+    fn message_class(&self, flight: &MessageFlight<'_>, interaction: &Interaction) -> String {
+        let MessageFlight { id, from, to, message, .. } = *flight;
+        let state = match flight.status {
+            Some(MessageStatus::Travelling(_)) | None => "flying",
+            Some(MessageStatus::Held) => "held",
+            Some(MessageStatus::Parked) => "parked",
+        };
+        let emphasis = match flight.emphasis {
+            MessageEmphasis::Routine => " routine",
+            MessageEmphasis::Related => " beside",
+            MessageEmphasis::Normal if self.shows_step() => " beside",
+            MessageEmphasis::Normal | MessageEmphasis::CurrentStep => "",
+        };
+        let hue = match (flight.emphasis, self.followed) {
+            (MessageEmphasis::Routine, _) => MUTED_HUE,
+            (MessageEmphasis::CurrentStep | MessageEmphasis::Related, Some(followed)) => {
+                self.hue_of(followed.path.client)
+            }
             _ => self.hue_of_message(message, to),
         };
-        if flight.bursts {
-            let class = if is_routine { "lost routine" } else { "lost" };
-            let size = if self.layout.has_dots() || is_routine { 0.55 } else { 1.0 };
-            let burst = path("", BURST).with("transform", format!("scale({})", number(size)));
-            return group(class, flight.position()).key(format!("lost{}", id.0)).child(burst);
-        }
-        let is_picked = interaction.selection == Selection::Message(id);
-        let is_lit = matches!(&interaction.lit, Highlight::Messages(pattern) if pattern.matches(from, to, message));
-        let (state, words) = match status {
-            Some(MessageStatus::Travelling(_)) | None => ("flying", "on its way"),
-            Some(MessageStatus::Held) => ("held", "held"),
-            Some(MessageStatus::Parked) => ("parked", "waiting for the sender's disk"),
+        let picked = if interaction.selection == Selection::Message(id) { " picked" } else { "" };
+        let lit = match &interaction.lit {
+            Highlight::Messages(pattern) if pattern.matches(from, to, message) => " lit",
+            _ => "",
         };
-        let is_beside = emphasis == Emphasis::Beside || (emphasis == Emphasis::News && self.is_on_path());
-        let extras = [(is_routine, " routine"), (is_beside, " beside"), (is_picked, " picked"), (is_lit, " lit")];
-        let extras: String = extras.into_iter().filter(|(is_so, _)| *is_so).map(|(_, class)| class).collect();
-        let has_words = emphasis == Emphasis::News && !is_beside && !self.layout.has_dots() && state != "parked";
-        let mut tokens = if has_words { self.tokens_of_message(message, to) } else { Vec::new() };
-        let copies_write = message.as_request().is_none() && self.news.write_in(message, to).is_some();
-        if copies_write && self.layout.whole.width() < PHONE_WIDTH_MAX {
-            // Longer words would cover most of a link, which the reader could then hardly tap.
-            tokens = tokens.pop().into_iter().collect();
-        }
-        let placed = tokens.into_iter().find_map(|token| Some((self.room_for(&token, flight, taken)?, token)));
-        let (at, parts) = match placed {
-            Some((at, token)) => {
-                taken.push(token.area_at(at));
-                (
-                    at,
-                    vec![
-                        rect("reach", token.area_at(Point::default()).shrunk(-8.0), 16.0),
-                        token.draw(Point::default()),
-                    ],
-                )
-            }
-            None if is_routine && taken.iter().any(|text| text.overlaps(Area::around(flight.position(), 6.0, 6.0))) => {
-                (flight.position(), Vec::new())
-            }
-            None if is_routine => (flight.position(), vec![circle("body", 3.0)]),
-            None => {
-                let radius = if emphasis == Emphasis::OnPath { 8.0 } else { 5.0 };
-                (flight.position(), vec![circle("reach", 16.0), circle("body", radius)])
-            }
-        };
-        let element = group(format!("message {state}{extras} f-{hue}"), at).key(id.0.to_string()).children(parts);
-        if status.is_none() {
-            return element;
-        }
-        let route = format!("{} from {} to {}", message.kind(), self.name(from), self.name(to));
-        let label = format!("{}; {words}.", message.label().after(&route));
-        button(element.with("data-message", id.0.to_string()), state == "held", label)
+        format!("message {state}{emphasis}{picked}{lit} f-{hue}")
     }
 
-    /// Returns where a token can be drawn: on a lane that is shortened by its size, so that it doesn't cover the nodes.
-    /// None if it would cover a text there.
-    fn room_for(&self, token: &Token, flight: &Flight<'_>, taken: &[Area]) -> Option<Point> {
-        let size = token.area_at(Point::default());
-        let direction = flight.lane.chord().direction();
-        let extent = (size.width() * direction.x.abs() + size.height() * direction.y.abs()) / 2.0;
-        let inset = (extent / flight.lane.chord().length().max(1.0)).min(0.42);
-        let at = flight.lane.at(inset + flight.part * (1.0 - 2.0 * inset));
-        let at = self.layout.whole.keep_inside(at, size.width(), size.height());
-        // Messages in opposite directions pass each other.
-        let sidesteps = [0.0, 8.0, 16.0, 26.0, -22.0].map(|aside| at + direction.turned() * aside);
-        let is_inside = |at: &Point| self.layout.whole.keep_inside(*at, size.width(), size.height()) == *at;
-        let is_free = |at: &Point| !taken.iter().any(|other| other.overlaps(token.area_at(*at)));
-        sidesteps.into_iter().filter(is_inside).find(is_free)
+    /// Returns the most detailed token that there is room for, and its position. Returns None to draw a dot instead.
+    fn choose_token(&self, flight: &MessageFlight<'_>, taken: &[Area]) -> Option<(StageToken, Point)> {
+        let stands_out = flight.emphasis == MessageEmphasis::Normal && !self.shows_step();
+        if !stands_out || self.layout.has_dots() || flight.status == Some(MessageStatus::Parked) {
+            return None;
+        }
+
+        let MessageFlight { message, to, .. } = *flight;
+        let mut tokens = self.tokens_of_message(message, to);
+        let replicates_write = message.as_request().is_none() && self.recent_writes.write_in(message, to).is_some();
+        if replicates_write && self.layout.whole.width() < PHONE_WIDTH_MAX {
+            // A longer token would cover most of the link, and make the link hard to tap.
+            let shortest = tokens.pop()?;
+            tokens = vec![shortest];
+        }
+        tokens.into_iter().find_map(|token| self.free_position(&token, flight, taken).map(|at| (token, at)))
+    }
+
+    /// Looks for a position near the message at which a token overlaps none of the areas in `taken`.
+    fn free_position(&self, token: &StageToken, flight: &MessageFlight<'_>, taken: &[Area]) -> Option<Point> {
+        let size = token.area_at(Point::ORIGIN);
+        let keep_on_stage = |at: Point| self.layout.whole.keep_inside(at, size.width(), size.height());
+        let chord = flight.curve.chord();
+        let direction = chord.direction();
+
+        // Skip half of the token's length at each end of the curve, so that it doesn't cover the sender or receiver.
+        let half_length = (size.width() * direction.x.abs() + size.height() * direction.y.abs()) / 2.0;
+        let inset = (half_length / chord.length().max(1.0)).min(TOKEN_INSET_MAX);
+        let ideal = keep_on_stage(flight.curve.at(inset + flight.progress * (1.0 - 2.0 * inset)));
+
+        SIDESTEPS
+            .into_iter()
+            .map(|sidestep| ideal + direction.turned() * sidestep)
+            .filter(|at| keep_on_stage(*at) == *at)
+            .find(|at| !taken.iter().any(|area| area.overlaps(token.area_at(*at))))
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_sample_has_messages_of_all_ages_and_is_stable() {
-        let drawn = |all: usize| -> Vec<u64> { (0..10_000).filter(|id| is_drawn(Sequence(*id), all, 100)).collect() };
-        let some = drawn(10_000);
-        assert!(some.len().abs_diff(100) <= 10, "{}", some.len());
-        let of_age = |tenth: u64| some.iter().filter(|id| **id / 1_000 == tenth).count();
-        assert!((0..10).all(|tenth| of_age(tenth).abs_diff(10) <= 5), "{some:?}");
-        let later = drawn(10_100);
-        assert!(later.iter().all(|id| some.contains(id)) && some.len() - later.len() <= 4, "{}", later.len());
-        assert_eq!(drawn(100).len(), 10_000, "few are all drawn");
+/// Draws a message as a dot at the origin. A routine message disappears while it passes over a text.
+fn draw_dot(flight: &MessageFlight<'_>, taken: &[Area]) -> Vec<Element> {
+    match flight.emphasis {
+        MessageEmphasis::Routine => {
+            let dot = Area::around(flight.position(), 2.0 * ROUTINE_RADIUS, 2.0 * ROUTINE_RADIUS);
+            let covers_text = taken.iter().any(|area| area.overlaps(dot));
+            if covers_text { Vec::new() } else { vec![circle("body", ROUTINE_RADIUS)] }
+        }
+        MessageEmphasis::Related | MessageEmphasis::Normal => vec![hit_circle(HIT_RADIUS), circle("body", DOT_RADIUS)],
+        MessageEmphasis::CurrentStep => vec![hit_circle(HIT_RADIUS), circle("body", CURRENT_STEP_RADIUS)],
     }
 }

@@ -1,39 +1,55 @@
-//! The stage: people with their buttons, servers with their values, messages on their way, and the wall of a partition.
+//! The stage: the main picture of a run, with its servers, its clients (drawn as people), and their messages.
 //!
-//! If the player follows a request, the stage also has its `path` and its `latency`.
+//! [`Stage::new`] lays out the current moment of a [`Player`], and [`Stage::draw`] turns it into SVG layers:
 //!
-//! It knows no protocol. It draws what [`ServerStatus`](kvs_process::status::ServerStatus), the values of servers and
-//! the labels of messages say. Parts that take clicks have one of the attributes `data-node`, `data-menu`,
-//! `data-clock`, `data-link`, `data-wall`, `data-button` and `data-message`.
+//! - `layout` decides where the nodes stand, and `boxes` frames the shards.
+//! - `servers` and `people` draw the nodes.
+//! - `links` connects the nodes, and `wall` separates the sides of a partition.
+//! - `flights` places the messages, `labels` words them, and `messages` draws them.
+//! - `path` and `latency` explain a request that the reader follows step by step.
+//! - `quorums` and `anomaly` add optional overlays.
+//!
+//! The stage works for any protocol. It draws what it finds in each server's
+//! [`ServerStatus`](kvs_process::status::ServerStatus) and values, and in the labels of messages.
+//!
+//! The caller handles events. Each clickable [`StagePart`] is marked with one of the attributes `data-node`,
+//! `data-menu`, `data-clock`, `data-link`, `data-wall`, `data-button` and `data-message`.
 
+mod annotations;
+mod anomaly;
+mod boxes;
 mod card;
-mod direction;
+mod description;
+mod flights;
+mod handles;
 mod labels;
 mod latency;
 mod layout;
 mod links;
 mod messages;
+mod node;
+mod options;
 mod part;
 mod path;
 mod people;
 mod quorums;
 mod servers;
 mod shapes;
-mod spotlight;
+mod speech;
+mod stroke;
 mod tokens;
+mod values;
 mod wall;
-mod words;
 
-pub use direction::{RequestButton, StageOptions};
+pub use anomaly::AnomalyHighlight;
+pub use flights::MESSAGES_MAX;
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
-use kvs_sim::path::PathStep;
 use kvs_sim::world::World;
-use layout::Layout;
-pub use messages::MESSAGES_MAX;
+use layout::{SeatRequest, StageLayout};
+pub use options::{RequestButton, StageOptions};
 pub use part::StagePart;
-pub use people::has_siblings;
-pub use spotlight::AnomalyHighlight;
+pub use speech::has_siblings;
 use wall::Wall;
 
 use crate::Selection;
@@ -43,104 +59,112 @@ use crate::markup::{Element, element, number};
 use crate::player::statements::Highlight;
 use crate::player::{Followed, News, Player};
 
-/// The styles of exported pictures, with plain colors. `tests/scripts/styles.test.mjs` generates them.
+/// The style sheets for exported pictures, without CSS variables. `tests/scripts/styles.test.mjs` generates them.
 pub const STYLES: [&str; 2] =
     [include_str!("../../styles/plain/stage.css"), include_str!("../../styles/plain/figures.css")];
 /// The stage is never drawn smaller than this in either direction, in pixels.
 const SIZE_MIN: f64 = 240.0;
+/// The nominal radius of a message, in pixels.
+const MESSAGE_RADIUS: f64 = 12.0;
 
 /// What the reader is doing with the stage.
 #[derive(Clone, Debug, Default)]
 pub struct Interaction {
     /// The part that the reader has selected.
     pub selection: Selection,
-    /// The part that a text highlights.
+    /// The part to highlight because the accompanying text refers to it.
     pub lit: Highlight,
-    /// The node that Tab moves to; the first one if there is none.
+    /// The node that the Tab key stops at. Defaults to the first server.
     pub node_stop: Option<NodeId>,
-    /// The link that Tab moves to; the first one if there is none.
+    /// The link that the Tab key stops at. Defaults to the first link.
     pub link_stop: Option<(NodeId, NodeId)>,
-    /// Whether a click on a server selects it, and doesn't crash it.
+    /// Whether a click on a server selects it instead of crashing it.
     pub inspects: bool,
-    /// The partition that the reader is drawing.
+    /// The line that the reader is dragging to create a partition.
     pub stroke: Option<Segment>,
     /// The explanation of an anomaly. Everything else is dimmed.
     pub spotlight: Option<AnomalyHighlight>,
 }
 
-/// The present of a run, laid out in a rectangle.
+/// The current moment of a run, laid out in a rectangle.
 pub struct Stage<'a> {
     player: &'a Player,
     world: &'a World,
     config: &'a ClusterConfig,
-    direction: &'a StageOptions,
-    news: News<'a>,
-    layout: Layout,
+    options: &'a StageOptions,
+    recent_writes: News<'a>,
+    layout: StageLayout,
     /// The servers that are shown.
     servers: Vec<NodeId>,
     wall: Wall,
+    /// The request that the reader follows step by step, if any.
     followed: Option<Followed<'a>>,
-    /// The arrow of each step of that request.
+    /// The arrow for each step of the followed request. None for a step that has no arrow.
     arrows: Vec<Option<Curve>>,
 }
 
 impl<'a> Stage<'a> {
-    /// Lays out the present of a player in a width and height, in pixels.
-    pub fn new(player: &'a Player, direction: &'a StageOptions, width: f64, height: f64) -> Self {
-        let (config, world) = (player.config(), player.world());
-        let hidden: Vec<NodeId> = direction.hidden.iter().filter_map(|name| player.names().node(name)).collect();
+    /// Lays out the player's current moment in an area of `width` by `height` pixels.
+    pub fn new(player: &'a Player, options: &'a StageOptions, width: f64, height: f64) -> Self {
+        let config = player.config();
+        let world = player.world();
+        let hidden: Vec<NodeId> = options.hidden.iter().filter_map(|name| player.names().node(name)).collect();
         let servers: Vec<NodeId> = config.server_ids().filter(|server| !hidden.contains(server)).collect();
-        let clients = config.client_ids().filter(|client| !hidden.contains(client));
-        let people: Vec<_> = clients.map(|client| (client, direction.buttons_of(client).count())).collect();
-        let bottom = height.max(SIZE_MIN) - if direction.shows_quorums { quorums::LABELS } else { 0.0 };
-        let top = card::headroom(world, direction, &servers);
-        let mut layout = Layout::new(
-            config,
-            direction,
-            &servers,
-            &people,
-            Area { left: 0.0, top, right: width.max(SIZE_MIN), bottom },
-        );
-        layout.whole = Area { top: 0.0, bottom: height.max(SIZE_MIN), ..layout.whole };
+        let people: Vec<SeatRequest> = config
+            .client_ids()
+            .filter(|client| !hidden.contains(client))
+            .map(|client| SeatRequest { client, button_count: options.buttons_of(client).count() })
+            .collect();
+
+        // Nodes stay clear of the servers' cards at the top and of the quorum labels at the bottom. Everything else
+        // may use the whole stage.
+        let whole = Area::from_corner(Point::ORIGIN, width.max(SIZE_MIN), height.max(SIZE_MIN));
+        let mut node_area = Area { top: card::headroom(world, options, &servers), ..whole };
+        if options.shows_quorums {
+            node_area.bottom -= quorums::LABELS_HEIGHT;
+        }
+        let mut layout = StageLayout::new(config, options, &servers, &people, node_area);
+        layout.whole = whole;
+
         let wall = Wall::new(world, &layout, &servers);
         let followed = player.followed();
         let arrows = followed.map(|followed| path::lay_out(followed.path, &layout, &servers)).unwrap_or_default();
-        Self { player, world, config, direction, news: News::new(player), layout, servers, wall, followed, arrows }
+        let recent_writes = News::new(player);
+        Self { player, world, config, options, recent_writes, layout, servers, wall, followed, arrows }
     }
 
-    /// Returns its height in pixels.
+    /// Returns the height of the stage in pixels.
     pub fn height(&self) -> f64 {
         self.layout.whole.height()
     }
 
-    /// Returns the `svg` element.
+    /// Draws the stage as an `svg` element.
     pub fn draw(&self, interaction: &Interaction) -> Element {
-        // Servers and people note the room of their texts, which messages then keep clear of.
+        // Parts with a fixed position go first, and record the areas of their texts in `taken`.
         let mut taken = Vec::new();
-        let (quorums, wall) = (self.quorums(&mut taken), self.wall(interaction));
-        let mut nodes = self.servers(interaction, &mut taken);
-        nodes.extend(self.people(interaction, &mut taken));
-        let boxes = self.boxes(&mut taken);
+        let quorums = self.draw_quorums(&mut taken);
+        let mut nodes = self.draw_servers(interaction, &mut taken);
+        nodes.extend(self.draw_people(interaction, &mut taken));
+        let boxes = self.draw_boxes(&mut taken);
         if self.followed.is_some() {
             taken.extend(self.layout.seats.iter().flat_map(|seat| &seat.buttons));
         }
-        let bar = self.latency_bar(&mut taken);
-        let path_labels = self.path_labels(&mut taken);
-        let flights = self.flights(interaction);
-        let legs = self.legs(interaction);
+        let latency_bar = self.draw_latency_bar(&mut taken);
+
+        // Labels and messages then look for room between those texts.
+        let path_labels = self.draw_path_labels(&mut taken);
+        let flights = self.flights(interaction.selection);
+        let messages = self.draw_messages(&flights, interaction, &mut taken);
+
+        let anomaly_arrows = self.draw_anomaly(interaction);
         let mut class = String::from("cluster");
-        if !legs.is_empty() {
+        if !anomaly_arrows.is_empty() {
             class.push_str(" spotlit");
         }
-        if self.direction.is_locked {
+        if self.options.is_locked {
             class.push_str(" locked");
         }
-        let layer =
-            |name: &'static str, parts: Vec<Element>| element("g").key(name).with("class", name).children(parts);
-        let request_layer = |name: &'static str, parts: Vec<Element>| {
-            let hue = self.hue_of(self.followed?.path.client);
-            Some(element("g").key(name).with("class", format!("request {name} f-{hue}")).children(parts))
-        };
+
         let whole = self.layout.whole;
         element("svg")
             .with("class", class)
@@ -149,43 +173,45 @@ impl<'a> Stage<'a> {
             .with("aria-label", "The cluster")
             .child(layer("shards", boxes))
             .child(layer("quorums", quorums))
-            .child(with_arrow_keys(layer("links", self.links(interaction)), "Links"))
-            .child(layer("walls", wall))
-            .child(layer("trails", self.trails(&flights)))
-            .children(request_layer("aside", self.side_arrows()))
+            .child(with_arrow_keys(layer("links", self.draw_links(interaction)), "Links"))
+            .child(layer("walls", self.draw_wall(interaction)))
+            .child(layer("trails", self.draw_trails(&flights)))
+            .children(self.request_layer("aside", self.draw_side_arrows()))
             .child(with_arrow_keys(layer("nodes", nodes), "Servers and clients"))
-            .child(layer("clocks", self.clocks()))
-            .child(layer("actions", self.buttons()))
-            .children(request_layer("arrows", self.path_arrows()))
-            .child(layer("messages", self.messages(&flights, interaction, &mut taken)))
-            .children(request_layer("labels", path_labels))
-            .children(request_layer("latency", bar))
-            .child(layer("legs", legs))
+            .child(layer("clocks", self.draw_clocks()))
+            .child(layer("actions", self.draw_buttons()))
+            .children(self.request_layer("arrows", self.draw_path_arrows()))
+            .child(layer("messages", messages))
+            .children(self.request_layer("labels", path_labels))
+            .children(self.request_layer("latency", latency_bar))
+            .child(layer("legs", anomaly_arrows))
     }
 
-    /// Draws the stage with the path of its request, and without the messages that happen to be on their way.
+    /// Draws the stage with the path of the followed request, but without the messages that happen to be in flight.
     pub fn draw_path(&self) -> Element {
         let mut picture = self.draw(&Interaction::default());
         picture.children.retain(|layer| !["messages", "trails"].contains(&layer.key.as_str()));
         picture
     }
 
-    /// Returns the few words that the message of each step has, if a request is followed.
+    /// Returns a short label for each step of the followed request, such as `put x=1`. Empty if no request is followed.
     pub fn words_of_steps(&self) -> Vec<String> {
-        let words_of = |step: &PathStep| {
-            let tokens = self.tokens_of_message(&step.message, step.to);
-            tokens.into_iter().next().map(|token| token.words).unwrap_or_default()
-        };
-        self.followed.iter().flat_map(|followed| &followed.path.steps).map(words_of).collect()
+        let Some(followed) = self.followed else { return Vec::new() };
+        followed
+            .path
+            .steps
+            .iter()
+            .map(|step| self.step_token(step).map(|token| token.words).unwrap_or_default())
+            .collect()
     }
 
-    /// Returns the center of a selected node or message, and how far it extends from there. None if it isn't drawn.
+    /// Returns the center and the radius of the selected node or message, or None if it isn't drawn.
     pub fn place_of(&self, selection: Selection) -> Option<(Point, f64)> {
         match selection {
-            Selection::Node(node) => Some((self.layout.position_of(node)?, self.layout.rim(node))),
+            Selection::Node(node) => Some((self.layout.position_of(node)?, self.layout.radius_of(node))),
             Selection::Message(id) => {
-                let flights = self.flights(&Interaction { selection, ..Interaction::default() });
-                Some((flights.iter().find(|flight| flight.id == id)?.position(), 12.0))
+                let flight = self.flights(selection).into_iter().find(|flight| flight.id == id)?;
+                Some((flight.position(), MESSAGE_RADIUS))
             }
             Selection::Link(..) | Selection::Nothing => None,
         }
@@ -195,17 +221,15 @@ impl<'a> Stage<'a> {
         self.player.names().name(node)
     }
 
-    /// Returns the way from one node to another, from rim to rim and `aside` pixels to the right of their link. None if
-    /// one of them is hidden.
-    fn lane(&self, from: NodeId, to: NodeId, aside: f64) -> Option<Segment> {
-        let (start, end) = (self.layout.position_of(from)?, self.layout.position_of(to)?);
-        let direction = start.direction_to(end);
-        let (shift, most) = (direction.turned() * aside, start.distance(end) / 2.0);
-        Some(Segment {
-            from: start + shift + direction * self.layout.rim(from).min(most),
-            to: end + shift - direction * self.layout.rim(to).min(most),
-        })
+    /// Returns a layer in the color of the followed request's client, or None if no request is followed.
+    fn request_layer(&self, name: &'static str, children: Vec<Element>) -> Option<Element> {
+        let hue = self.hue_of(self.followed?.path.client);
+        Some(element("g").key(name).with("class", format!("request {name} f-{hue}")).children(children))
     }
+}
+
+fn layer(name: &'static str, children: Vec<Element>) -> Element {
+    element("g").key(name).with("class", name).children(children)
 }
 
 /// Tells screen readers how to reach all parts of a layer, because Tab stops at only one of them.
@@ -214,15 +238,16 @@ fn with_arrow_keys(layer: Element, parts: &str) -> Element {
 }
 
 /// Returns the stage as SVG text without styles.
-pub fn to_bare_svg(player: &Player, direction: &StageOptions, width: f64, height: f64) -> String {
+pub fn to_bare_svg(player: &Player, options: &StageOptions, width: f64, height: f64) -> String {
     let mut text = String::new();
-    let stage = Stage::new(player, direction, width, height).draw(&Interaction::default());
+    let stage = Stage::new(player, options, width, height).draw(&Interaction::default());
     stage.with("xmlns", "http://www.w3.org/2000/svg").print(&mut text);
     text
 }
 
 /// Returns the stage as an SVG file with its styles.
-pub fn to_svg(player: &Player, direction: &StageOptions, width: f64, height: f64) -> String {
+pub fn to_svg(player: &Player, options: &StageOptions, width: f64, height: f64) -> String {
+    // The first `>` ends the opening `svg` tag, so the styles become its first child.
     let styles = format!("><style><![CDATA[{}]]></style>", STYLES.concat());
-    to_bare_svg(player, direction, width, height).replacen('>', &styles, 1)
+    to_bare_svg(player, options, width, height).replacen('>', &styles, 1)
 }

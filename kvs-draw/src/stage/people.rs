@@ -1,195 +1,194 @@
-//! Draws clients as people: a colored figure, a bubble with the last reply, and buttons.
+//! Draws clients as people: an icon in the client's color, a name, a speech bubble, and buttons that send requests.
+//!
+//! The layout gives each person a [`Seat`], and [`speech`](super::speech) decides what the bubble says. All lengths are
+//! in pixels.
 
-use kvs_process::client::ClientNode;
-use kvs_process::model::{KVSOperation, KVSResponse, Outcome, Value};
+use std::ops::RangeInclusive;
+
+use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
-use kvs_sim::Operation;
-use kvs_sim::check::AnomalyKind;
 
 use super::layout::Seat;
-use super::servers::{Parts, SMALL};
-use super::shapes::{button, circle, group, path, rect, room_in, size_for, step, text, width_of};
+use super::node::{NOTE_OFFSET, NOTE_SIZE, NodeDrawing};
+use super::shapes::{
+    FONT_SIZE_MIN, TabStop, button, ems_in, fitting_size, group, hit_circle, hit_rect, line_height, path, path_command,
+    rect, text, text_width,
+};
+use super::speech::Speech;
 use super::{Interaction, Stage};
 use crate::geometry::{Area, Point, point};
 use crate::markup::{Element, element};
-use crate::player::is_of_crowd;
 use crate::text::{shortened, wrapped};
 
 /// A head and shoulders, 40 pixels wide and 46 high.
-const FIGURE: &str = "M0-24a11 11 0 1 0 .01 0ZM-20 22a20 21 0 0 1 40 0Z";
-/// How many of the latest operations are searched for a person's last one.
-const OPERATIONS_MAX: usize = 5_000;
-/// A person with less width than this has no bubble, and the name is below the figure.
-const WIDTH_MIN: f64 = 84.0;
-/// A text of this many times a person's width fits into the two lines of a bubble.
-const TWO_LINES: f64 = 1.2;
+const ICON_PATH: &str = "M0-24a11 11 0 1 0 .01 0ZM-20 22a20 21 0 0 1 40 0Z";
+/// The y coordinate just above the head of a full-size icon.
+const ICON_TOP: f64 = -27.0;
+const SMALL_ICON_SCALE: f64 = 0.68;
+/// The width that is reserved for an icon beside the name.
+const ICON_ROOM: f64 = 34.0;
+const HIT_RADIUS: f64 = 30.0;
+const NAME_SIZES: RangeInclusive<f64> = FONT_SIZE_MIN..=14.0;
+const MARGIN: f64 = 2.0;
+/// A narrower seat has no room for a speech bubble, or for the name beside the icon.
+const FULL_SEAT_WIDTH_MIN: f64 = 84.0;
+
+const BUTTON_TEXT_SIZES: RangeInclusive<f64> = 10.5..=14.0;
+/// A button's font shrinks to keep this much space on each side of the text.
+const BUTTON_PADDING: f64 = 5.0;
+/// A button's text is shortened if even the smallest font leaves less space than this.
+const BUTTON_PADDING_MIN: f64 = 3.0;
+const BUTTON_CORNER_RADIUS: f64 = 8.0;
+/// How far the clickable area extends beyond a button.
+const BUTTON_HIT_MARGIN: f64 = 3.5;
+
+/// The font sizes for a bubble whose text fits on one line. Longer texts use [`NOTE_SIZE`], and may wrap.
+const ONE_LINE_SIZES: RangeInclusive<f64> = 13.0..=14.0;
+const BUBBLE_PADDING: Point = point(8.0, 5.5);
+/// A bubble's text wraps if it leaves less space than this on each side.
+const BUBBLE_PADDING_MIN: f64 = 7.5;
+const BUBBLE_TEXT_WIDTH_MIN: f64 = 28.0;
+const BUBBLE_CORNER_RADIUS: f64 = 9.0;
+const TAIL_HEIGHT: f64 = 7.0;
+/// The upper corners of a bubble's tail, relative to its tip. They reach into the bubble to cover its border.
+const TAIL_LEFT: Point = point(-6.0, -7.7);
+const TAIL_RIGHT: Point = point(6.0, -7.7);
+
+/// Where a person's icon and name go, relative to the center of the seat.
+struct PersonLayout {
+    icon_at: Point,
+    icon_scale: f64,
+    name_at: Point,
+}
+
+impl PersonLayout {
+    fn new(seat: &Seat, name_width: f64) -> Self {
+        if !seat.is_below_servers {
+            // A full-size icon above the name.
+            Self { icon_at: Point::ORIGIN, icon_scale: 1.0, name_at: point(0.0, 35.0) }
+        } else if is_narrow(seat) {
+            // A small icon above the name.
+            Self { icon_at: point(0.0, -18.0), icon_scale: SMALL_ICON_SCALE, name_at: point(0.0, 7.0) }
+        } else {
+            // A small icon to the left of the name.
+            let icon_at = point(-name_width / 2.0 - MARGIN, 0.0);
+            Self { icon_at, icon_scale: SMALL_ICON_SCALE, name_at: point(16.0, 7.0) }
+        }
+    }
+}
 
 impl Stage<'_> {
-    pub(super) fn people(&self, interaction: &Interaction, taken: &mut Vec<Area>) -> Vec<Element> {
-        self.layout.seats.iter().map(|seat| self.person(seat, interaction, taken)).collect()
+    /// Draws all visible people, and adds the areas of their texts to `taken`, so that messages don't cover them.
+    pub(super) fn draw_people(&self, interaction: &Interaction, taken: &mut Vec<Area>) -> Vec<Element> {
+        self.layout.seats.iter().map(|seat| self.draw_person(seat, interaction, taken)).collect()
     }
 
-    fn person(&self, seat: &Seat, interaction: &Interaction, taken: &mut Vec<Area>) -> Element {
-        let (name, is_tight) = (self.name(seat.client), seat.width < WIDTH_MIN);
-        let size = size_for(name, seat.width - if is_tight { 2.0 } else { 34.0 }, (9.5, 14.0));
-        // The figure's position and scale, and the name's position.
-        let (figure, scale, label) = match (seat.is_small, is_tight) {
-            (false, _) => (point(0.0, 0.0), 1.0, point(0.0, 35.0)),
-            (true, false) => (point(-width_of(name, size) / 2.0 - 2.0, 0.0), 0.68, point(16.0, 7.0)),
-            (true, true) => (point(0.0, -18.0), 0.68, point(0.0, 7.0)),
-        };
-        let body = path("body", FIGURE).with("transform", format!("scale({scale})"));
-        let elements = vec![circle("reach", 30.0), group("", figure).child(body)];
-        let mut parts = Parts { origin: seat.at, taken, elements };
-        parts.text("name", label, size, name);
-        let told = self.told(seat);
-        let mut top = -27.0 * scale;
-        if let Some((tone, words)) = &told
-            && !is_tight
-            && !self.has_old_news(seat.client)
+    fn draw_person(&self, seat: &Seat, interaction: &Interaction, taken: &mut Vec<Area>) -> Element {
+        let name = self.name(seat.client);
+        let reserved_width = if is_narrow(seat) { MARGIN } else { ICON_ROOM };
+        let name_size = fitting_size(name, seat.width - reserved_width, NAME_SIZES);
+        let PersonLayout { icon_at, icon_scale, name_at } = PersonLayout::new(seat, text_width(name, name_size));
+
+        let icon = path("body", ICON_PATH).with("transform", format!("scale({icon_scale})"));
+        let elements = vec![hit_circle(HIT_RADIUS), group("", icon_at).child(icon)];
+        let mut drawing = NodeDrawing { origin: seat.at, taken, elements };
+        drawing.add_text("name", name_at, name_size, name);
+
+        // Stack the speech bubble and the author's note above the head.
+        let speech = self.speech(seat);
+        let mut top = ICON_TOP * icon_scale;
+        if let Some(speech) = &speech
+            && !is_narrow(seat)
+            && !self.has_outdated_reply(seat.client)
         {
-            top = bubble(&mut parts, point(figure.x, top), seat.width - 4.0, tone, words);
+            top = draw_bubble(speech, point(icon_at.x, top), seat.width - 2.0 * MARGIN, &mut drawing);
         }
-        if let Some(note) = self.direction.note_at(seat.client) {
-            let above = self.layout.whole.keep_inside(seat.at + point(0.0, top - 10.0), width_of(note, SMALL), SMALL);
-            parts.text("remark", above - seat.at, SMALL, note);
+        if let Some(note) = self.options.note_at(seat.client) {
+            let above = seat.at + point(0.0, top - NOTE_OFFSET);
+            let at = self.layout.whole.keep_inside(above, text_width(note, NOTE_SIZE), NOTE_SIZE);
+            drawing.add_text("remark", at - seat.at, NOTE_SIZE, note);
         }
-        let told = told.map_or_else(|| "No request yet".into(), |(_, words)| words);
-        let node = self.node(seat.client, seat.at, &format!("person f-{}", self.hue_of(seat.client)), interaction);
-        let label = format!("{name}, client. {told}. Press Enter for other requests.");
-        button(node, self.is_node_stop(seat.client, interaction), label).children(parts.elements)
+
+        let words = speech.as_ref().map_or("No request yet", |speech| &speech.words);
+        let label = format!("{name}, client. {words}. Press Enter for other requests.");
+        let class = format!("person f-{}", self.hue_of(seat.client));
+        self.node_button(seat.client, seat.at, &class, label, interaction).children(drawing.elements)
     }
 
-    /// Whether a person's latest request had ended before the one that is followed began. Its reply would distract.
-    fn has_old_news(&self, client: NodeId) -> bool {
+    /// Whether the reader is following a request that began after this client's last reply. The old reply would only
+    /// distract from that request.
+    fn has_outdated_reply(&self, client: NodeId) -> bool {
         let Some(followed) = self.followed else { return false };
         let ended = self.player.last_operation_of(client).and_then(|operation| operation.ended.as_ref());
         ended.is_some_and(|ended| ended.at <= followed.path.called)
     }
 
-    /// Returns the tone and the words for a person's latest request.
-    fn told(&self, seat: &Seat) -> Option<(&'static str, String)> {
-        let (client, now) = (seat.client, self.player.now());
-        let latest = self.player.history().numbered().rev().take(OPERATIONS_MAX);
-        let mut own = latest.filter(|(_, it)| it.client() == client && it.called <= now && !is_of_crowd(it.id));
-        let (number, operation) = own.next()?;
-        let request = match operation.op() {
-            KVSOperation::Put(key, value) | KVSOperation::PutIf(key, value, _) => format!("{key}={value}"),
-            other => self.request_words(other),
-        };
-        let Some(ended) = operation.ended.as_ref().filter(|ended| ended.at <= now) else {
-            return Some(("waits", format!("{request} waits…")));
-        };
-        let anomaly = self.player.anomaly().filter(|anomaly| anomaly.subject == number);
-        let is_in_transaction = self.world.node(client).as_client().is_some_and(ClientNode::has_begun);
-        let (tone, words) = match &ended.outcome {
-            Outcome::Ok(response) if response.refusal().is_some() => ("", format!("{request} is refused")),
-            Outcome::Ok(_) if is_in_transaction && !operation.op().puts().is_empty() => {
-                ("", format!("{request}, not committed"))
-            }
-            Outcome::Ok(KVSResponse::GetAt(found)) if let Some(key) = operation.op().key() => {
-                ("", format!("{key} is {}{}", found.value, self.version_words(found.version)))
-            }
-            Outcome::Ok(response) if response.is_confirmation() && operation.op().puts().len() == 1 => {
-                ("good", format!("{request} is saved ✓"))
-            }
-            Outcome::Ok(response) if response.is_confirmation() => ("good", format!("{request} ✓")),
-            // Whether a value is new or stale shows only beside the one that the person has read before.
-            Outcome::Ok(_)
-                if let Some((_, previous)) = own.next()
-                    && let Some(words) = change(previous, operation)
-                    && width_of(&words, SMALL) < TWO_LINES * seat.width =>
-            {
-                ("", words)
-            }
-            Outcome::Ok(response) => ("", answer(operation, response)),
-            Outcome::Maybe | Outcome::MaybeClosed => ("", format!("{request} may be saved, or not")),
-            Outcome::Unavailable => ("", format!("{request}: no reply")),
-        };
-        Some(match anomaly.map(|anomaly| anomaly.kind) {
-            Some(AnomalyKind::LostWrite) => ("bad", format!("{request} was saved, and is lost")),
-            // No single copy returns siblings, but a store that keeps them does so on purpose.
-            Some(AnomalyKind::WrongAnswer) if !has_siblings(&ended.outcome) => {
-                ("bad", words.replace(" ✓", " went through"))
-            }
-            _ => (tone, words),
-        })
-    }
-
-    pub(super) fn buttons(&self) -> Vec<Element> {
-        let mut all = Vec::new();
+    /// Draws the request buttons of all people.
+    pub(super) fn draw_buttons(&self) -> Vec<Element> {
+        let mut elements = Vec::new();
         for seat in &self.layout.seats {
-            let writes = self.direction.buttons_of(seat.client).any(|(_, each)| each.call.op.is_write());
-            for ((index, each), area) in self.direction.buttons_of(seat.client).zip(&seat.buttons) {
-                let op = each.op(self.player);
-                let label = each.label.clone().unwrap_or_else(|| match op {
-                    KVSOperation::Put(..) | KVSOperation::PutIf(..) => format!("write {}", self.request_words(&op)),
-                    _ => self.request_words(&op),
-                });
-                let form = if writes && !op.is_write() { "hollow" } else { "solid" };
-                let size = size_for(&label, area.width() - 10.0, (10.5, 14.0));
+            let can_write = self.options.buttons_of(seat.client).any(|(_, request)| request.call.op.is_write());
+            for ((index, request), area) in self.options.buttons_of(seat.client).zip(&seat.buttons) {
+                let op = request.next_op(self.player);
+                let label = request.label.clone().unwrap_or_else(|| self.default_button_label(&op));
+                let size = fitting_size(&label, area.width() - 2.0 * BUTTON_PADDING, BUTTON_TEXT_SIZES);
+                let visible_label = shortened(&label, ems_in(area.width() - 2.0 * BUTTON_PADDING_MIN, size));
+
+                // If a person can write, their other buttons are drawn as secondary.
+                let fill = if can_write && !op.is_write() { "hollow" } else { "solid" };
                 let action = element("g")
                     .key(index.to_string())
-                    .with("class", format!("action {form} f-{}", self.hue_of(seat.client)))
+                    .with("class", format!("action {fill} f-{}", self.hue_of(seat.client)))
                     .with("data-button", index.to_string())
-                    .with("aria-disabled", self.direction.is_locked.to_string())
-                    .child(rect("reach", area.shrunk(-3.5), 0.0))
-                    .child(rect("body", *area, 8.0))
-                    .child(text("", area.middle(), size, &shortened(&label, room_in(area.width() - 6.0, size))));
-                all.push(button(action, true, format!("{}: {label}", self.name(seat.client))));
+                    .with("aria-disabled", self.options.is_locked.to_string())
+                    .child(hit_rect(*area, BUTTON_HIT_MARGIN, 0.0))
+                    .child(rect("body", *area, BUTTON_CORNER_RADIUS))
+                    .child(text("", area.middle(), size, &visible_label));
+                elements.push(button(action, TabStop::Yes, format!("{}: {label}", self.name(seat.client))));
             }
         }
-        all
+        elements
     }
-}
 
-/// Whether a reply has several values.
-pub fn has_siblings(outcome: &Outcome) -> bool {
-    matches!(outcome, Outcome::Ok(response) if response.values().is_some_and(|values| values.len() > 1))
-}
-
-/// Returns `gate is A1, was B2` if two reads of a key have each found one value, and these differ.
-fn change(previous: &Operation, latest: &Operation) -> Option<String> {
-    let KVSOperation::Get(key) = latest.op() else { return None };
-    let (old, new) = (only_value(previous)?, only_value(latest)?);
-    (previous.op() == latest.op() && old != new).then(|| format!("{key} is {new}, was {old}"))
-}
-
-fn only_value(read: &Operation) -> Option<&Value> {
-    let Outcome::Ok(response) = &read.ended.as_ref()?.outcome else { return None };
-    if let [only] = response.values()? { Some(only) } else { None }
-}
-
-/// Puts the reply to a read into words.
-fn answer(operation: &Operation, response: &KVSResponse) -> String {
-    match (operation.op(), response.values()) {
-        (KVSOperation::Get(key), Some([])) => format!("{key} has no value"),
-        (KVSOperation::Get(key), Some(values)) => {
-            let values: Vec<&str> = values.iter().map(Value::as_str).collect();
-            format!("{key} is {}", values.join(" and "))
+    fn default_button_label(&self, op: &KVSOperation) -> String {
+        match op {
+            KVSOperation::Put(..) | KVSOperation::PutIf(..) => format!("write {}", self.request_words(op)),
+            _ => self.request_words(op),
         }
-        (op, _) if op.is_command() => format!("{op}: {response}"),
-        _ => response.to_string(),
     }
 }
 
-/// Draws a speech bubble with its tip at a point, within a width around the person. Returns its upper edge.
-fn bubble(parts: &mut Parts<'_>, tip: Point, width: f64, tone: &str, words: &str) -> f64 {
-    let is_short = width_of(words, 13.0) <= width - 16.0;
-    let size = if is_short { size_for(words, width - 16.0, (13.0, 14.0)) } else { 12.5 };
-    let lines = wrapped(words, room_in(width - 15.0, size));
-    let wide = lines.iter().map(|line| width_of(line, size)).fold(28.0, f64::max) + 16.0;
-    let high = lines.len() as f64 * (size + 2.0) + 11.0;
-    let middle = Area::around(tip - point(tip.x, 0.0), width, f64::MAX).keep_inside(tip, wide, high);
-    let area = Area::around(point(middle.x, tip.y - 7.0 - high / 2.0), wide, high);
-    parts.taken.push(Area::around(parts.origin + area.middle(), wide, high));
-    let tail = step("M", tip + point(-6.0, -7.7)) + &step("L", tip) + &step("L", tip + point(6.0, -7.7));
-    let mut bubble = element("g").key("bubble").with("class", format!("bubble {tone}"));
-    bubble = bubble.child(rect("box", area, 9.0)).child(path("box", tail));
+fn is_narrow(seat: &Seat) -> bool {
+    seat.width < FULL_SEAT_WIDTH_MIN
+}
+
+/// Draws a speech bubble whose tail points at `tip`. Returns the y coordinate of its top edge.
+fn draw_bubble(speech: &Speech, tip: Point, width_max: f64, drawing: &mut NodeDrawing<'_>) -> f64 {
+    let text_room = width_max - 2.0 * BUBBLE_PADDING.x;
+    let fits_one_line = text_width(&speech.words, *ONE_LINE_SIZES.start()) <= text_room;
+    let size = if fits_one_line { fitting_size(&speech.words, text_room, ONE_LINE_SIZES) } else { NOTE_SIZE };
+    let lines = wrapped(&speech.words, ems_in(width_max - 2.0 * BUBBLE_PADDING_MIN, size));
+
+    let widest_line = lines.iter().map(|line| text_width(line, size)).fold(BUBBLE_TEXT_WIDTH_MIN, f64::max);
+    let width = widest_line + 2.0 * BUBBLE_PADDING.x;
+    let height = lines.len() as f64 * line_height(size) + 2.0 * BUBBLE_PADDING.y;
+
+    // Center the bubble above its tip, as far as it stays within the seat.
+    let seat_column = Area::around(point(0.0, tip.y), width_max, f64::MAX);
+    let x = seat_column.keep_inside(tip, width, height).x;
+    let area = Area::around(point(x, tip.y - TAIL_HEIGHT - height / 2.0), width, height);
+    drawing.taken.push(Area::around(drawing.origin + area.middle(), width, height));
+
+    let tail = path_command("M", tip + TAIL_LEFT) + &path_command("L", tip) + &path_command("L", tip + TAIL_RIGHT);
+    let mut bubble = element("g")
+        .key("bubble")
+        .with("class", format!("bubble {}", speech.class))
+        .child(rect("box", area, BUBBLE_CORNER_RADIUS))
+        .child(path("box", tail));
     for (row, line) in lines.iter().enumerate() {
-        let y = area.top + 5.5 + (size + 2.0) * (row as f64 + 0.5);
-        bubble = bubble.child(text("", point(middle.x, y), size, line));
+        let y = area.top + BUBBLE_PADDING.y + line_height(size) * (row as f64 + 0.5);
+        bubble = bubble.child(text("", point(x, y), size, line));
     }
-    parts.elements.push(bubble);
+    drawing.elements.push(bubble);
     area.top
 }

@@ -1,69 +1,101 @@
-//! Outlines the servers that have answered the last write, and those that have answered the last read.
+//! Outlines the quorums of the last write and the last read, so that the reader can see whether they overlap.
+//!
+//! The quorums are reconstructed from the trace. Each consists of the coordinator, which received the client's request,
+//! and the first servers that answered the coordinator. All lengths are in pixels.
 
 use kvs_process::message::Color;
-use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 use kvs_sim::{Operation, TraceEvent};
 
 use super::Stage;
-use super::shapes::{path, step, text, width_of};
-use crate::geometry::{Area, Point, convex_hull, point};
+use super::shapes::{path, path_command, text, text_area};
+use crate::geometry::{Area, Point, Segment, convex_hull, point};
 use crate::markup::{Element, element, number};
 
 /// The height of the line with the labels, at the bottom of the stage.
-pub(super) const LABELS: f64 = 18.0;
-/// How many of the latest trace entries are read.
+pub(super) const LABELS_HEIGHT: f64 = 18.0;
+const LABEL_SIZE: f64 = 13.0;
+const LABEL_BOTTOM_MARGIN: f64 = 4.0;
+/// The greatest horizontal distance of a label from the middle of the stage.
+const LABEL_OFFSET_MAX: f64 = 130.0;
+/// The distance between an outline and its servers. It differs for writes and reads, so both outlines stay visible.
+const WRITE_PADDING: f64 = 13.0;
+const READ_PADDING: f64 = 7.0;
+/// How many trace entries after the start of an operation are searched for answers.
 const ENTRIES_MAX: usize = 4_000;
 
 impl Stage<'_> {
-    pub(super) fn quorums(&self, taken: &mut Vec<Area>) -> Vec<Element> {
-        if !self.direction.shows_quorums {
+    /// Draws both quorums, and adds the areas of their labels to `taken`, so that messages don't cover them.
+    pub(super) fn draw_quorums(&self, taken: &mut Vec<Area>) -> Vec<Element> {
+        if !self.options.shows_quorums {
             return Vec::new();
         }
-        let (read_quorum, write_quorum) = self.config.protocol.quorums(self.config.servers);
-        let mut outlines = Vec::new();
-        for (is_write, most, padding, verb) in
-            [(true, write_quorum, 13.0, "stored"), (false, read_quorum, 7.0, "answered")]
-        {
-            let mut operations = self.player.history().latest(self.player.now());
-            let Some(operation) = operations.find(|operation| operation.op().is_write() == is_write) else { continue };
-            let mut members = self.answerers(operation);
-            // A coordinator that is no replica of the key only passes the write on.
-            let stores = |key: &Key| self.world.node(members[0]).as_server().is_some_and(|it| it.storage().holds(key));
-            if !members.is_empty() && self.world.is_up(members[0]) && !operation.op().written().is_none_or(stores) {
-                members.remove(0);
-            }
-            members.truncate(most as usize);
-            let points: Vec<Point> = members.iter().filter_map(|server| self.layout.position_of(*server)).collect();
-            if points.is_empty() {
-                continue;
-            }
-            let subject =
-                if is_write { self.request_words(operation.op()) } else { self.name(operation.client()).into() };
-            let label = format!("{} {verb} {subject}", members.len());
-            let (whole, side) = (self.layout.whole, if is_write { -1.0 } else { 1.0 });
-            let x = whole.middle().x + side * (whole.width() / 4.0).min(130.0);
-            let at = point(x, whole.bottom - LABELS / 2.0 - 4.0);
-            taken.push(Area::around(at, width_of(&label, 13.0), 15.0));
-            let quorum = element("g").key(verb).with("class", format!("quorum f-{}", self.hue_of(operation.client())));
-            let outline = outline(&convex_hull(points), self.layout.radius + padding);
-            outlines.push(quorum.child(path("outline", outline)).child(text("", at, 13.0, &label)));
-        }
-        outlines
+        let latest = || self.player.history().latest(self.player.now());
+        let last_write = latest().find(|operation| operation.op().is_write());
+        let last_read = latest().find(|operation| !operation.op().is_write());
+        last_write.into_iter().chain(last_read).filter_map(|operation| self.draw_quorum(operation, taken)).collect()
     }
 
-    /// Returns the server that has coordinated an operation, and those whose answers reached it before it replied.
-    fn answerers(&self, operation: &Operation) -> Vec<NodeId> {
+    /// Draws an outline with a label such as `3 stored x=1`. Returns None if the quorum has no visible member.
+    fn draw_quorum(&self, operation: &Operation, taken: &mut Vec<Area>) -> Option<Element> {
+        let members = self.quorum_members(operation);
+        let centers: Vec<Point> = members.iter().filter_map(|server| self.layout.position_of(*server)).collect();
+        if centers.is_empty() {
+            return None;
+        }
+
+        let is_write = operation.op().is_write();
+        let verb = if is_write { "stored" } else { "answered" };
+        let object = if is_write { self.request_words(operation.op()) } else { self.name(operation.client()).into() };
+        let label = format!("{} {verb} {object}", members.len());
+
+        let whole = self.layout.whole;
+        let offset = (whole.width() / 4.0).min(LABEL_OFFSET_MAX);
+        let x = if is_write { whole.middle().x - offset } else { whole.middle().x + offset };
+        let label_at = point(x, whole.bottom - LABELS_HEIGHT / 2.0 - LABEL_BOTTOM_MARGIN);
+        taken.push(text_area(label_at, LABEL_SIZE, &label));
+
+        let padding = if is_write { WRITE_PADDING } else { READ_PADDING };
+        let quorum = element("g")
+            .key(verb)
+            .with("class", format!("quorum f-{}", self.hue_of(operation.client())))
+            .child(path("outline", outline(&convex_hull(centers), self.layout.radius + padding)))
+            .child(text("", label_at, LABEL_SIZE, &label));
+        Some(quorum)
+    }
+
+    /// Returns the servers that count toward an operation's quorum so far.
+    fn quorum_members(&self, operation: &Operation) -> Vec<NodeId> {
+        let mut members = self.participants(operation);
+
+        // A coordinator that doesn't store the key only forwards the write, so it doesn't count.
+        if let Some(&coordinator) = members.first()
+            && self.world.is_up(coordinator)
+            && let Some(key) = operation.op().written()
+            && !self.world.node(coordinator).as_server().is_some_and(|server| server.storage().holds(key))
+        {
+            members.remove(0);
+        }
+
+        let (read_quorum, write_quorum) = self.config.protocol.quorums(self.config.servers);
+        let size = if operation.op().is_write() { write_quorum } else { read_quorum };
+        members.truncate(size as usize);
+        members
+    }
+
+    /// Returns an operation's coordinator, followed by the servers that answered it before it replied to the client.
+    fn participants(&self, operation: &Operation) -> Vec<NodeId> {
         let answer = if operation.op().is_write() { Color::Ack } else { Color::Answer };
         let trace = self.player.trace();
         let first = trace.partition_point(|entry| entry.time < operation.called);
+
         let mut members = Vec::new();
         for entry in trace[first..].iter().take(ENTRIES_MAX) {
             match &entry.what {
                 TraceEvent::Delivered { to, message, .. }
-                    if message.as_request().is_some_and(|it| it.id == operation.id) =>
+                    if message.as_request().is_some_and(|request| request.id == operation.id) =>
                 {
-                    // A retry at another server begins anew.
+                    // If the client retries at another server, start over with that server as the coordinator.
                     if members.first() != Some(to) {
                         members = vec![*to];
                     }
@@ -74,7 +106,9 @@ impl Stage<'_> {
                         members.push(*from);
                     }
                 }
-                TraceEvent::Sent { message, .. } if message.as_response().is_some_and(|it| it.id == operation.id) => {
+                TraceEvent::Sent { message, .. }
+                    if message.as_response().is_some_and(|response| response.id == operation.id) =>
+                {
                     break;
                 }
                 _ => {}
@@ -84,21 +118,30 @@ impl Stage<'_> {
     }
 }
 
-/// Returns the path around a convex hull, at a distance from its corners.
+/// Returns the SVG path data for a rounded outline that keeps a `distance` from a convex hull.
 fn outline(hull: &[Point], distance: f64) -> String {
     let arc = format!("A{0} {0} 0 0 1 ", number(distance));
     if let [only] = *hull {
+        // A single SVG arc can't form a full circle, so draw two halves.
         let radius = point(distance, 0.0);
-        return step("M", only + radius) + &step(&arc, only - radius) + &step(&arc, only + radius);
+        return path_command("M", only + radius)
+            + &path_command(&arc, only - radius)
+            + &path_command(&arc, only + radius);
     }
-    let edges = hull.iter().zip(hull.iter().cycle().skip(1)).map(|(&from, &to)| {
-        let outwards = from.direction_to(to).turned() * -distance;
-        (from + outwards, to + outwards)
-    });
-    let edges: Vec<(Point, Point)> = edges.collect();
-    let mut outline = edges.last().map(|(_, end)| step("M", *end)).unwrap_or_default();
-    for (start, end) in edges {
-        outline += &(step(&arc, start) + &step("L", end));
+
+    // Move each edge outward, and join the edges with arcs around the corners.
+    let edges: Vec<Segment> = hull
+        .iter()
+        .zip(hull.iter().cycle().skip(1))
+        .map(|(&from, &to)| {
+            let outward = from.direction_to(to).turned() * -distance;
+            Segment { from: from + outward, to: to + outward }
+        })
+        .collect();
+    let mut outline = edges.last().map(|edge| path_command("M", edge.to)).unwrap_or_default();
+    for edge in edges {
+        outline += &path_command(&arc, edge.from);
+        outline += &path_command("L", edge.to);
     }
     outline
 }

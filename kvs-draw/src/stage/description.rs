@@ -7,48 +7,50 @@ use kvs_process::store::ClusterConfig;
 use crate::disk_view;
 use crate::player::{Player, term_or_activity};
 
-/// Says in a word or three what keeps a server busy. Empty if nothing does.
-pub(super) fn activity(player: &Player, server: NodeId) -> String {
+/// If a server has more keys than this, screen readers hear only how many there are.
+const LISTED_MAX: usize = 12;
+
+/// Says in a few words what a server is busy with, if anything.
+pub(super) fn describe_activity(player: &Player, server: NodeId) -> Option<String> {
     let status = player.world().node(server).status();
-    match (status.shards.and_then(|shards| resharding(player.config(), server, shards)), status.waiting) {
-        (Some(words), _) => words,
-        (None, 0) => String::new(),
-        (None, waiting) => format!("{waiting} waiting"),
+    if let Some(shards) = status.shards
+        && let Some(words) = describe_resharding(player.config(), server, shards)
+    {
+        return Some(words);
     }
+    (status.waiting > 0).then(|| format!("{} waiting", status.waiting))
 }
 
-/// Describes the work that is left from a change of the shard map.
-fn resharding(config: &ClusterConfig, server: NodeId, shards: ShardStatus<'_>) -> Option<String> {
+/// Describes a server that is moving keys after a change of the shard map, or that is not in the map at all.
+fn describe_resharding(config: &ClusterConfig, server: NodeId, shards: ShardStatus<'_>) -> Option<String> {
     if shards.waits_for.is_some() {
         return Some("waits for keys".into());
     }
     if shards.is_handing_over {
         return Some("hands keys over".into());
     }
+
     let view = shards.map.view();
-    // Of a group, the map lists only the servers that clients ask.
+    // For a consensus group, the map lists only the servers that clients talk to, so look the shard up by name.
     let shard = if config.has_groups() { view.shard(&config.home(server)?) } else { view.shard_of(server) };
     shard.is_none().then(|| "spare".into())
 }
 
 /// Describes a server in sentences, for screen readers.
-pub(super) fn server(player: &Player, server: NodeId) -> String {
-    let (world, node) = (player.world(), player.world().node(server));
-    let (name, role) = (player.names().name(server), player.config().role(server).title());
+pub(super) fn describe_server(player: &Player, server: NodeId) -> String {
+    let world = player.world();
+    let name = player.names().name(server);
+    let role = player.config().role(server).title();
     if !world.is_up(server) {
         return format!("{name}, {role}, down. Its memory is gone.");
     }
-    let mut words = format!("{name}, {role}, {}. ", if world.is_paused(server) { "paused" } else { "up" });
-    let held = node.as_server().filter(|server| !server.hides_values()).map(stored_lines);
-    words += &match held.as_deref() {
-        None if node.as_server().is_some() => "It doesn't show its values.".into(),
-        None => "It keeps no values.".into(),
-        Some([]) => "It stores nothing.".into(),
-        Some(held) if held.len() > LISTED_MAX => format!("It stores {} keys.", held.len()),
-        Some(held) => format!("It stores {}.", held.join(", ")),
-    };
+
+    let node = world.node(server);
+    let state = if world.is_paused(server) { "paused" } else { "up" };
+    let values = node.as_server().map_or_else(|| "It keeps no values.".into(), describe_values);
+    let mut words = format!("{name}, {role}, {state}. {values}");
     if let Some(status) = node.status().snapshot() {
-        words += &protocol(&status);
+        words += &describe_protocol(&status);
     }
     if let Some(unsynced) = disk_view::unsynced(world.disk(server)) {
         words += &format!(" On its disk: {unsynced}.");
@@ -59,7 +61,20 @@ pub(super) fn server(player: &Player, server: NodeId) -> String {
     words
 }
 
-/// Returns `x = 1` for each key of a server, or for each sibling if they are few enough to list.
+fn describe_values(server: &Server) -> String {
+    if server.hides_values() {
+        return "It doesn't show its values.".into();
+    }
+    let lines = stored_lines(server);
+    match lines.len() {
+        0 => "It stores nothing.".into(),
+        1..=LISTED_MAX => format!("It stores {}.", lines.join(", ")),
+        count => format!("It stores {count} keys."),
+    }
+}
+
+/// Returns a line such as `x = 1` for each key. Concurrent values ("siblings") get a line each, if there are few enough
+/// to list.
 fn stored_lines(server: &Server) -> Vec<String> {
     match server.siblings() {
         Some(siblings) if siblings.len() <= LISTED_MAX => {
@@ -69,11 +84,8 @@ fn stored_lines(server: &Server) -> Vec<String> {
     }
 }
 
-/// With more keys than this, screen readers get only their number.
-const LISTED_MAX: usize = 12;
-
-/// Describes a server's role, votes and log.
-fn protocol(status: &StatusSnapshot) -> String {
+/// Describes a server's role, votes and log. The text starts with a space, ready to be appended.
+fn describe_protocol(status: &StatusSnapshot) -> String {
     let mut words = match term_or_activity(status) {
         Some(term) => format!(" It is {}, {term}.", status.role.name()),
         None => format!(" It is {}.", status.role.name()),
@@ -82,13 +94,13 @@ fn protocol(status: &StatusSnapshot) -> String {
         words += &format!(" It has {has} of the {needs} votes that it needs.");
     }
     if !status.log.is_empty() {
-        let slots: Vec<String> = status.log.iter().map(entry).collect();
+        let slots: Vec<String> = status.log.iter().map(describe_entry).collect();
         words += &format!(" Its log: {}.", slots.join("; "));
     }
     words
 }
 
-fn entry(LogEntry { index, command, term, state }: &LogEntry) -> String {
+fn describe_entry(LogEntry { index, command, term, state }: &LogEntry) -> String {
     let Some(command) = command else { return format!("slot {index} is not known") };
     let state = match state {
         EntryState::Hole => "missing",
@@ -119,13 +131,13 @@ mod tests {
         let leader = StatusSnapshot { term, log, ..ServerStatus::new(ServerRole::Leader).snapshot().unwrap() };
         let words = " It is leader, 2.1. Its log: slot 1: no-op, applied under 2.1; slot 2 is not known; \
                      slot 3: no-op, accepted under 2.1.";
-        assert_eq!(protocol(&leader), words);
+        assert_eq!(describe_protocol(&leader), words);
     }
 
     #[test]
     fn a_candidate_has_votes() {
         let candidate = ServerStatus { votes: Some((1, 2)), ..ServerStatus::new(ServerRole::Candidate).in_term(2_u8) };
         let words = " It is candidate, term 2. It has 1 of the 2 votes that it needs.";
-        assert_eq!(protocol(&candidate.snapshot().unwrap()), words);
+        assert_eq!(describe_protocol(&candidate.snapshot().unwrap()), words);
     }
 }

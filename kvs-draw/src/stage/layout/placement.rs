@@ -1,0 +1,262 @@
+//! Chooses the size and the positions of the servers. All lengths are in pixels.
+//!
+//! There are three arrangements: a column ("layer") for each role, a row for each shard, and a grid with a cell for
+//! each shard, which is the default. Each tries radii from large to small until the servers fit. Servers that end up
+//! too small to show their names are called dots.
+
+use kvs_process::process::NodeId;
+use kvs_process::store::{ClusterConfig, Role};
+
+use super::patterns::{self, ARC_SERVERS_MAX, ServerPositions};
+use super::{MARGIN, StageLayout};
+use crate::geometry::{Area, Point, point};
+
+/// The smallest radius at which a server shows its name.
+pub(super) const NAMED_RADIUS_MIN: f64 = 19.0;
+/// The radii to try for servers that show their names.
+const RADII: [f64; 10] = [46.0, 43.0, 40.0, 37.0, 34.0, 31.0, 28.0, 25.0, 22.0, NAMED_RADIUS_MIN];
+/// The radii to try first if there are only one or two servers, so that long values fit inside the circle.
+const LARGE_RADII: [f64; 2] = [62.0, 54.0];
+/// The radii to try in rows of shards if none of [`RADII`] fits.
+const DOT_RADII: [f64; 2] = [DOT_RADIUS_MAX, 7.0];
+const DOT_RADIUS_MIN: f64 = 1.5;
+const DOT_RADIUS_MAX: f64 = 12.0;
+/// Up to this radius, the arc that a shard's servers form in their row may be flattened to make it fit.
+const FLATTENED_RADIUS_MAX: f64 = 22.0;
+
+/// The most servers that a shard's row can hold.
+const ROW_SERVERS_MAX: usize = 12;
+/// A grid with more servers than this always shows them as dots.
+const NAMED_SERVERS_MAX: usize = 20;
+
+/// The room above a server for the crown that marks a leader.
+const CROWN_ROOM: f64 = 26.0;
+/// The room below a server for a note.
+const NOTE_ROOM: f64 = 20.0;
+/// The room for the title of a layer or a shard.
+const TITLE_ROOM: f64 = 20.0;
+/// The horizontal padding of a grid cell that is not drawn as a box.
+const UNBOXED_PADDING: f64 = 6.0;
+/// The fraction of the width that is reserved for a proxy, to the left of the rows of shards.
+const PROXY_SHARE: f64 = 0.2;
+/// The fraction of a row's width over which its servers are spread.
+const ROW_FILL: f64 = 0.92;
+/// The fraction of a column's width that a layer's box takes. In a narrow column, it takes all but the margin.
+const LAYER_FILL: f64 = 0.7;
+const NARROW_COLUMN_WIDTH: f64 = 100.0;
+
+/// The role and the title of each layer, in the order in which a request passes through them.
+const LAYERS: [(Role, &str); 4] =
+    [(Role::Proxy, "Proxy"), (Role::Proposer, "Proposers"), (Role::Acceptor, "Acceptors"), (Role::Replica, "Replicas")];
+
+/// The radius of a server, and the room to keep free above and below it.
+#[derive(Clone, Copy, Default)]
+struct ServerSize {
+    radius: f64,
+    above: f64,
+    below: f64,
+}
+
+impl StageLayout {
+    /// Gives each role a column. Returns false and changes nothing if the servers don't fit.
+    pub(super) fn try_place_in_layers(&mut self, config: &ClusterConfig, servers: &[NodeId]) -> bool {
+        let area = self.cluster;
+        let column_width = area.width() / LAYERS.len() as f64;
+        let box_width = (column_width * LAYER_FILL).max(column_width.min(NARROW_COLUMN_WIDTH) - MARGIN);
+
+        let mut layers = Vec::new();
+        let mut positions = Vec::new();
+        let mut row_height_min = area.height();
+        for (column, (role, title)) in LAYERS.into_iter().enumerate() {
+            let x = area.left + column_width * (column as f64 + 0.5);
+            let members: Vec<NodeId> = servers.iter().copied().filter(|server| config.role(*server) == role).collect();
+            let row_height = (area.height() - TITLE_ROOM) / members.len().max(1) as f64;
+            for (row, server) in members.into_iter().enumerate() {
+                // The server sits a little below the middle of its row, to leave room for a crown.
+                positions.push((server, point(x, area.top + row_height * (row as f64 + 0.5) + CROWN_ROOM / 3.0)));
+            }
+            row_height_min = row_height_min.min(row_height);
+            layers.push((title, Area::around(point(x, area.middle().y), box_width, area.height())));
+        }
+
+        // Servers in neighboring columns need a gap of at least one radius.
+        let fits = |radius: &f64| 2.0 * radius + CROWN_ROOM <= row_height_min && 3.0 * radius <= column_width;
+        let Some(radius) = RADII.into_iter().find(fits) else { return false };
+        self.layers = layers;
+        self.set_servers(radius, positions);
+        true
+    }
+
+    /// Gives each shard a row. Returns false and changes nothing unless there are several replicated shards that fit.
+    pub(super) fn try_place_in_rows(&mut self, config: &ClusterConfig, servers: &[NodeId]) -> bool {
+        let mut groups = group_by_shard(config, servers);
+        let mut area = self.cluster;
+        let mut placed_proxy = None;
+        if let Some(proxy) = config.proxy()
+            && groups.last().is_some_and(|group| group[0] == proxy)
+        {
+            groups.pop();
+            area.left += area.width() * PROXY_SHARE;
+            placed_proxy = Some((proxy, point(self.cluster.left.midpoint(area.left), area.middle().y)));
+        }
+        if groups.len() < 2 || groups[0].len() > ROW_SERVERS_MAX {
+            return false;
+        }
+
+        let row_height = area.height() / groups.len() as f64;
+        let row_box = |index: usize| {
+            let middle = point(area.middle().x, area.top + row_height * (index as f64 + 0.5));
+            Area::around(middle, area.width(), row_height - MARGIN)
+        };
+        for radius in RADII.into_iter().chain(DOT_RADII) {
+            let is_dot = DOT_RADII.contains(&radius);
+            let above = if config.is_ordered() && !is_dot { CROWN_ROOM } else { MARGIN };
+            let below = if is_dot { 0.0 } else { NOTE_ROOM };
+            let spare_height = row_height - MARGIN - above - 2.0 * radius - below;
+            let depth = row_depth(groups[0].len(), radius, spare_height);
+            let width = area.width() * ROW_FILL - 2.0 * (radius + MARGIN);
+
+            let mut positions = Vec::from_iter(placed_proxy);
+            for (index, group) in groups.iter().enumerate() {
+                let middle = row_box(index).middle() + point(0.0, (above - below) / 2.0);
+                positions.extend(patterns::arrange_by_site(config, group, Area::around(middle, width, depth)));
+            }
+            if depth <= spare_height && are_all_apart(&positions, radius) {
+                self.shards = groups.iter().enumerate().map(|(index, group)| (group[0], row_box(index))).collect();
+                self.has_rows = true;
+                self.set_servers(radius, positions);
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Gives each shard a cell of a grid. Without replicated shards, all servers share a single cell.
+    pub(super) fn place_in_grid(&mut self, config: &ClusterConfig, servers: &[NodeId]) {
+        let groups = group_by_shard(config, servers);
+        let cells = grid(self.cluster, groups.len());
+        if groups.len() > 1 {
+            self.shards = groups.iter().map(|group| group[0]).zip(cells.iter().copied()).collect();
+        }
+
+        let arrange = |size| arrange_in_cells(config, &groups, &cells, size);
+        if servers.len() <= NAMED_SERVERS_MAX {
+            let large_radii: &[f64] = if servers.len() <= 2 { &LARGE_RADII } else { &[] };
+            for &radius in large_radii.iter().chain(&RADII) {
+                if let Some(positions) = arrange(ServerSize { radius, above: CROWN_ROOM, below: NOTE_ROOM })
+                    && are_all_apart(&positions, radius)
+                {
+                    self.set_servers(radius, positions);
+                    return;
+                }
+            }
+        }
+
+        // Fall back to dots. If even those don't fit, let them stick out of their cells.
+        let radius = self.dot_radius(servers.len());
+        let positions = arrange(ServerSize { radius, above: MARGIN / 2.0, below: MARGIN })
+            .or_else(|| arrange(ServerSize::default()))
+            .unwrap_or_default();
+        self.set_servers(radius, positions);
+    }
+
+    /// Returns a radius in proportion to the spacing that the servers would have if they were spread evenly.
+    fn dot_radius(&self, server_count: usize) -> f64 {
+        let spacing = (self.cluster.width() * self.cluster.height() / server_count.max(1) as f64).sqrt();
+        let share_of_spacing = if self.shards.is_empty() { 0.17 } else { 0.11 };
+        (spacing * share_of_spacing).clamp(DOT_RADIUS_MIN, DOT_RADIUS_MAX)
+    }
+
+    fn set_servers(&mut self, radius: f64, positions: ServerPositions) {
+        self.radius = radius;
+        for (server, at) in positions {
+            self.positions[server.index()] = Some(at);
+        }
+    }
+}
+
+/// Groups the servers by shard, or returns a single group unless shards have several servers. Servers that belong to
+/// no shard, such as a proxy, form a last group. No group is empty.
+fn group_by_shard(config: &ClusterConfig, servers: &[NodeId]) -> Vec<Vec<NodeId>> {
+    let size = config.shard_size().filter(|size| *size > 1).unwrap_or(u32::MAX);
+    servers.chunk_by(|one, next| one.0 / size == next.0 / size).map(<[NodeId]>::to_vec).collect()
+}
+
+/// Returns how far the inner servers of a row sit below the outer ones, whose link has to pass above them.
+fn row_depth(server_count: usize, radius: f64, spare_height: f64) -> f64 {
+    if server_count <= 2 {
+        0.0
+    } else if server_count > ARC_SERVERS_MAX {
+        // This many servers form a zigzag, which uses the whole height.
+        spare_height.max(0.0)
+    } else if radius <= FLATTENED_RADIUS_MAX {
+        // A link that passes behind a server is better than shrinking the servers until they lose their names.
+        spare_height.clamp(0.0, radius + MARGIN)
+    } else {
+        radius + MARGIN
+    }
+}
+
+/// Divides an area into cells that are as square as possible.
+fn grid(area: Area, cells: usize) -> Vec<Area> {
+    if cells <= 1 {
+        return vec![area];
+    }
+    let cell_width = |columns: usize| area.width() / columns as f64;
+    let cell_height = |columns: usize| area.height() / cells.div_ceil(columns) as f64;
+    let shorter_side = |columns: &usize| cell_width(*columns).min(cell_height(*columns));
+    let columns = (1..=cells).max_by(|one, other| shorter_side(one).total_cmp(&shorter_side(other))).unwrap_or(1);
+
+    let width = cell_width(columns);
+    let height = cell_height(columns);
+    (0..cells)
+        .map(|index| {
+            let x = area.left + width * ((index % columns) as f64 + 0.5);
+            let y = area.top + height * ((index / columns) as f64 + 0.5);
+            Area::around(point(x, y), width - MARGIN, height - MARGIN)
+        })
+        .collect()
+}
+
+/// Arranges each group in its cell. Returns None if a cell is too small for even one server of this size.
+fn arrange_in_cells(
+    config: &ClusterConfig,
+    groups: &[Vec<NodeId>],
+    cells: &[Area],
+    size: ServerSize,
+) -> Option<ServerPositions> {
+    let has_boxes = groups.len() > 1;
+    let padding = if has_boxes { MARGIN } else { UNBOXED_PADDING };
+    let title_room = if has_boxes { TITLE_ROOM } else { 0.0 };
+
+    let mut positions = Vec::with_capacity(config.servers as usize);
+    for (group, cell) in groups.iter().zip(cells) {
+        let room = Area {
+            left: cell.left + size.radius + padding,
+            top: cell.top + size.radius + size.above + title_room,
+            right: cell.right - size.radius - padding,
+            bottom: cell.bottom - size.radius - size.below,
+        };
+        if room.width() < 0.0 || room.height() < 0.0 {
+            return None;
+        }
+        positions.extend(patterns::arrange(config, group, room));
+    }
+    Some(positions)
+}
+
+fn are_all_apart(positions: &[(NodeId, Point)], radius: f64) -> bool {
+    positions
+        .iter()
+        .enumerate()
+        .all(|(index, (_, one))| positions[index + 1..].iter().all(|(_, other)| are_apart(*one, *other, radius)))
+}
+
+/// Whether two servers leave room for a message between them, and for the lower server's crown.
+fn are_apart(one: Point, other: Point, radius: f64) -> bool {
+    // The gap between the circles is 0.9 radii for small servers, and grows to about two radii for the largest.
+    let distance_min = (2.9 * radius).max(5.0 * radius - 60.0);
+    let is_same_column = (one.x - other.x).abs() < 2.0 * radius + MARGIN / 2.0;
+    let covers_crown = is_same_column && (one.y - other.y).abs() < 2.0 * radius + CROWN_ROOM;
+    one.distance(other) >= distance_min && !covers_crown
+}

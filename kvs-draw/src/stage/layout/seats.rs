@@ -1,0 +1,145 @@
+//! Places the people who stand for the clients. All lengths are in pixels.
+//!
+//! From top to bottom, a person's seat has room for a speech bubble, an icon with a name, and request buttons. A wide
+//! stage has its seats beside the servers, and a narrow stage has them below. Either way, their room is taken out of
+//! [`StageLayout::cluster`].
+
+use kvs_process::process::NodeId;
+
+use super::{SeatRequest, StageLayout};
+use crate::geometry::{Area, Point, point};
+
+/// The height of a two-line speech bubble, including its tail.
+pub(crate) const BUBBLE_HEIGHT: f64 = 50.0;
+const BUTTON_HEIGHT: f64 = 34.0;
+const BUTTON_GAP: f64 = 7.0;
+const BUTTON_ROW_HEIGHT: f64 = BUTTON_HEIGHT + BUTTON_GAP;
+
+/// The dimensions of a seat beside the servers.
+mod beside {
+    /// On a narrower stage, people sit below the servers instead.
+    pub(super) const STAGE_WIDTH_MIN: f64 = 600.0;
+    /// The width of a seat, as a fraction of the stage's width.
+    pub(super) const WIDTH_SHARE: f64 = 0.19;
+    pub(super) const WIDTH_MIN: f64 = 132.0;
+    pub(super) const WIDTH_MAX: f64 = 164.0;
+    /// The height of the icon and the name below it.
+    pub(super) const PERSON_HEIGHT: f64 = 64.0;
+    /// The distance from the bottom of the speech bubble to the person's chin.
+    pub(super) const CHIN_Y: f64 = 19.0;
+    /// The distance from the bottom of the speech bubble to the center of the icon.
+    pub(super) const CENTER_Y: f64 = 22.0;
+    /// The greatest width of a button, including its margins.
+    pub(super) const BUTTON_WIDTH_MAX: f64 = 136.0;
+    pub(super) const BUTTON_MARGIN: f64 = 6.0;
+}
+
+/// The dimensions of a seat below the servers.
+mod below {
+    pub(super) const PERSON_HEIGHT: f64 = 36.0;
+    /// Buttons are stacked if they would be narrower than this side by side.
+    pub(super) const BUTTON_WIDTH_MIN: f64 = 84.0;
+    /// The greatest width of a button, including its margins.
+    pub(super) const BUTTON_WIDTH_MAX: f64 = 140.0;
+    pub(super) const BUTTON_MARGIN: f64 = 3.0;
+    /// How far the room for speech bubbles overlaps the servers' area.
+    pub(super) const BUBBLE_OVERLAP: f64 = 6.0;
+}
+
+/// The place of a person and their buttons.
+pub(crate) struct Seat {
+    pub(crate) client: NodeId,
+    /// The center of the person.
+    pub(crate) at: Point,
+    /// The width that is reserved for the person.
+    pub(crate) width: f64,
+    pub(crate) is_below_servers: bool,
+    pub(crate) buttons: Vec<Area>,
+}
+
+impl StageLayout {
+    /// Whether the people fit beside the servers, on one or two `sides`.
+    pub(super) fn has_room_beside(&self, people: &[SeatRequest], sides: usize) -> bool {
+        let rows = people.len().div_ceil(sides);
+        let height = rows as f64 * side_seat_height(people);
+        self.whole.width() >= beside::STAGE_WIDTH_MIN && height <= self.cluster.height()
+    }
+
+    /// Seats the people to the left of the servers. With two `sides`, they alternate between left and right.
+    pub(super) fn seat_beside(&mut self, people: &[SeatRequest], sides: usize) {
+        if people.is_empty() {
+            return;
+        }
+        let width = (self.whole.width() * beside::WIDTH_SHARE).clamp(beside::WIDTH_MIN, beside::WIDTH_MAX);
+        let button_width = width.min(beside::BUTTON_WIDTH_MAX) - 2.0 * beside::BUTTON_MARGIN;
+        let row_height = self.cluster.height() / people.len().div_ceil(sides) as f64;
+
+        // Center each person vertically in their row, unless that would push the buttons out of it.
+        let centered_offset = row_height / 2.0 - BUBBLE_HEIGHT - beside::CHIN_Y;
+        let offset = centered_offset.min(row_height - side_seat_height(people)).max(0.0);
+
+        for (index, &SeatRequest { client, button_count }) in people.iter().enumerate() {
+            let x = if index % sides == 0 { self.cluster.left + width / 2.0 } else { self.cluster.right - width / 2.0 };
+            let top = self.cluster.top + row_height * (index / sides) as f64 + offset;
+            let first_button_y = top + BUBBLE_HEIGHT + beside::PERSON_HEIGHT + BUTTON_GAP + BUTTON_HEIGHT / 2.0;
+            let buttons = (0..button_count)
+                .map(|row| point(x, first_button_y + row as f64 * BUTTON_ROW_HEIGHT))
+                .map(|middle| Area::around(middle, button_width, BUTTON_HEIGHT))
+                .collect();
+            let at = point(x, top + BUBBLE_HEIGHT + beside::CENTER_Y);
+            self.seats.push(Seat { client, at, width, is_below_servers: false, buttons });
+        }
+
+        self.cluster.left += width;
+        if sides > 1 && people.len() > 1 {
+            self.cluster.right -= width;
+        }
+    }
+
+    /// Seats the people in a row below the servers.
+    pub(super) fn seat_below(&mut self, people: &[SeatRequest]) {
+        if people.is_empty() {
+            return;
+        }
+        let width = self.cluster.width() / people.len() as f64;
+        let button_rows = people
+            .iter()
+            .map(|person| person.button_count.div_ceil(button_columns(person.button_count, width)))
+            .max()
+            .unwrap_or(0);
+        let buttons_top = self.cluster.bottom - button_rows as f64 * BUTTON_ROW_HEIGHT;
+
+        for (index, &SeatRequest { client, button_count }) in people.iter().enumerate() {
+            let x = self.cluster.left + width * (index as f64 + 0.5);
+            let at = point(x, buttons_top - below::PERSON_HEIGHT / 2.0);
+            let buttons = button_grid(point(x, buttons_top), button_count, width);
+            self.seats.push(Seat { client, at, width, is_below_servers: true, buttons });
+        }
+
+        self.cluster.bottom = buttons_top - below::PERSON_HEIGHT - BUBBLE_HEIGHT + below::BUBBLE_OVERLAP;
+    }
+}
+
+/// Returns the height that the person with the most buttons needs for a seat beside the servers.
+fn side_seat_height(people: &[SeatRequest]) -> f64 {
+    let most_buttons = people.iter().map(|person| person.button_count).max().unwrap_or(0);
+    BUBBLE_HEIGHT + beside::PERSON_HEIGHT + most_buttons as f64 * BUTTON_ROW_HEIGHT
+}
+
+/// Places the buttons of a seat below the servers, centered under `top`.
+fn button_grid(top: Point, count: usize, seat_width: f64) -> Vec<Area> {
+    let columns = button_columns(count, seat_width);
+    let column_width = (seat_width / columns as f64).min(below::BUTTON_WIDTH_MAX);
+    (0..count)
+        .map(|index| {
+            let x = ((index % columns) as f64 - (columns - 1) as f64 / 2.0) * column_width;
+            let y = (index / columns + 1) as f64 * BUTTON_ROW_HEIGHT - BUTTON_HEIGHT / 2.0;
+            Area::around(top + point(x, y), column_width - 2.0 * below::BUTTON_MARGIN, BUTTON_HEIGHT)
+        })
+        .collect()
+}
+
+/// Returns how many buttons go side by side: all of them if they fit, and otherwise one.
+fn button_columns(count: usize, seat_width: f64) -> usize {
+    if count as f64 * below::BUTTON_WIDTH_MIN <= seat_width { count.max(1) } else { 1 }
+}

@@ -1,0 +1,165 @@
+//! Options for what the stage shows, and for the requests that its people can send.
+//!
+//! A scene's author sets the options in the scene. Without a scene, the playground derives them from the store.
+
+use std::sync::Arc;
+
+use kvs_process::message::Call;
+use kvs_process::model::transaction::TransactionOp;
+use kvs_process::model::{KVSOperation, Key, Keyless, Value};
+use kvs_process::process::NodeId;
+use kvs_sim::Input;
+
+use crate::player::Player;
+
+/// How many people get buttons when there is no scene to choose them.
+const PEOPLE_WITH_BUTTONS: usize = 2;
+
+/// What a stage shows. The default shows all nodes, without buttons.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StageOptions {
+    /// The names of the nodes and of the kinds of messages to leave out.
+    pub hidden: Vec<String>,
+    /// The buttons below the people.
+    pub buttons: Vec<RequestButton>,
+    /// Short texts to show below servers, or above people.
+    pub notes: Vec<(NodeId, String)>,
+    /// Whether the servers that answered the last write and the last read are outlined.
+    pub shows_quorums: bool,
+    /// Whether to show the clocks of all servers, instead of only the clocks that are wrong.
+    pub shows_clocks: bool,
+    /// Whether to line the servers up by the site that they run at. Each shard then gets a row or, in a store with
+    /// separate acceptors, each role gets a column.
+    pub shows_sites: bool,
+    /// Whether to reserve room above the servers for the bar that breaks down the latency of a followed request.
+    pub shows_latency: bool,
+    /// Whether a server that gossips shows how many rumors it spreads.
+    pub shows_rumors: bool,
+    /// The names of the fields to show on a card above each server, such as `voted-for`. Unknown names are ignored.
+    pub card: Vec<String>,
+    /// The key that the scene is about. Labels leave this key out, so they show `1` instead of `x=1`.
+    pub key: Option<Key>,
+    /// Whether the stage currently ignores clicks.
+    pub is_locked: bool,
+}
+
+/// A button with which a person sends a request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RequestButton {
+    /// The client that sends the request.
+    pub client: NodeId,
+    /// The request to send.
+    pub call: Arc<Call>,
+    /// The text on the button. If None, the button is labeled with its request, and a button that puts a number counts
+    /// up with every click.
+    pub label: Option<String>,
+}
+
+impl StageOptions {
+    /// Returns the options for experimenting freely with a store: the first two people can write and read.
+    pub fn for_play(player: &Player) -> Self {
+        let requests = default_requests(player);
+        let mut buttons = Vec::new();
+        for client in player.config().client_ids().take(PEOPLE_WITH_BUTTONS) {
+            for op in &requests {
+                buttons.push(RequestButton { client, call: Arc::new(Call { op: op.clone(), to: None }), label: None });
+            }
+        }
+        buttons.dedup();
+        Self { buttons, ..Self::default() }
+    }
+
+    pub(super) fn is_main_key(&self, key: &Key) -> bool {
+        self.key.as_ref() == Some(key)
+    }
+
+    pub(super) fn note_at(&self, node: NodeId) -> Option<&str> {
+        self.notes.iter().find(|(noted, _)| *noted == node).map(|(_, note)| note.as_str())
+    }
+
+    /// Iterates over the servers that a person's buttons are explicitly addressed to.
+    pub(super) fn servers_of(&self, client: NodeId) -> impl Iterator<Item = NodeId> {
+        self.buttons_of(client).filter_map(|(_, button)| button.call.to)
+    }
+
+    /// Iterates over the buttons of a person, with their positions among all buttons.
+    pub(super) fn buttons_of(&self, client: NodeId) -> impl Iterator<Item = (usize, &RequestButton)> {
+        self.buttons.iter().enumerate().filter(move |(_, button)| button.client == client)
+    }
+}
+
+/// Returns a request of each basic kind that the player's store supports.
+fn default_requests(player: &Player) -> Vec<KVSOperation> {
+    let config = player.config();
+    let mut requests = Vec::new();
+    if let Some(object) = config.workload().object() {
+        // Derive the arguments from the number of inputs so far, so that they can vary from click to click.
+        let inputs_done = u32::try_from(player.inputs_done()).unwrap_or(u32::MAX);
+        for update in object.updates {
+            requests.push(update.request((update.argument)(inputs_done + 1)));
+        }
+        requests.push(KVSOperation::Keyless(Keyless::Read));
+    } else if let Ok(key) = Key::new("x")
+        && let Ok(value) = Value::new("1")
+    {
+        requests.push(KVSOperation::Put(key.clone(), value));
+        requests.push(KVSOperation::Get(key));
+    }
+
+    if config.servers_run_transactions() {
+        requests.insert(0, KVSOperation::Transaction(TransactionOp::Begin));
+        requests.push(KVSOperation::Transaction(TransactionOp::Commit));
+    }
+    requests
+}
+
+impl RequestButton {
+    /// Returns the request that a click would send at the player's current moment.
+    pub fn input(&self, player: &Player) -> Input {
+        Input::Call { client: self.client, call: Arc::new(Call { op: self.next_op(player), to: self.call.to }) }
+    }
+
+    /// Returns the operation for the next click. An unlabeled put skips the numbers that the run has already written.
+    pub(super) fn next_op(&self, player: &Player) -> KVSOperation {
+        let (key, first) = match &self.call.op {
+            KVSOperation::Put(key, value) if self.label.is_none() => (key, value),
+            op => return op.clone(),
+        };
+
+        // Earlier clicks wrote their numbers in ascending order, so a single pass finds the first unused number.
+        let mut value = first.clone();
+        for (_, input) in &player.recording().inputs()[..player.inputs_done()] {
+            if let Input::Call { call, .. } = input
+                && call.op.puts().contains(&(key, &value))
+            {
+                value = next_number(&value).unwrap_or(value);
+            }
+        }
+        KVSOperation::Put(key.clone(), value)
+    }
+}
+
+/// Counts up: 2 follows 1, and for values that look like a PIN, 2222 follows 1111. Returns None if the value is not a
+/// number.
+fn next_number(value: &Value) -> Option<Value> {
+    let number: u64 = value.as_str().parse().ok()?;
+    let digits = value.as_str().as_bytes();
+    let is_like_a_pin = digits.len() > 2 && digits[0] != b'9' && digits.iter().all(|digit| *digit == digits[0]);
+    let step = if is_like_a_pin { "1".repeat(digits.len()).parse().ok()? } else { 1 };
+    Value::new(&number.checked_add(step)?.to_string()).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_count_up_and_words_stay() {
+        let next = |text| next_number(&Value::new(text).unwrap()).map(|value| value.to_string());
+        assert_eq!(next("1").as_deref(), Some("2"));
+        assert_eq!(next("11").as_deref(), Some("12"));
+        assert_eq!(next("1111").as_deref(), Some("2222"));
+        assert_eq!(next("9999").as_deref(), Some("10000"));
+        assert_eq!(next("noon"), None);
+    }
+}
