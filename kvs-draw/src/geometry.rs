@@ -208,6 +208,19 @@ impl Curve {
     }
 }
 
+/// A range of positions along one axis.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Extent {
+    pub(crate) start: f64,
+    pub(crate) end: f64,
+}
+
+impl Extent {
+    pub(crate) fn length(self) -> f64 {
+        self.end - self.start
+    }
+}
+
 /// A rectangle.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) struct Area {
@@ -231,6 +244,10 @@ impl Area {
 
     pub(crate) fn from_corner(corner: Point, width: f64, height: f64) -> Self {
         Self { left: corner.x, top: corner.y, right: corner.x + width, bottom: corner.y + height }
+    }
+
+    pub(crate) fn between(top_left: Point, bottom_right: Point) -> Self {
+        Self { left: top_left.x, top: top_left.y, right: bottom_right.x, bottom: bottom_right.y }
     }
 
     pub(crate) fn width(self) -> f64 {

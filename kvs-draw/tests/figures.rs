@@ -261,7 +261,7 @@ fn positions_on_the_time_axis_lead_back_to_their_instants() {
     let player = played(&saved("stale_read"));
     let axis = wide(Figure::Time, &player).axis.unwrap();
     for time in (0..player.now().as_us()).step_by(37_001).map(Time::from_us) {
-        assert!(axis.time_at(axis.x_of(time)).as_us().abs_diff(time.as_us()) <= 1, "{time}");
+        assert!(axis.time_at(axis.position_of_time(time)).as_us().abs_diff(time.as_us()) <= 1, "{time}");
     }
     assert_eq!([-50.0, 5_000.0].map(|x| axis.time_at(x)), [Time::ZERO, player.now()]);
 }

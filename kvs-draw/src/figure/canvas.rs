@@ -23,6 +23,8 @@ pub(super) const MARGIN: f64 = 4.0;
 const HEAD: Point = point(6.0, 2.6);
 /// A line that passes the far end of a label this closely could be taken for the label's own.
 const STRANGER: f64 = 28.0;
+/// How far the frame of a hint extends beyond its button.
+const HINT_OUTSET: f64 = 2.0;
 
 /// A figure that is being drawn. Texts lie above all shapes.
 #[derive(Default)]
@@ -96,6 +98,11 @@ impl Canvas {
     /// Draws a rectangle whose corners have this radius.
     pub(super) fn rounded(&mut self, look: &str, area: Area, radius: f64) {
         self.shapes.push(outline(look, area).at("rx", radius));
+    }
+
+    /// Draws a frame around the button that a hint points at. `radius` is the radius of the button's corners.
+    pub(super) fn hint_at(&mut self, button: Area, radius: f64) {
+        self.rounded("hinted", button.shrunk(-HINT_OUTSET), radius + HINT_OUTSET / 2.0);
     }
 
     /// Makes an area a button with a name for screen readers. `data` says which one it is.

@@ -1,13 +1,11 @@
 //! The faults of a run, each from the input that began it to the one that ended it.
 
 use kvs_process::process::NodeId;
-use kvs_process::time::{Span, Time};
+use kvs_process::time::Span;
 use kvs_sim::{Input, Links};
 
 use super::{Run, duration};
-
-/// A moment: its time, and the number of inputs up to it. So an input comes after the events of the same instant.
-pub(super) type Stamp = (Time, usize);
+use crate::player::Stamp;
 
 /// How many of the latest inputs are searched for faults.
 const INPUTS_MAX: usize = 2_000;
@@ -60,8 +58,8 @@ pub(super) fn faults(run: Run<'_>) -> Vec<Fault<'_>> {
             _ => return None,
         };
         let end = (index + 1..inputs.len()).find(|later| ends(&inputs[*later].1, input));
-        let until = end.map_or((run.world.now(), inputs.len()), |end| (inputs[end].0.time, end + 1));
-        Some(Fault { from: (at.time, index + 1), until, place, words })
+        let until = end.map_or(run.now(), |end| Stamp { time: inputs[end].0.time, inputs: end + 1 });
+        Some(Fault { from: Stamp { time: at.time, inputs: index + 1 }, until, place, words })
     };
     (0..inputs.len()).rev().take(INPUTS_MAX).filter_map(fault).take(FAULTS_MAX).collect()
 }

@@ -165,7 +165,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
         canvas.text("strong", (MARGIN, floor - pitch / 2.0), START, run.name(*node));
         canvas.line("stroke rule", &[(left, floor), (right, floor)]);
         for fault in faults.iter().filter(|fault| matches!(fault.place, Place::Node(hit) if hit == *node)) {
-            let (from, until) = (x(fault.from.0), x(fault.until.0));
+            let (from, until) = (x(fault.from.time), x(fault.until.time));
             canvas.rect("band bad", (from, floor - pitch + 3.0), (until - from, pitch - 3.0));
             let words = if breadth("strong", &fault.words) < until - from { &fault.words } else { fault.gist() };
             canvas.label("strong bad", words, &[(from + 4.0, floor - pitch + 11.0, START)]);

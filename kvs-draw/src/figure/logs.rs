@@ -222,8 +222,8 @@ fn heading(run: Run<'_>, canvas: &mut Canvas, row: &Row<'_>, nodes: &[NodeId], (
         }
         Place::Links(Links::OneWay { .. }) => None,
     };
-    let is_recent = |fault: &&Fault<'_>| (run.world.now().since(fault.until.0).as_us()) < 5_000_000;
-    let is_over = |fault: &&Fault<'_>| fault.until != (run.world.now(), run.player.inputs_done());
+    let is_recent = |fault: &&Fault<'_>| (run.world.now().since(fault.until.time).as_us()) < 5_000_000;
+    let is_over = |fault: &&Fault<'_>| fault.until != run.now();
     let trace = trouble.or_else(|| faults(run).iter().filter(is_over).filter(is_recent).find_map(hit));
     let star = if row.status.leads && run.world.is_up(row.node) { " ★" } else { "" };
     let lines = if pitch < 34.0 { 1.0 } else { 2.0 + f64::from(u8::from(trace.is_some() && pitch > 46.0)) };

@@ -34,7 +34,7 @@ use kvs_sim::world::World;
 pub use self::offer::{Offer, WaitingMessage};
 use crate::colors::{hue, hue_of_client};
 use crate::markup::Element;
-use crate::player::Player;
+use crate::player::{Player, Stamp};
 
 /// The styles of exported figures, with plain colors. `tests/scripts/styles.test.mjs` generates them.
 pub const STYLES: &str = include_str!("../../styles/plain/figures.css");
@@ -167,6 +167,10 @@ struct Run<'a> {
 impl<'a> Run<'a> {
     fn name(self, node: NodeId) -> &'a str {
         self.player.names().name(node)
+    }
+
+    fn now(self) -> Stamp {
+        Stamp { time: self.world.now(), inputs: self.player.inputs_done() }
     }
 
     /// Returns the run at the moment that the cards show. None if there are no cards.

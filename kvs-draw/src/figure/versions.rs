@@ -5,9 +5,9 @@ use kvs_process::model::VectorClock;
 use kvs_process::process::NodeId;
 
 use super::canvas::{Canvas, LINE, MARGIN, MIDDLE, START, breadth};
-use super::faults::{Place, Stamp, faults};
+use super::faults::{Place, faults};
 use super::{RECENT, Run, count, duration, outcome_words};
-use crate::player::{Held, ServerState};
+use crate::player::{Held, ServerState, Stamp};
 
 /// The most replicas that are shown.
 const ROWS_MAX: usize = 6;
@@ -79,7 +79,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
             };
             let seen = cards.iter().rposition(|card| source.is_none() && is_earlier(card));
             let column = [before, source, seen].into_iter().flatten().map(|index| cards[index].column + 1).max();
-            let (since, column) = ((state.time, state.inputs), column.unwrap_or(0));
+            let (since, column) = (state.stamp(), column.unwrap_or(0));
             cards.push(Card { node: state.node, held, since, from: state.from, source, before, column });
         }
     }
@@ -202,7 +202,7 @@ pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
 }
 
 /// Returns the look and the words for a write that a client had under way at a moment.
-fn written_by(run: Run<'_>, client: NodeId, (time, _): Stamp) -> (&'static str, String) {
+fn written_by(run: Run<'_>, client: NodeId, Stamp { time, .. }: Stamp) -> (&'static str, String) {
     let write = run.player.history().latest(time).take(RECENT).find(|operation| operation.client() == client);
     match write.map(|write| outcome_words(write, run.outcome(write))) {
         Some(("good", words)) => ("good", format!("{}: {words}", run.name(client))),

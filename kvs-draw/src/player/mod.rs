@@ -14,6 +14,7 @@ mod follow;
 mod keyframes;
 mod news;
 mod past;
+mod stamp;
 pub mod statements;
 mod story;
 mod timeline;
@@ -33,6 +34,7 @@ use kvs_sim::{Input, Operation, RecentHistory, Recording, Refusal, Sim, TraceEnt
 use news::{Activity, Previews};
 pub(crate) use news::{LOSS_SHOWN, News, Sent, is_of_crowd};
 pub(super) use past::{Held, LoadSample, ServerState, queue_length, term_or_activity};
+pub(crate) use stamp::Stamp;
 pub use timeline::violations;
 use timeline::{Goal, Timeline};
 

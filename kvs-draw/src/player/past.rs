@@ -15,6 +15,7 @@ use kvs_sim::world::{Observer, World};
 use kvs_sim::{Recording, Replay};
 
 use super::keyframes::{Keyframes, Present};
+use super::stamp::Stamp;
 
 /// Only the first servers are followed: a figure has no room for more.
 const SERVERS_MAX: usize = 16;
@@ -243,9 +244,8 @@ fn note_state(all: &mut Vec<ServerState>, replay: &Replay, node: NodeId, from: O
 }
 
 impl ServerState {
-    /// Returns its time, and the number of inputs up to it.
-    pub(crate) fn stamp(&self) -> (Time, usize) {
-        (self.time, self.inputs)
+    pub(crate) fn stamp(&self) -> Stamp {
+        Stamp { time: self.time, inputs: self.inputs }
     }
 }
 

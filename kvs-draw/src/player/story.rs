@@ -14,7 +14,7 @@ pub(super) struct Story {
     trace: Trace,
     history: RecentHistory,
     /// The totals after each step, beginning with the step before the first one that is kept.
-    steps: Vec<Extent>,
+    steps: Vec<StoryExtent>,
     first_step: u64,
     first_entry: usize,
     entries_max: usize,
@@ -22,7 +22,7 @@ pub(super) struct Story {
 
 /// Totals since the beginning of the run.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Extent {
+pub(super) struct StoryExtent {
     /// Entries of the trace.
     pub(super) entries: usize,
     /// Calls and returns of the history.
@@ -63,7 +63,7 @@ impl Story {
     }
 
     /// Returns the totals after a step; None if they are not kept.
-    pub(super) fn extent_at(&self, step: u64) -> Option<Extent> {
+    pub(super) fn extent_at(&self, step: u64) -> Option<StoryExtent> {
         self.steps.get(usize::try_from(step.checked_sub(self.first_step)?).ok()?).copied()
     }
 
@@ -74,7 +74,7 @@ impl Story {
     /// Ends a step: stores the totals, and drops old entries if there are too many.
     pub(super) fn note_step(&mut self) {
         let entries = self.first_entry + self.trace.entries().len();
-        self.steps.push(Extent { entries, events: self.history.events() });
+        self.steps.push(StoryExtent { entries, events: self.history.events() });
         if self.trace.entries().len() > self.entries_max {
             self.forget(self.entries_max / 4);
         }
@@ -90,7 +90,7 @@ impl Story {
     fn forget(&mut self, entries: usize) {
         let until = self.first_entry + entries;
         let steps = self.steps.partition_point(|extent| extent.entries < until).min(self.steps.len().saturating_sub(1));
-        let Extent { entries, events } = self.steps[steps];
+        let StoryExtent { entries, events } = self.steps[steps];
         self.trace.forget(entries - self.first_entry);
         self.history.forget(events);
         self.steps.drain(..steps);
@@ -99,7 +99,7 @@ impl Story {
     }
 
     pub(super) fn rewind(&mut self, step: u64) {
-        let Some(Extent { entries, events }) = self.extent_at(step) else { return };
+        let Some(StoryExtent { entries, events }) = self.extent_at(step) else { return };
         self.trace.truncate(entries - self.first_entry);
         self.history.rewind(events);
         self.steps.truncate(usize::try_from(step - self.first_step).unwrap_or(usize::MAX).saturating_add(1));

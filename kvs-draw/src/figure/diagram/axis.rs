@@ -1,111 +1,178 @@
-//! The time axis. It is spaced by events, so that a message of 20 ms and a partition of 20 s both have room.
+//! The time axis of the space-time diagram.
+//!
+//! The axis isn't linear, because a message that takes 20 ms and a partition that lasts 20 s must both be readable.
+//! Instead, each moment at which something is drawn becomes a [`Knot`] with its own position, and the times between
+//! two knots are interpolated.
 
 use kvs_process::process::NodeId;
-use kvs_process::time::Time;
+use kvs_process::time::{Span, Time};
 
-use super::Stop;
-use crate::figure::faults::Stamp;
+use crate::geometry::Extent;
+use crate::player::Stamp;
 
-/// Logical time is squeezed to this part of its natural length before its beginning is cut off, and stretched to this.
-pub(super) const SCALES: (f64, f64) = (0.62, 3.0);
+/// The smallest scale of a logical axis that may be cropped. If it still doesn't fit, its beginning is cut off.
+pub(super) const LOGICAL_SCALE_MIN: f64 = 0.62;
+const LOGICAL_SCALE_MAX: f64 = 3.0;
+/// When the beginning of a logical axis is cut off, at least this many columns up to the current moment are kept.
+const PAST_COLUMNS_MIN: usize = 3;
+/// How far a logical axis may overflow, in pixels, so that a rounding error doesn't cut off a column.
+const ROUNDING_SLACK: f64 = 0.5;
 
-/// Maps between instants and positions in pixels. It is not linear.
+/// In real time, a pause of this many microseconds adds one unit to the distance between two knots.
+const UNIT_PAUSE_US: f64 = 8_000.0;
+/// The most units that a pause can add, however long it is.
+const PAUSE_UNITS_MAX: f64 = 6.0;
+/// Keeps a short run from filling the whole width, so that its knots stay in place while it grows.
+const PIXELS_PER_UNIT_MAX: f64 = 32.0;
+
+/// A piecewise linear mapping between simulated times and positions in pixels.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Axis {
-    /// The moments at which something is drawn, in order, with their positions. Never empty.
-    pub(super) knots: Vec<(Stamp, f64)>,
+    /// Sorted by time, and never empty.
+    pub(super) knots: Vec<Knot>,
     /// The height of the figure.
     pub(in crate::figure) height: f64,
-    /// Whether time runs downwards, and not to the right.
+    /// Whether time runs down instead of to the right.
     pub runs_down: bool,
-    /// The nodes that have a line along it, in order.
-    pub(super) rows: Vec<NodeId>,
+    /// The nodes that have a line along the axis, in order.
+    pub(super) nodes: Vec<NodeId>,
+}
+
+/// A moment with a fixed position on the axis.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub(super) struct Knot {
+    pub(super) stamp: Stamp,
+    pub(super) position: f64,
+}
+
+/// What to do if a logical axis is longer than the room for it.
+#[derive(Clone, Copy)]
+pub(super) enum AxisOverflow {
+    /// Squeeze the axis as much as necessary.
+    Squeeze,
+    /// Squeeze the axis to [`LOGICAL_SCALE_MIN`], and then leave out the oldest columns.
+    Crop,
 }
 
 impl Axis {
-    /// Returns an axis with a knot for `start`, and for each later stamp.
-    pub(super) fn new(start: Stamp, mut stamps: Vec<Stamp>, (left, right): (f64, f64), height: f64) -> Self {
+    /// Creates an axis of real time, with a knot for `start` and for each stamp after it.
+    pub(super) fn real_time(start: Stamp, mut stamps: Vec<Stamp>, extent: Extent, height: f64) -> Self {
         stamps.retain(|stamp| *stamp > start);
         stamps.push(start);
         stamps.sort();
         stamps.dedup();
-        let (mut knots, mut total, mut last) = (Vec::new(), 0.0, Time::ZERO);
+
+        let mut knots: Vec<Knot> = Vec::new();
+        let mut units = 0.0;
         for stamp in stamps {
-            if !knots.is_empty() {
-                total += 1.0 + (stamp.0.since(last).as_us() as f64 / 8_000.0).sqrt().min(6.0);
+            if let Some(previous) = knots.last() {
+                units += units_between_knots(stamp.time.since(previous.stamp.time));
             }
-            last = stamp.0;
-            knots.push((stamp, total));
+            knots.push(Knot { stamp, position: units });
         }
-        // A short run doesn't fill the width, so that it can grow without moving.
-        let scale = ((right - left) / f64::max(total, 1.0)).min(32.0);
-        knots.iter_mut().for_each(|(_, x)| *x = left + *x * scale);
-        Self { knots, height, runs_down: false, rows: Vec::new() }
+
+        let pixels_per_unit = (extent.length() / f64::max(units, 1.0)).min(PIXELS_PER_UNIT_MAX);
+        for knot in &mut knots {
+            knot.position = extent.start + knot.position * pixels_per_unit;
+        }
+        Self::from_knots(knots, height)
     }
 
-    /// Returns an axis of logical time. `columns` have their natural positions, and the first is the beginning. If they
-    /// don't fit between `start` and `end`, the first ones are left out, but not the one before `now`.
-    pub(super) fn logical(columns: &[(Stamp, f64)], now: Stamp, (start, end): (f64, f64), is_whole: bool) -> Self {
-        let length = columns.last().map_or(0.0, |(_, position)| *position).max(1.0);
-        let scale = ((end - start) / length).clamp(if is_whole { 0.0 } else { SCALES.0 }, SCALES.1);
-        let fitting = columns.partition_point(|(_, position)| (length - position) * scale > end - start + 0.5);
-        let first = fitting.min(columns.partition_point(|(stamp, _)| *stamp <= now).saturating_sub(3));
-        let place = |(stamp, position): &(Stamp, f64)| (*stamp, start + (position - columns[first].1) * scale);
-        Self { knots: columns[first..].iter().map(place).collect(), height: 0.0, runs_down: false, rows: Vec::new() }
+    /// Creates an axis of logical time by scaling `columns` to fit into `extent`. The first column must be at 0.
+    pub(super) fn logical(columns: &[Knot], now: Stamp, extent: Extent, overflow: AxisOverflow, height: f64) -> Self {
+        let length = columns.last().map_or(0.0, |column| column.position).max(1.0);
+        let scale_min = match overflow {
+            AxisOverflow::Squeeze => 0.0,
+            AxisOverflow::Crop => LOGICAL_SCALE_MIN,
+        };
+        let scale = (extent.length() / length).clamp(scale_min, LOGICAL_SCALE_MAX);
+
+        let room = extent.length() + ROUNDING_SLACK;
+        let overflowing = columns.partition_point(|column| (length - column.position) * scale > room);
+        let past = columns.partition_point(|column| column.stamp <= now);
+        let first = overflowing.min(past.saturating_sub(PAST_COLUMNS_MIN));
+
+        let origin = columns[first].position;
+        let knots = columns[first..]
+            .iter()
+            .map(|column| Knot { stamp: column.stamp, position: extent.start + (column.position - origin) * scale })
+            .collect();
+        Self::from_knots(knots, height)
     }
 
-    /// Returns an axis on which the beginning and these instants are equally far apart.
-    pub(in crate::figure) fn even(instants: &[Time], (start, end): (f64, f64), height: f64) -> Self {
-        let pitch = (end - start) / instants.len().max(1) as f64;
-        let all = [Time::ZERO].iter().chain(instants).enumerate();
-        let knots = all.map(|(index, time)| ((*time, 0), start + pitch * index as f64)).collect();
-        Self { knots, height, runs_down: false, rows: Vec::new() }
+    /// Creates an axis on which time zero and these instants are equally far apart.
+    pub(in crate::figure) fn evenly_spaced(instants: &[Time], extent: Extent, height: f64) -> Self {
+        let pitch = extent.length() / instants.len().max(1) as f64;
+        let knots = std::iter::once(&Time::ZERO)
+            .chain(instants)
+            .enumerate()
+            .map(|(index, time)| Knot { stamp: Stamp::start_of(*time), position: extent.start + pitch * index as f64 })
+            .collect();
+        Self::from_knots(knots, height)
+    }
+
+    fn from_knots(knots: Vec<Knot>, height: f64) -> Self {
+        Self { knots, height, runs_down: false, nodes: Vec::new() }
+    }
+
+    /// Scales the axis so that its last knot is at `new_end`. The first knot stays in place.
+    pub(super) fn stretch_to(&mut self, new_end: f64) {
+        let start = self.knots[0].position;
+        let old_end = self.knots[self.knots.len() - 1].position;
+        let scale = (new_end - start) / (old_end - start).max(1.0);
+        for knot in &mut self.knots {
+            knot.position = start + (knot.position - start) * scale;
+        }
     }
 
     /// Returns the first moment that is shown.
     pub(super) fn start(&self) -> Stamp {
-        self.knots[0].0
+        self.knots[0].stamp
     }
 
-    /// Returns the instant of the knot that is nearest to a position.
+    /// Returns the position of a time. If several knots have that time, the last one counts.
+    pub fn position_of_time(&self, time: Time) -> f64 {
+        self.position(Stamp::end_of(time))
+    }
+
+    /// Returns the position of a moment, clamped to the ends of the axis.
+    pub(super) fn position(&self, stamp: Stamp) -> f64 {
+        let next = self.knots.partition_point(|knot| knot.stamp <= stamp);
+        let before = self.knots[next.saturating_sub(1)];
+        if next == 0 || next == self.knots.len() {
+            return before.position;
+        }
+
+        let after = self.knots[next];
+        let elapsed_us = stamp.time.since(before.stamp.time).as_us();
+        let gap_us = after.stamp.time.since(before.stamp.time).as_us().max(1);
+        before.position + (after.position - before.position) * elapsed_us as f64 / gap_us as f64
+    }
+
+    /// Returns the time at a position, clamped to the ends of the axis.
+    pub fn time_at(&self, position: f64) -> Time {
+        let next = self.knots.partition_point(|knot| knot.position <= position);
+        let before = self.knots[next.saturating_sub(1)];
+        if next == 0 || next == self.knots.len() {
+            return before.stamp.time;
+        }
+
+        let after = self.knots[next];
+        let fraction = (position - before.position) / (after.position - before.position);
+        let gap_us = after.stamp.time.since(before.stamp.time).as_us();
+        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "between 0 and `gap_us`")]
+        let elapsed_us = (fraction * gap_us as f64).round() as u64;
+        Time::from_us(before.stamp.time.as_us() + elapsed_us)
+    }
+
+    /// Returns the time of the knot that is nearest to a position.
     pub fn nearest(&self, position: f64) -> Time {
-        let distance = |(_, knot): &&(Stamp, f64)| (knot - position).abs();
-        self.knots.iter().min_by(|a, b| distance(a).total_cmp(&distance(b))).map_or(Time::ZERO, |((time, _), _)| *time)
+        let distance = |knot: &Knot| (knot.position - position).abs();
+        self.knots.iter().min_by(|a, b| distance(a).total_cmp(&distance(b))).map_or(Time::ZERO, |knot| knot.stamp.time)
     }
+}
 
-    /// Makes the axis end at this position.
-    pub(super) fn stretch(&mut self, right: f64) {
-        let (left, end) = (self.knots[0].1, self.knots[self.knots.len() - 1].1);
-        let scale = (right - left) / (end - left).max(1.0);
-        self.knots.iter_mut().for_each(|(_, x)| *x = left + (*x - left) * scale);
-    }
-
-    /// Returns the position of an instant.
-    pub fn x_of(&self, time: Time) -> f64 {
-        self.x((time, usize::MAX))
-    }
-
-    /// Returns the position of a stop of the cursor.
-    pub fn x_of_stop(&self, stop: &Stop) -> f64 {
-        self.x(stop.stamp())
-    }
-
-    pub(super) fn x(&self, stamp: Stamp) -> f64 {
-        let next = self.knots.partition_point(|(knot, _)| *knot <= stamp);
-        let ((since, _), left) = self.knots[next.saturating_sub(1)];
-        self.knots.get(next).filter(|_| next > 0).map_or(left, |((until, _), right)| {
-            left + (right - left) * stamp.0.since(since).as_us() as f64 / until.since(since).as_us().max(1) as f64
-        })
-    }
-
-    /// Returns the instant at a position, or the nearest one of the run.
-    pub fn time_at(&self, x: f64) -> Time {
-        let next = self.knots.partition_point(|(_, knot)| *knot <= x);
-        let ((since, _), left) = self.knots[next.saturating_sub(1)];
-        self.knots.get(next).filter(|_| next > 0).map_or(since, |((until, _), right)| {
-            #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "within the gap")]
-            let passed = ((x - left) / (right - left) * until.since(since).as_us() as f64).round() as u64;
-            Time::from_us(since.as_us() + passed)
-        })
-    }
+/// Returns the unscaled distance between two knots in real time. Even simultaneous knots are one unit apart.
+fn units_between_knots(pause: Span) -> f64 {
+    1.0 + (pause.as_us() as f64 / UNIT_PAUSE_US).sqrt().min(PAUSE_UNITS_MAX)
 }

@@ -1,101 +1,129 @@
-//! The diagram in a debugger. It shows the run up to its end, and a cursor points at one step.
+//! The parts of the space-time diagram that only the debugger shows.
+//!
+//! The debugger draws a run up to its end, and a [`StepCursor`] points at the selected step. Everything after the
+//! cursor is faded. A long diagram scrolls, so the nodes' names and the servers' cards are separate drawings that can
+//! stay in view.
 
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 use kvs_sim::world::World;
 use serde::{Deserialize, Serialize};
 
-use super::layout::ABOVE;
-use super::lines::SIGN;
-use super::{Axis, CIRCLE, Diagram, cards};
+use super::circle::CIRCLE_RADIUS;
+use super::signs::SIGN_RADIUS;
+use super::{Axis, Diagram, HEADER_HEIGHT, cards, servers_among};
 use crate::figure::canvas::{Canvas, MARGIN, MIDDLE};
-use crate::figure::faults::Stamp;
 use crate::figure::{Drawing, FigureOptions, Run, WIDTH_MIN};
 use crate::geometry::{Area, point};
-use crate::player::Player;
+use crate::player::{Player, Stamp};
 
-/// The side of the square on a marked step.
-const SQUARE: f64 = 10.0;
+/// The side length of the square that marks a step, in pixels.
+const SQUARE_SIZE: f64 = 10.0;
+const SQUARE_CORNER_RADIUS: f64 = 2.5;
+
+/// The steps of a run in the debugger, and which of them is selected.
+#[derive(Clone, Copy)]
+pub struct StepCursor<'a> {
+    /// All stops, in order. A diagram in real time begins shortly before the first stop.
+    pub stops: &'a [Stop],
+    /// The stop that the cursor points at.
+    pub chosen: Stop,
+    /// The stop to draw a circle around.
+    pub circled: Option<Stop>,
+    /// The world after the chosen stop, which the servers' cards show. If None, no cards are drawn.
+    pub world: Option<&'a World>,
+}
 
 /// A step at which the cursor can stop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stop {
-    /// Its instant.
+    /// The time of the step.
     pub at: Time,
-    /// The number of inputs up to its end. It orders the steps of one instant.
+    /// The number of inputs applied by the end of the step. This orders steps that happen at the same time.
     pub inputs: usize,
-    /// The server on whose line the step gets a square, if any.
+    /// The server on whose line the step is marked with a square, if any.
     pub marked: Option<NodeId>,
 }
 
 impl Stop {
     pub(super) fn stamp(&self) -> Stamp {
-        (self.at, self.inputs)
+        Stamp { time: self.at, inputs: self.inputs }
     }
 }
 
-/// The steps of a run in a debugger, and the one that is chosen.
-#[derive(Clone, Copy)]
-pub struct StepCursor<'a> {
-    /// All stops, in order. A run in real time is drawn from shortly before the first.
-    pub stops: &'a [Stop],
-    /// The chosen stop.
-    pub chosen: Stop,
-    /// The stop that has the circle.
-    pub circled: Option<Stop>,
-    /// The world after the chosen stop, for the cards. None for no cards.
-    pub world: Option<&'a World>,
+impl Axis {
+    /// Returns the position at which the cursor is drawn for a stop.
+    pub fn x_of_stop(&self, stop: &Stop) -> f64 {
+        self.position(stop.stamp())
+    }
 }
 
-/// Draws the parts of a debugger that stay in view while its diagram scrolls: the figure `names` if time runs
-/// downwards, and the figure `cards` if the cursor has a world. `axis` is the diagram's.
+/// Draws the parts of the debugger that stay in view while the diagram with this axis scrolls: the nodes' names if
+/// time runs down, and the servers' cards if the cursor has a world.
 pub fn draw_margins(player: &Player, view: &FigureOptions<'_>, axis: &Axis) -> Vec<Drawing> {
     let run = Run { player, view, config: player.config(), world: player.world() };
     let width = view.width.max(WIDTH_MIN);
-    let finish = |canvas: Canvas, name: &str, title: &str, height: f64| {
-        let (root, description) = canvas.finish_as(name, title, height);
-        Drawing { root, height, description, axis: None }
-    };
+
     let mut margins = Vec::new();
     if axis.runs_down {
-        let mut canvas = Canvas::new(width);
-        let pitch = width / axis.rows.len() as f64;
-        for (index, &node) in axis.rows.iter().enumerate() {
-            let at = point((index as f64 + 0.5) * pitch, ABOVE / 2.0);
-            canvas.text(&format!("strong {}", run.hue_of(node)), at, MIDDLE, run.name(node));
-        }
-        margins.push(finish(canvas, "names", "The names of the lines", ABOVE));
+        margins.push(draw_names(run, &axis.nodes, width));
     }
     if run.for_cards().is_some() {
-        let mut canvas = Canvas::new(width);
-        let servers: Vec<NodeId> = axis.rows.iter().copied().filter(|node| run.config.is_server(*node)).collect();
-        let height = cards::draw_row(run, &mut canvas, &servers, MARGIN / 2.0);
-        margins.push(finish(canvas, "cards", "The servers after this step", height));
+        margins.push(draw_cards(run, &axis.nodes, width));
     }
     margins
 }
 
+fn draw_names(run: Run<'_>, nodes: &[NodeId], width: f64) -> Drawing {
+    let mut canvas = Canvas::new(width);
+    let pitch = width / nodes.len() as f64;
+    for (index, &node) in nodes.iter().enumerate() {
+        let at = point((index as f64 + 0.5) * pitch, HEADER_HEIGHT / 2.0);
+        canvas.text(&format!("strong {}", run.hue_of(node)), at, MIDDLE, run.name(node));
+    }
+
+    let (root, description) = canvas.finish_as("names", "The names of the lines", HEADER_HEIGHT);
+    Drawing { root, height: HEADER_HEIGHT, description, axis: None }
+}
+
+fn draw_cards(run: Run<'_>, nodes: &[NodeId], width: f64) -> Drawing {
+    let mut canvas = Canvas::new(width);
+    let height = cards::draw_row(run, &mut canvas, &servers_among(run, nodes), MARGIN / 2.0);
+
+    let (root, description) = canvas.finish_as("cards", "The servers after this step", height);
+    Drawing { root, height, description, axis: None }
+}
+
 impl Diagram<'_> {
-    /// Draws the cursor up to `far` across the axis, fades what follows it, and marks the steps.
-    pub(super) fn cursor(&self, canvas: &mut Canvas, cursor: &StepCursor<'_>, far: f64) {
-        let along = self.axis.x(cursor.chosen.stamp());
-        canvas.line("stroke", &[self.at(along, MARGIN), self.at(along, far)]);
+    /// Draws the cursor as a line across the diagram up to `far_edge`, fades what follows it, and marks the stops.
+    pub(super) fn draw_cursor(&self, canvas: &mut Canvas, cursor: &StepCursor<'_>, far_edge: f64) {
+        let along = self.axis.position(cursor.chosen.stamp());
+        canvas.line("stroke", &[self.point_at(along, MARGIN), self.point_at(along, far_edge)]);
+
         canvas.in_foreground(|canvas| {
-            if along + CIRCLE < self.now_at {
-                let (corner, opposite) = (self.at(along + CIRCLE, 0.0), self.at(self.now_at + MARGIN, far));
-                let later = Area { left: corner.x, top: corner.y, right: opposite.x, bottom: opposite.y };
-                canvas.rounded("veil", later, 0.0);
+            let fade_start = along + CIRCLE_RADIUS;
+            if fade_start < self.now_along {
+                let top_left = self.point_at(fade_start, 0.0);
+                let bottom_right = self.point_at(self.now_along + MARGIN, far_edge);
+                canvas.rounded("veil", Area::between(top_left, bottom_right), 0.0);
             }
             for stop in cursor.stops {
-                let Some(on_line) = stop.marked.and_then(|node| self.point_of(node, stop.stamp())) else { continue };
-                // The line itself may have a token or a crown there.
-                let aside = if self.axis.runs_down { point(SIGN, -SIGN) } else { point(0.0, SIGN + 1.0) };
-                let middle = on_line + aside;
-                // Lines that run downwards have their names above them.
-                let square = Area::around(point(middle.x, middle.y.max(ABOVE + SQUARE / 2.0)), SQUARE, SQUARE);
-                canvas.rounded("marked", square, 2.5);
-                canvas.reserve_area(square);
+                self.mark_stop(canvas, stop);
             }
         });
+    }
+
+    fn mark_stop(&self, canvas: &mut Canvas, stop: &Stop) {
+        let Some(on_line) = stop.marked.and_then(|node| self.point_on_line(node, stop.stamp())) else { return };
+
+        // The square goes beside the line, because the step may already have a sign on the line.
+        let offset = if self.axis.runs_down { point(SIGN_RADIUS, -SIGN_RADIUS) } else { point(0.0, SIGN_RADIUS + 1.0) };
+        let mut center = on_line + offset;
+        // Stay below the names at the top of vertical lines.
+        center.y = center.y.max(HEADER_HEIGHT + SQUARE_SIZE / 2.0);
+
+        let square = Area::around(center, SQUARE_SIZE, SQUARE_SIZE);
+        canvas.rounded("marked", square, SQUARE_CORNER_RADIUS);
+        canvas.reserve_area(square);
     }
 }

@@ -1,327 +1,273 @@
-//! Selects the requests, messages and marks around the present that are worth drawing.
+//! Reads the operations, messages, marks and timers of a space-time diagram from a run's trace.
+//!
+//! The trace has separate entries for a message's sending and its delivery, and for an operation's call and its
+//! return. [`Events::collect`] joins each such pair into one item, which the diagram can draw as an arrow or a bar.
 
-use std::sync::Arc;
+use std::ops::Range;
 
 use kvs_process::client::{REDIRECTED, RETRIED};
 use kvs_process::message::{Message, Routine};
-use kvs_process::model::Response;
+use kvs_process::model::RequestId;
 use kvs_process::process::{Mark, NodeId};
 use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{Loss, Sequence};
 use kvs_process::time::Time;
 use kvs_sim::{Fate, Input, Operation, TraceEntry, TraceEvent};
 
-use crate::figure::canvas::breadth;
-use crate::figure::faults::Stamp;
-use crate::figure::{Run, count};
-use crate::player::ServerState;
+use crate::figure::Run;
+use crate::player::Stamp;
 
-/// The most trace entries that are read before the present, and after it.
-const ENTRIES_MAX: usize = 6_000;
-/// Among how many of the last messages the one is searched that has ended.
-const IN_FLIGHT_MAX: usize = 300;
+/// How many of the latest messages are searched for an ID that the binary search has missed.
+const LINEAR_SEARCH_MAX: usize = 300;
 
-/// Whether a mark says nothing that the figure doesn't show.
-pub fn is_plain(config: &ClusterConfig, mark: Mark) -> bool {
-    [RETRIED, REDIRECTED].contains(&mark) || config.protocol.vocabulary().plain_marks.contains(&mark)
+/// The events in a part of a run. Each list is in the order of the trace.
+#[derive(Default)]
+pub(super) struct Events<'a> {
+    /// Everything before this moment is left out.
+    pub(super) since: Stamp,
+    pub(super) bars: Vec<OperationBar<'a>>,
+    pub(super) flights: Vec<TracedFlight<'a>>,
+    pub(super) marks: Vec<MarkEvent>,
+    /// Empty in a diagram in real time, which doesn't show timers.
+    pub(super) timers: Vec<TimerEvent>,
 }
 
-/// A client's operation.
-pub(super) struct Bar<'a> {
+impl<'a> Events<'a> {
+    /// Reads a range of the player's whole trace. The range must not start after the current moment.
+    pub(super) fn collect(run: Run<'a>, range: Range<usize>) -> Self {
+        let trace = run.player.whole_trace();
+
+        // Trace entries don't say how many inputs came before them, so count back from the current moment.
+        let until_now = &trace[range.start..run.player.trace().len()];
+        let later_inputs = until_now.iter().filter(|entry| matches!(entry.what, TraceEvent::Did(_))).count();
+        let inputs = run.player.inputs_done().saturating_sub(later_inputs);
+
+        let mut events = Self::default();
+        let skips_entries = range.start + run.player.first_entry() > 0;
+        if skips_entries && let Some(entry) = trace.get(range.start) {
+            events.since = Stamp { time: entry.time, inputs };
+        }
+
+        let now = Stamp { time: Time::ZERO, inputs };
+        let mut collector = EventCollector { run, events, now, trigger: StepTrigger::Other };
+        for entry in &trace[range] {
+            collector.read(entry);
+        }
+        collector.finish()
+    }
+
+    pub(super) fn bar(&self, id: RequestId) -> Option<&OperationBar<'a>> {
+        self.bars.iter().find(|bar| bar.operation.id == id)
+    }
+
+    fn flight_mut(&mut self, id: Sequence) -> Option<&mut TracedFlight<'a>> {
+        // The messages are sorted by ID, except for those that were held back and released later.
+        match self.flights.binary_search_by_key(&id, |flight| flight.id) {
+            Ok(index) => self.flights.get_mut(index),
+            Err(_) => self.flights.iter_mut().rev().take(LINEAR_SEARCH_MAX).find(|flight| flight.id == id),
+        }
+    }
+}
+
+/// A client's operation, from its call to its return.
+pub(super) struct OperationBar<'a> {
+    /// The operation's number in the run's history.
     pub(super) number: usize,
     pub(super) operation: &'a Operation,
     pub(super) called: Stamp,
     pub(super) ended: Option<Stamp>,
 }
 
-/// A message.
-pub(super) struct Flight<'a> {
+/// A message's trip through the network.
+pub(super) struct TracedFlight<'a> {
     pub(super) id: Sequence,
     pub(super) from: NodeId,
     pub(super) to: NodeId,
     pub(super) message: &'a Message,
     pub(super) sent: Stamp,
+    /// When the message was originally scheduled to arrive.
     pub(super) due: Time,
+    /// When the message was delivered or lost.
     pub(super) ended: Option<Stamp>,
     pub(super) loss: Option<Loss>,
-    /// Whether the network has made it as a copy of another message.
+    /// Whether the network created this message as a copy of another.
     pub(super) is_duplicate: bool,
-    /// Whether its receiver's data or role changes when it arrives, or a debugger circles that step.
-    pub(super) is_news: bool,
-    is_routine: bool,
-    /// The number of inputs and operations before it.
-    round: usize,
+    /// Whether the message changes its receiver's values or role, or causes the step that the debugger circles. Only
+    /// the diagram in real time sets this.
+    pub(super) has_effect: bool,
+    /// Whether this is a periodic message, such as a heartbeat, or the usual reply to one.
+    pub(super) is_routine: bool,
+    /// The number of inputs and operations before this message. Each of them starts a new round of messages.
+    pub(super) round: usize,
 }
 
-impl Flight<'_> {
-    fn is_hidden(&self, run: Run<'_>) -> bool {
+impl TracedFlight<'_> {
+    pub(super) fn is_hidden(&self, run: Run<'_>) -> bool {
         let has_hidden_kind = run.view.hidden.iter().any(|kind| *kind == self.message.kind());
         let is_local = self.from == self.to && run.view.moves.is_none();
         is_local || !self.message.is_between_nodes() || run.hides(self.from) || run.hides(self.to) || has_hidden_kind
     }
 
-    /// Whether it is only a step of a protocol between servers, without a fault or a visible effect.
-    pub(super) fn is_detail(&self, run: Run<'_>) -> bool {
+    /// Whether this is a message between servers that has no visible effect, and is neither lost nor a duplicate.
+    pub(super) fn is_minor(&self, run: Run<'_>) -> bool {
         let is_between_servers = run.config.is_server(self.from) && run.config.is_server(self.to);
-        is_between_servers && !self.is_news && !self.is_duplicate && self.loss.is_none()
+        is_between_servers && !self.has_effect && !self.is_duplicate && self.loss.is_none()
     }
 }
 
-/// What the diagram shows.
-#[derive(Default)]
-pub(super) struct Events<'a> {
-    /// Everything before this moment is left out.
-    pub(super) since: Stamp,
-    pub(super) bars: Vec<Bar<'a>>,
-    pub(super) flights: Vec<Flight<'a>>,
-    pub(super) marks: Vec<(Stamp, NodeId, Mark)>,
-    /// The timers that fire, and whether each is only a heartbeat.
-    pub(super) timers: Vec<(Stamp, NodeId, bool)>,
+/// A mark: a short note that a node leaves in the trace to explain a step.
+#[derive(Clone, Copy)]
+pub(super) struct MarkEvent {
+    pub(super) at: Stamp,
+    pub(super) node: NodeId,
+    pub(super) mark: Mark,
 }
 
-impl<'a> Events<'a> {
-    /// Selects as many events as fit into a width. `changes` are the states in which a server's data or role is new.
-    pub(super) fn new(run: Run<'a>, width: f64, changes: &[&ServerState]) -> Self {
-        let (trace, present) = (run.player.whole_trace(), run.player.trace().len());
-        let is_of_moves = run.view.moves.is_some();
-        let (first, last) = if is_of_moves { (0, trace.len()) } else { window(run, count(width / 100.0).max(6)) };
-        let is_input = |entry: &&TraceEntry| matches!(entry.what, TraceEvent::Did(_));
-        let mut inputs = run.player.inputs_done().saturating_sub(trace[first..present].iter().filter(is_input).count());
-        let mut events = Self::default();
-        if first + run.player.first_entry() > 0
-            && let Some(entry) = trace.get(first)
-        {
-            events.since = (entry.time, inputs);
-        }
-        // What has caused the current step.
-        let (mut is_routine, mut is_duplicate, mut is_input_step) = (false, false, false);
-        for entry in &trace[first..last] {
-            inputs += usize::from(is_input(&entry));
-            let now = (entry.time, inputs);
-            match &entry.what {
-                TraceEvent::Did(input) => {
-                    is_routine = false;
-                    is_duplicate = matches!(input, Input::Message { fate: Fate::Duplicate, .. });
-                    is_input_step = true;
-                }
-                TraceEvent::Fired { node, timer } => {
-                    is_routine = false;
-                    is_duplicate = false;
-                    is_input_step = false;
-                    events.timers.extend(is_of_moves.then(|| (now, *node, timer.label().is_idle)));
-                }
-                TraceEvent::Delivered { id, message, .. } => {
-                    is_routine = message.is_periodic();
-                    is_duplicate = false;
-                    is_input_step = false;
-                    events.end(*id, now, None);
-                }
-                // A held message is sent again when it is released, but it stays one arrow.
-                TraceEvent::Sent { id, .. } if is_input_step && events.flight(*id).is_some() => {}
-                TraceEvent::Lost { id, why, .. } if events.end(*id, now, Some(*why)) => {}
-                TraceEvent::Sent { id, from, to, message, .. } | TraceEvent::Lost { id, from, to, message, .. } => {
-                    // On a cut link, a message is lost without having been sent.
-                    let (due, ended, loss) = match entry.what {
-                        TraceEvent::Sent { due, .. } => (due, None, None),
-                        _ => (entry.time, Some(now), Some(Loss::Cut)),
-                    };
-                    let is_reply = routine(message) == Routine::AsReply;
-                    let is_routine = message.is_periodic() || is_routine && is_reply;
-                    let (id, from, to) = (*id, *from, *to);
-                    // Among moves, the arrow of a copy begins where its original was sent.
-                    let is_original =
-                        |other: &&Flight<'_>| (other.from, other.to, other.message) == (from, to, message);
-                    let original = (is_of_moves && is_duplicate).then(|| events.flights.iter().rfind(is_original));
-                    let sent = original.flatten().map_or(now, |original| original.sent);
-                    events.flights.push(Flight {
-                        id,
-                        from,
-                        to,
-                        message,
-                        sent,
-                        due,
-                        ended,
-                        loss,
-                        is_duplicate,
-                        is_news: false,
-                        is_routine,
-                        round: inputs + events.bars.len(),
-                    });
-                }
-                TraceEvent::Told { message: Message::Called(request), .. } => {
-                    let called = run.player.history().numbered().rev().find(|(_, called)| called.id == request.id);
-                    let bar = |(number, operation)| Bar { number, operation, called: now, ended: None };
-                    events.bars.extend(called.map(bar));
-                }
-                TraceEvent::Told { message: Message::Returned(returned), .. } => {
-                    if let Some(bar) = events.bars.iter_mut().find(|bar| bar.operation.id == returned.id) {
-                        bar.ended = Some(now);
-                    }
-                }
-                TraceEvent::Marked { node, mark, .. }
-                    if !is_plain(run.config, *mark)
-                        && !run.hides(*node)
-                        && (is_of_moves || !events.marks.iter().any(|known| (known.1, known.2) == (*node, *mark))) =>
-                {
-                    events.marks.push((now, *node, *mark));
-                }
-                _ => {}
+/// Whether a mark only repeats what the messages in a figure already show.
+pub fn is_plain(config: &ClusterConfig, mark: Mark) -> bool {
+    [RETRIED, REDIRECTED].contains(&mark) || config.protocol.vocabulary().plain_marks.contains(&mark)
+}
+
+/// A timer that has fired.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) struct TimerEvent {
+    pub(super) at: Stamp,
+    pub(super) node: NodeId,
+    pub(super) is_heartbeat: bool,
+}
+
+/// Builds [`Events`] from one trace entry after another.
+struct EventCollector<'a> {
+    run: Run<'a>,
+    events: Events<'a>,
+    /// The moment of the entry that is being read.
+    now: Stamp,
+    /// What caused the step that this entry belongs to.
+    trigger: StepTrigger,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum StepTrigger {
+    /// An input that duplicates a message.
+    Duplication,
+    OtherInput,
+    PeriodicMessage,
+    Other,
+}
+
+impl<'a> EventCollector<'a> {
+    fn read(&mut self, entry: &'a TraceEntry) {
+        self.now.time = entry.time;
+        match &entry.what {
+            TraceEvent::Did(input) => {
+                self.now.inputs += 1;
+                self.trigger = match input {
+                    Input::Message { fate: Fate::Duplicate, .. } => StepTrigger::Duplication,
+                    _ => StepTrigger::OtherInput,
+                };
             }
+            TraceEvent::Fired { node, timer } => {
+                self.trigger = StepTrigger::Other;
+                if self.run.view.moves.is_some() {
+                    let is_heartbeat = timer.label().is_idle;
+                    self.events.timers.push(TimerEvent { at: self.now, node: *node, is_heartbeat });
+                }
+            }
+            TraceEvent::Delivered { id, message, .. } => {
+                self.trigger = if message.is_periodic() { StepTrigger::PeriodicMessage } else { StepTrigger::Other };
+                if let Some(flight) = self.events.flight_mut(*id) {
+                    flight.ended = Some(self.now);
+                    flight.loss = None;
+                }
+            }
+            TraceEvent::Sent { id, from, to, message, due, .. } => {
+                // A held message is sent again when an input releases it, but it should remain a single arrow.
+                let follows_input = matches!(self.trigger, StepTrigger::Duplication | StepTrigger::OtherInput);
+                let is_released = follows_input && self.events.flight_mut(*id).is_some();
+                if !is_released {
+                    self.events.flights.push(self.new_flight(*id, *from, *to, message, *due));
+                }
+            }
+            TraceEvent::Lost { id, from, to, message, why, .. } => {
+                if let Some(flight) = self.events.flight_mut(*id) {
+                    flight.ended = Some(self.now);
+                    flight.loss = Some(*why);
+                } else {
+                    // A message on a cut link is lost at once, without a `Sent` entry.
+                    let flight = self.new_flight(*id, *from, *to, message, entry.time);
+                    self.events.flights.push(TracedFlight { ended: Some(self.now), loss: Some(Loss::Cut), ..flight });
+                }
+            }
+            TraceEvent::Told { message: Message::Called(request), .. } => self.begin_bar(request.id),
+            TraceEvent::Told { message: Message::Returned(returned), .. } => self.end_bar(returned.id),
+            TraceEvent::Marked { node, mark, .. } => self.add_mark(*node, *mark),
+            _ => {}
         }
+    }
+
+    fn new_flight(&self, id: Sequence, from: NodeId, to: NodeId, message: &'a Message, due: Time) -> TracedFlight<'a> {
+        let is_duplicate = self.trigger == StepTrigger::Duplication;
+        let is_routine_reply =
+            self.trigger == StepTrigger::PeriodicMessage && message.label().look().routine == Routine::AsReply;
+
+        // In a diagram of moves, the arrow of a duplicate begins where the original was sent.
+        let original = if is_duplicate && self.run.view.moves.is_some() {
+            self.events.flights.iter().rfind(|other| other.from == from && other.to == to && other.message == message)
+        } else {
+            None
+        };
+
+        TracedFlight {
+            id,
+            from,
+            to,
+            message,
+            sent: original.map_or(self.now, |original| original.sent),
+            due,
+            ended: None,
+            loss: None,
+            is_duplicate,
+            has_effect: false,
+            is_routine: message.is_periodic() || is_routine_reply,
+            round: self.now.inputs + self.events.bars.len(),
+        }
+    }
+
+    fn begin_bar(&mut self, id: RequestId) {
+        let mut newest_first = self.run.player.history().numbered().rev();
+        if let Some((number, operation)) = newest_first.find(|(_, operation)| operation.id == id) {
+            self.events.bars.push(OperationBar { number, operation, called: self.now, ended: None });
+        }
+    }
+
+    fn end_bar(&mut self, id: RequestId) {
+        if let Some(bar) = self.events.bars.iter_mut().find(|bar| bar.operation.id == id) {
+            bar.ended = Some(self.now);
+        }
+    }
+
+    fn add_mark(&mut self, node: NodeId, mark: Mark) {
+        if is_plain(self.run.config, mark) || self.run.hides(node) {
+            return;
+        }
+
+        // A diagram in real time only shows the first time that a node leaves a mark.
+        let keeps_repeats = self.run.view.moves.is_some();
+        if keeps_repeats || !self.events.marks.iter().any(|earlier| earlier.node == node && earlier.mark == mark) {
+            self.events.marks.push(MarkEvent { at: self.now, node, mark });
+        }
+    }
+
+    fn finish(self) -> Events<'a> {
+        let Self { run, mut events, .. } = self;
         events.bars.retain(|bar| !run.hides(bar.operation.client()));
-        let has_bar = |id| events.bars.iter().any(|bar| bar.operation.id == id);
-        // The requests of a transaction have IDs of their own.
-        let is_orphan = |reply: &Arc<Response>| !has_bar(reply.id) && !run.config.clients_run_transactions();
-        events.flights.retain(|flight| !flight.message.as_response().is_some_and(is_orphan));
-        if is_of_moves {
-            events.flights.retain(|flight| flight.loss.is_none() && !flight.is_hidden(run));
-            return events;
+
+        // Drop the responses to operations that aren't shown. This doesn't work for transactions that a client runs,
+        // because their requests have different IDs than their operations.
+        if !run.config.clients_run_transactions() {
+            let has_bar = |id| events.bars.iter().any(|bar| bar.operation.id == id);
+            events.flights.retain(|flight| flight.message.as_response().is_none_or(|response| has_bar(response.id)));
         }
-        events.drop_routine(run, changes);
-        events.keep_around(run.world.now(), count(width));
-        if run.config.servers > 1 {
-            events.drop_middle_attempts();
-        }
-        if events.flights.len() > count(width / 24.0) {
-            events.drop_repeats(run, true);
-        }
-        if events.flights.len() > count(width / 11.0) {
-            events.drop_repeats(run, false);
-        }
-        events.keep_around(run.world.now(), count(width / 10.0).max(40));
         events
-    }
-
-    fn flight(&mut self, id: Sequence) -> Option<&mut Flight<'a>> {
-        // IDs rise, except for messages that have waited.
-        match self.flights.binary_search_by_key(&id, |flight| flight.id) {
-            Ok(index) => self.flights.get_mut(index),
-            Err(_) => self.flights.iter_mut().rev().take(IN_FLIGHT_MAX).find(|flight| flight.id == id),
-        }
-    }
-
-    /// Ends a message. Returns false if it is unknown.
-    fn end(&mut self, id: Sequence, now: Stamp, loss: Option<Loss>) -> bool {
-        self.flight(id).map(|flight| (flight.ended, flight.loss) = (Some(now), loss)).is_some()
-    }
-
-    /// Drops hidden messages, and periodic ones that tell nothing new.
-    fn drop_routine(&mut self, run: Run<'_>, changes: &[&ServerState]) {
-        let mut lost = Vec::new();
-        self.flights.retain_mut(|flight| {
-            let Flight { from, to, message, .. } = *flight;
-            if let Some(ended) = flight.ended {
-                let later = &changes[changes.partition_point(|state| state.stamp() < ended)..];
-                flight.is_news = later.iter().take_while(|state| state.stamp() == ended).any(|state| state.node == to);
-                let circled = run.view.cursor.and_then(|cursor| cursor.circled);
-                flight.is_news |= circled.is_some_and(|stop| (stop.stamp(), stop.marked) == (ended, Some(to)));
-            }
-            let is_worth = match flight.loss {
-                _ if message.as_request().is_some() || message.as_response().is_some() => true,
-                // A server resends what is lost. Once after each input is enough to see that.
-                Some(_) => {
-                    let loss = (from, to, flight.sent.1);
-                    let is_first =
-                        (!flight.is_routine || routine(message) == Routine::OnceKnown) && !lost.contains(&loss);
-                    lost.extend(is_first.then_some(loss));
-                    is_first
-                }
-                None => {
-                    !flight.is_routine
-                        || flight.is_news
-                        || flight.ended.is_none() && routine(message) == Routine::OnceKnown
-                }
-            };
-            is_worth && !flight.is_hidden(run)
-        });
-    }
-
-    /// Keeps only the first and the last attempt of a client that tries one server after the other.
-    fn drop_middle_attempts(&mut self) {
-        let attempts = self.flights.iter().filter(|flight| !flight.is_duplicate);
-        // The parts of a request for several shards share its ID, and differ in their keys.
-        let attempts = attempts.filter_map(|flight| Some((flight, flight.message.as_request()?)));
-        let attempts: Vec<_> = attempts.map(|(flight, it)| (flight.id, (flight.from, it.id, &it.op))).collect();
-        // A reply must not come out of nowhere.
-        let replies = self.flights.iter().filter(|flight| flight.message.as_response().is_some());
-        let answered: Vec<_> = replies.map(|reply| (reply.from, Some(reply.sent))).collect();
-        // Where and when the dropped attempts arrive.
-        let mut dropped = Vec::new();
-        self.flights.retain(|flight| {
-            let Some(index) = attempts.iter().position(|(id, _)| *id == flight.id) else {
-                let is_redirect = matches!(flight.message, Message::Redirect { .. });
-                return !is_redirect || !dropped.contains(&(flight.from, Some(flight.sent)));
-            };
-            let is_same = |other: &(Sequence, _)| other.1 == attempts[index].1;
-            let is_middle = attempts[..index].iter().any(is_same) && attempts[index + 1..].iter().any(is_same);
-            if !is_middle || answered.contains(&(flight.to, flight.ended)) {
-                return true;
-            }
-            dropped.push((flight.to, flight.ended));
-            false
-        });
-    }
-
-    /// Lets the first message of a kind on a link stand for later details: until the next input or operation if
-    /// `in_rounds`, and otherwise for all.
-    fn drop_repeats(&mut self, run: Run<'_>, in_rounds: bool) {
-        let mut seen = Vec::new();
-        self.flights.retain(|flight| {
-            let sort = (flight.from, flight.to, if in_rounds { flight.round } else { 0 }, flight.message.kind());
-            let is_first = !seen.contains(&sort);
-            seen.extend(is_first.then_some(sort));
-            is_first || !flight.is_detail(run)
-        });
-    }
-
-    /// Drops all but the `most` messages around a moment.
-    fn keep_around(&mut self, now: Time, most: usize) {
-        let sent = self.flights.partition_point(|flight| flight.sent.0 <= now);
-        self.flights.truncate(most.max(sent + most / 4));
-        self.flights.drain(..self.flights.len().saturating_sub(most));
-    }
-}
-
-/// Returns the part of the trace that has about `most` requests around the present.
-fn window(run: Run<'_>, most: usize) -> (usize, usize) {
-    let (trace, present) = (run.player.whole_trace(), run.player.trace().len());
-    if let Some(first) = run.view.cursor.and_then(|cursor| cursor.stops.first()) {
-        // The message that arrives at the first stop has been sent by then.
-        let lead = run.config.links.latency_max;
-        return (trace[..present].partition_point(|entry| entry.time + lead < first.at), present);
-    }
-    let (first, last) = (present.saturating_sub(ENTRIES_MAX), trace.len().min(present + ENTRIES_MAX));
-    let is_call = |index: &usize| matches!(trace[*index].what, TraceEvent::Told { message: Message::Called(_), .. });
-    let calls: Vec<usize> = (first..last).filter(is_call).collect();
-    let end = (calls.partition_point(|call| *call < present) + most / 4).max(most).min(calls.len());
-    let start = if end > most { calls[end - most] } else { first };
-    // The requests of hidden clients at the beginning are the set-up.
-    let is_hidden = |call: usize| matches!(trace[call].what, TraceEvent::Told { node, .. } if run.hides(node));
-    let first_shown = calls.iter().copied().find(|call| !is_hidden(*call) && *call < present);
-    let start = match first_shown {
-        Some(shown) if is_hidden(calls[0]) => shown.max(start),
-        _ => start,
-    };
-    (start, calls.get(end).map_or(last, |call| *call))
-}
-
-fn routine(message: &Message) -> Routine {
-    message.label().look().routine
-}
-
-/// Returns the name of a message between servers, with as much of its contents as fits on an arrow.
-pub(super) fn words(message: &Message) -> String {
-    const WORDS_WIDTH_MAX: f64 = 170.0;
-    let label = message.label();
-    let words = label.brief();
-    let fitting = [words.as_str(), first_detail(&words)].into_iter().find(|text| breadth("", text) < WORDS_WIDTH_MAX);
-    fitting.unwrap_or(&label.kind).into()
-}
-
-/// Shortens `Handover: shard 1, epoch 2` to `Handover: shard 1`. A text with brackets or quotes stays whole.
-pub(super) fn first_detail(words: &str) -> &str {
-    match words.split_once(", ") {
-        Some((first, _)) if !first.contains(['(', '[', '{', '"']) => first,
-        _ => words,
     }
 }

@@ -1,257 +1,188 @@
-//! The space-time diagram: a line for each node, messages as arrows, and a card for each server at the present.
+//! The space-time diagram: a line for each node, and an arrow for each message.
 //!
-//! A server's line carries its state: a band for its term or its first field, a crown, and a token where it stores a
-//! request. A person's line has the requests as bars. The time of a run that is made of moves is [logical](moves), and
-//! runs downwards in a narrow figure. That of any other run is [real](real_time).
+//! It comes in two forms. [`moves`] draws a run that consists of a puzzle's moves, with a column for each move.
+//! [`real_time`] draws any other run along an axis of simulated time. Both read their [`events`] from the trace, lay
+//! out a [`Diagram`], and fill it with shared parts:
+//!
+//! - [`bands`] and [`signs`] show a server's terms and what happens to it, and [`cards`] show its current state.
+//! - [`people`] draws the clients' requests as bars.
+//! - [`circle`] marks the step where the run goes wrong, and [`cursor`] the step that is selected in the debugger.
+//!
+//! Time usually runs to the right, but may run down in a narrow figure. So positions are given *along* the time axis
+//! and *across* it, instead of as x and y. All lengths are in pixels.
 
-mod arrows;
 mod axis;
+mod bands;
 mod cards;
+mod circle;
 mod cursor;
 mod events;
-mod inbox;
-mod layout;
-mod lines;
+mod fields;
 mod moves;
 mod people;
 mod real_time;
-mod values;
+mod signs;
+mod states;
+mod words;
 
-pub use axis::Axis;
-pub use cursor::{StepCursor, Stop, draw_margins};
-pub use events::is_plain;
-use events::{Events, Flight};
-pub use inbox::Controls;
-use kvs_process::process::{Mark, NodeId};
-use kvs_process::time::Time;
-use kvs_sim::story::Culprit;
-pub use moves::MoveOptions;
+use kvs_process::process::NodeId;
 
+pub use self::axis::Axis;
+pub use self::circle::{Circle, Tone};
+pub use self::cursor::{StepCursor, Stop, draw_margins};
+use self::events::TracedFlight;
+pub use self::events::is_plain;
+pub use self::moves::{Controls, MoveOptions};
 use super::Run;
 use super::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, breadth};
-use super::faults::{Fault, Stamp};
+use super::faults::Fault;
 use super::labels::{Spot, spot};
-use crate::geometry::{Area, Point, point};
-use crate::player::ServerState;
+use crate::geometry::{Area, Extent, Point, point};
+use crate::player::Stamp;
 
-/// Half the thickness of a bar or a band.
-const BAR: f64 = 9.0;
-/// The distance between a line and the middle of a label beside its bar or band.
-const BESIDE: f64 = BAR + 8.0;
-/// The radius of the circle around the culprit.
-const CIRCLE: f64 = 22.0;
-/// The number of spots around a point that are about equally near to it.
-const RING: usize = 6;
+/// Half the thickness of a strip, which is a request's bar or a server's band.
+const HALF_STRIP: f64 = 9.0;
+/// The distance from a node's line to the middle of a label beside its strip.
+const LABEL_OFFSET: f64 = HALF_STRIP + 8.0;
+/// The room at the top of a diagram of moves. If time runs down, it holds the nodes' names.
+const HEADER_HEIGHT: f64 = 20.0;
+const NAME_WIDTH_MIN: f64 = 16.0;
+/// [`Diagram::spots_around`] lists spots in rings of this size. The spots of a ring are about equally good.
+const SPOTS_PER_RING: usize = 6;
 
-/// The step at which a run goes wrong, or would have.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Circle {
-    /// Its instant.
-    pub at: Time,
-    /// The server that takes it.
-    pub node: NodeId,
-    /// The label beside the circle, if it has one.
-    pub words: Option<String>,
-    /// Its meaning, and so its color.
-    pub tone: Tone,
-}
-
-/// The meaning of a [`Circle`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Tone {
-    /// The run goes wrong here.
-    Bad,
-    /// A rule prevents the failure here.
-    Good,
-    /// The step is worth a look.
-    Neutral,
-}
-
-struct Diagram<'a> {
-    run: Run<'a>,
-    axis: Axis,
-    now: Stamp,
-    /// The position of the present on the axis.
-    now_at: f64,
-    rows: Vec<NodeId>,
-    /// The position of the first row.
-    top: f64,
-    /// The distance between rows.
-    pitch: f64,
-    faults: Vec<Fault<'a>>,
-    /// Whether there are so many messages that details are faint, and each kind has only one label.
-    is_crowded: bool,
-}
-
+/// Draws the diagram, and returns its time axis.
 pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> Axis {
     let states = run.player.server_states();
     match run.view.moves {
         Some(moves) => moves::draw(run, canvas, &states, moves),
-        None => real_time::draw(run, canvas, &states, &changes(&states)),
+        None => real_time::draw(run, canvas, &states),
     }
 }
 
-/// Returns the states in which a server's data or role differs from before.
-fn changes(states: &[ServerState]) -> Vec<&ServerState> {
-    let mut changes: Vec<&ServerState> = Vec::new();
-    for state in states {
-        let last = changes.iter().rfind(|last| last.node == state.node);
-        let has_same_data = |last: &ServerState| {
-            last.held.len() == state.held.len() && last.held.iter().zip(&state.held).all(|(a, b)| a.value == b.value)
-        };
-        if last.is_none_or(|last| !has_same_data(last) || role(last) != role(state)) {
-            changes.push(state);
+/// A diagram that has been laid out. The submodules add the methods that draw its parts.
+struct Diagram<'a> {
+    run: Run<'a>,
+    axis: Axis,
+    now: Stamp,
+    /// The position of the current moment along the axis.
+    now_along: f64,
+    /// The nodes that have a line, in order.
+    nodes: Vec<NodeId>,
+    /// The position of the first line across the axis.
+    first_line: f64,
+    /// The distance between neighboring lines.
+    pitch: f64,
+    /// The faults to draw as bands. Empty in a diagram of moves, which draws faults as signs.
+    faults: Vec<Fault<'a>>,
+    /// Whether there are so many messages that minor ones are drawn faintly, and each kind is labeled only once.
+    is_crowded: bool,
+}
+
+impl Diagram<'_> {
+    /// Returns the position of a node's line across the axis, or None if the node has no line.
+    fn across(&self, node: NodeId) -> Option<f64> {
+        let index = self.nodes.iter().position(|other| *other == node)?;
+        Some(self.first_line + index as f64 * self.pitch)
+    }
+
+    fn point_at(&self, along: f64, across: f64) -> Point {
+        if self.axis.runs_down { point(across, along) } else { point(along, across) }
+    }
+
+    fn point_on_line(&self, node: NodeId, stamp: Stamp) -> Option<Point> {
+        Some(self.point_at(self.axis.position(stamp), self.across(node)?))
+    }
+
+    fn distance_to_nearest_line(&self, point: Point) -> f64 {
+        let across = if self.axis.runs_down { point.x } else { point.y };
+        let past_line = (across - self.first_line).rem_euclid(self.pitch);
+        past_line.min(self.pitch - past_line)
+    }
+
+    /// Returns the area of a bar or band on the line at `across`, between two positions along the axis.
+    fn strip(&self, across: f64, start: f64, end: f64) -> Area {
+        Area::between(self.point_at(start, across - HALF_STRIP), self.point_at(end, across + HALF_STRIP))
+    }
+
+    /// Whether a moment is after the start of the axis, and not in the future.
+    fn shows(&self, stamp: Stamp) -> bool {
+        stamp <= self.now && self.axis.position(stamp) > self.axis.position(self.axis.start())
+    }
+
+    /// Returns the color of the person who sends or receives a message, or None for a message between servers.
+    fn hue_of_person(&self, flight: &TracedFlight<'_>) -> Option<&'static str> {
+        [flight.from, flight.to].into_iter().map(|node| self.run.hue_of(node)).find(|hue| !hue.is_empty())
+    }
+
+    /// Draws each node's line and name.
+    fn draw_lines(&self, canvas: &mut Canvas, extent: Extent) {
+        for &node in &self.nodes {
+            let across = self.across(node).unwrap_or_default();
+            let line = [self.point_at(extent.start, across), self.point_at(extent.end, across)];
+            canvas.line("stroke rule", &line);
+
+            let look = format!("strong {}", self.run.hue_of(node));
+            if self.axis.runs_down {
+                canvas.text(&look, point(across, (LINE + MARGIN) / 2.0), MIDDLE, self.run.name(node));
+                canvas.avoid(&line);
+            } else {
+                canvas.text(&look, point(MARGIN, across), START, self.run.name(node));
+            }
         }
     }
-    changes
+
+    /// Writes a remark near a point on a node's line, if there is room.
+    fn draw_remark(&self, canvas: &mut Canvas, look: &str, text: &str, at: Point) {
+        let spots = self.spots_around(at, HALF_STRIP + MARGIN, breadth(look, text));
+        label_nearby(canvas, "plate", look, text, &spots);
+    }
+
+    /// Returns the spots for a label of this width, at least `gap` away from a point, best first.
+    ///
+    /// The spots don't reach past the current moment, because the inboxes and cards are drawn there.
+    fn spots_around(&self, Point { x, y }: Point, gap: f64, width: f64) -> Vec<Spot> {
+        let mut spots = Vec::new();
+        for offset in [gap + LINE / 2.0, gap + 1.5 * LINE, gap + 2.5 * LINE] {
+            for anchor in [MIDDLE, END, START] {
+                let x_max = self.now_along - MARGIN - width * (1.0 - anchor);
+                let x = if self.axis.runs_down { x } else { x.min(x_max) };
+                spots.extend([spot(x, y - offset, anchor), spot(x, y + offset, anchor)]);
+            }
+        }
+
+        // A label beside a vertical line may seem to belong to the next line, so these spots come after the first ring.
+        if self.axis.runs_down {
+            let sideways = [HALF_STRIP, 2.0 * HALF_STRIP, 3.0 * HALF_STRIP]
+                .map(|offset| [spot(x + gap + offset, y, START), spot(x - gap - offset, y, END)]);
+            spots.splice(SPOTS_PER_RING..SPOTS_PER_RING, sideways.concat());
+        }
+
+        let bottom = if self.axis.runs_down { self.now_along - LINE / 2.0 } else { self.axis.height - LINE };
+        spots.retain(|spot| spot.at.y < bottom);
+        spots
+    }
+
+    fn into_axis(self) -> Axis {
+        Axis { nodes: self.nodes, ..self.axis }
+    }
 }
 
-/// Returns the last of these states that a server has by a moment.
-fn state_at<'a>(states: &[&'a ServerState], node: NodeId, at: Stamp) -> Option<&'a ServerState> {
-    states.iter().copied().rfind(|state| state.node == node && state.stamp() <= at)
-}
-
-fn role(state: &ServerState) -> (&'static str, bool) {
-    state.status.as_ref().map_or(("", false), |status| (status.role.name(), status.leads))
-}
-
-/// Returns the room for the names to the left of the rows.
-fn names_width(run: Run<'_>, rows: &[NodeId]) -> f64 {
-    rows.iter().map(|node| breadth("strong", run.name(*node))).fold(16.0, f64::max) + 3.0 * MARGIN
-}
-
-/// Writes words at one of the nearest spots if it can. Further away, they would seem to be about something else.
-fn label_nearby(canvas: &mut Canvas, plate: &str, look: &str, words: &str, spots: &[Spot]) {
-    for ring in spots.chunks(RING) {
-        if canvas.label_on(plate, look, words, ring) {
+/// Places a label in the nearest ring of spots that has room, even if a line crosses it there. Farther away, the label
+/// would seem to describe something else.
+fn label_nearby(canvas: &mut Canvas, plate: &str, look: &str, text: &str, spots: &[Spot]) {
+    for ring in spots.chunks(SPOTS_PER_RING) {
+        if canvas.label_on(plate, look, text, ring) {
             return;
         }
     }
 }
 
-impl Diagram<'_> {
-    /// Returns the position of a node's row, across the axis.
-    fn y(&self, node: NodeId) -> Option<f64> {
-        Some(self.top + self.rows.iter().position(|row| *row == node)? as f64 * self.pitch)
-    }
+/// Returns the room that the nodes' names need to the left of horizontal lines.
+fn names_width(run: Run<'_>, nodes: &[NodeId]) -> f64 {
+    let widest = nodes.iter().map(|node| breadth("strong", run.name(*node))).fold(NAME_WIDTH_MIN, f64::max);
+    widest + 3.0 * MARGIN
+}
 
-    /// Returns the point at these positions along the axis and across it.
-    fn at(&self, along: f64, across: f64) -> Point {
-        if self.axis.runs_down { point(across, along) } else { point(along, across) }
-    }
-
-    /// Returns the point of a node's line at a moment.
-    fn point_of(&self, node: NodeId, stamp: Stamp) -> Option<Point> {
-        Some(self.at(self.axis.x(stamp), self.y(node)?))
-    }
-
-    /// Returns the color of the person who sends or gets a message, if any.
-    fn hue_of_person(&self, flight: &Flight<'_>) -> Option<&'static str> {
-        [flight.from, flight.to].into_iter().map(|node| self.run.hue_of(node)).find(|hue| !hue.is_empty())
-    }
-
-    /// Returns the area of a bar or band on the line at `across`, between two positions on the axis.
-    fn strip(&self, across: f64, from: f64, until: f64) -> Area {
-        let (corner, opposite) = (self.at(from, across - BAR), self.at(until, across + BAR));
-        Area { left: corner.x, top: corner.y, right: opposite.x, bottom: opposite.y }
-    }
-
-    /// Whether a moment lies between the beginning of the axis and the present.
-    fn shows(&self, stamp: Stamp) -> bool {
-        stamp <= self.now && self.axis.x(stamp) > self.axis.x(self.axis.start())
-    }
-
-    /// Draws the line of each node with its name, and tells screen readers of the requests.
-    fn rules(&self, canvas: &mut Canvas, (start, end): (f64, f64), events: &Events<'_>) {
-        for node in &self.rows {
-            let (across, look) = (self.y(*node).unwrap_or_default(), format!("strong {}", self.run.hue_of(*node)));
-            canvas.line("stroke rule", &[self.at(start, across), self.at(end, across)]);
-            if self.axis.runs_down {
-                canvas.text(&look, point(across, (LINE + MARGIN) / 2.0), MIDDLE, self.run.name(*node));
-                canvas.avoid(&[self.at(start, across), self.at(end, across)]);
-            } else {
-                canvas.text(&look, point(MARGIN, across), START, self.run.name(*node));
-            }
-        }
-        for bar in events.bars.iter().filter(|bar| bar.called <= self.now) {
-            let (operation, (_, outcome)) = (bar.operation, self.outcome(bar));
-            canvas.say(&format!("{}: {} → {outcome}", self.run.name(operation.client()), operation.op()));
-        }
-    }
-
-    /// Returns the spots for words of this width about a point of a line, at least `gap` from it. The best come first.
-    /// None reaches beyond the present, where the inboxes and the cards stand.
-    fn spots_around(&self, Point { x, y }: Point, gap: f64, width: f64) -> Vec<Spot> {
-        let mut spots = Vec::new();
-        for off in [gap + LINE / 2.0, gap + 1.5 * LINE, gap + 2.5 * LINE] {
-            for anchor in [MIDDLE, END, START] {
-                let last = self.now_at - MARGIN - width * (1.0 - anchor);
-                let x = if self.axis.runs_down { x } else { x.min(last) };
-                spots.extend([spot(x, y - off, anchor), spot(x, y + off, anchor)]);
-            }
-        }
-        // Beside a line that runs downwards, words are as near to the next one. So these are only the second choice.
-        if self.axis.runs_down {
-            let sides =
-                [1.0, 2.0, 3.0].map(|bars| [spot(x + gap + bars * BAR, y, START), spot(x - gap - bars * BAR, y, END)]);
-            spots.splice(RING..RING, sides.concat());
-        }
-        let bottom = if self.axis.runs_down { self.now_at - LINE / 2.0 } else { self.axis.height - LINE };
-        spots.retain(|spot| spot.at.y < bottom);
-        spots
-    }
-
-    /// Writes words about a point of a line.
-    fn remark(&self, canvas: &mut Canvas, look: &str, words: &str, at: Point) {
-        label_nearby(canvas, "plate", look, words, &self.spots_around(at, BAR + MARGIN, breadth(look, words)));
-    }
-
-    /// Circles the culprit, and returns the middle of the circle. None unless its step has been taken by now.
-    fn circle(&self, canvas: &mut Canvas, events: &Events<'_>) -> Option<Point> {
-        let Circle { at, node, words, tone } = self.run.view.circle?;
-        let is_of_rule = |mark: Mark| Some(mark.0) == words.as_deref();
-        // A move can take several steps. That of the rule has a mark.
-        let marks = events.marks.iter().filter(|(stamp, marked, _)| (stamp.0, marked) == (*at, node));
-        let stamp = marks.min_by_key(|(.., mark)| !is_of_rule(*mark)).map_or((*at, usize::MAX), |(stamp, ..)| *stamp);
-        let stamp = self.run.view.cursor.and_then(|cursor| cursor.circled).map_or(stamp, |stop| stop.stamp());
-        if *at > self.now.0 || stamp <= self.axis.start() {
-            return None;
-        }
-        let middle = self.point_of(*node, stamp)?;
-        // The run doesn't tell which of a few chances of a rule mattered, so the others are circled, too.
-        let others =
-            events.marks.iter().filter(|(at, _, mark)| at.0 != stamp.0 && self.shows(*at) && is_of_rule(*mark));
-        let others: Vec<Point> = others.filter_map(|(at, node, _)| self.point_of(*node, *at)).collect();
-        canvas.in_foreground(|canvas| {
-            if others.len() < Culprit::SUSPECTS_MAX {
-                others.iter().for_each(|middle| canvas.dot("stroke dashed bad", *middle, CIRCLE));
-            }
-            let look = match tone {
-                Tone::Bad => "stroke thick bad",
-                Tone::Good => "stroke thick good",
-                Tone::Neutral => "stroke thick now",
-            };
-            canvas.dot(look, middle, CIRCLE);
-        });
-        if !self.axis.runs_down {
-            // Later labels stay off the circle. The sign in its middle has room.
-            for side in [-1.0, 1.0] {
-                canvas.reserve_area(Area::around(middle + point(0.0, side * (CIRCLE - MARGIN)), CIRCLE, MARGIN));
-            }
-        }
-        Some(middle)
-    }
-
-    /// Says beside its circle what the culprit does.
-    fn blame(&self, canvas: &mut Canvas, middle: Point) {
-        let Some(Circle { node, words: Some(words), .. }) = self.run.view.circle else { return };
-        canvas.say(&format!("{} {words}", self.run.name(*node)));
-        // On a phone, the words would cover arrows.
-        if self.run.view.is_file || !self.axis.runs_down {
-            let look = if canvas.is_narrow() { "bold inverse" } else { "strong inverse" };
-            let mut spots = self.spots_around(middle, CIRCLE + MARGIN, breadth(look, words) + MARGIN);
-            spots.retain(|spot| spot.at.y != middle.y);
-            label_nearby(canvas, "solid bad", look, words, &spots);
-        }
-    }
+fn servers_among(run: Run<'_>, nodes: &[NodeId]) -> Vec<NodeId> {
+    nodes.iter().copied().filter(|node| run.config.is_server(*node)).collect()
 }

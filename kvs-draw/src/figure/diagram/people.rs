@@ -1,135 +1,191 @@
-//! The lines of people: each request is a bar from its call to its reply.
+//! Draws each request as a bar on the line of the person who made it, from its call to its reply.
+//!
+//! A bar is labeled with the request and its outcome. If the run has an anomaly, such as a stale read, the bar of the
+//! affected request also gets a verdict that says what is wrong. All lengths are in pixels.
 
-use super::events::Bar;
-use super::{BAR, BESIDE, Diagram, Tone};
+use super::events::OperationBar;
+use super::{Diagram, HALF_STRIP, LABEL_OFFSET, Tone};
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, breadth};
 use crate::figure::labels::spot;
 use crate::figure::{culprit, outcome_words};
 use crate::geometry::{Area, Point, point};
 
-/// The length of the shortest bar.
-const LENGTH_MIN: f64 = 4.0;
-/// The distance between the end of a bar and a label beyond it.
-const GAP: f64 = 3.0;
+const BAR_LENGTH_MIN: f64 = 4.0;
+const CORNER_RADIUS: f64 = HALF_STRIP / 2.0;
+/// The distance between a bar and a label to its left or right.
+const LABEL_GAP: f64 = 3.0;
+/// How much wider a bar must be than a label inside it.
+const LABEL_PADDING: f64 = 2.0;
 
 impl Diagram<'_> {
-    /// Draws the requests. That of an anomaly comes first, and so gets the best spots for its labels.
-    pub(super) fn requests(&self, canvas: &mut Canvas, bars: &[Bar<'_>]) {
+    /// Describes the requests so far for screen readers.
+    pub(super) fn describe_requests(&self, canvas: &mut Canvas, bars: &[OperationBar<'_>]) {
+        for bar in bars.iter().filter(|bar| bar.called <= self.now) {
+            let (_, outcome) = self.outcome(bar);
+            canvas.say(&format!("{}: {} → {outcome}", self.run.name(bar.operation.client()), bar.operation.op()));
+        }
+    }
+
+    pub(super) fn draw_requests(&self, canvas: &mut Canvas, bars: &[OperationBar<'_>]) {
+        // The request with the anomaly is drawn first, so that its labels get the best spots.
         let subject = self.run.player.anomaly().map(|anomaly| anomaly.subject);
         if let Some(bar) = bars.iter().find(|bar| Some(bar.number) == subject) {
-            self.bar(canvas, bar);
+            self.draw_bar(canvas, bar);
             if !self.axis.runs_down {
-                self.verdict(canvas, bar, bars);
+                self.draw_verdict(canvas, bar, bars);
             }
         }
         for bar in bars.iter().rev().filter(|bar| Some(bar.number) != subject) {
-            self.bar(canvas, bar);
+            self.draw_bar(canvas, bar);
         }
     }
 
-    /// Returns the color and the words of what a person has got by now.
-    pub(super) fn outcome(&self, bar: &Bar<'_>) -> (&'static str, String) {
+    /// Returns the color and the text for a request's outcome, as far as its client knows it by now.
+    pub(super) fn outcome(&self, bar: &OperationBar<'_>) -> (&'static str, String) {
         let has_ended = bar.ended.is_some_and(|ended| ended <= self.now);
-        let (tone, words) =
-            outcome_words(bar.operation, if has_ended { self.run.outcome(bar.operation) } else { None });
-        // A store may allow a stale read. Among moves, one is wrong only if the attack succeeds.
-        let is_judged = self.run.view.moves.is_none() || self.run.view.circle.is_some_and(|it| it.tone == Tone::Bad);
-        (if is_judged && culprit::is_wrong(self.run, bar.number) { "bad" } else { tone }, words)
+        let outcome = if has_ended { self.run.outcome(bar.operation) } else { None };
+        let (tone, text) = outcome_words(bar.operation, outcome);
+
+        // Some stores allow stale reads, so a diagram of moves shows a reply as wrong only if it circles a failure.
+        let view = self.run.view;
+        let may_be_wrong = view.moves.is_none() || view.circle.is_some_and(|circle| circle.tone == Tone::Bad);
+        if may_be_wrong && culprit::is_wrong(self.run, bar.number) { ("bad", text) } else { (tone, text) }
     }
 
-    /// None if the person has no line.
-    fn area_of(&self, bar: &Bar<'_>) -> Option<Area> {
-        let start = self.axis.x(bar.called);
+    /// Returns the area of a bar, or None if its client has no line. A pending request ends at the current moment.
+    fn bar_area(&self, bar: &OperationBar<'_>) -> Option<Area> {
+        let across = self.across(bar.operation.client())?;
+        let start = self.axis.position(bar.called);
         let end = match bar.ended {
-            Some(ended) if ended <= self.now || bar.called > self.now => self.axis.x(ended),
-            _ => self.now_at,
+            Some(ended) if ended <= self.now || bar.called > self.now => self.axis.position(ended),
+            _ => self.now_along,
         };
-        Some(self.strip(self.y(bar.operation.client())?, start, end.max(start + LENGTH_MIN)))
+        Some(self.strip(across, start, end.max(start + BAR_LENGTH_MIN)))
     }
 
-    /// Returns the direction away from the servers, for the line at this height: -1 is up, and 1 is down.
-    fn outwards(&self, y: f64) -> f64 {
-        if y < self.top + BAR { -1.0 } else { 1.0 }
+    /// Returns the direction from the line at this height away from the servers: -1 for up, or 1 for down.
+    fn outward(&self, y: f64) -> f64 {
+        if y < self.first_line + HALF_STRIP { -1.0 } else { 1.0 }
     }
 
-    fn bar(&self, canvas: &mut Canvas, bar: &Bar<'_>) {
-        let Some(area) = self.area_of(bar) else { return };
-        let ((tone, outcome), is_ahead) = (self.outcome(bar), bar.called > self.now);
-        if is_ahead && self.run.view.moves.is_some() {
+    fn draw_bar(&self, canvas: &mut Canvas, bar: &OperationBar<'_>) {
+        let Some(area) = self.bar_area(bar) else { return };
+        let is_future = bar.called > self.now;
+        if is_future && self.run.view.moves.is_some() {
             return;
         }
+
+        let (tone, outcome) = self.outcome(bar);
         let fill = if tone.is_empty() { self.run.hue_of(bar.operation.client()) } else { tone };
-        let look = if is_ahead {
+        let look = if is_future {
             "muted ahead".into()
         } else if tone == "bad" || culprit::is_evidence(self.run, bar.number) {
             format!("{fill} thick")
         } else {
             fill.into()
         };
-        canvas.rounded("paper", area, BAR / 2.0);
-        canvas.rounded(&format!("request tint {look}"), area, BAR / 2.0);
-        canvas.tag("data-go", bar.ended.unwrap_or(bar.called).0.as_us());
+        canvas.rounded("paper", area, CORNER_RADIUS);
+        canvas.rounded(&format!("request tint {look}"), area, CORNER_RADIUS);
+        // A click on the bar jumps to this time.
+        canvas.tag("data-go", bar.ended.unwrap_or(bar.called).time.as_us());
         canvas.tag("data-operation", bar.number as u64);
-        if is_ahead {
+        if is_future {
             return;
         }
+
         canvas.tooltip(format!("{} → {outcome}", bar.operation.op()));
-        if self.axis.runs_down { self.label_upright(canvas, bar, area) } else { self.label_bar(canvas, bar, area) }
+        if self.axis.runs_down {
+            self.label_vertical_bar(canvas, bar, area);
+        } else {
+            self.label_horizontal_bar(canvas, bar, area);
+        }
     }
 
     /// Writes the request at the top of its bar, and the outcome at the bottom.
-    fn label_upright(&self, canvas: &mut Canvas, bar: &Bar<'_>, area: Area) {
-        let ((tone, outcome), x) = (self.outcome(bar), area.middle().x);
-        let around = |y: f64, off: f64| {
-            let sides = [spot(area.right + GAP, y, START), spot(area.left - GAP, y, END)];
-            [[spot(x, y + off, MIDDLE), spot(x, y - off, MIDDLE)], sides].concat()
+    fn label_vertical_bar(&self, canvas: &mut Canvas, bar: &OperationBar<'_>, area: Area) {
+        let x = area.middle().x;
+        let spots_around = |y: f64, offset: f64| {
+            [
+                spot(x, y + offset, MIDDLE),
+                spot(x, y - offset, MIDDLE),
+                spot(area.right + LABEL_GAP, y, START),
+                spot(area.left - LABEL_GAP, y, END),
+            ]
         };
-        canvas.label(&format!("bold {tone}"), &outcome, &around(area.bottom, LINE / 2.0));
+
+        let (tone, outcome) = self.outcome(bar);
+        canvas.label(&format!("bold {tone}"), &outcome, &spots_around(area.bottom, LINE / 2.0));
         let hue = self.run.hue_of(bar.operation.client());
-        canvas.label(hue, &bar.operation.op().brief(), &around(area.top, -LINE / 2.0));
+        canvas.label(hue, &bar.operation.op().brief(), &spots_around(area.top, -LINE / 2.0));
     }
 
-    /// Writes the request and its outcome into their bar. If they don't fit, the request moves out, or both do.
-    fn label_bar(&self, canvas: &mut Canvas, bar: &Bar<'_>, area: Area) {
-        let ((tone, outcome), request) = (self.outcome(bar), bar.operation.op().to_string());
-        let (both, strong) = (format!("{request} → {outcome}"), format!("strong {tone}"));
+    fn label_horizontal_bar(&self, canvas: &mut Canvas, bar: &OperationBar<'_>, area: Area) {
+        let (tone, outcome) = self.outcome(bar);
+        let request = bar.operation.op().to_string();
+        let both = format!("{request} → {outcome}");
+        let strong = format!("strong {tone}");
+
         let Point { x, y } = area.middle();
-        let off = self.outwards(y) * BESIDE;
-        let (inside, outside) = (spot(x, y, MIDDLE), spot(x, y + off, MIDDLE));
-        let fits = |look: &str, text: &str| breadth(look, text) < area.width() - 2.0;
+        let offset = self.outward(y) * LABEL_OFFSET;
+        let inside = spot(x, y, MIDDLE);
+        let outside = spot(x, y + offset, MIDDLE);
+        let fits = |look: &str, text: &str| breadth(look, text) < area.width() - LABEL_PADDING;
+
+        // Ideally, the request and its outcome both go inside the bar.
         for look in [&strong, tone] {
             if fits(look, &both) && canvas.label(look, &both, &[inside]) {
                 return;
             }
         }
+
+        // If not even the outcome fits, keep the two together outside the bar.
         if !canvas.is_narrow() && !fits(tone, &outcome) && canvas.label(tone, &both, &[outside]) {
             return;
         }
-        if canvas.label(tone, &request, &[outside, spot(area.right, y + off, END), spot(x, y - off, MIDDLE)])
-            && !canvas.label(if fits(&strong, &outcome) { &strong } else { tone }, &outcome, &[inside])
-        {
-            canvas.label(tone, &outcome, &[spot(area.right + GAP, y, START), spot(area.left - GAP, y, END)]);
+
+        // Otherwise, the request goes outside, and the outcome goes inside or next to an end of the bar.
+        let request_spots = [outside, spot(area.right, y + offset, END), spot(x, y - offset, MIDDLE)];
+        if !canvas.label(tone, &request, &request_spots) {
+            return;
+        }
+        let look = if fits(&strong, &outcome) { &strong } else { tone };
+        if !canvas.label(look, &outcome, &[inside]) {
+            let ends = [spot(area.right + LABEL_GAP, y, START), spot(area.left - LABEL_GAP, y, END)];
+            canvas.label(tone, &outcome, &ends);
         }
     }
 
-    /// Says what is wrong beside the operation of the anomaly, and links a stale read to what it contradicts.
-    fn verdict(&self, canvas: &mut Canvas, subject: &Bar<'_>, bars: &[Bar<'_>]) {
-        let Some((area, words)) = self.area_of(subject).zip(culprit::verdict(self.run)) else { return };
+    /// Writes what is wrong with the request `subject` next to its bar.
+    fn draw_verdict(&self, canvas: &mut Canvas, subject: &OperationBar<'_>, bars: &[OperationBar<'_>]) {
+        let Some(area) = self.bar_area(subject) else { return };
+        let Some(verdict) = culprit::verdict(self.run) else { return };
         let y = area.middle().y;
-        let offsets = [BESIDE, BESIDE + LINE, -BESIDE, -BESIDE - LINE];
-        let mut spots = offsets.map(|off| spot(area.right - MARGIN, y + self.outwards(y) * off, END)).to_vec();
-        let before = Area { left: area.left - 4.0 * GAP - breadth("strong", &words), right: area.left, ..area };
-        if !bars.iter().filter_map(|bar| self.area_of(bar)).any(|other| other.overlaps(before)) {
-            spots.insert(2, spot(area.left - 2.0 * GAP, y, END));
-        }
-        canvas.label("bad strong", &words, &spots);
+        let outward_by = |offset: f64| spot(area.right - MARGIN, y + self.outward(y) * offset, END);
 
+        // Try the side away from the servers, then the line before the bar, and then the side with the arrows.
+        let mut spots = vec![outward_by(LABEL_OFFSET), outward_by(LABEL_OFFSET + LINE)];
+        let left = area.left - 4.0 * LABEL_GAP - breadth("strong", &verdict);
+        let before_bar = Area { left, right: area.left, ..area };
+        if !bars.iter().filter_map(|bar| self.bar_area(bar)).any(|other| other.overlaps(before_bar)) {
+            spots.push(spot(area.left - 2.0 * LABEL_GAP, y, END));
+        }
+        spots.extend([outward_by(-LABEL_OFFSET), outward_by(-LABEL_OFFSET - LINE)]);
+        canvas.label("bad strong", &verdict, &spots);
+
+        self.link_to_contradicted(canvas, area, bars);
+    }
+
+    /// Draws a dashed line from a stale read to the request that it contradicts, if another person made that request.
+    fn link_to_contradicted(&self, canvas: &mut Canvas, read: Area, bars: &[OperationBar<'_>]) {
         if let Some((number, _)) = culprit::missed_write(self.run).or_else(|| culprit::earlier_read(self.run))
-            && let Some(other) = bars.iter().find(|bar| bar.number == number).and_then(|bar| self.area_of(bar))
-            && other.top != area.top
+            && let Some(other) = bars.iter().find(|bar| bar.number == number).and_then(|bar| self.bar_area(bar))
+            && other.top != read.top
         {
-            let (from, to) = if other.top < area.top { (other.bottom, area.top) } else { (other.top, area.bottom) };
-            let line = [point(other.right, from), point(area.left, to)];
+            let line = if other.top < read.top {
+                [point(other.right, other.bottom), point(read.left, read.top)]
+            } else {
+                [point(other.right, other.top), point(read.left, read.bottom)]
+            };
             canvas.line("stroke dashed bad", &line);
             canvas.avoid(&line);
         }

@@ -1,90 +1,101 @@
-//! One record in a row.
+//! Draws one record of the disk figure as a small box.
+//!
+//! The box's shape shows the record's condition: for example, it is dashed until the record is synced, and has a jagged
+//! edge if a crash has torn it. All lengths are in pixels.
 
 use crate::figure::canvas::{Canvas, MIDDLE, breadth, fitted};
 use crate::geometry::{Area, Point, point};
 use crate::markup::number;
 
-/// The room on both sides of the words together, in a narrow figure and in a wide one.
-const PADDING: (f64, f64) = (9.0, 18.0);
-/// Half the distance between two lines of words.
-const RISE: f64 = 6.3;
-/// The radius of a corner, and that of a tombstone's shoulders.
-const CORNER: f64 = 5.0;
-const SHOULDER: f64 = 14.0;
-/// The depth of the teeth of a torn edge, and the number of its strokes.
-const TOOTH: f64 = 6.0;
-const TEETH: u8 = 6;
+/// How much wider a cell is than its text.
+const PADDING: f64 = 18.0;
+const NARROW_FIGURE_PADDING: f64 = 9.0;
+/// Half the distance between the two lines of text in a cell.
+const LINE_OFFSET: f64 = 6.3;
+const CORNER_RADIUS: f64 = 5.0;
+/// The radius of a tombstone's two upper corners.
+const TOMBSTONE_RADIUS: f64 = 14.0;
+/// The depth of the zigzag at the end of a torn record.
+const ZIGZAG_DEPTH: f64 = 6.0;
+const ZIGZAG_STROKES: u8 = 6;
 
 #[derive(Clone, PartialEq, Eq)]
-pub(super) struct Cell {
-    pub(super) words: String,
-    /// A second line, which may be empty.
-    pub(super) below: String,
+pub(super) struct RecordCell {
+    pub(super) text: String,
+    /// A smaller second line, such as the ID of a request. May be empty.
+    pub(super) detail: String,
     pub(super) hue: &'static str,
-    pub(super) form: Form,
+    pub(super) style: CellStyle,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Form {
+pub(super) enum CellStyle {
     Plain,
+    /// A record that says that its key was deleted.
     Tombstone,
     /// The name of a file.
-    Name,
-    /// A crash can still undo it.
+    File,
+    /// A record that is written but not synced, so a crash can still lose it.
     Unsynced,
+    /// A record that was only partly written.
     Torn,
-    /// It follows a torn record.
+    /// A record that can't be read, because it comes after a torn record.
     Unreachable,
-    /// A crash has taken it from the memory.
+    /// A record that was in memory before a crash, and couldn't be recovered.
     Lost,
 }
 
-impl Cell {
-    pub(super) fn new(words: String, hue: &'static str) -> Self {
-        Self { words, below: String::new(), hue, form: Form::Plain }
+impl RecordCell {
+    pub(super) fn new(text: String, hue: &'static str) -> Self {
+        Self { text, detail: String::new(), hue, style: CellStyle::Plain }
     }
 
-    /// Returns the words of the second line: its own, and what is the matter with it.
+    /// Returns the cell's second line: the detail, followed by a warning if the record is unsynced or unreachable.
     fn note(&self) -> String {
-        let state = match self.form {
-            Form::Unsynced => "not synced",
-            Form::Unreachable => "unreachable",
-            _ => return self.below.clone(),
+        let warning = match self.style {
+            CellStyle::Unsynced => "not synced",
+            CellStyle::Unreachable => "unreachable",
+            _ => return self.detail.clone(),
         };
-        if self.below.is_empty() { state.into() } else { format!("{}, {state}", self.below) }
+        if self.detail.is_empty() { warning.into() } else { format!("{}, {warning}", self.detail) }
     }
 
+    /// Describes the cell for screen readers.
     pub(super) fn description(&self) -> String {
         let note = self.note();
-        if note.is_empty() { self.words.clone() } else { format!("{} ({note})", self.words) }
+        if note.is_empty() { self.text.clone() } else { format!("{} ({note})", self.text) }
     }
 
     pub(super) fn width(&self, canvas: &Canvas) -> f64 {
-        let padding = if canvas.is_narrow() { PADDING.0 } else { PADDING.1 };
-        let teeth = if self.form == Form::Torn { 2.0 * TOOTH } else { 0.0 };
-        breadth(font(canvas), &self.words).max(breadth("small", &self.note())) + padding + teeth
+        let padding = if canvas.is_narrow() { NARROW_FIGURE_PADDING } else { PADDING };
+        let zigzag = if self.style == CellStyle::Torn { 2.0 * ZIGZAG_DEPTH } else { 0.0 };
+        let text_width = breadth(font(canvas), &self.text).max(breadth("small", &self.note()));
+        text_width + padding + zigzag
     }
 
     pub(super) fn draw(&self, canvas: &mut Canvas, area: Area) {
         let hue = self.hue;
-        match self.form {
-            Form::Plain => canvas.rounded(&format!("solid {hue}"), area, CORNER),
-            Form::Name => canvas.rounded("outline muted", area, CORNER),
-            Form::Unsynced => canvas.rounded(&format!("outline dashed {hue}"), area, CORNER),
-            Form::Unreachable => canvas.rounded(&format!("outline {hue}"), area, CORNER),
-            Form::Lost => canvas.rounded("outline dashed bad", area, CORNER),
-            Form::Tombstone => canvas.path("solid", tombstone(area)),
-            Form::Torn => canvas.line("solid bad", &torn(area)),
+        match self.style {
+            CellStyle::Plain => canvas.rounded(&format!("solid {hue}"), area, CORNER_RADIUS),
+            CellStyle::File => canvas.rounded("outline muted", area, CORNER_RADIUS),
+            CellStyle::Unsynced => canvas.rounded(&format!("outline dashed {hue}"), area, CORNER_RADIUS),
+            CellStyle::Unreachable => canvas.rounded(&format!("outline {hue}"), area, CORNER_RADIUS),
+            CellStyle::Lost => canvas.rounded("outline dashed bad", area, CORNER_RADIUS),
+            CellStyle::Tombstone => canvas.path("solid", tombstone_path(area)),
+            CellStyle::Torn => canvas.line("solid bad", &torn_outline(area)),
         }
-        let ink = match self.form {
-            Form::Plain | Form::Tombstone | Form::Torn => "inverse",
-            Form::Name | Form::Unsynced | Form::Unreachable => hue,
-            Form::Lost => "bad",
+
+        let ink = match self.style {
+            CellStyle::Plain | CellStyle::Tombstone | CellStyle::Torn => "inverse",
+            CellStyle::File | CellStyle::Unsynced | CellStyle::Unreachable => hue,
+            CellStyle::Lost => "bad",
         };
-        let (Point { x, y }, note, font) = (area.middle(), self.note(), font(canvas));
-        let rise = if note.is_empty() { 0.0 } else { RISE };
-        canvas.text(&format!("{font} {ink}"), point(x, y - rise), MIDDLE, &fitted(font, &self.words, area.width()));
-        canvas.text(&format!("small {ink}"), point(x, y + rise), MIDDLE, &fitted("small", &note, area.width()));
+        let font = font(canvas);
+        let note = self.note();
+        let Point { x, y } = area.middle();
+        let offset = if note.is_empty() { 0.0 } else { LINE_OFFSET };
+        canvas.text(&format!("{font} {ink}"), point(x, y - offset), MIDDLE, &fitted(font, &self.text, area.width()));
+        canvas.text(&format!("small {ink}"), point(x, y + offset), MIDDLE, &fitted("small", &note, area.width()));
     }
 }
 
@@ -92,21 +103,22 @@ fn font(canvas: &Canvas) -> &'static str {
     if canvas.is_narrow() { "bold" } else { "strong" }
 }
 
-/// Returns the path of a stone with round shoulders.
-fn tombstone(area: Area) -> String {
-    let [left, bottom, side, top] =
-        [area.left, area.bottom, area.height() - SHOULDER, area.width() - 2.0 * SHOULDER].map(number);
-    format!(
-        "M{left} {bottom}v-{side}q0-{SHOULDER} {SHOULDER}-{SHOULDER}h{top}q{SHOULDER} 0 {SHOULDER} {SHOULDER}v{side}z"
-    )
+/// Returns the SVG path of a rectangle whose upper corners are rounded.
+fn tombstone_path(area: Area) -> String {
+    let radius = TOMBSTONE_RADIUS;
+    let left = number(area.left);
+    let bottom = number(area.bottom);
+    let side = number(area.height() - radius);
+    let top = number(area.width() - 2.0 * radius);
+    format!("M{left} {bottom}v-{side}q0-{radius} {radius}-{radius}h{top}q{radius} 0 {radius} {radius}v{side}z")
 }
 
-/// Returns the corners of a record whose end is torn off.
-fn torn(area: Area) -> Vec<Point> {
+/// Returns the corners of a rectangle whose right edge is a zigzag.
+fn torn_outline(area: Area) -> Vec<Point> {
     let mut corners = vec![point(area.left, area.bottom), point(area.left, area.top)];
-    for tooth in 0..=TEETH {
-        let y = area.top + area.height() * f64::from(tooth) / f64::from(TEETH);
-        corners.push(point(area.right - TOOTH * f64::from(tooth % 2), y));
+    for stroke in 0..=ZIGZAG_STROKES {
+        let y = area.top + area.height() * f64::from(stroke) / f64::from(ZIGZAG_STROKES);
+        corners.push(point(area.right - ZIGZAG_DEPTH * f64::from(stroke % 2), y));
     }
     corners
 }

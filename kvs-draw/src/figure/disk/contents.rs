@@ -1,4 +1,8 @@
-//! The rows of the figure: one for each table in a server's memory, and for each file.
+//! Gathers the rows of the disk figure: one for each table in a server's memory, and one for each file.
+//!
+//! Some stores describe their memory and decode their files for this figure. For the others, the rows show the server's
+//! log or values, and the sizes of its files. To find out what survives a crash, this module crashes and restarts the
+//! server in a copy of the world.
 
 use std::cmp::Reverse;
 
@@ -8,7 +12,7 @@ use kvs_process::process::NodeId;
 use kvs_process::status::{DecodeFile, Lookup, Memory, Record};
 use kvs_sim::world::World;
 
-use super::cell::{Cell, Form};
+use super::cell::{CellStyle, RecordCell};
 use crate::disk_view::size;
 use crate::figure::{Run, restarted};
 use crate::player::Held;
@@ -18,27 +22,31 @@ const FILES_MAX: usize = 9;
 
 /// A table in memory, or a file.
 #[derive(Default)]
-pub(super) struct Row {
+pub(super) struct RecordRow {
     pub(super) name: String,
-    pub(super) cells: Vec<Cell>,
-    /// The bits of its Bloom filter. Empty if it has none.
+    pub(super) cells: Vec<RecordCell>,
+    /// The bits of the file's Bloom filter. Empty if there is no filter.
     pub(super) filter: Vec<bool>,
     pub(super) remark: Option<Remark>,
 }
 
-/// What the last read has done with a row, or that no read would look at it.
+/// The note at the end of a row, which usually says what the last read did there.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Remark {
-    /// The cell with this index has the key.
+    /// The read found its key in the cell with this index.
     Found(usize),
+    /// The read searched this table without finding its key.
     NotInMemory,
+    /// The read searched this file without finding its key.
     NotInFile,
+    /// The read skipped this file, because the Bloom filter ruled out its key.
     Skipped,
+    /// The server doesn't use this file, so no read would look at it.
     Unused,
 }
 
 impl Remark {
-    pub(super) fn words(self) -> &'static str {
+    pub(super) fn text(self) -> &'static str {
         match self {
             Self::Found(_) => "found",
             Self::NotInMemory => "not here",
@@ -49,13 +57,13 @@ impl Remark {
     }
 }
 
-impl Row {
-    fn new(name: &str, cells: Vec<Cell>) -> Self {
+impl RecordRow {
+    fn new(name: &str, cells: Vec<RecordCell>) -> Self {
         Self { name: name.into(), cells, ..Self::default() }
     }
 
-    fn of_records(run: Run<'_>, name: &str, records: &[Record]) -> Self {
-        Self::new(name, records.iter().map(|record| cell(run, record)).collect())
+    fn from_records(run: Run<'_>, name: &str, records: &[Record]) -> Self {
+        Self::new(name, records.iter().map(|record| record_cell(run, record)).collect())
     }
 }
 
@@ -64,137 +72,152 @@ pub(super) fn described_memory(world: &World, node: NodeId) -> Option<Memory> {
     world.node(node).status().memory.map(|memory| memory())
 }
 
-/// Returns the tables that a server describes, or else its log if it has one, or else its values.
-pub(super) fn memory(run: Run<'_>, world: &World, node: NodeId) -> Vec<Row> {
+/// Returns a row for each table that a server describes. Falls back on the server's log, and then on its values.
+pub(super) fn memory_rows(run: Run<'_>, world: &World, node: NodeId) -> Vec<RecordRow> {
     if !world.is_up(node) {
         return Vec::new();
     }
+
     if let Some(Memory { tables, lookup, .. }) = described_memory(world, node) {
         let mut rows = Vec::new();
         for (name, records) in &tables {
-            let remark = visit(lookup.as_ref(), name, records, Remark::NotInMemory);
-            rows.push(Row { remark, ..Row::of_records(run, name, records) });
+            let remark = lookup_remark(lookup.as_ref(), name, records, Remark::NotInMemory);
+            rows.push(RecordRow { remark, ..RecordRow::from_records(run, name, records) });
         }
         return rows;
     }
+
     let log = world.node(node).status().snapshot().map(|status| status.log).unwrap_or_default();
     if !log.is_empty() {
         let entries = log.iter().filter_map(|entry| Some(format!("{}: {}", entry.index, entry.command.as_ref()?)));
-        return vec![Row::new("log", entries.map(|words| Cell::new(words, "muted")).collect())];
+        return vec![RecordRow::new("log", entries.map(|text| RecordCell::new(text, "muted")).collect())];
     }
+
     let values = Held::all(world.node(node));
-    let cells = values.iter().map(|held| Cell::new(held.line(), run.hue_of_value(&held.key, &held.value)));
-    vec![Row::new("data", cells.collect())]
+    let cells = values.iter().map(|held| RecordCell::new(held.line(), run.hue_of_value(&held.key, &held.value)));
+    vec![RecordRow::new("data", cells.collect())]
 }
 
-fn all_in_memory(run: Run<'_>, world: &World, node: NodeId) -> Vec<Cell> {
-    memory(run, world, node).into_iter().flat_map(|row| row.cells).collect()
+fn memory_cells(run: Run<'_>, world: &World, node: NodeId) -> Vec<RecordCell> {
+    memory_rows(run, world, node).into_iter().flat_map(|row| row.cells).collect()
 }
 
 /// Returns what a server had in its memory just before a crash, and could not recover from its disk.
-pub(super) fn lost(run: Run<'_>, before: &World, node: NodeId) -> Option<Row> {
-    let recovered = all_in_memory(run, &restarted(before, node), node);
-    let mut cells = all_in_memory(run, before, node);
+pub(super) fn lost_row(run: Run<'_>, before: &World, node: NodeId) -> Option<RecordRow> {
+    let recovered = memory_cells(run, &restarted(before, node), node);
+    let mut cells = memory_cells(run, before, node);
     cells.retain(|cell| !recovered.contains(cell));
     for cell in &mut cells {
-        cell.form = Form::Lost;
+        cell.style = CellStyle::Lost;
     }
-    (!cells.is_empty()).then(|| Row::new("lost", cells))
+    (!cells.is_empty()).then(|| RecordRow::new("lost", cells))
 }
 
-/// Returns each file with its records. If the store can't decode them: the sizes of the files, and what the server
-/// would recover from them.
-pub(super) fn disk(run: Run<'_>, node: NodeId) -> Vec<Row> {
+/// Returns a row with the records of each file.
+///
+/// If the store can't decode its files, there is one row with their sizes, and one with what a restart would recover.
+pub(super) fn disk_rows(run: Run<'_>, node: NodeId) -> Vec<RecordRow> {
     let disk = run.world.disk(node);
     let mut names: Vec<&str> = disk.files().collect();
-    names.sort_by_key(|name| newest_first(name));
-    match run.config.info().decode_file {
-        _ if names.is_empty() => Vec::new(),
-        Some(decode) => {
-            let memory = described_memory(run.world, node).unwrap_or_default();
-            let (first, rest) = names.split_at(names.len().min(FILES_MAX));
-            let mut rows: Vec<Row> = first.iter().map(|name| file(run, disk, name, decode, &memory)).collect();
-            if !rest.is_empty() {
-                rows.push(Row::new("others", sizes(disk, rest)));
-            }
-            rows
-        }
-        None => {
-            let recovered = all_in_memory(run, &restarted(run.world, node), node);
-            vec![Row::new("files", sizes(disk, &names)), Row::new("durable", recovered)]
-        }
+    if names.is_empty() {
+        return Vec::new();
     }
+    names.sort_by_key(|name| newest_first(name));
+
+    let Some(decode) = run.config.info().decode_file else {
+        let recovered = memory_cells(run, &restarted(run.world, node), node);
+        return vec![RecordRow::new("files", size_cells(disk, &names)), RecordRow::new("durable", recovered)];
+    };
+
+    let memory = described_memory(run.world, node).unwrap_or_default();
+    let (first, rest) = names.split_at(names.len().min(FILES_MAX));
+    let mut rows: Vec<RecordRow> = first.iter().map(|name| file_row(run, disk, name, decode, &memory)).collect();
+    if !rest.is_empty() {
+        rows.push(RecordRow::new("others", size_cells(disk, rest)));
+    }
+    rows
 }
 
-/// Orders files by their names, but `table-10` before `table-9`.
+/// Returns a key that sorts files by name, and numbered files in descending order: `table-10` before `table-9`.
 fn newest_first(name: &str) -> (&str, Reverse<Option<u64>>) {
-    let stem = name.trim_end_matches(|sign: char| sign.is_ascii_digit());
+    let stem = name.trim_end_matches(|character: char| character.is_ascii_digit());
     (stem, Reverse(name[stem.len()..].parse().ok()))
 }
 
-fn sizes(disk: &Disk, names: &[&str]) -> Vec<Cell> {
+/// Returns a cell with the name and size of each file.
+fn size_cells(disk: &Disk, names: &[&str]) -> Vec<RecordCell> {
     let mut cells = Vec::new();
     for name in names {
         let content = disk.read(name);
-        let form = if content == disk.read_medium(name) { Form::Name } else { Form::Unsynced };
-        cells.push(Cell { form, ..Cell::new(format!("{name}: {}", size(content.map_or(0, <[u8]>::len))), "") });
+        let style = if content == disk.read_medium(name) { CellStyle::File } else { CellStyle::Unsynced };
+        let text = format!("{name}: {}", size(content.map_or(0, <[u8]>::len)));
+        cells.push(RecordCell { style, ..RecordCell::new(text, "") });
     }
     cells
 }
 
-fn file(run: Run<'_>, disk: &Disk, name: &str, decode: DecodeFile, memory: &Memory) -> Row {
+fn file_row(run: Run<'_>, disk: &Disk, name: &str, decode: DecodeFile, memory: &Memory) -> RecordRow {
     let records = decode(name, disk.read(name).unwrap_or_default());
     let durable = decode(name, disk.read_medium(name).unwrap_or_default());
-    let synced = records.iter().zip(&durable).take_while(|(record, copy)| record == copy).count();
-    let torn = records.iter().position(|record| *record == Record::Torn).unwrap_or(records.len());
-    let mut row = Row::of_records(run, name, &records);
+    let synced_count = records.iter().zip(&durable).take_while(|(record, copy)| record == copy).count();
+    let first_torn = records.iter().position(|record| *record == Record::Torn).unwrap_or(records.len());
+
+    let mut row = RecordRow::from_records(run, name, &records);
     for (index, cell) in row.cells.iter_mut().enumerate() {
-        if index >= synced && cell.form != Form::Torn {
-            cell.form = Form::Unsynced;
-        } else if index > torn && cell.form != Form::Torn {
-            cell.form = Form::Unreachable;
+        if cell.style == CellStyle::Torn {
+            continue;
+        }
+        if index >= synced_count {
+            cell.style = CellStyle::Unsynced;
+        } else if index > first_torn {
+            cell.style = CellStyle::Unreachable;
         }
     }
+
     if let Some((_, filter)) = memory.filters.iter().find(|(file, _)| file == name) {
         row.filter.clone_from(filter);
     }
     row.remark = match &memory.files_in_use {
-        Some(files) if !has(files, name) => Some(Remark::Unused),
-        _ => visit(memory.lookup.as_ref(), name, &records[..torn], Remark::NotInFile),
+        Some(files) if !contains(files, name) => Some(Remark::Unused),
+        _ => lookup_remark(memory.lookup.as_ref(), name, &records[..first_torn], Remark::NotInFile),
     };
     row
 }
 
-/// Returns what a read has done at the place with this name. `missing` says that it has searched it in vain.
-fn visit(lookup: Option<&Lookup>, name: &str, records: &[Record], missing: Remark) -> Option<Remark> {
+/// Returns what a read did with the table or file of this name, or None if it didn't get there. If the read searched
+/// the records without finding its key, the result is `not_found`.
+fn lookup_remark(lookup: Option<&Lookup>, name: &str, records: &[Record], not_found: Remark) -> Option<Remark> {
     let Lookup { key, searched, skipped, .. } = lookup?;
-    if !has(searched, name) {
-        return has(skipped, name).then_some(Remark::Skipped);
+    if !contains(searched, name) {
+        return contains(skipped, name).then_some(Remark::Skipped);
     }
-    let found =
-        records.iter().position(|it| matches!(it, Record::Value(own, _) | Record::Tombstone(own) if own == key));
-    Some(found.map_or(missing, Remark::Found))
+    let found = records
+        .iter()
+        .position(|record| matches!(record, Record::Value(stored, _) | Record::Tombstone(stored) if stored == key));
+    Some(found.map_or(not_found, Remark::Found))
 }
 
-fn has(names: &[String], name: &str) -> bool {
-    names.iter().any(|own| own == name)
+fn contains(names: &[String], name: &str) -> bool {
+    names.iter().any(|other| other == name)
 }
 
-fn cell(run: Run<'_>, record: &Record) -> Cell {
-    let id_words = |id: &RequestId| format!("{} #{}", run.name(id.client.node), id.sequence);
+fn record_cell(run: Run<'_>, record: &Record) -> RecordCell {
+    let id_text = |id: &RequestId| format!("{} #{}", run.name(id.client.node), id.sequence);
     match record {
         Record::Value(key, value) => {
-            Cell::new(format!("{key}={value}"), run.hue_of_value(&key.to_string(), &value.to_string()))
+            RecordCell::new(format!("{key}={value}"), run.hue_of_value(&key.to_string(), &value.to_string()))
         }
-        Record::Tombstone(key) => {
-            Cell { below: "deleted".into(), form: Form::Tombstone, ..Cell::new(key.to_string(), "muted") }
-        }
+        Record::Tombstone(key) => RecordCell {
+            detail: "deleted".into(),
+            style: CellStyle::Tombstone,
+            ..RecordCell::new(key.to_string(), "muted")
+        },
         Record::Request(id, op) => {
-            let words = if let KVSOperation::Put(key, value) = op { format!("{key}={value}") } else { op.to_string() };
-            Cell { below: id_words(id), ..Cell::new(words, run.hue_of(id.client.node)) }
+            let text = if let KVSOperation::Put(key, value) = op { format!("{key}={value}") } else { op.to_string() };
+            RecordCell { detail: id_text(id), ..RecordCell::new(text, run.hue_of(id.client.node)) }
         }
-        Record::Id(id) => Cell::new(id_words(id), run.hue_of(id.client.node)),
-        Record::File(name) => Cell { form: Form::Name, ..Cell::new(name.clone(), "") },
-        Record::Torn => Cell { form: Form::Torn, ..Cell::new("torn".into(), "bad") },
+        Record::Id(id) => RecordCell::new(id_text(id), run.hue_of(id.client.node)),
+        Record::File(name) => RecordCell { style: CellStyle::File, ..RecordCell::new(name.clone(), "") },
+        Record::Torn => RecordCell { style: CellStyle::Torn, ..RecordCell::new("torn".into(), "bad") },
     }
 }

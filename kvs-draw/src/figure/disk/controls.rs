@@ -1,65 +1,85 @@
-//! The controls below the disk in a puzzle: the server's next steps, its plug, and the present.
+//! The controls below the disk figure in a puzzle.
+//!
+//! A row of buttons lets the reader choose the server's next step, or pull its plug to make it crash and restart. Below
+//! them, a slider goes back to earlier moves. All lengths are in pixels.
 
 use kvs_process::process::NodeId;
 use kvs_sim::moves::MoveInput;
 
 use crate::figure::canvas::{Canvas, START, breadth};
 use crate::figure::{Axis, Controls, MoveOptions, Offer, Run};
-use crate::geometry::{Area, point};
+use crate::geometry::{Area, Extent, point};
 
-/// The heights of the buttons and of the slider, and the room around them.
-const BUTTON: f64 = 40.0;
-const SLIDER: f64 = 28.0;
+pub(super) const HEIGHT: f64 = GAP + BUTTON_HEIGHT + SLIDER_HEIGHT;
+/// The room above the buttons, and between them.
 const GAP: f64 = 8.0;
-pub(super) const HEIGHT: f64 = GAP + BUTTON + SLIDER;
-/// The width of the plug's button, and the greatest one of the others.
-const PLUG: f64 = 112.0;
-const BUTTON_MAX: f64 = 200.0;
-/// The radius of the slider's handle, and that of the dot for a move.
-const HANDLE: f64 = 8.0;
-const DOT: f64 = 2.5;
-const INSTRUCTION: &str = "drag to go back";
+
+const BUTTON_HEIGHT: f64 = 40.0;
+const BUTTON_CORNER_RADIUS: f64 = 8.0;
+const PLUG_BUTTON_WIDTH: f64 = 112.0;
+/// The greatest width of a step's button, including the gap after it.
+const STEP_PITCH_MAX: f64 = 200.0;
+
+const SLIDER_HEIGHT: f64 = 28.0;
+const SLIDER_HINT: &str = "drag to go back";
+const HANDLE_RADIUS: f64 = 8.0;
+/// The width of the invisible area in which the reader can grab the handle.
+const GRIP_WIDTH: f64 = 40.0;
+const MOVE_DOT_RADIUS: f64 = 2.5;
 
 /// Draws the buttons and the slider. Returns the axis of the slider.
 pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas, node: NodeId, moves: &MoveOptions, area: Area) -> Axis {
     if let Some(controls) = &moves.controls {
-        buttons(run, canvas, node, controls, Area { top: area.top + GAP, bottom: area.bottom - SLIDER, ..area });
+        let row = Area { top: area.top + GAP, bottom: area.bottom - SLIDER_HEIGHT, ..area };
+        draw_buttons(run, canvas, node, controls, row);
     }
-    let y = area.bottom - SLIDER / 2.0;
-    canvas.text("small muted", point(area.left, y), START, INSTRUCTION);
-    let (start, end) = (area.left + breadth("small", INSTRUCTION) + 2.0 * HANDLE, area.right - BUTTON / 2.0);
-    let axis = Axis::even(&moves.instants, (start, end), area.bottom);
-    canvas.line("stroke thick rule", &[point(start, y), point(end, y)]);
-    for instant in &moves.instants {
-        canvas.dot("solid muted", point(axis.x_of(*instant), y), DOT);
-    }
-    let handle = point(axis.x_of(run.world.now()), y);
-    canvas.dot("solid", handle, HANDLE);
-    let shown = moves.instants.partition_point(|instant| *instant <= run.world.now());
-    canvas.slider(Area::around(handle, BUTTON, SLIDER), shown, moves.instants.len());
-    axis
+    draw_slider(run, canvas, moves, area)
 }
 
-/// The plug keeps its place at the right, so that one tap too many on a step doesn't pull it.
-fn buttons(run: Run<'_>, canvas: &mut Canvas, node: NodeId, controls: &Controls, area: Area) {
-    let is_step = |offer: &Offer| offer.node == Some(node) && offer.action != MoveInput::Reboot(node);
-    let steps = controls.offers.iter().filter(|offer| is_step(offer)).count();
-    let pitch = ((area.width() - PLUG) / steps.max(1) as f64).min(BUTTON_MAX);
-    let mut left = area.left;
-    for (index, offer) in controls.offers.iter().enumerate() {
-        let (button, look, label) = if is_step(offer) {
-            left += pitch;
-            (Area { left: left - pitch, right: left - GAP, ..area }, "strong", offer.label.as_str())
-        } else if offer.node == Some(node) {
-            (Area { left: area.right - PLUG, ..area }, "strong bad", "pull the plug")
+fn draw_buttons(run: Run<'_>, canvas: &mut Canvas, node: NodeId, controls: &Controls, row: Area) {
+    let offers = || controls.offers.iter().enumerate().filter(|(_, offer)| offer.node == Some(node));
+    let is_plug = |offer: &Offer| offer.action == MoveInput::Reboot(node);
+    let step_count = offers().filter(|(_, offer)| !is_plug(offer)).count();
+    let pitch = ((row.width() - PLUG_BUTTON_WIDTH) / step_count.max(1) as f64).min(STEP_PITCH_MAX);
+
+    let mut steps_end = row.left;
+    for (index, offer) in offers() {
+        // The plug always stays on the right, so that an extra tap after the last step doesn't pull it by accident.
+        let button = if is_plug(offer) {
+            Area { left: row.right - PLUG_BUTTON_WIDTH, ..row }
         } else {
-            continue;
+            steps_end += pitch;
+            Area { left: steps_end - pitch, right: steps_end - GAP, ..row }
         };
         if controls.hinted.as_ref() == Some(&offer.action) {
-            canvas.rounded("hinted", button.shrunk(-2.0), GAP + 1.0);
+            canvas.hint_at(button, BUTTON_CORNER_RADIUS);
         }
-        canvas.rounded("button", button, GAP);
+        canvas.rounded("button", button, BUTTON_CORNER_RADIUS);
+
+        let look = if is_plug(offer) { "strong bad" } else { "strong" };
+        let label = if is_plug(offer) { "pull the plug" } else { &offer.label };
         canvas.text_in(look, button.middle(), button.width(), label);
         canvas.target(button, format!("{}: {label}", run.name(node)), ("data-offer", index));
     }
+}
+
+/// Draws a slider with a dot for each move along the bottom of an area, and returns its axis.
+fn draw_slider(run: Run<'_>, canvas: &mut Canvas, moves: &MoveOptions, area: Area) -> Axis {
+    let y = area.bottom - SLIDER_HEIGHT / 2.0;
+    canvas.text("small muted", point(area.left, y), START, SLIDER_HINT);
+
+    let start = area.left + breadth("small", SLIDER_HINT) + 2.0 * HANDLE_RADIUS;
+    let end = area.right - GRIP_WIDTH / 2.0;
+    let axis = Axis::evenly_spaced(&moves.instants, Extent { start, end }, area.bottom);
+    canvas.line("stroke thick rule", &[point(start, y), point(end, y)]);
+    for instant in &moves.instants {
+        canvas.dot("solid muted", point(axis.position_of_time(*instant), y), MOVE_DOT_RADIUS);
+    }
+
+    let now = run.world.now();
+    let handle = point(axis.position_of_time(now), y);
+    let moves_made = moves.instants.partition_point(|instant| *instant <= now);
+    canvas.dot("solid", handle, HANDLE_RADIUS);
+    canvas.slider(Area::around(handle, GRIP_WIDTH, SLIDER_HEIGHT), moves_made, moves.instants.len());
+    axis
 }

@@ -1,313 +1,306 @@
-//! Transactions side by side: a lane for each client, spaced by steps, and a strip for each key with its values and
-//! locks. Time runs to the right, or down on a phone.
+//! The lanes figure, which shows transactions side by side, with a lane for each client.
+//!
+//! A transaction is a band on its client's lane, with a labeled dot for each of its [`steps`]. Next to the lanes, the
+//! [`keys`] have strips that show their values and locks. If the run has an anomaly, red arrows show the
+//! [`dependencies`] that cause it.
+//!
+//! Time runs to the right, or down in a narrow figure. So [`axis`] computes positions *along* the time axis, and
+//! [`layout`] computes positions *across* it. All lengths are in pixels.
 
+mod axis;
+mod dependencies;
+mod keys;
+mod layout;
 mod steps;
 
-use kvs_process::model::transaction::{Mutation, TransactionOp};
-use kvs_process::model::{KVSOperation, Key};
 use kvs_process::process::NodeId;
-use kvs_sim::Input;
 use kvs_sim::check::Anomaly;
 use kvs_sim::check::explain::Contradiction;
-use steps::{Kind, Step};
 
-use super::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, Pair, START, breadth};
+use self::axis::DOT_RADIUS;
+use self::dependencies::{StepDependency, StepRelation, find_dependencies};
+use self::keys::STRIP_GAP;
+use self::layout::{LaneLayout, NAMES_Y, recorded_calls};
+use self::steps::{LaneStep, LaneStepKind, StepLabel, latest_steps};
+use super::Run;
+use super::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START};
 use super::faults::{Fault, Place, faults};
-use super::{RECENT, Run};
+use super::labels::spot;
+use crate::geometry::{Extent, Point, point};
 
-/// The most lanes, and the most keys. A phone has room for two of each.
-const LANES_MAX: usize = 4;
-const KEYS_MAX: usize = 4;
+const BAND_THICKNESS: f64 = 18.0;
+/// How far a transaction's band extends past its first and last step.
+const BAND_OVERHANG: f64 = 9.0;
+const CUT_OFF_THICKNESS: f64 = 8.0;
 
-/// Where things are: *along* the time, and *across* it.
-struct Layout {
-    is_upright: bool,
-    /// The position of each step; None if it is too old to be shown.
-    along: Vec<Option<f64>>,
-    /// Where time begins and ends.
-    ends: (f64, f64),
-}
+/// How far a client's name reaches across its vertical lane, toward the other lane.
+const NAME_OVERHANG: f64 = 8.0;
+/// The gap between a client's name and the label of its fault.
+const FAULT_LABEL_GAP: f64 = 3.0;
+/// The distance from a vertical lane to the labels of its steps.
+const LABEL_OFFSET_X: f64 = 12.0;
+/// The distance from a horizontal lane to the nearer line of a step's label.
+const LABEL_OFFSET_Y: f64 = 20.0;
 
-impl Layout {
-    fn point(&self, along: f64, across: f64) -> Pair {
-        if self.is_upright { (across, along) } else { (along, across) }
-    }
+/// The distance between an arrowhead and the center of the dot that it points at.
+const ARROW_GAP: f64 = 8.0;
+const ARROW_LABEL_OFFSET: f64 = 12.0;
+/// The places to try for an arrow's label, as fractions of the arrow's length.
+const ARROW_LABEL_FRACTIONS: [f64; 3] = [0.3, 0.5, 0.7];
 
-    fn strip(&self, canvas: &mut Canvas, look: &str, (from, until): (f64, f64), across: f64, thickness: f64) {
-        canvas.rect(look, self.point(from, across - thickness / 2.0), self.point(until - from, thickness));
-    }
-}
+/// A client whose clock is behind reads a snapshot from the past. This much room is left for it before the first step.
+const PAST_ROOM: f64 = 70.0;
+/// How far such a snapshot is drawn before the write that it misses.
+const SNAPSHOT_LEAD: f64 = PAST_ROOM * 0.45;
+/// The least distance between the start of a lane and a snapshot.
+const SNAPSHOT_MARGIN: f64 = 6.0;
+const SNAPSHOT_ARROW_GAP: f64 = 7.0;
+const SNAPSHOT_LABEL_OFFSET: f64 = 16.0;
 
-/// Returns the positions of steps from `start` on, such that the labels of a lane don't touch, and where they end.
-/// Labels take turns between this many `sides` of their lane.
-fn spaced(steps: &[Step<'_>], start: f64, is_upright: bool, sides: usize) -> (Vec<f64>, f64) {
-    let half = |step: &Step<'_>| match &step.words {
-        _ if !step.has_label() => 0.0,
-        _ if is_upright => LINE + 1.0,
-        [verb, value] => breadth("", verb).max(breadth("strong", value)) / 2.0 + 3.0,
-    };
-    let (mut along, mut length, mut next) = (Vec::<f64>::new(), start, start);
-    for step in steps {
-        let mut at = next + half(step).min(5.0);
-        let same = steps.iter().zip(&along).rev().filter(|(other, _)| other.client == step.client && other.has_label());
-        for (back, (other, before)) in (1..=sides).zip(same).filter(|_| step.has_label()) {
-            at = at.max(before + if back == sides { half(other) + half(step) } else { 26.0 });
-        }
-        at = at.max(half(step));
-        length = length.max(at + half(step));
-        // What comes after the end of a transaction must not seem to overlap with it.
-        next = at + if matches!(step.kind, Kind::End(_)) { 14.0 } else { 7.0 };
-        along.push(at);
-    }
-    (along, length)
-}
-
-/// Returns the requests that the run's inputs have, also after the present, each with its client.
-fn calls(run: Run<'_>) -> Vec<(NodeId, &KVSOperation)> {
-    let inputs = run.player.recording().inputs().iter().take(RECENT);
-    inputs
-        .filter_map(|(_, it)| if let Input::Call { client, call } = it { Some((*client, &call.op)) } else { None })
-        .collect()
-}
-
-/// Returns how many steps only set the scene: those of a first transaction that only writes, if others follow it.
-fn scene(steps: &[Step<'_>], calls: &[(NodeId, &KVSOperation)]) -> usize {
-    let (first, later) = steps.split_at(steps.iter().take_while(|it| it.transaction == steps[0].transaction).count());
-    let has = |steps: &[Step<'_>], is_it: fn(Kind<'_>) -> bool| steps.iter().any(|step| is_it(step.kind));
-    let is_written =
-        has(first, |kind| matches!(kind, Kind::End(_))) && !has(first, |kind| matches!(kind, Kind::Read(..)));
-    let begins = |(_, op): &(NodeId, &KVSOperation)| matches!(op, KVSOperation::Transaction(TransactionOp::Begin));
-    let goes_on = has(later, |kind| kind == Kind::Begin) || calls.iter().skip(1).any(begins);
-    if is_written && goes_on { first.len() } else { 0 }
-}
-
+/// Draws the figure, and returns its height.
 pub(super) fn draw(run: Run<'_>, canvas: &mut Canvas) -> f64 {
-    let (steps, calls, faults) = (steps::steps(run), calls(run), faults(run));
-    if steps.is_empty() && calls.is_empty() {
+    let steps = latest_steps(run);
+    if steps.is_empty() && recorded_calls(run).next().is_none() {
         return canvas.empty("No transaction has begun yet.");
     }
-    let is_upright = canvas.is_narrow();
-    let left =
-        run.config.client_ids().map(|node| breadth("strong", run.name(node))).fold(30.0, f64::max) + 3.0 * MARGIN;
-    let ends = if is_upright { (38.0, run.view.height.max(480.0)) } else { (left + 6.0, canvas.width - MARGIN) };
-    let fault_of = |client: NodeId| faults.iter().find(|it| matches!(it.place, Place::Node(node) if node == client));
-    let is_behind = |client: NodeId| fault_of(client).is_some_and(Fault::is_clock_behind);
-    // A client whose clock is behind reads in the past, so there must be room for that.
-    let past = if run.config.client_ids().any(is_behind) { 70.0 } else { 0.0 };
-    let scene = scene(&steps, &calls);
-    let (mut first, mut sides) = (steps.len().saturating_sub(60).max(scene), 1);
-    let is_shown = |client: &NodeId, first: usize| steps[first..].iter().any(|step| step.client == *client);
-    let (along, length) = loop {
-        let (along, length) = spaced(&steps[first..], past, is_upright, sides);
-        if length <= ends.1 - ends.0 - 8.0 || along.len() <= 1 {
-            break (along, length);
-        }
-        match sides == 1 && !is_upright && run.config.client_ids().filter(|it| is_shown(it, first)).count() <= 2 {
-            true => sides = 2,
-            false => first += 1,
-        }
-    };
-    let scale = if is_upright { 1.0 } else { ((ends.1 - ends.0 - 8.0) / length.max(1.0)).min(2.5) };
-    let along = (0..first).map(|_| None).chain(along.iter().map(|at| Some(ends.0 + at * scale))).collect();
-    let ends = (ends.0, if is_upright { ends.0 + length.max(60.0) + 24.0 } else { ends.1 });
-    let layout = Layout { is_upright, along, ends };
 
-    // Clients that will act later have their lanes from the start, if there is room.
-    let most = if is_upright || sides == 2 { 2 } else { LANES_MAX };
-    let mut spare = most.saturating_sub(run.config.client_ids().filter(|client| is_shown(client, first)).count());
-    let has_lane = |client: &NodeId| {
-        let will_act = first == scene && !run.hides(*client) && calls.iter().any(|(caller, _)| caller == client);
-        is_shown(client, first) || will_act && spare.checked_sub(1).map(|left| spare = left).is_some()
-    };
-    let lanes: Vec<NodeId> = run.config.client_ids().filter(has_lane).take(most).collect();
-    let mut keys: Vec<&Key> = Vec::new();
-    for step in steps.iter().rev() {
-        if let Kind::Lock(key, _) = step.kind
-            && keys.len() < if is_upright { 2 } else { KEYS_MAX }
-            && !keys.contains(&key)
-        {
-            keys.insert(keys.partition_point(|known| *known < key), key);
-        }
-    }
-    let is_broken = steps[first..].iter().any(|step| step.is_evidence);
-    let key_pitch = if is_upright { 52.0 } else { 26.0 };
-    let room = if is_upright { canvas.width } else { run.view.height - if is_broken { 50.0 } else { 30.0 } }
-        - key_pitch * keys.len() as f64;
-    let gaps = (lanes.len() as f64 - 1.0).max(1.0);
-    // The labels of the first lane are on its outer side, so that no arrow between two lanes crosses them.
-    let (start, pitch) = match is_upright {
-        true => (80.0, (room - 172.0) / gaps),
-        false => (46.0, ((room - 82.0) / gaps).clamp(if sides == 2 { 86.0 } else { 54.0 }, 120.0)),
-    };
-    let across = |client: NodeId| Some(start + pitch * lanes.iter().position(|lane| *lane == client)? as f64);
-    let keys_start = if is_upright { room } else { start + pitch * (lanes.len() as f64 - 1.0) + 62.0 };
+    let faults = faults(run);
+    let is_any_clock_behind = run.config.client_ids().any(|client| is_clock_behind(&faults, client));
+    let lead_in = if is_any_clock_behind { PAST_ROOM } else { 0.0 };
+    let layout = LaneLayout::new(run, canvas, &steps, lead_in);
+    let dependencies = find_dependencies(&steps);
+    let figure = LanesFigure { run, steps, dependencies, faults, layout };
 
-    for client in &lanes {
-        let (at, hue) = (across(*client).unwrap_or_default(), run.hue_of(*client));
-        let (x, y, anchor) = match is_upright {
-            true if at == start => (at + 8.0, 10.0, END),
-            true => (at - 8.0, 10.0, START),
-            false => (MARGIN, at, START),
-        };
-        canvas.text(&format!("strong {hue}"), (x, y), anchor, run.name(*client));
-        canvas.line("stroke rule", &[layout.point(ends.0, at), layout.point(ends.1, at)]);
-    }
-    let dependencies = steps::dependencies(&steps);
-    for (index, step) in steps.iter().enumerate() {
-        let (Some(along), Some(at)) = (layout.along[index], across(step.client)) else { continue };
-        let hue = run.hue_of(step.client);
-        let is_same = |other: &usize| steps[*other].transaction == step.transaction;
-        if !(first..index).any(|other| is_same(&other)) {
-            let is_end = |other: &usize| matches!(steps[*other].kind, Kind::End(_) | Kind::Cut);
-            let until = (index..steps.len()).filter(is_same).find(is_end).and_then(|end| layout.along[end]);
-            layout.strip(canvas, &format!("band {hue}"), (along - 9.0, until.map_or(ends.1, |it| it + 9.0)), at, 18.0);
-        }
-        let ([verb, value], (x, y)) = (&step.words, layout.point(along, at));
-        match step.kind {
-            Kind::Cut => {
-                layout.strip(canvas, "band fault bad", (along, ends.1), at, 8.0);
-                canvas.cross((x, y));
-            }
-            _ if verb.is_empty() => continue,
-            _ => canvas.dot(&format!("{} {hue}", if step.tone == "muted" { "outline" } else { "solid" }), (x, y), 5.0),
-        }
-        let is_wrong = dependencies.iter().any(|(from, _, word)| *from == index && *word == "misses");
-        let look = format!(
-            "strong {}",
-            if is_wrong {
-                "bad"
-            } else if step.tone == "muted" {
-                ""
-            } else {
-                step.tone
-            }
-        );
-        let turn = steps[first..index].iter().filter(|it| it.client == step.client && it.has_label()).count() % sides;
-        let (x, y, anchor) = match () {
-            () if is_upright && at == start => (x - 12.0, y - LINE / 2.0, END),
-            () if is_upright => (x + 12.0, y - LINE / 2.0, START),
-            () if (at == start || Some(&step.client) != lanes.last()) == (turn == 0) => (x, y - 20.0 - LINE, MIDDLE),
-            () => (x, y + 20.0, MIDDLE),
-        };
-        let shift = if is_upright { LINE / 2.0 } else { f64::from(u8::from(y < at)) * LINE };
-        canvas.text("", (x, if value.is_empty() { y + shift } else { y }), anchor, verb);
-        canvas.text(&look, (x, y + LINE), anchor, value);
-        canvas.say(format!("{}: {verb} {value}", run.name(step.client)).trim_end());
-    }
-    for client in &lanes {
-        if let Some((at, fault)) = across(*client).zip(fault_of(*client)) {
-            let place = if is_upright { (at, 10.0 + LINE, MIDDLE) } else { (MARGIN, at + LINE + 3.0, START) };
-            canvas.label("strong bad", &fault.words, &[place, (MARGIN, place.1 - 2.0 * LINE - 6.0, START)]);
-        }
-    }
-    let point = |index: usize| Some(layout.point(layout.along[index]?, across(steps[index].client)?));
-    for (from, to, _) in &dependencies {
-        point(*from).zip(point(*to)).into_iter().for_each(|(from, to)| canvas.avoid(&[from, to]));
-    }
-    for (read, write, word) in dependencies {
-        let (Some(from), Some(to)) = (point(read), point(write)) else { continue };
-        canvas.arrow("thick bad", from, to, 8.0);
-        if let Some((written, at)) = layout.along[write].zip(across(steps[read].client))
-            && word == "misses"
-            && write < read
-            && is_behind(steps[read].client)
-        {
-            let row = keys.iter().position(|key| steps[write].kind == Kind::Write(key)).unwrap_or(0);
-            let then = (written - past * 0.45).max(ends.0 + 6.0);
-            read_in_the_past(canvas, &layout, from, (then, at), keys_start + key_pitch * row as f64 + 2.0);
-        }
-        let beside = |part: f64| {
-            let (x, y) = (from.0 + (to.0 - from.0) * part, from.1 + (to.1 - from.1) * part);
-            if is_upright {
-                [(x, y + 12.0, MIDDLE), (x, y - 12.0, MIDDLE)]
-            } else {
-                [(x - 12.0, y, END), (x + 12.0, y, START)]
-            }
-        };
-        canvas.label("bad", word, [0.3, 0.5, 0.7].map(beside).as_flattened());
-    }
+    figure.draw_lanes(canvas);
+    figure.draw_steps(canvas);
+    figure.label_faults(canvas);
+    figure.draw_dependencies(canvas);
+    figure.draw_keys(canvas);
 
-    if !is_upright && !keys.is_empty() {
-        canvas.text("muted", (MARGIN, keys_start - 10.0), START, "What the store holds");
-    }
-    for (row, key) in keys.iter().enumerate() {
-        let at = keys_start + key_pitch * (row as f64 + 0.5);
-        canvas.text(
-            "",
-            if is_upright { (at, 10.0) } else { (MARGIN, at) },
-            if is_upright { MIDDLE } else { START },
-            key.as_str(),
-        );
-        values(run, canvas, &layout, &steps, key, at, key_pitch - 4.0);
-    }
-    let bottom = if is_upright { ends.1 } else { keys_start + key_pitch * keys.len() as f64 } + MARGIN;
-    match run.player.anomaly().filter(|_| is_broken) {
-        Some(anomaly) => canvas.note("bad strong", bottom, &verdict(run, anomaly)),
-        None => bottom,
+    let height = figure.layout.height();
+    match run.player.anomaly() {
+        Some(anomaly) if figure.layout.shows_anomaly => canvas.note("bad strong", height, &verdict(run, anomaly)),
+        _ => height,
     }
 }
 
-/// Names the anomaly, and not the weakest level that forbids it, which the store may not claim.
+struct LanesFigure<'a> {
+    run: Run<'a>,
+    steps: Vec<LaneStep<'a>>,
+    dependencies: Vec<StepDependency>,
+    faults: Vec<Fault<'a>>,
+    layout: LaneLayout<'a>,
+}
+
+/// The side of its lane on which a step is labeled.
+#[derive(Clone, Copy)]
+enum LabelSide {
+    Left,
+    Right,
+    Above,
+    Below,
+}
+
+impl LanesFigure<'_> {
+    /// Draws each client's name and line.
+    fn draw_lanes(&self, canvas: &mut Canvas) {
+        let axis = &self.layout.axis;
+        for &client in &self.layout.clients {
+            let lane = self.layout.lane(client).unwrap_or_default();
+            let name_spot = if !axis.runs_down {
+                spot(MARGIN, lane, START)
+            } else if self.layout.has_first_lane(client) {
+                spot(lane + NAME_OVERHANG, NAMES_Y, END)
+            } else {
+                spot(lane - NAME_OVERHANG, NAMES_Y, START)
+            };
+            let look = format!("strong {}", self.run.hue_of(client));
+            canvas.text(&look, name_spot.at, name_spot.anchor, self.run.name(client));
+            canvas.line("stroke rule", &[axis.point_at(axis.extent.start, lane), axis.point_at(axis.extent.end, lane)]);
+        }
+    }
+
+    fn draw_steps(&self, canvas: &mut Canvas) {
+        let axis = &self.layout.axis;
+        for (index, step) in self.steps.iter().enumerate() {
+            let Some(along) = axis.position(index) else { continue };
+            let Some(lane) = self.layout.lane(step.client) else { continue };
+            let hue = self.run.hue_of(step.client);
+
+            let earlier = &self.steps[axis.first_shown..index];
+            let starts_band = earlier.iter().all(|other| other.transaction != step.transaction);
+            if starts_band {
+                let band = Extent { start: along - BAND_OVERHANG, end: self.band_end(index) };
+                axis.draw_strip(canvas, &format!("band {hue}"), band, lane, BAND_THICKNESS);
+            }
+
+            let center = axis.point_at(along, lane);
+            if step.kind == LaneStepKind::CutOff {
+                let rest_of_lane = Extent { start: along, ..axis.extent };
+                axis.draw_strip(canvas, "band fault bad", rest_of_lane, lane, CUT_OFF_THICKNESS);
+                canvas.cross(center);
+                self.label_step(canvas, index, center);
+            } else if !step.label.action.is_empty() {
+                let fill = if step.label.tone == "muted" { "outline" } else { "solid" };
+                canvas.dot(&format!("{fill} {hue}"), center, DOT_RADIUS);
+                self.label_step(canvas, index, center);
+            }
+        }
+    }
+
+    /// Returns where the band that starts at the step `first` ends. An open transaction reaches the end of its lane.
+    fn band_end(&self, first: usize) -> f64 {
+        let axis = &self.layout.axis;
+        let transaction = self.steps[first].transaction;
+        self.steps[first..]
+            .iter()
+            .position(|step| step.transaction == transaction && (step.is_end() || step.kind == LaneStepKind::CutOff))
+            .and_then(|offset| axis.position(first + offset))
+            .map_or(axis.extent.end, |last| last + BAND_OVERHANG)
+    }
+
+    fn label_step(&self, canvas: &mut Canvas, index: usize, Point { x, y }: Point) {
+        let step = &self.steps[index];
+        let StepLabel { action, value, tone } = &step.label;
+        let side = self.label_side(index);
+        let mut first_line = match side {
+            LabelSide::Left => spot(x - LABEL_OFFSET_X, y - LINE / 2.0, END),
+            LabelSide::Right => spot(x + LABEL_OFFSET_X, y - LINE / 2.0, START),
+            LabelSide::Above => spot(x, y - LABEL_OFFSET_Y - LINE, MIDDLE),
+            LabelSide::Below => spot(x, y + LABEL_OFFSET_Y, MIDDLE),
+        };
+        // Without a second line, the first line moves as close to the dot as it can.
+        if value.is_empty() {
+            first_line.at.y += match side {
+                LabelSide::Left | LabelSide::Right => LINE / 2.0,
+                LabelSide::Above => LINE,
+                LabelSide::Below => 0.0,
+            };
+        }
+        canvas.text("", first_line.at, first_line.anchor, action);
+
+        let misses_write = self
+            .dependencies
+            .iter()
+            .any(|dependency| dependency.from == index && dependency.relation == StepRelation::Misses);
+        let value_tone = if misses_write {
+            "bad"
+        } else if *tone == "muted" {
+            ""
+        } else {
+            tone
+        };
+        canvas.text(&format!("strong {value_tone}"), first_line.at + point(0.0, LINE), first_line.anchor, value);
+        canvas.say(format!("{}: {action} {value}", self.run.name(step.client)).trim_end());
+    }
+
+    /// The first and the last lane are labeled on their outer sides, where no arrow between lanes crosses the labels.
+    /// If labels alternate, every second label goes on the opposite side.
+    fn label_side(&self, index: usize) -> LabelSide {
+        let axis = &self.layout.axis;
+        let client = self.steps[index].client;
+        let is_first_lane = self.layout.has_first_lane(client);
+        if axis.runs_down {
+            return if is_first_lane { LabelSide::Left } else { LabelSide::Right };
+        }
+
+        let mut is_above = is_first_lane || self.layout.clients.last() != Some(&client);
+        let earlier = &self.steps[axis.first_shown..index];
+        let earlier_labels = earlier.iter().filter(|step| step.client == client && step.has_label()).count();
+        if axis.alternates_labels && earlier_labels % 2 == 1 {
+            is_above = !is_above;
+        }
+        if is_above { LabelSide::Above } else { LabelSide::Below }
+    }
+
+    /// Writes each client's latest fault, such as a wrong clock, next to its name.
+    fn label_faults(&self, canvas: &mut Canvas) {
+        for &client in &self.layout.clients {
+            let Some(fault) = latest_fault(&self.faults, client) else { continue };
+            let lane = self.layout.lane(client).unwrap_or_default();
+            let below_name = if self.layout.axis.runs_down {
+                spot(lane, NAMES_Y + LINE, MIDDLE)
+            } else {
+                spot(MARGIN, lane + LINE + FAULT_LABEL_GAP, START)
+            };
+            let above_name = spot(MARGIN, below_name.at.y - 2.0 * LINE - 2.0 * FAULT_LABEL_GAP, START);
+            canvas.label("strong bad", &fault.words, &[below_name, above_name]);
+        }
+    }
+
+    fn draw_dependencies(&self, canvas: &mut Canvas) {
+        // Register all arrows before placing any label, so that each label avoids all of them.
+        for ends in self.dependencies.iter().filter_map(|dependency| self.arrow_ends(dependency)) {
+            canvas.avoid(&ends);
+        }
+
+        for dependency in &self.dependencies {
+            let Some([from, to]) = self.arrow_ends(dependency) else { continue };
+            canvas.arrow("thick bad", from, to, ARROW_GAP);
+
+            let client = self.steps[dependency.from].client;
+            let misses_earlier_write = dependency.relation == StepRelation::Misses && dependency.to < dependency.from;
+            if misses_earlier_write && is_clock_behind(&self.faults, client) {
+                self.draw_past_snapshot(canvas, client, from, dependency.to);
+            }
+
+            let spots = ARROW_LABEL_FRACTIONS.map(|fraction| {
+                let Point { x, y } = from.towards(to, fraction);
+                if self.layout.axis.runs_down {
+                    [spot(x, y + ARROW_LABEL_OFFSET, MIDDLE), spot(x, y - ARROW_LABEL_OFFSET, MIDDLE)]
+                } else {
+                    [spot(x - ARROW_LABEL_OFFSET, y, END), spot(x + ARROW_LABEL_OFFSET, y, START)]
+                }
+            });
+            canvas.label("bad", dependency.relation.label(), spots.as_flattened());
+        }
+    }
+
+    /// Returns the centers of the two steps of a dependency, or None unless both are shown.
+    fn arrow_ends(&self, dependency: &StepDependency) -> Option<[Point; 2]> {
+        Some([self.step_center(dependency.from)?, self.step_center(dependency.to)?])
+    }
+
+    fn step_center(&self, index: usize) -> Option<Point> {
+        let along = self.layout.axis.position(index)?;
+        let lane = self.layout.lane(self.steps[index].client)?;
+        Some(self.layout.axis.point_at(along, lane))
+    }
+
+    /// Shows why a client whose clock is behind misses a write. One arrow leads from the read back along the lane to a
+    /// moment before the write, and another from there to the key's strip.
+    fn draw_past_snapshot(&self, canvas: &mut Canvas, client: NodeId, read: Point, missed_write: usize) {
+        let LaneLayout { axis, keys, keys_start, key_pitch, .. } = &self.layout;
+        let Some(write_along) = axis.position(missed_write) else { return };
+        let Some(lane) = self.layout.lane(client) else { return };
+        let along = (write_along - SNAPSHOT_LEAD).max(axis.extent.start + SNAPSHOT_MARGIN);
+        let snapshot = axis.point_at(along, lane);
+
+        let write = self.steps[missed_write].kind;
+        let key_index = keys.iter().position(|key| write == LaneStepKind::Write(key)).unwrap_or(0);
+        let strip_edge = keys_start + key_pitch * key_index as f64 + STRIP_GAP / 2.0;
+
+        canvas.arrow("dashed thick bad", read, snapshot, SNAPSHOT_ARROW_GAP);
+        canvas.arrow("dashed bad", snapshot, axis.point_at(along, strip_edge), 0.0);
+        canvas.dot("outline thick bad", snapshot, DOT_RADIUS);
+        canvas.label("strong bad", "reads as of here", &[spot(snapshot.x, snapshot.y - SNAPSHOT_LABEL_OFFSET, MIDDLE)]);
+    }
+}
+
+fn latest_fault<'a>(newest_first: &'a [Fault<'a>], client: NodeId) -> Option<&'a Fault<'a>> {
+    newest_first.iter().find(|fault| matches!(fault.place, Place::Node(node) if node == client))
+}
+
+fn is_clock_behind(faults: &[Fault<'_>], client: NodeId) -> bool {
+    latest_fault(faults, client).is_some_and(Fault::is_clock_behind)
+}
+
+/// Returns the sentence below the figure. It names the anomaly rather than the isolation level that forbids it, because
+/// the store may never have claimed that level.
 fn verdict(run: Run<'_>, anomaly: &Anomaly) -> String {
     let contradiction = run.player.run().map(|whole| Contradiction::of(&whole, anomaly));
     let Some(Contradiction::NotIsolated(phenomenon, ..)) = contradiction else { return "Not isolated".into() };
     let title = phenomenon.title();
     let name = title.split_once(" (").map_or(title, |(name, _code)| name);
     format!("Not isolated: {name}")
-}
-
-/// Draws an arrow from a read back along its lane to the moment that it asks for, and from there across to its key.
-fn read_in_the_past(canvas: &mut Canvas, layout: &Layout, read: Pair, (then, lane): (f64, f64), key: f64) {
-    let (x, y) = layout.point(then, lane);
-    canvas.arrow("dashed thick bad", read, (x, y), 7.0);
-    canvas.arrow("dashed bad", (x, y), layout.point(then, key), 0.0);
-    canvas.dot("outline thick bad", (x, y), 5.0);
-    canvas.label("strong bad", "reads as of here", &[(x, y - 16.0, MIDDLE)]);
-}
-
-/// Draws the committed values of a key in the colors of their writers, and its locks as dashed frames.
-fn values(run: Run<'_>, canvas: &mut Canvas, layout: &Layout, steps: &[Step<'_>], key: &Key, at: f64, thickness: f64) {
-    // From where on the key has a value, or a lock for one.
-    let at_first = if steps::are_complete(run) { "nothing" } else { "" };
-    let mut parts: Vec<(f64, &str, String, bool)> = vec![(layout.ends.0, "muted", at_first.into(), false)];
-    for (step, along) in steps.iter().zip(&layout.along) {
-        let from = along.unwrap_or(layout.ends.0);
-        let committed = parts.iter().rfind(|part| !part.3).cloned().unwrap_or_default();
-        match (step.kind, parts.last().cloned()) {
-            (Kind::Lock(locked, change), _) if locked == key => {
-                let value = match change {
-                    Mutation::Put(value) => value.to_string(),
-                    Mutation::Delete => "deleted".into(),
-                    Mutation::None => committed.2,
-                };
-                parts.push((from, if along.is_some() { run.hue_of(step.client) } else { "muted" }, value, true));
-            }
-            (Kind::Unlock(unlocked, is_committed), Some(lock)) if unlocked == key => {
-                let (_, hue, value, _) = if is_committed { lock } else { committed };
-                parts.push((from, hue, value, false));
-            }
-            _ => {}
-        }
-    }
-    let mut until = layout.ends.1;
-    for (from, hue, value, is_locked) in parts.into_iter().rev() {
-        if until > from {
-            let look = format!("{} {hue}", if is_locked { "stroke dashed" } else { "area" });
-            layout.strip(canvas, &look, (from + 1.0, until - 1.0), at, thickness);
-            let (room, has_room) =
-                if layout.is_upright { (thickness, until - from > LINE) } else { (until - from, true) };
-            let texts = if is_locked {
-                [format!("locked, to become {value}"), "locked".into()]
-            } else {
-                [value.clone(), value]
-            };
-            if let Some(text) =
-                texts.iter().find(|text| has_room && (breadth("", text) < room || until == layout.ends.1 && !is_locked))
-            {
-                let look = if is_locked { hue } else { "strong" };
-                canvas.text_in(look, layout.point((from + until) / 2.0, at), room.max(breadth("", text) + 2.0), text);
-            }
-        }
-        until = from;
-    }
 }

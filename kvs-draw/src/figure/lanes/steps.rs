@@ -1,10 +1,14 @@
-//! Reads the steps of transactions from the trace, and finds the dependencies between them.
+//! Reads the steps of transactions from a run's trace.
+//!
+//! Steps come from two sources. The operations that a client completes give the begins, reads, writes and commits. The
+//! replies that shards send during a two-phase commit show when keys are locked and unlocked. The trace doesn't say
+//! which transaction a step belongs to, so [`StepCollector`] numbers the transactions as it goes.
 
 use kvs_process::message::Message;
 use kvs_process::model::transaction::{
     Mutation, ShardAction, ShardCommand, Timestamp, TransactionOp, TransactionReply,
 };
-use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Request, ShownValues};
+use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Request, Response, ShownValues};
 use kvs_process::process::NodeId;
 use kvs_sim::{Input, Links, Operation, TraceEvent};
 
@@ -13,229 +17,285 @@ use crate::figure::{RECENT, Run, culprit, outcome_words};
 /// How many of the latest trace entries are read.
 const ENTRIES_MAX: usize = 10_000;
 
-/// Something that a client does or learns, or a change of a key.
-pub(super) struct Step<'a> {
-    pub(super) client: NodeId,
-    /// The number of its transaction.
-    pub(super) transaction: usize,
-    pub(super) kind: Kind<'a>,
-    /// What happens, and its value or result. Both are empty if only a key changes.
-    pub(super) words: [String; 2],
-    pub(super) tone: &'static str,
-    /// Whether its operation is part of the proof of an anomaly.
-    pub(super) is_evidence: bool,
-}
-
-impl Step<'_> {
-    pub(super) fn has_label(&self) -> bool {
-        self.words.iter().any(|words| !words.is_empty())
+/// Returns the latest steps of the clients that aren't hidden, oldest first.
+pub(super) fn latest_steps(run: Run<'_>) -> Vec<LaneStep<'_>> {
+    let trace = run.player.trace();
+    let mut collector = StepCollector::default();
+    for entry in &trace[trace.len().saturating_sub(ENTRIES_MAX)..] {
+        collector.read(run, &entry.what);
     }
+    collector.steps.retain(|step| !run.hides(step.client));
+    collector.steps
 }
 
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum Kind<'a> {
-    Begin,
-    /// With the timestamp of the version that was read; 0 if there was none, and None if the store doesn't tell.
-    Read(&'a Key, Option<Timestamp>),
-    Write(&'a Key),
-    /// With the commit timestamp, if the transaction has committed writes. If the store tells none, the order of its
-    /// confirmations counts.
-    End(Option<Timestamp>),
-    /// A key is locked, to get this value.
-    Lock(&'a Key, &'a Mutation),
-    /// A key is unlocked, and gets its new value if this is true.
-    Unlock(&'a Key, bool),
-    /// The client is cut off.
-    Cut,
-    Other,
-}
-
-#[derive(Default)]
-struct Reader<'a> {
-    steps: Vec<Step<'a>>,
-    /// The commands that clients have sent and that have no reply yet.
-    asked: Vec<&'a Request>,
-    /// The locks, each with the start timestamp of its transaction, and its client.
-    locks: Vec<(&'a Key, Timestamp, NodeId)>,
-    /// The clients that have begun a transaction and not ended it.
-    open: Vec<NodeId>,
-    transactions: usize,
-}
-
-/// Whether [`steps`] reach back to the beginning of the run.
+/// Whether the [`latest_steps`] reach back to the beginning of the run.
 pub(super) fn are_complete(run: Run<'_>) -> bool {
     run.player.first_entry() == 0 && run.player.trace().len() <= ENTRIES_MAX
 }
 
-/// Returns the latest steps, oldest first.
-pub(super) fn steps(run: Run<'_>) -> Vec<Step<'_>> {
-    let trace = run.player.trace();
-    let mut reader = Reader::default();
-    for entry in &trace[trace.len().saturating_sub(ENTRIES_MAX)..] {
-        match &entry.what {
-            TraceEvent::Sent { message: Message::Request(request), .. } => reader.asked.push(request),
-            TraceEvent::Sent { message: Message::Response(response), .. } => {
-                let request = reader.asked.iter().rfind(|request| request.id == response.id).copied();
-                reader.asked.retain(|request| request.id != response.id);
-                if let (Some(request), KVSResponse::Transaction(answer)) = (request, &response.result)
-                    && let KVSOperation::Transaction(TransactionOp::Command(command)) = &request.op
-                {
-                    reader.answer(run, request.id.client.node, command, answer);
-                }
-            }
+/// Something that a client does or learns during a transaction.
+pub(super) struct LaneStep<'a> {
+    pub(super) client: NodeId,
+    /// A number that is the same for all steps of one transaction.
+    pub(super) transaction: usize,
+    pub(super) kind: LaneStepKind<'a>,
+    pub(super) label: StepLabel,
+    /// Whether the step's operation is part of the proof of an anomaly.
+    pub(super) is_evidence: bool,
+}
+
+impl LaneStep<'_> {
+    pub(super) fn has_label(&self) -> bool {
+        !self.label.action.is_empty() || !self.label.value.is_empty()
+    }
+
+    pub(super) fn is_end(&self) -> bool {
+        matches!(self.kind, LaneStepKind::End { .. })
+    }
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum LaneStepKind<'a> {
+    Begin,
+    Read {
+        key: &'a Key,
+        /// The timestamp of the version that was read: 0 if the key had no value, or None if the store doesn't say.
+        version: Option<Timestamp>,
+    },
+    Write(&'a Key),
+    End {
+        /// The commit timestamp, if the transaction has committed any writes.
+        committed_at: Option<Timestamp>,
+    },
+    /// A shard locks a key, in preparation for a change.
+    Lock {
+        key: &'a Key,
+        change: &'a Mutation,
+    },
+    /// A shard unlocks a key, and applies the prepared change if it is committed.
+    Unlock {
+        key: &'a Key,
+        is_committed: bool,
+    },
+    /// A partition isolates the client.
+    CutOff,
+    /// The client waits for a reply, runs into a lock, or checks on the transaction that holds a lock.
+    Wait,
+}
+
+/// The two lines of text beside a step. Both are empty for a step that isn't drawn on its client's lane.
+#[derive(Default, PartialEq)]
+pub(super) struct StepLabel {
+    /// What happens, such as `read x`.
+    pub(super) action: String,
+    /// The value that is read or written, or the result of the action.
+    pub(super) value: String,
+    /// The style of the step, such as `good`, `bad` or `muted`. Empty for the default style.
+    pub(super) tone: &'static str,
+}
+
+impl StepLabel {
+    fn plain(action: String, value: String) -> Self {
+        Self { action, value, tone: "" }
+    }
+
+    fn muted(action: String, value: &str) -> Self {
+        Self { action, value: value.into(), tone: "muted" }
+    }
+}
+
+#[derive(Default)]
+struct StepCollector<'a> {
+    steps: Vec<LaneStep<'a>>,
+    /// The requests that have been sent, but not answered yet.
+    pending: Vec<&'a Request>,
+    locks: Vec<HeldLock<'a>>,
+    /// The clients that have begun a transaction and not ended it.
+    in_transaction: Vec<NodeId>,
+    transaction_count: usize,
+}
+
+struct HeldLock<'a> {
+    key: &'a Key,
+    /// The start timestamp of the transaction that holds the lock.
+    start: Timestamp,
+    owner: NodeId,
+}
+
+impl<'a> StepCollector<'a> {
+    fn read(&mut self, run: Run<'a>, event: &'a TraceEvent) {
+        match event {
+            TraceEvent::Sent { message: Message::Request(request), .. } => self.pending.push(request),
+            TraceEvent::Sent { message: Message::Response(response), .. } => self.on_response(run, response),
             TraceEvent::Told { node, message: Message::Called(request) } => {
+                // An operation normally becomes a step when it returns. Its call is only shown while it is pending.
                 let last = run.player.last_operation_of(*node);
                 if last.is_some_and(|last| last.id == request.id && run.outcome(last).is_none()) {
-                    reader.add(*node, Kind::Other, [request.op.to_string(), "waits…".into()], "muted");
+                    self.add_wait(*node, request.op.to_string(), "waits…");
                 }
             }
             TraceEvent::Told { message: Message::Returned(returned), .. } => {
                 let mut recent = run.player.history().numbered().rev().take(RECENT);
                 if let Some((number, operation)) = recent.find(|(_, operation)| operation.id == returned.id) {
-                    reader.operation(run, number, operation, Some(&returned.outcome));
+                    self.on_return(run, number, operation, &returned.outcome);
                 }
             }
             TraceEvent::Did(Input::Cut(Links::Between(groups))) => {
-                for client in groups.iter().filter_map(|group| if let [only] = group[..] { Some(only) } else { None }) {
-                    if !run.config.is_server(client) {
-                        reader.add(client, Kind::Cut, [String::new(), "cut off".into()], "bad");
+                for group in groups {
+                    if let [node] = group[..]
+                        && !run.config.is_server(node)
+                    {
+                        let label = StepLabel { action: String::new(), value: "cut off".into(), tone: "bad" };
+                        self.add(node, LaneStepKind::CutOff, label);
                     }
                 }
             }
             _ => {}
         }
     }
-    reader.steps.retain(|step| !run.hides(step.client));
-    reader.steps
-}
 
-impl<'a> Reader<'a> {
-    fn add(&mut self, client: NodeId, kind: Kind<'a>, words: [String; 2], tone: &'static str) {
-        let last = self.steps.iter().rfind(|step| step.client == client);
-        // A client that waits for a lock asks again and again.
-        let is_repeated = |step: &&Step<'_>| step.client == client && step.kind == Kind::Other;
-        if kind == Kind::Other && self.steps.iter().rev().take_while(is_repeated).any(|step| step.words == words) {
-            return;
+    /// Handles the end of the operation that has this number in the run's history.
+    fn on_return(&mut self, run: Run<'_>, number: usize, operation: &'a Operation, outcome: &Outcome) {
+        let first_new = self.steps.len();
+        let is_standalone = !self.in_transaction.contains(&operation.client());
+        self.add_operation(operation, outcome, is_standalone);
+        for step in &mut self.steps[first_new..] {
+            step.is_evidence = culprit::is_evidence(run, number);
         }
-        let has_ended = |last: &Step<'_>| {
-            self.steps.iter().any(|step| step.transaction == last.transaction && matches!(step.kind, Kind::End(_)))
-        };
-        let goes_on = matches!(kind, Kind::Unlock(..) | Kind::Cut);
-        let transaction = last.filter(|last| goes_on || !has_ended(last)).map(|last| last.transaction);
-        self.transactions += usize::from(transaction.is_none());
-        let transaction = transaction.unwrap_or(self.transactions);
-        self.steps.push(Step { client, transaction, kind, words, tone, is_evidence: false });
+
+        // A standalone write only returns after its key was locked and unlocked. Move the write before those steps.
+        if is_standalone
+            && let Some(write) = self.steps.get(first_new)
+            && matches!(write.kind, LaneStepKind::Write(_))
+            && let Some(start) = self.steps.iter().position(|step| step.transaction == write.transaction)
+        {
+            let write = self.steps.remove(first_new);
+            self.steps.insert(start, write);
+        }
     }
 
-    /// Adds the steps of an operation that has ended.
-    fn operation(&mut self, run: Run<'_>, number: usize, operation: &'a Operation, outcome: Option<&Outcome>) {
-        let (client, op, first) = (operation.client(), operation.op(), self.steps.len());
-        let (tone, result) = outcome_words(operation, outcome);
-        let response = if let Some(Outcome::Ok(response)) = outcome { Some(response) } else { None };
-        let committed = match response {
+    /// Adds the steps for a completed operation. A standalone read or write is shown as a transaction of its own.
+    fn add_operation(&mut self, operation: &'a Operation, outcome: &Outcome, is_standalone: bool) {
+        let client = operation.client();
+        let op = operation.op();
+        let (tone, result) = outcome_words(operation, Some(outcome));
+        let response = if let Outcome::Ok(response) = outcome { Some(response) } else { None };
+        let committed_at = match response {
             Some(KVSResponse::PutAt(version)) => Some(version.number),
-            Some(KVSResponse::PutOk) if op.is_write() => Some(first as Timestamp + 1),
+            // If the store reports no timestamp, use the order of its confirmations instead.
+            Some(KVSResponse::PutOk) if op.is_write() => Some(self.steps.len() as Timestamp + 1),
             _ => None,
         };
-        let is_single = !self.open.contains(&client);
-        let end = |verb: &str| [verb.to_owned(), result.clone()];
+        let end = LaneStepKind::End { committed_at };
+
         match (op, response.and_then(KVSResponse::values)) {
-            (KVSOperation::Transaction(TransactionOp::Begin), _) if !operation.begins_transaction() => {}
             (KVSOperation::Transaction(TransactionOp::Begin), _) => {
-                self.open.push(client);
-                self.add(client, Kind::Begin, ["begin".into(), String::new()], "");
+                if operation.begins_transaction() {
+                    self.in_transaction.push(client);
+                    self.add(client, LaneStepKind::Begin, StepLabel::plain("begin".into(), String::new()));
+                }
             }
             (KVSOperation::Get(key), Some(values)) => {
                 let version = match response {
                     Some(KVSResponse::GetAt(found)) => Some(found.version.number),
                     _ => values.is_empty().then_some(0),
                 };
-                let value = if values.is_empty() { result.clone() } else { ShownValues(values).to_string() };
-                self.add(client, Kind::Read(key, version), [format!("read {key}"), value], "");
-                if is_single {
-                    self.add(client, Kind::End(None), Default::default(), "");
+                let value = if values.is_empty() { result } else { ShownValues(values).to_string() };
+                self.add(client, LaneStepKind::Read { key, version }, StepLabel::plain(format!("read {key}"), value));
+                if is_standalone {
+                    self.add(client, LaneStepKind::End { committed_at: None }, StepLabel::default());
                 }
             }
             (KVSOperation::Put(key, _) | KVSOperation::Delete(key), _) if operation.is_answered() => {
                 let value = op.puts().first().map_or("deleted".into(), |(_, value)| value.to_string());
-                self.add(client, Kind::Write(key), [format!("write {key}"), value], "");
-                if is_single {
-                    self.add(client, Kind::End(committed), end("commit"), tone);
+                self.add(client, LaneStepKind::Write(key), StepLabel::plain(format!("write {key}"), value));
+                if is_standalone {
+                    self.add(client, end, StepLabel { action: "commit".into(), value: result, tone });
                 }
             }
+            // Anything else, such as a commit or a failed read, ends the transaction.
             _ => {
-                self.open.retain(|open| *open != client);
-                self.add(client, Kind::End(committed), end(&op.to_string()), tone);
+                self.in_transaction.retain(|other| *other != client);
+                self.add(client, end, StepLabel { action: op.to_string(), value: result, tone });
             }
-        }
-        self.steps[first..].iter_mut().for_each(|step| step.is_evidence = culprit::is_evidence(run, number));
-        // A write outside of a transaction returns after its commit, but comes before its lock.
-        if let Some(write) = self.steps.get(first).filter(|step| is_single && matches!(step.kind, Kind::Write(_))) {
-            let start = self.steps.iter().position(|step| step.transaction == write.transaction).unwrap_or(first);
-            (start..first).rev().for_each(|index| self.steps.swap(index, index + 1));
         }
     }
 
-    /// Adds what a shard's answer tells about locks.
-    fn answer(&mut self, run: Run<'_>, client: NodeId, command: &'a ShardCommand, answer: &TransactionReply) {
+    fn on_response(&mut self, run: Run<'_>, response: &Response) {
+        let Some(&request) = self.pending.iter().rfind(|request| request.id == response.id) else { return };
+        self.pending.retain(|request| request.id != response.id);
+
+        if let KVSOperation::Transaction(TransactionOp::Command(command)) = &request.op
+            && let KVSResponse::Transaction(reply) = &response.result
+        {
+            self.on_shard_reply(run, request.id.client.node, command, reply);
+        }
+    }
+
+    /// Adds a step for what a shard's reply reveals about the lock on a key.
+    fn on_shard_reply(&mut self, run: Run<'_>, client: NodeId, command: &'a ShardCommand, reply: &TransactionReply) {
         let ShardCommand { key, start, action } = command;
-        let lock = self.locks.iter().position(|lock| (lock.0, lock.1) == (key, *start));
-        let (kind, verb, result) = match (action, answer) {
-            (ShardAction::Prewrite { change, .. }, TransactionReply::Prewritten) => {
-                self.locks.push((key, *start, client));
-                return self.add(client, Kind::Lock(key, change), Default::default(), "");
-            }
-            (_, TransactionReply::Locked(_)) => (Kind::Other, format!("{key} is"), "locked"),
-            (_, TransactionReply::Running) => (Kind::Other, format!("check {key}"), "undecided"),
-            (_, TransactionReply::Committed(_) | TransactionReply::RolledBack) if let Some(lock) = lock => {
-                let is_committed = matches!(answer, TransactionReply::Committed(_));
-                let (kind, owner) = (Kind::Unlock(key, is_committed), self.locks.remove(lock).2);
-                match (action, is_committed) {
-                    _ if owner == client => (kind, String::new(), ""),
-                    (ShardAction::Decide { .. }, _) => (kind, "lock expired".into(), "roll back"),
-                    (_, true) => (kind, format!("finish {}'s", run.name(owner)), "commit"),
-                    (_, false) => (kind, format!("unlock {key}"), "roll back"),
-                }
-            }
-            (ShardAction::Decide { .. }, TransactionReply::Committed(_)) => {
-                (Kind::Other, format!("check {key}"), "committed")
-            }
-            (ShardAction::Decide { .. }, _) => (Kind::Other, format!("check {key}"), "rolled back"),
-            _ => return,
-        };
-        self.add(client, kind, [verb, result.into()], "muted");
-    }
-}
+        let lock_index = self.locks.iter().position(|lock| lock.key == key && lock.start == *start);
+        let is_committed = matches!(reply, TransactionReply::Committed(_));
 
-/// Returns the dependencies between the transactions of an anomaly: two steps, and a word for their relation.
-pub(super) fn dependencies(steps: &[Step<'_>]) -> Vec<(usize, usize, &'static str)> {
-    let of = |transaction: usize| steps.iter().filter(move |step| step.transaction == transaction);
-    let is_involved = |step: &Step<'_>| of(step.transaction).any(|step| step.is_evidence);
-    let committed =
-        |write: &Step<'_>| of(write.transaction).find_map(|step| if let Kind::End(at) = step.kind { at } else { None });
-    let mut found = Vec::new();
-    for (index, step) in steps.iter().enumerate().filter(|(_, step)| is_involved(step)) {
-        let Kind::Read(key, seen) = step.kind else { continue };
-        // The committed writes of this key, with their timestamps.
-        let writes = || {
-            let all = steps.iter().enumerate().filter(|(_, write)| write.kind == Kind::Write(key));
-            all.filter_map(|(index, write)| Some((committed(write)?, index)))
-        };
-        let is_other = |write: &usize| steps[*write].transaction != step.transaction && is_involved(&steps[*write]);
-        let has_value = |write: &Step<'_>| write.kind == Kind::Write(key) && write.words[1] == step.words[1];
-        let source = match seen {
-            Some(seen) => writes().find(|(at, _)| *at == seen).map(|(_, write)| write),
-            None => steps[..index].iter().rposition(has_value),
-        };
-        // A read of a write that isn't committed misses nothing, and neither does a read of its own write.
-        let other = source.map(|write| &steps[write]).filter(|write| write.transaction != step.transaction);
-        let seen = seen.or_else(|| committed(other?)).unwrap_or(Timestamp::MAX);
-        let next = writes().filter(|(at, _)| *at > seen).min().map(|(_, write)| write).filter(is_other);
-        found.extend(next.map(|write| (index, write, "misses")));
-        found.extend(source.filter(is_other).map(|write| (write, index, "sees")));
-        let own_write =
-            steps.iter().position(|own| own.transaction == step.transaction && own.kind == Kind::Write(key));
-        found.extend(next.zip(own_write).map(|(lost, write)| (lost, write, "overwritten by")));
+        match (action, reply) {
+            (ShardAction::Prewrite { change, .. }, TransactionReply::Prewritten) => {
+                self.locks.push(HeldLock { key, start: *start, owner: client });
+                self.add(client, LaneStepKind::Lock { key, change }, StepLabel::default());
+            }
+            (_, TransactionReply::Locked(_)) => self.add_wait(client, format!("{key} is"), "locked"),
+            (_, TransactionReply::Running) => self.add_wait(client, format!("check {key}"), "undecided"),
+            (_, TransactionReply::Committed(_) | TransactionReply::RolledBack) if let Some(index) = lock_index => {
+                // Unlocking only gets a label if one client cleans up after another.
+                let owner = self.locks.remove(index).owner;
+                let label = if owner == client {
+                    StepLabel::default()
+                } else if matches!(action, ShardAction::Decide { .. }) {
+                    StepLabel::muted("lock expired".into(), "roll back")
+                } else if is_committed {
+                    StepLabel::muted(format!("finish {}'s", run.name(owner)), "commit")
+                } else {
+                    StepLabel::muted(format!("unlock {key}"), "roll back")
+                };
+                self.add(client, LaneStepKind::Unlock { key, is_committed }, label);
+            }
+            (ShardAction::Decide { .. }, _) => {
+                let result = if is_committed { "committed" } else { "rolled back" };
+                self.add_wait(client, format!("check {key}"), result);
+            }
+            _ => {}
+        }
     }
-    found
+
+    fn add_wait(&mut self, client: NodeId, action: String, result: &str) {
+        let label = StepLabel::muted(action, result);
+
+        // A client that waits for a lock asks again and again. Show each answer only once.
+        let is_repeat = self
+            .steps
+            .iter()
+            .rev()
+            .take_while(|step| step.client == client && step.kind == LaneStepKind::Wait)
+            .any(|step| step.label == label);
+        if !is_repeat {
+            self.add(client, LaneStepKind::Wait, label);
+        }
+    }
+
+    /// Adds a step to the client's latest transaction, or to a new one if that transaction has ended.
+    fn add(&mut self, client: NodeId, kind: LaneStepKind<'a>, label: StepLabel) {
+        let may_follow_end = matches!(kind, LaneStepKind::Unlock { .. } | LaneStepKind::CutOff);
+        let transaction = match self.steps.iter().rfind(|step| step.client == client) {
+            Some(last) if may_follow_end || !self.has_ended(last.transaction) => last.transaction,
+            _ => {
+                self.transaction_count += 1;
+                self.transaction_count
+            }
+        };
+        self.steps.push(LaneStep { client, transaction, kind, label, is_evidence: false });
+    }
+
+    fn has_ended(&self, transaction: usize) -> bool {
+        self.steps.iter().any(|step| step.transaction == transaction && step.is_end())
+    }
 }

@@ -1,0 +1,194 @@
+//! The colored bands on a server's line in the space-time diagram.
+//!
+//! A band covers a period in which the server stays in one term, and it is solid while the server leads. If the
+//! protocol has no terms, the bands show the first field of the server's card instead. Drawing and labeling are
+//! separate steps, so that more important labels can be placed in between.
+
+use kvs_process::process::NodeId;
+use kvs_process::status::FieldValue;
+use kvs_sim::story::field_words;
+
+use super::{Diagram, LABEL_OFFSET};
+use crate::colors::hue_of_term;
+use crate::figure::Run;
+use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, breadth};
+use crate::figure::labels::{Spot, spot};
+use crate::geometry::Extent;
+use crate::player::ServerState;
+
+/// The gap after each band, in pixels, which keeps two bands of the same color apart.
+const BAND_GAP: f64 = 1.5;
+/// How many spots along a band are tried for its label.
+const LABEL_SPOTS: u32 = 23;
+/// The widest label that fits into a vertical band, in pixels.
+const VERTICAL_LABEL_WIDTH_MAX: f64 = 20.0;
+/// The color of a band that shows something other than a term or a ballot.
+const NEUTRAL_HUE: &str = "muted";
+
+/// Whether a server has a term or a field in any of these states.
+pub(super) fn has_bands(states: &[ServerState], node: NodeId) -> bool {
+    states.iter().any(|state| state.node == node && has_term_or_field(state))
+}
+
+pub(super) fn has_term_or_field(state: &ServerState) -> bool {
+    state.term().is_some() || !state.fields.is_empty()
+}
+
+/// What a band shows. A new band begins whenever this changes.
+#[derive(PartialEq)]
+pub(super) struct Band {
+    /// A label such as `term 2`.
+    long_label: String,
+    /// A label such as `2`, for when there is less room.
+    short_label: String,
+    pub(super) hue: &'static str,
+    pub(super) is_leader: bool,
+}
+
+impl Band {
+    /// Returns the band for a server's state. There is none in term 0, or if the field is unset or holds a log entry.
+    pub(super) fn from_state(run: Run<'_>, state: &ServerState) -> Option<Self> {
+        let is_leader = state.is_leader();
+        if let Some(term) = state.term() {
+            let short_label = term.number();
+            if short_label == "0" {
+                return None;
+            }
+            let long_label = if is_leader { format!("leader, {term}") } else { term.to_string() };
+            return Some(Self { long_label, short_label, hue: hue_of_term(term), is_leader });
+        }
+
+        let field = if run.view.card.is_empty() {
+            state.fields.first()?
+        } else {
+            run.view.card.iter().find_map(|name| state.fields.iter().find(|field| field.is_named(name)))?
+        };
+        let value = field.value.as_ref()?;
+        let hue = match value {
+            FieldValue::Entry(_) => return None,
+            FieldValue::Term(term) => hue_of_term(*term),
+            _ => NEUTRAL_HUE,
+        };
+        let short_label = field_words(value, run.player.names());
+        Some(Self { long_label: format!("{} {short_label}", field.name), short_label, hue, is_leader })
+    }
+}
+
+/// A band with its place in the diagram.
+pub(super) struct PlacedBand {
+    band: Band,
+    along: Extent,
+    across: f64,
+}
+
+/// One way to label a band.
+struct LabelChoice<'a> {
+    look: &'a str,
+    text: &'a str,
+    spots: Vec<Spot>,
+}
+
+impl Diagram<'_> {
+    /// Draws a server's bands up to the current moment, and returns them for [`Self::label_bands`].
+    pub(super) fn draw_bands(&self, canvas: &mut Canvas, node: NodeId, states: &[ServerState]) -> Vec<PlacedBand> {
+        let bands = self.place_bands(node, states);
+        for PlacedBand { band, along, across } in &bands {
+            canvas.rounded("paper", self.strip(*across, along.start, along.end), 0.0);
+
+            let fill = if band.is_leader { "solid" } else { "band" };
+            let area = self.strip(*across, along.start, along.end - BAND_GAP);
+            canvas.rounded(&format!("{fill} {}", band.hue), area, 0.0);
+        }
+        bands
+    }
+
+    fn place_bands(&self, node: NodeId, states: &[ServerState]) -> Vec<PlacedBand> {
+        let Some(across) = self.across(node) else { return Vec::new() };
+        let mut periods: Vec<(Option<Band>, Extent)> = Vec::new();
+        for state in states.iter().filter(|state| state.node == node && state.step <= self.run.player.progress()) {
+            let band = Band::from_state(self.run, state);
+            let start = self.axis.position(state.stamp());
+
+            // Forget a period of zero length, such as the crash in a reboot, so that it doesn't split a band.
+            periods.pop_if(|(_, along)| along.start >= start);
+            if let Some((previous, along)) = periods.last_mut() {
+                if *previous == band {
+                    along.end = self.now_along;
+                    continue;
+                }
+                along.end = start;
+            }
+            periods.push((band, Extent { start, end: self.now_along }));
+        }
+        periods.into_iter().filter_map(|(band, along)| Some(PlacedBand { band: band?, along, across })).collect()
+    }
+
+    /// Labels the bands that have room for it, newest first.
+    pub(super) fn label_bands(&self, canvas: &mut Canvas, bands: &[PlacedBand]) {
+        for placed in bands.iter().rev() {
+            self.label_band(canvas, placed);
+        }
+    }
+
+    fn label_band(&self, canvas: &mut Canvas, placed: &PlacedBand) {
+        let PlacedBand { band, along, across } = placed;
+        let outside_look = format!("bold {}", band.hue);
+        let inside_look = if band.is_leader { format!("{outside_look} inverse") } else { outside_look.clone() };
+        let shows_term = band.hue != NEUTRAL_HUE;
+
+        let mut choices = Vec::new();
+        if self.axis.runs_down && self.run.view.is_file && shows_term && !band.is_leader {
+            let spots = self.spots_beside_band(*across, along.start + LINE / 2.0);
+            choices.push(LabelChoice { look: &outside_look, text: &band.long_label, spots });
+        }
+        for text in [&band.long_label, &band.short_label] {
+            let spots = self.spots_in_band(placed, breadth(&inside_look, text));
+            choices.push(LabelChoice { look: &inside_look, text, spots });
+        }
+        // A term can be recognized by its color, but other fields need a label even if it doesn't fit inside.
+        if self.axis.runs_down || !shows_term {
+            let spots = self.spots_beside_band(*across, along.start);
+            choices.push(LabelChoice { look: &outside_look, text: &band.short_label, spots });
+        }
+
+        // Prefer a spot that no line crosses. A vertical band has none, because the node's own line counts there.
+        if !self.axis.runs_down {
+            for LabelChoice { look, text, spots } in &choices {
+                if canvas.clear_label(look, text, spots) {
+                    return;
+                }
+            }
+        }
+        for LabelChoice { look, text, spots } in &choices {
+            if canvas.label(look, text, spots) {
+                return;
+            }
+        }
+    }
+
+    fn spots_beside_band(&self, across: f64, along: f64) -> Vec<Spot> {
+        if self.axis.runs_down {
+            [(LABEL_OFFSET, along), (LABEL_OFFSET + 2.0 * MARGIN, along), (LABEL_OFFSET, along + LINE)]
+                .map(|(offset, y)| [spot(across - offset, y, END), spot(across + offset, y, START)])
+                .concat()
+        } else {
+            [MIDDLE, START, END]
+                .map(|anchor| [spot(along, across - LABEL_OFFSET, anchor), spot(along, across + LABEL_OFFSET, anchor)])
+                .concat()
+        }
+    }
+
+    /// Returns the spots at which a label of this width lies inside a band.
+    fn spots_in_band(&self, placed: &PlacedBand, width: f64) -> Vec<Spot> {
+        if self.axis.runs_down && width > VERTICAL_LABEL_WIDTH_MAX {
+            return Vec::new();
+        }
+        let length = if self.axis.runs_down { LINE } else { width };
+        let anchor = if self.axis.runs_down { MIDDLE } else { START };
+        (1..=LABEL_SPOTS)
+            .map(|step| placed.along.start + MARGIN * f64::from(step))
+            .take_while(|start| start + length <= placed.along.end)
+            .map(|start| Spot { at: self.point_at(start + length * anchor, placed.across), anchor })
+            .collect()
+    }
+}

@@ -1,0 +1,132 @@
+//! Circles one step in the space-time diagram, usually the step where the run goes wrong.
+//!
+//! If the run fails because a safety rule is switched off, servers leave a mark in the trace wherever the rule would
+//! have acted. The circle's label is then the text of that mark, which is how this module finds those steps.
+
+use kvs_process::process::NodeId;
+use kvs_process::time::Time;
+use kvs_sim::story::Culprit;
+
+use super::events::MarkEvent;
+use super::{Diagram, label_nearby};
+use crate::figure::canvas::{Canvas, MARGIN, breadth};
+use crate::geometry::{Area, Point, point};
+use crate::player::Stamp;
+
+pub(super) const CIRCLE_RADIUS: f64 = 22.0;
+
+/// A circle around the step where a run goes wrong, or would have gone wrong.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Circle {
+    /// The time of the step.
+    pub at: Time,
+    /// The server that takes the step.
+    pub node: NodeId,
+    /// The label beside the circle, which says what the server does wrong.
+    pub words: Option<String>,
+    /// Why the step is circled.
+    pub tone: Tone,
+}
+
+impl Circle {
+    /// Whether this circle is around a step that `node` takes at `time`.
+    pub(super) fn is_around(&self, time: Time, node: NodeId) -> bool {
+        self.at == time && self.node == node
+    }
+
+    /// Whether this circle blames a failure on a step that `node` takes at `time`.
+    pub(super) fn blames(&self, time: Time, node: NodeId) -> bool {
+        self.is_around(time, node) && self.tone == Tone::Bad
+    }
+
+    fn is_labeled_with(&self, event: &MarkEvent) -> bool {
+        self.words.as_deref() == Some(event.mark.0)
+    }
+}
+
+/// The meaning of a [`Circle`], which decides its color.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Tone {
+    /// The run goes wrong here.
+    Bad,
+    /// A rule prevents the failure here.
+    Good,
+    /// The step is worth a look.
+    Neutral,
+}
+
+impl Tone {
+    fn look(self) -> &'static str {
+        match self {
+            Self::Bad => "stroke thick bad",
+            Self::Good => "stroke thick good",
+            Self::Neutral => "stroke thick now",
+        }
+    }
+}
+
+impl Diagram<'_> {
+    /// Draws the circle and returns its center. Returns None if there is no circle, or if its step isn't shown.
+    pub(super) fn draw_circle(&self, canvas: &mut Canvas, marks: &[MarkEvent]) -> Option<Point> {
+        let circle = self.run.view.circle?;
+        let stamp = self.circled_stamp(circle, marks);
+        if circle.at > self.now.time || stamp <= self.axis.start() {
+            return None;
+        }
+        let center = self.point_on_line(circle.node, stamp)?;
+
+        // If the rule would have acted in several steps, we can't tell which one mattered. The other steps get dashed
+        // circles, unless there are too many.
+        let other_suspects: Vec<Point> = marks
+            .iter()
+            .filter(|event| event.at.time != stamp.time && self.shows(event.at) && circle.is_labeled_with(event))
+            .filter_map(|event| self.point_on_line(event.node, event.at))
+            .collect();
+        canvas.in_foreground(|canvas| {
+            if other_suspects.len() < Culprit::SUSPECTS_MAX {
+                for &suspect in &other_suspects {
+                    canvas.dot("stroke dashed bad", suspect, CIRCLE_RADIUS);
+                }
+            }
+            canvas.dot(circle.tone.look(), center, CIRCLE_RADIUS);
+        });
+
+        if !self.axis.runs_down {
+            // Keep later labels off the top and bottom of the circle, but leave its center free for a sign.
+            for side in [-1.0, 1.0] {
+                let rim = center + point(0.0, side * (CIRCLE_RADIUS - MARGIN));
+                canvas.reserve_area(Area::around(rim, CIRCLE_RADIUS, MARGIN));
+            }
+        }
+        Some(center)
+    }
+
+    /// Returns the exact moment of the circled step.
+    fn circled_stamp(&self, circle: &Circle, marks: &[MarkEvent]) -> Stamp {
+        if let Some(stop) = self.run.view.cursor.and_then(|cursor| cursor.circled) {
+            return stop.stamp();
+        }
+
+        // A server can take several steps at the same time. Prefer the step that left the rule's mark.
+        marks
+            .iter()
+            .filter(|event| circle.is_around(event.at.time, event.node))
+            .min_by_key(|event| !circle.is_labeled_with(event))
+            .map_or(Stamp::end_of(circle.at), |event| event.at)
+    }
+
+    /// Writes the circle's label above or below it.
+    pub(super) fn label_circle(&self, canvas: &mut Canvas, center: Point) {
+        let Some(Circle { node, words: Some(text), .. }) = self.run.view.circle else { return };
+        canvas.say(&format!("{} {text}", self.run.name(*node)));
+
+        // On a narrow screen, the label would cover arrows.
+        if self.axis.runs_down && !self.run.view.is_file {
+            return;
+        }
+        let look = if canvas.is_narrow() { "bold inverse" } else { "strong inverse" };
+        let mut spots = self.spots_around(center, CIRCLE_RADIUS + MARGIN, breadth(look, text) + MARGIN);
+        spots.retain(|spot| spot.at.y != center.y);
+        label_nearby(canvas, "solid bad", look, text, &spots);
+    }
+}

@@ -1,0 +1,117 @@
+//! Spaces the moves of a run along a logical time axis.
+//!
+//! Each move gets a column. Columns are evenly spaced, except where the signs on a node's line need more room. The
+//! positions are computed at a natural size first. The layout uses that size to divide up the figure, and
+//! [`MoveColumns::to_axis`] then scales the columns to the room that they were given.
+
+use kvs_process::time::Time;
+use kvs_sim::{Fate, Input};
+
+use super::MoveContents;
+use crate::figure::Run;
+use crate::figure::diagram::axis::{Axis, AxisOverflow, Knot, LOGICAL_SCALE_MIN};
+use crate::figure::diagram::signs::{SIGN_RADIUS, Sign};
+use crate::geometry::Extent;
+use crate::player::Stamp;
+
+/// The natural distance between columns if time runs to the right, in pixels.
+pub(super) const HORIZONTAL_SPACING: f64 = 30.0;
+/// The natural distance between columns if time runs down, in pixels.
+pub(super) const VERTICAL_SPACING: f64 = 27.0;
+/// How far horizontal lines extend past the last column.
+const HORIZONTAL_TAIL: f64 = 1.5 * HORIZONTAL_SPACING;
+/// How far vertical lines extend past the last column.
+const VERTICAL_TAIL: f64 = 1.1 * VERTICAL_SPACING;
+const SIGN_GAP: f64 = 2.0;
+
+/// The columns of a diagram, at their natural positions. The first column is the beginning of the run.
+pub(super) struct MoveColumns {
+    knots: Vec<Knot>,
+    pub(super) runs_down: bool,
+}
+
+impl MoveColumns {
+    pub(super) fn horizontal(run: Run<'_>, contents: &MoveContents<'_>) -> Self {
+        let knots = place_columns(run, contents, HORIZONTAL_SPACING, |sign| sign.kind.half_width());
+        Self { knots, runs_down: false }
+    }
+
+    pub(super) fn vertical(run: Run<'_>, contents: &MoveContents<'_>) -> Self {
+        let knots = place_columns(run, contents, VERTICAL_SPACING, |_| SIGN_RADIUS);
+        Self { knots, runs_down: true }
+    }
+
+    /// Returns the natural distance from the first column to the last.
+    pub(super) fn length(&self) -> f64 {
+        self.knots.last().map_or(0.0, |last| last.position)
+    }
+
+    /// Whether there is a column after this moment.
+    pub(super) fn continue_after(&self, stamp: Stamp) -> bool {
+        self.knots.last().is_some_and(|last| last.stamp > stamp)
+    }
+
+    /// Scales the columns to fit on lines of this extent, in a figure of this height.
+    pub(super) fn to_axis(&self, run: Run<'_>, lines: Extent, height: f64) -> Axis {
+        let tail = if self.runs_down { VERTICAL_TAIL } else { HORIZONTAL_TAIL };
+        let extent = Extent { end: lines.end - tail, ..lines };
+
+        let shows_whole_run = run.view.is_file || run.view.cursor.is_some();
+        let overflow = if shows_whole_run { AxisOverflow::Squeeze } else { AxisOverflow::Crop };
+        Axis { runs_down: self.runs_down, ..Axis::logical(&self.knots, run.now(), extent, overflow, height) }
+    }
+}
+
+/// Places the columns at least `spacing` apart. `radius_of` returns half of a sign's size along the axis.
+fn place_columns(run: Run<'_>, contents: &MoveContents<'_>, spacing: f64, radius_of: fn(&Sign) -> f64) -> Vec<Knot> {
+    let stamps = column_stamps(run, contents);
+    let mut knots = vec![Knot::default()];
+    let mut position = 0.0;
+    // The position at which the latest sign on each node's line ends.
+    let mut sign_ends = vec![0.0; run.world.node_ids().len()];
+
+    for (index, &stamp) in stamps.iter().enumerate() {
+        let is_in_column = |at: Stamp| at >= stamp && stamps.get(index + 1).is_none_or(|next| at < *next);
+        let mut radii = Vec::new();
+        for node in run.world.node_ids() {
+            let signs = contents.signs.iter().filter(|sign| sign.node == node && is_in_column(sign.at));
+            if let Some(most_important) = signs.min_by_key(|sign| &sign.kind) {
+                // Signs keep their size when the axis is squeezed, so leave extra room for that case.
+                radii.push((node, radius_of(most_important) / LOGICAL_SCALE_MIN));
+            }
+        }
+
+        position += spacing;
+        for &(node, radius) in &radii {
+            position = f64::max(position, sign_ends[node.index()] + radius + SIGN_GAP);
+        }
+        for &(node, radius) in &radii {
+            sign_ends[node.index()] = position + radius;
+        }
+        knots.push(Knot { stamp, position });
+    }
+    knots
+}
+
+/// Returns the moments that get a column, in order.
+fn column_stamps(run: Run<'_>, contents: &MoveContents<'_>) -> Vec<Stamp> {
+    let moves = contents.moves.instants.iter().copied();
+    let mut stamps: Vec<Stamp> = moves.filter(|time| affects_a_node(run, *time)).map(Stamp::start_of).collect();
+
+    // A message that is sent and delivered within one move gets an extra column for its arrival.
+    for flight in contents.deliveries() {
+        if let Some(ended) = flight.ended
+            && ended.time == flight.sent.time
+        {
+            stamps.push(ended);
+        }
+    }
+    stamps.sort();
+    stamps
+}
+
+/// Whether the move at this time does more than drop or duplicate messages in the network.
+fn affects_a_node(run: Run<'_>, time: Time) -> bool {
+    let mut inputs = run.player.recording().inputs().iter().filter(|(at, _)| at.time == time);
+    inputs.any(|(_, input)| !matches!(input, Input::Message { fate: Fate::Drop | Fate::Duplicate, .. }))
+}

@@ -1,0 +1,264 @@
+//! What the reader can press in a puzzle: the messages in each node's inbox, and the buttons on the servers' cards.
+//!
+//! A waiting message is drawn as a *chip*, a small box that delivers the message when pressed. If the receiver would
+//! answer, the chip also has an *exchange* button, which delivers both the message and its answer. An inbox with more
+//! messages than fit is split into pages. All lengths are in pixels.
+
+use kvs_process::process::NodeId;
+use kvs_sim::moves::MoveInput;
+
+use crate::colors::hue_of_term;
+use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, breadth, fitted};
+use crate::figure::diagram::events::{Events, TracedFlight};
+use crate::figure::diagram::words::up_to_first_detail;
+use crate::figure::diagram::{Diagram, HALF_STRIP};
+use crate::figure::{Offer, WaitingMessage, count};
+use crate::geometry::{Area, Point, point};
+use crate::text::wrapped;
+
+/// The width of an inbox at the end of a horizontal line.
+pub(super) const WIDTH: f64 = 184.0;
+pub(super) const TITLE_HEIGHT: f64 = 24.0;
+const INBOX_CORNER_RADIUS: f64 = 10.0;
+
+/// The height of a chip or a button in a wide figure.
+pub(super) const MOUSE_TARGET_HEIGHT: f64 = 32.0;
+/// The height of a chip or a button in a narrow figure, which is likely to be on a touch screen.
+pub(super) const TOUCH_TARGET_HEIGHT: f64 = 40.0;
+const TARGET_CORNER_RADIUS: f64 = 8.0;
+/// The distance between neighboring chips or buttons.
+pub(super) const GAP: f64 = 3.0;
+
+/// Half the distance between the two lines of text on a chip.
+const CHIP_LINE_OFFSET: f64 = 7.0;
+const EXCHANGE_WIDTH: f64 = 32.0;
+/// A chip must be wider than this to have an exchange button.
+const WIDTH_WITH_EXCHANGE_MIN: f64 = 3.0 * EXCHANGE_WIDTH;
+const BUTTON_TEXT_PADDING: f64 = 2.0;
+const BUTTON_LINE_HEIGHT: f64 = LINE - 2.0;
+
+/// The moves that the reader can make.
+///
+/// Each element that can be pressed has one of these attributes:
+///
+/// - `data-deliver` or `data-exchange`, with an index into `inbox`.
+/// - `data-offer`, with an index into `offers`.
+/// - `data-more`, with the index of the node whose inbox should show its next page.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Controls {
+    /// The waiting messages of all nodes, oldest first.
+    pub inbox: Vec<WaitingMessage>,
+    /// The buttons. The figure only draws those that belong to a server.
+    pub offers: Vec<Offer>,
+    /// The move that a hint points at.
+    pub hinted: Option<MoveInput>,
+    /// The node whose inbox the reader is paging through, and the number of pages turned.
+    pub turned: Option<(NodeId, usize)>,
+    /// Whether the reader can see the messages but not deliver them, as during a puzzle's setup.
+    pub is_locked: bool,
+}
+
+/// The part of a node's inbox that is currently shown.
+struct InboxPage<'a> {
+    /// The messages with their indices in [`Controls::inbox`], sorted by sender.
+    messages: Vec<(usize, &'a WaitingMessage)>,
+    /// The number of messages on the other pages.
+    others: usize,
+}
+
+impl Controls {
+    fn is_hinted(&self, message: &WaitingMessage) -> bool {
+        matches!(&self.hinted, Some(MoveInput::Message(_, name)) if *name == message.name)
+    }
+
+    fn page(&self, node: NodeId, page_size: usize) -> InboxPage<'_> {
+        // The first page gets the hinted message and the newest ones. Superseded and ignored messages come last.
+        let mut all: Vec<_> =
+            self.inbox.iter().enumerate().rev().filter(|(_, message)| message.name.to == node).collect();
+        all.sort_by_key(|(_, message)| (!self.is_hinted(message), message.is_ignored, message.is_superseded));
+
+        let pages_turned = match self.turned {
+            Some((turned_node, pages)) if turned_node == node => pages,
+            _ => 0,
+        };
+        let mut messages = all.chunks(page_size).cycle().nth(pages_turned).unwrap_or_default().to_vec();
+        messages.sort_by_key(|(index, message)| (message.name.from, *index));
+        InboxPage { others: all.len() - messages.len(), messages }
+    }
+}
+
+/// A waiting message with its place in an inbox.
+struct MessageChip<'a> {
+    /// The message's index in [`Controls::inbox`].
+    index: usize,
+    message: &'a WaitingMessage,
+    flight: &'a TracedFlight<'a>,
+    hue: &'static str,
+    area: Area,
+}
+
+impl Diagram<'_> {
+    fn target_height(&self) -> f64 {
+        if self.axis.runs_down { TOUCH_TARGET_HEIGHT } else { MOUSE_TARGET_HEIGHT }
+    }
+
+    pub(super) fn draw_inbox(
+        &self,
+        canvas: &mut Canvas,
+        controls: &Controls,
+        node: NodeId,
+        area: Area,
+        events: &Events<'_>,
+    ) {
+        let chip_pitch = self.target_height() + GAP;
+        let page_size = count((area.height() - TITLE_HEIGHT) / chip_pitch).max(1);
+        let page = controls.page(node, page_size);
+        canvas.rounded("tray", area, INBOX_CORNER_RADIUS);
+        self.draw_inbox_title(canvas, node, &page, area);
+
+        for (slot, (index, message)) in page.messages.into_iter().enumerate() {
+            let Some(flight) = events.flights.iter().find(|flight| flight.id == message.id) else { continue };
+            let hue = if message.is_ignored {
+                "muted"
+            } else {
+                self.hue_of_person(flight).or(message.term.map(hue_of_term)).unwrap_or_default()
+            };
+            let corner = point(area.left + GAP, area.top + TITLE_HEIGHT + slot as f64 * chip_pitch);
+            let chip_area = Area::from_corner(corner, area.width() - 2.0 * GAP, self.target_height());
+
+            let chip = MessageChip { index, message, flight, hue, area: chip_area };
+            self.link_chip_to_sender(canvas, controls, &chip, area);
+            self.draw_chip(canvas, controls, &chip);
+        }
+    }
+
+    fn draw_inbox_title(&self, canvas: &mut Canvas, node: NodeId, page: &InboxPage<'_>, inbox: Area) {
+        let name = self.run.name(node);
+        let y = inbox.top + TITLE_HEIGHT / 2.0;
+
+        // Below a vertical line, an inbox is too narrow for both texts.
+        if page.others == 0 || !self.axis.runs_down {
+            canvas.text("small muted", point(inbox.left + 2.0 * MARGIN, y), START, &format!("to {name}"));
+        }
+        if page.others > 0 {
+            canvas.text("bold now", point(inbox.right - 2.0 * MARGIN, y), END, &format!("{} more ▸", page.others));
+            let title = Area { bottom: inbox.top + TITLE_HEIGHT, ..inbox };
+            canvas.target(title, format!("Show other messages to {name}"), ("data-more", node.index()));
+        }
+    }
+
+    /// Draws a dotted line to a chip from the point where its message was sent.
+    fn link_chip_to_sender(&self, canvas: &mut Canvas, controls: &Controls, chip: &MessageChip<'_>, inbox: Area) {
+        let Some(start) = self.point_on_line(chip.flight.from, chip.flight.sent) else { return };
+        let center = chip.area.middle();
+        let end = if self.axis.runs_down { point(center.x, inbox.top) } else { point(chip.area.left, center.y) };
+
+        let weight = if controls.is_hinted(chip.message) { "thick" } else { "" };
+        let look = format!("stroke dotted {weight} {}", chip.hue);
+        canvas.line(&look, &[start + start.direction_to(end) * HALF_STRIP, end]);
+    }
+
+    fn draw_chip(&self, canvas: &mut Canvas, controls: &Controls, chip: &MessageChip<'_>) {
+        let MessageChip { index, message, hue, area, .. } = *chip;
+        if controls.is_hinted(message) {
+            canvas.hint_at(area, TARGET_CORNER_RADIUS);
+        }
+        canvas.rounded(&format!("outline {hue}"), area, TARGET_CORNER_RADIUS);
+
+        let has_exchange = !controls.is_locked && message.is_answered && area.width() > WIDTH_WITH_EXCHANGE_MIN;
+        let body = if has_exchange { Area { right: area.right - EXCHANGE_WIDTH, ..area } } else { area };
+        self.label_chip(canvas, chip, body);
+        if controls.is_locked {
+            return;
+        }
+
+        let from = self.run.name(message.name.from);
+        let to = self.run.name(message.name.to);
+        let term = term_suffix(message);
+        let ignored = if message.is_ignored { ", which would ignore it" } else { "" };
+        let name = format!("Deliver “{}” from {from}{term} to {to}{ignored}", message.words);
+        canvas.target(body, name.clone(), ("data-deliver", index));
+        if has_exchange {
+            let exchange = Area { left: body.right, ..area };
+            draw_exchange_icon(canvas, exchange, hue);
+            canvas.target(exchange, format!("{name}, and bring the answer back"), ("data-exchange", index));
+        }
+    }
+
+    /// Writes the message and its sender on a chip, in as much detail as fits.
+    fn label_chip(&self, canvas: &mut Canvas, chip: &MessageChip<'_>, body: Area) {
+        let message = chip.message;
+        let x = body.left + MARGIN + 1.0;
+        let y = body.middle().y;
+        let room = body.width() - MARGIN - 1.0;
+
+        let brief = chip.flight.message.label().brief();
+        let choices = [message.words.as_str(), &brief, up_to_first_detail(&brief)];
+        let title = first_that_fits("bold", room, &choices, &message.name.kind);
+        canvas.text(&format!("bold {}", chip.hue), point(x, y - CHIP_LINE_OFFSET), START, &title);
+
+        let from = self.run.name(message.name.from);
+        let term = term_suffix(message);
+        let number = message.term.map(|term| format!(", {}", term.number())).unwrap_or_default();
+        let choices: [&str; 3] = [&format!("from {from}{term}"), &format!("{from}{term}"), &format!("{from}{number}")];
+        let sender = first_that_fits("small", room, &choices, from);
+        canvas.text("small muted", point(x, y + CHIP_LINE_OFFSET), START, &sender);
+    }
+
+    /// Draws a server's buttons in an area: in a column if `are_stacked`, and otherwise in a row.
+    pub(super) fn draw_buttons(
+        &self,
+        canvas: &mut Canvas,
+        controls: &Controls,
+        node: NodeId,
+        area: Area,
+        are_stacked: bool,
+    ) {
+        let offers: Vec<_> = controls.offers.iter().enumerate().filter(|(_, offer)| offer.node == Some(node)).collect();
+        let share_of = |length: f64| (length + GAP) / offers.len() as f64 - GAP;
+        let width = if are_stacked { area.width() } else { share_of(area.width()) };
+        let height = if are_stacked { share_of(area.height()).min(self.target_height()) } else { area.height() };
+        let step = if are_stacked { point(0.0, height + GAP) } else { point(width + GAP, 0.0) };
+
+        for (slot, (index, offer)) in offers.into_iter().enumerate() {
+            let button = Area::from_corner(point(area.left, area.top) + step * slot as f64, width, height);
+            if controls.hinted.as_ref() == Some(&offer.action) {
+                canvas.hint_at(button, TARGET_CORNER_RADIUS);
+            }
+            canvas.rounded("button", button, TARGET_CORNER_RADIUS);
+            draw_wrapped_text(canvas, button.middle(), width - BUTTON_TEXT_PADDING, &offer.label);
+            canvas.target(button, format!("{}: {}", self.run.name(node), offer.label), ("data-offer", index));
+        }
+    }
+}
+
+/// Returns a text such as `, term 2`, or an empty string if the message has no term.
+fn term_suffix(message: &WaitingMessage) -> String {
+    message.term.map(|term| format!(", {term}")).unwrap_or_default()
+}
+
+/// Returns the first choice that is at most `room` wide, or else `fallback`, shortened if necessary.
+fn first_that_fits(look: &str, room: f64, choices: &[&str], fallback: &str) -> String {
+    let fitting = choices.iter().copied().chain([fallback]).find(|text| breadth(look, text) <= room);
+    fitting.map_or_else(|| fitted(look, fallback, room), String::from)
+}
+
+/// Draws two opposite arrows, and a divider on their left.
+fn draw_exchange_icon(canvas: &mut Canvas, area: Area, hue: &str) {
+    let divider = [point(area.left, area.top + GAP), point(area.left, area.bottom - GAP)];
+    canvas.line(&format!("stroke dotted {hue}"), &divider);
+    for direction in [1.0, -1.0] {
+        let center = area.middle() - point(0.0, direction * MARGIN);
+        let half_arrow = point(direction * EXCHANGE_WIDTH / 4.0, 0.0);
+        canvas.arrow(hue, center - half_arrow, center + half_arrow, 0.0);
+    }
+}
+
+fn draw_wrapped_text(canvas: &mut Canvas, center: Point, width: f64, text: &str) {
+    let em = breadth("bold", "—");
+    let lines = wrapped(text, width / em);
+    let first_y = center.y - (lines.len() as f64 - 1.0) * BUTTON_LINE_HEIGHT / 2.0;
+    for (index, line) in lines.iter().enumerate() {
+        canvas.text("bold", point(center.x, first_y + index as f64 * BUTTON_LINE_HEIGHT), MIDDLE, line);
+    }
+}

@@ -1,0 +1,90 @@
+//! The remarks beside the servers' lines in a diagram of moves.
+//!
+//! A remark shows either a server's reply to a person, or a *mark*: a short note that the server has left in the trace
+//! to explain a step. Remarks are left out if they don't fit, so the newest are placed first.
+
+use super::MoveContents;
+use crate::figure::canvas::Canvas;
+use crate::figure::diagram::Diagram;
+use crate::figure::diagram::events::{Events, MarkEvent};
+use crate::figure::diagram::states::state_at;
+
+impl Diagram<'_> {
+    /// Writes the replies to people who have no line, each beside the server that sent it.
+    pub(super) fn label_replies(&self, canvas: &mut Canvas, events: &Events<'_>) {
+        for flight in events.flights.iter().rev() {
+            if self.nodes.contains(&flight.to) || !self.shows(flight.sent) {
+                continue;
+            }
+            let Some(response) = flight.message.as_response() else { continue };
+            let Some(bar) = events.bar(response.id) else { continue };
+            // Several servers may reply, but only the reply that ends the operation counts.
+            if bar.ended != flight.ended {
+                continue;
+            }
+            let Some(on_line) = self.point_on_line(flight.from, flight.sent) else { continue };
+
+            let name = self.run.name(flight.to);
+            let (tone, outcome) = self.outcome(bar);
+            let is_read = response.result.values().is_some();
+            let text = if is_read { format!("{name} reads {outcome}") } else { format!("{name}: {outcome}") };
+            let hue = if tone.is_empty() { self.run.hue_of(flight.to) } else { tone };
+            self.draw_remark(canvas, &format!("strong {hue}"), &text, on_line);
+        }
+    }
+
+    /// Quotes the last mark of each step, unless the same text is already in the diagram.
+    pub(super) fn quote_marks(&self, canvas: &mut Canvas, contents: &MoveContents<'_>) {
+        let mut quoted_step = None;
+        for &event in contents.events.marks.iter().rev() {
+            let MarkEvent { at, node, mark } = event;
+            if !self.shows(at) || !self.has_room_for_mark(event, contents) || self.is_mark_redundant(event, contents) {
+                continue;
+            }
+            let step = Some((at.time, node));
+            if step == quoted_step {
+                continue;
+            }
+            quoted_step = step;
+
+            // Between vertical lines, the quote may end up closer to another server, so it needs its server's name.
+            let speaker = if self.axis.runs_down { format!("{}: ", self.run.name(node)) } else { String::new() };
+            let text = format!("{speaker}“{}”", mark.0);
+            if !canvas.has(&text)
+                && let Some(on_line) = self.point_on_line(node, at)
+            {
+                self.draw_remark(canvas, "aside", &text, on_line);
+            }
+        }
+    }
+
+    /// The marks of the latest move and of the circled move always get room. Other marks don't on a narrow screen, or
+    /// if they belong to the puzzle's setup and the reader has made a move since.
+    fn has_room_for_mark(&self, event: MarkEvent, contents: &MoveContents<'_>) -> bool {
+        let view = self.run.view;
+        let time = event.at.time;
+        if time == self.now.time || view.circle.is_some_and(|circle| circle.at == time) {
+            return true;
+        }
+
+        let first_move = contents.moves.instants.get(contents.moves.set_up);
+        let is_in_finished_setup = first_move.is_some_and(|&first| time < first && first <= self.now.time);
+        let is_narrow_screen = self.axis.runs_down && !view.is_file;
+        !is_in_finished_setup && !is_narrow_screen
+    }
+
+    /// Whether another part of the diagram already explains the step that left this mark.
+    fn is_mark_redundant(&self, MarkEvent { at, node, mark }: MarkEvent, contents: &MoveContents<'_>) -> bool {
+        let view = self.run.view;
+
+        // The circle's label explains the step where the run goes wrong, and what a disabled rule would have done.
+        let is_blamed = view.circle.is_some_and(|circle| circle.blames(at.time, node));
+        if is_blamed || self.run.config.rule_of(mark).is_some() {
+            return true;
+        }
+
+        // In an exported picture of a healthy run, it is enough to see the server's state change.
+        let is_healthy_export = view.is_file && view.circle.is_none();
+        is_healthy_export && state_at(&contents.states, node, at).is_some_and(|state| state.stamp() == at)
+    }
+}

@@ -1,0 +1,114 @@
+//! The explanatory texts in a diagram in real time.
+//!
+//! These are the times along the bottom edge, the notes that a scene's author has written, and the *marks*: short notes
+//! that nodes leave in the trace to explain their steps. All lengths are in pixels.
+
+use crate::figure::canvas::{Canvas, END, MARGIN, MIDDLE, START, breadth};
+use crate::figure::diagram::axis::Knot;
+use crate::figure::diagram::events::MarkEvent;
+use crate::figure::diagram::{Diagram, LABEL_OFFSET};
+use crate::figure::duration;
+use crate::figure::labels::spot;
+use crate::geometry::{Point, point};
+
+/// The least distance between two labeled ticks on the axis.
+const TICK_SPACING_MIN: f64 = 110.0;
+const TICK_HALF_LENGTH: f64 = 2.0;
+/// The distance from the middle of a tick down to the middle of its label.
+const TICK_LABEL_OFFSET: f64 = 10.0;
+const NOW_DOT_RADIUS: f64 = 4.0;
+
+impl Diagram<'_> {
+    /// Draws a vertical line at the current moment or at the debugger's cursor, and labels the axis with times.
+    pub(super) fn draw_times(&self, canvas: &mut Canvas) {
+        let label_y = self.axis.height - 2.0 * MARGIN;
+        let tick_y = label_y - TICK_LABEL_OFFSET;
+
+        if let Some(cursor) = self.run.view.cursor {
+            self.draw_cursor(canvas, cursor, tick_y - MARGIN);
+            let x = self.axis.position(cursor.chosen.stamp());
+            canvas.text("", point(x, label_y), MIDDLE, &duration(cursor.chosen.at.as_us()));
+        } else if !self.run.view.is_file || self.now.time < self.run.player.horizon() {
+            let x = self.now_along;
+            canvas.line("stroke now", &[point(x, MARGIN / 2.0), point(x, tick_y)]);
+            canvas.dot("solid now", point(x, tick_y), NOW_DOT_RADIUS);
+            canvas.text("", point(x, label_y), MIDDLE, &duration(self.now.time.as_us()));
+        }
+        if self.run.view.is_file {
+            canvas.text("muted aside", point(MARGIN, label_y), START, "not to scale");
+        }
+        self.draw_ticks(canvas, tick_y, label_y);
+    }
+
+    fn draw_ticks(&self, canvas: &mut Canvas, tick_y: f64, label_y: f64) {
+        let mut previous_x = f64::MIN;
+        for &Knot { stamp, position: x } in &self.axis.knots {
+            if x <= previous_x + TICK_SPACING_MIN {
+                continue;
+            }
+            // The axis isn't linear, so even distant knots can have the same time after rounding.
+            let time = duration(stamp.time.as_us());
+            if canvas.has(&time) {
+                continue;
+            }
+
+            let is_placed = canvas.label("muted", &time, &[spot(x, label_y, MIDDLE)]);
+            if is_placed {
+                canvas.line("stroke rule", &[point(x, tick_y - TICK_HALF_LENGTH), point(x, tick_y + TICK_HALF_LENGTH)]);
+                previous_x = x;
+            }
+        }
+    }
+
+    /// Writes each of the author's notes beside the line of the node that it is about.
+    pub(super) fn draw_notes(&self, canvas: &mut Canvas) {
+        for &(time, node, text) in self.run.view.notes {
+            let Some(y) = self.across(node) else { continue };
+            let x = self.axis.position_of_time(time);
+            let spots = [MIDDLE, START, END]
+                .map(|anchor| [spot(x, y - LABEL_OFFSET, anchor), spot(x, y + LABEL_OFFSET, anchor)]);
+            canvas.label("strong aside", text, spots.as_flattened());
+            canvas.say(&format!("{}: {text}", self.run.name(node)));
+        }
+    }
+
+    /// Writes the marks so far beside their nodes' lines, without repeating a text.
+    pub(super) fn draw_marks(&self, canvas: &mut Canvas, marks: &[MarkEvent]) {
+        for &MarkEvent { at, node, mark } in marks.iter().filter(|event| event.at <= self.now) {
+            // A scene that focuses on chosen fields may disable rules that the book hasn't introduced yet, so don't
+            // mention disabled rules there.
+            if !self.run.view.card.is_empty() && self.run.config.rule_of(mark).is_some() {
+                continue;
+            }
+
+            // Long marks have the form `cause: consequence`. If both don't fit, keep the consequence.
+            let text = match mark.0.split_once(": ") {
+                Some((_, consequence)) if breadth("", mark.0) > canvas.width - 2.0 * MARGIN => consequence,
+                _ => mark.0,
+            };
+            if !canvas.has(text)
+                && let Some(on_line) = self.point_on_line(node, at)
+            {
+                self.place_mark(canvas, text, on_line);
+            }
+        }
+    }
+
+    fn place_mark(&self, canvas: &mut Canvas, text: &str, Point { x, y }: Point) {
+        // Marks go below their line, except on the first line, where the space above is free of arrows.
+        let offset = if y == self.first_line { -LABEL_OFFSET } else { LABEL_OFFSET };
+        let spots = [
+            spot(x, y + offset, MIDDLE),
+            spot(x, y - offset, MIDDLE),
+            spot(x, y + offset, START),
+            spot(x, y + offset, END),
+        ];
+
+        // An exported picture of a healthy run leaves a mark out rather than let an arrow cross it.
+        if self.run.view.is_file && self.run.view.circle.is_none() {
+            canvas.clear_label("muted aside", text, &spots);
+        } else {
+            canvas.label("muted aside", text, &spots);
+        }
+    }
+}

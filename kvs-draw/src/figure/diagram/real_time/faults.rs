@@ -1,0 +1,103 @@
+//! Draws the faults in a diagram in real time as red bands that last as long as the fault.
+//!
+//! The band of a node's fault, such as a crash, lies on that node's line. A partition is a thinner band, a *wall*,
+//! between the lines that it separates. All lengths are in pixels.
+
+use kvs_process::process::NodeId;
+
+use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, breadth};
+use crate::figure::diagram::Diagram;
+use crate::figure::faults::{Fault, Place};
+use crate::figure::labels::{Spot, spot};
+use crate::geometry::{Area, Extent};
+use crate::player::Stamp;
+
+const BAND_LENGTH_MIN: f64 = 4.0;
+const WALL_HALF_THICKNESS: f64 = 4.0;
+/// Half the thickness of the patch that hides a node's line during a fault.
+const PATCH_HALF_THICKNESS: f64 = 2.0;
+/// How far a fault's band sticks out above and below a value's band, so that both remain visible.
+const BAND_OVERHANG: f64 = 2.0;
+/// A label narrower than this may be used even if it is wider than its band.
+const SHORT_LABEL_WIDTH: f64 = 90.0;
+
+impl Diagram<'_> {
+    /// Returns the faults that are in effect at a moment.
+    pub(super) fn faults_at(&self, at: Stamp) -> impl Iterator<Item = &Fault<'_>> {
+        self.faults.iter().filter(move |fault| (fault.from..=fault.until).contains(&at))
+    }
+
+    /// Returns the y coordinates of a partition's walls. Other faults have no walls.
+    pub(super) fn walls(&self, fault: &Fault<'_>) -> Vec<f64> {
+        let Place::Links(links) = fault.place else { return Vec::new() };
+        let cut = links.directions();
+
+        let mut walls = Vec::new();
+        for (&upper, &lower) in self.nodes.iter().zip(self.nodes.iter().skip(1)) {
+            let is_cut = cut.contains(&(upper, lower)) || cut.contains(&(lower, upper));
+            if is_cut && let Some(y) = self.across(upper) {
+                walls.push(y + self.pitch / 2.0);
+            }
+        }
+
+        // If the partition separates no neighboring lines, put one wall below the upper end of a cut link.
+        if walls.is_empty()
+            && let Some(y) = cut.iter().find_map(|&(from, to)| Some(self.across(from)?.min(self.across(to)?)))
+        {
+            walls.push(y + self.pitch / 2.0);
+        }
+        walls
+    }
+
+    pub(super) fn draw_fault(&self, canvas: &mut Canvas, fault: &Fault<'_>) {
+        let start = self.axis.position(fault.from);
+        let end = self.axis.position(fault.until).max(start + BAND_LENGTH_MIN);
+        match fault.place {
+            Place::Node(node) => self.draw_node_fault(canvas, fault, node, Extent { start, end }),
+            Place::Links(_) => self.draw_partition(canvas, fault, Extent { start, end }),
+        }
+    }
+
+    fn draw_node_fault(&self, canvas: &mut Canvas, fault: &Fault<'_>, node: NodeId, extent: Extent) {
+        canvas.say(&format!("{}: {}", self.run.name(node), fault.words));
+        let Some(y) = self.across(node) else { return };
+        let Extent { start: left, end: right } = extent;
+
+        let patch = Area { left, right, top: y - PATCH_HALF_THICKNESS, bottom: y + PATCH_HALF_THICKNESS };
+        canvas.rounded("paper", patch, 0.0);
+        draw_band(canvas, fault, Area { left, right, ..self.strip(y, left, right).shrunk(-BAND_OVERHANG) });
+
+        let spots = [spot(left + MARGIN, y, START), spot(right - MARGIN, y, END), spot(left, y + LINE, START)];
+        label_band(canvas, &[&fault.words, fault.gist()], extent, &spots);
+    }
+
+    fn draw_partition(&self, canvas: &mut Canvas, fault: &Fault<'_>, extent: Extent) {
+        canvas.say(&fault.words);
+        let Extent { start: left, end: right } = extent;
+        let center = f64::midpoint(left, right);
+
+        let mut spots = Vec::new();
+        for y in self.walls(fault) {
+            let wall = Area { left, right, top: y - WALL_HALF_THICKNESS, bottom: y + WALL_HALF_THICKNESS };
+            draw_band(canvas, fault, wall);
+            spots.extend([spot(right - MARGIN, y, END), spot(center, y, MIDDLE), spot(left + MARGIN, y, START)]);
+        }
+        label_band(canvas, &[&fault.words, "partition"], extent, &spots);
+    }
+}
+
+fn draw_band(canvas: &mut Canvas, fault: &Fault<'_>, area: Area) {
+    canvas.rounded("band fault bad", area, area.height() / 4.0);
+    // A click on the band goes to the beginning of the fault.
+    canvas.tag("data-go", fault.from.time.as_us());
+}
+
+/// Labels a band with the first of these texts that fits.
+fn label_band(canvas: &mut Canvas, texts: &[&str], band: Extent, spots: &[Spot]) {
+    let room = band.length().max(SHORT_LABEL_WIDTH);
+    for text in texts.iter().filter(|text| breadth("", text) < room) {
+        if canvas.label("bad", text, spots) {
+            return;
+        }
+    }
+}

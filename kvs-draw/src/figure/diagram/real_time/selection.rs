@@ -1,0 +1,213 @@
+//! Chooses which events a diagram in real time shows.
+//!
+//! A run can have thousands of messages, but a diagram has room for about a hundred. [`select_events`] reads only the
+//! part of the trace around the current moment, and then thins out its messages in several passes, starting with the
+//! least informative ones.
+
+use std::ops::Range;
+
+use kvs_process::message::{Message, Routine};
+use kvs_process::model::{KVSOperation, RequestId};
+use kvs_process::process::NodeId;
+use kvs_process::store::invariant::Sequence;
+use kvs_process::time::Time;
+use kvs_sim::TraceEvent;
+
+use crate::figure::diagram::events::{Events, TracedFlight};
+use crate::figure::{Run, count};
+use crate::player::ServerState;
+
+/// The most trace entries that are read on either side of the current moment.
+const ENTRIES_MAX: usize = 6_000;
+/// If the run has been rewound, one in this many of the requests and messages shown comes from the future.
+const FUTURE_ONE_IN: usize = 4;
+
+const PIXELS_PER_REQUEST: f64 = 100.0;
+/// Even the narrowest diagram may show this many requests.
+const REQUEST_LIMIT_MIN: usize = 6;
+
+/// With fewer pixels of width per message, repeated messages are dropped within each round.
+const PIXELS_TO_KEEP_ALL_REPEATS: f64 = 24.0;
+/// With fewer pixels of width per message, repeated messages are dropped throughout the diagram.
+const PIXELS_TO_KEEP_ANY_REPEATS: f64 = 11.0;
+const PIXELS_PER_MESSAGE_MIN: f64 = 10.0;
+/// Even the narrowest diagram may show this many messages.
+const MESSAGE_LIMIT_MIN: usize = 40;
+
+/// Selects as many events as fit into a width. `changes` are the states in which a server's values or role changed.
+pub(super) fn select_events<'a>(run: Run<'a>, width: f64, changes: &[&ServerState]) -> Events<'a> {
+    let request_limit = count(width / PIXELS_PER_REQUEST).max(REQUEST_LIMIT_MIN);
+    let mut events = Events::collect(run, trace_window(run, request_limit));
+
+    let flights = &mut events.flights;
+    for flight in flights.iter_mut() {
+        flight.has_effect = has_effect(run, flight, changes);
+    }
+    drop_routine(flights);
+    flights.retain(|flight| !flight.is_hidden(run));
+
+    // The next passes take quadratic time, so first apply a generous limit of one message per pixel.
+    keep_around(flights, run.world.now(), count(width));
+    if run.config.servers > 1 {
+        drop_middle_attempts(flights);
+    }
+    if flights.len() > count(width / PIXELS_TO_KEEP_ALL_REPEATS) {
+        drop_repeats(run, flights, RepeatScope::Round);
+    }
+    if flights.len() > count(width / PIXELS_TO_KEEP_ANY_REPEATS) {
+        drop_repeats(run, flights, RepeatScope::Diagram);
+    }
+    keep_around(flights, run.world.now(), count(width / PIXELS_PER_MESSAGE_MIN).max(MESSAGE_LIMIT_MIN));
+    events
+}
+
+/// Returns the range of the trace that holds up to `request_limit` requests around the current moment. In the debugger,
+/// the range covers all of the cursor's stops instead.
+fn trace_window(run: Run<'_>, request_limit: usize) -> Range<usize> {
+    let trace = run.player.whole_trace();
+    let current = run.player.trace().len();
+    if let Some(first_stop) = run.view.cursor.and_then(|cursor| cursor.stops.first()) {
+        // Start early enough to include the sending of the message that arrives at the first stop.
+        let latency = run.config.links.latency_max;
+        let start = trace[..current].partition_point(|entry| entry.time + latency < first_stop.at);
+        return start..current;
+    }
+
+    let mut window = current.saturating_sub(ENTRIES_MAX)..trace.len().min(current + ENTRIES_MAX);
+    let calls: Vec<usize> = window
+        .clone()
+        .filter(|&index| matches!(trace[index].what, TraceEvent::Told { message: Message::Called(_), .. }))
+        .collect();
+    let past_calls = calls.partition_point(|&call| call < current);
+    let calls_end = (past_calls + request_limit / FUTURE_ONE_IN).max(request_limit).min(calls.len());
+    if calls_end > request_limit {
+        window.start = calls[calls_end - request_limit];
+    }
+    if let Some(&call) = calls.get(calls_end) {
+        window.end = call;
+    }
+
+    // If the first requests come from hidden clients, they only set up the scene, so skip them.
+    let is_hidden = |call: usize| matches!(trace[call].what, TraceEvent::Told { node, .. } if run.hides(node));
+    if let Some(&first_visible) = calls[..past_calls].iter().find(|&&call| !is_hidden(call))
+        && is_hidden(calls[0])
+    {
+        window.start = window.start.max(first_visible);
+    }
+    window
+}
+
+/// Whether a message's receiver changes when the message ends, or the debugger circles that step.
+fn has_effect(run: Run<'_>, flight: &TracedFlight<'_>, changes: &[&ServerState]) -> bool {
+    let Some(ended) = flight.ended else { return false };
+    let first = changes.partition_point(|state| state.stamp() < ended);
+    let changes_receiver =
+        changes[first..].iter().take_while(|state| state.stamp() == ended).any(|state| state.node == flight.to);
+
+    let circled = run.view.cursor.and_then(|cursor| cursor.circled);
+    changes_receiver || circled.is_some_and(|stop| stop.stamp() == ended && stop.marked == Some(flight.to))
+}
+
+/// Drops routine messages that have no effect, and repeated losses. Keeps all requests and responses.
+fn drop_routine(flights: &mut Vec<TracedFlight<'_>>) {
+    let mut shown_losses = Vec::new();
+    flights.retain(|flight| {
+        let message = flight.message;
+        if message.as_request().is_some() || message.as_response().is_some() {
+            return true;
+        }
+
+        // Some periodic messages only count as routine once they have reached a server that knew their contents.
+        let is_delivered = flight.ended.is_some() && flight.loss.is_none();
+        let is_routine = flight.is_routine && (is_delivered || message.label().look().routine != Routine::OnceKnown);
+        if flight.loss.is_none() {
+            return !is_routine || flight.has_effect;
+        }
+
+        // Servers keep resending lost messages. It is enough to show one loss per link after each input.
+        let loss = (flight.from, flight.to, flight.sent.inputs);
+        if is_routine || shown_losses.contains(&loss) {
+            return false;
+        }
+        shown_losses.push(loss);
+        true
+    });
+}
+
+/// What all attempts to send a request have in common.
+#[derive(PartialEq)]
+struct AttemptKey<'a> {
+    sender: NodeId,
+    id: RequestId,
+    /// A request for several shards is split into parts with the same ID, which differ only in their operations.
+    op: &'a KVSOperation,
+}
+
+/// Keeps only the first and the last attempt of a client that tries one server after another.
+fn drop_middle_attempts(flights: &mut Vec<TracedFlight<'_>>) {
+    let mut attempts: Vec<(Sequence, AttemptKey<'_>)> = Vec::new();
+    let mut response_origins = Vec::new();
+    for flight in flights.iter() {
+        if let Some(request) = flight.message.as_request()
+            && !flight.is_duplicate
+        {
+            attempts.push((flight.id, AttemptKey { sender: flight.from, id: request.id, op: &request.op }));
+        }
+        if flight.message.as_response().is_some() {
+            response_origins.push((flight.from, Some(flight.sent)));
+        }
+    }
+
+    let mut dropped_arrivals = Vec::new();
+    flights.retain(|flight| {
+        let Some(index) = attempts.iter().position(|(id, _)| *id == flight.id) else {
+            // A redirect is dropped along with the attempt that caused it.
+            let is_redirect = matches!(flight.message, Message::Redirect { .. });
+            return !is_redirect || !dropped_arrivals.contains(&(flight.from, Some(flight.sent)));
+        };
+        let (_, key) = &attempts[index];
+        let is_middle = attempts[..index].iter().any(|(_, earlier)| earlier == key)
+            && attempts[index + 1..].iter().any(|(_, later)| later == key);
+
+        // Keep an attempt that was answered, or the response would seem to come out of nowhere.
+        let arrival = (flight.to, flight.ended);
+        if !is_middle || response_origins.contains(&arrival) {
+            return true;
+        }
+        dropped_arrivals.push(arrival);
+        false
+    });
+}
+
+/// How far apart two messages may be for the second to count as a repeat of the first.
+#[derive(Clone, Copy)]
+enum RepeatScope {
+    /// There is no input and no new operation between them.
+    Round,
+    /// They can be anywhere in the diagram.
+    Diagram,
+}
+
+/// Drops each minor message that follows a message of the same kind on the same link.
+fn drop_repeats(run: Run<'_>, flights: &mut Vec<TracedFlight<'_>>, scope: RepeatScope) {
+    let mut seen = Vec::new();
+    flights.retain(|flight| {
+        let round = match scope {
+            RepeatScope::Round => Some(flight.round),
+            RepeatScope::Diagram => None,
+        };
+        let key = (flight.from, flight.to, round, flight.message.kind());
+        if seen.contains(&key) {
+            return !flight.is_minor(run);
+        }
+        seen.push(key);
+        true
+    });
+}
+
+/// Keeps at most `limit` messages, namely those that were sent around `now`.
+fn keep_around(flights: &mut Vec<TracedFlight<'_>>, now: Time, limit: usize) {
+    let already_sent = flights.partition_point(|flight| flight.sent.time <= now);
+    flights.truncate(limit.max(already_sent + limit / FUTURE_ONE_IN));
+    flights.drain(..flights.len().saturating_sub(limit));
+}

@@ -1,0 +1,258 @@
+//! The signs on a server's line in the space-time diagram.
+//!
+//! A sign marks a single event. It is either an icon, such as a crown for a won election, or a *token*: a pill with a
+//! few words, such as the value that the server has stored. [`state_change_signs`] finds signs by comparing a server's
+//! consecutive states. All lengths are in pixels.
+
+use std::cmp::Reverse;
+
+use kvs_process::model::KVSOperation;
+use kvs_process::process::NodeId;
+use kvs_process::status::{LogEntry, StatusSnapshot};
+
+use super::Diagram;
+use super::bands::Band;
+use super::circle::CIRCLE_RADIUS;
+use super::words::{TOKEN_TEXT_WIDTH_MAX, entry_operations, entry_words, value_words};
+use crate::figure::Run;
+use crate::figure::canvas::{Canvas, MARGIN, MIDDLE, breadth, fitted};
+use crate::geometry::{Area, Point, point};
+use crate::markup::number;
+use crate::player::{ServerState, Stamp};
+
+/// The radius of an icon, and half the height of a token.
+pub(super) const SIGN_RADIUS: f64 = 10.0;
+const HEARTBEAT_RADIUS: f64 = 3.5;
+/// How much wider a token is than its text.
+const TOKEN_PADDING: f64 = 10.0;
+/// How far a neighbor may overlap the edge of a sign.
+const OVERLAP_MAX: f64 = 2.0;
+
+const CROWN: IconPath = IconPath { start: point(-6.0, 4.0), commands: "l-1-8 4 3 3-5 3 5 4-3-1 8z" };
+const CLOCK_HANDS: IconPath = IconPath { start: point(0.0, -5.0), commands: "v5l4 2" };
+const LIGHTNING_BOLT: IconPath = IconPath { start: point(2.0, -7.0), commands: "l-6 8h3l-1 6 6-8h-3z" };
+
+pub(super) struct Sign {
+    pub(super) at: Stamp,
+    pub(super) node: NodeId,
+    pub(super) kind: SignKind,
+}
+
+/// The variants are in order of importance: if two signs are at the same place, only the earlier variant is drawn.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum SignKind {
+    /// A fault hits the server. The text, such as `reboot`, is written beside the icon.
+    Fault(String),
+    /// The server learns that the log entry with this text is committed.
+    Committed(String),
+    /// The server stores a log entry or a value.
+    Stored(TokenLabel),
+    /// The server becomes the leader of the term with this color.
+    Elected { hue: &'static str },
+    /// A request arrives from a person who has no line in the diagram.
+    Request(TokenLabel),
+    /// A timer other than a heartbeat fires.
+    Timeout,
+    /// A heartbeat timer fires.
+    Heartbeat,
+    /// The server loses the entry or value with this text. There is no icon, only a remark beside the line.
+    Dropped(String),
+}
+
+impl SignKind {
+    /// Returns half the width that the sign keeps for itself.
+    pub(super) fn half_width(&self) -> f64 {
+        match self {
+            Self::Committed(text) => token_width(text) / 2.0,
+            Self::Stored(label) | Self::Request(label) => token_width(&label.text) / 2.0,
+            Self::Heartbeat | Self::Dropped(_) => 0.0,
+            Self::Fault(_) | Self::Elected { .. } | Self::Timeout => SIGN_RADIUS,
+        }
+    }
+}
+
+fn token_width(text: &str) -> f64 {
+    (breadth("bold", text) + TOKEN_PADDING).clamp(2.0 * SIGN_RADIUS, TOKEN_TEXT_WIDTH_MAX + TOKEN_PADDING)
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct TokenLabel {
+    pub(super) text: String,
+    /// The color of the person who made the request.
+    pub(super) hue: &'static str,
+}
+
+impl TokenLabel {
+    /// Summarizes log entries by their last write and the number of other writes, as in `tea +2`.
+    ///
+    /// Without a write, the last entry is used. A diagram in real time ignores entries that hold no request.
+    fn from_entries(run: Run<'_>, entries: &[&LogEntry]) -> Option<Self> {
+        let writes: Vec<&LogEntry> =
+            entries.iter().copied().filter(|entry| entry_operations(entry).any(KVSOperation::is_write)).collect();
+        let last = entries.iter().rfind(|entry| run.view.moves.is_some() || entry_operations(entry).next().is_some());
+        let entry = writes.last().or(last)?;
+
+        let mut text = entry_words(run, entry);
+        if writes.len() > 1 {
+            text += &format!(" +{}", writes.len() - 1);
+        }
+        Some(Self { text, hue: run.hue_of_entry(entry) })
+    }
+}
+
+/// Returns the signs for a server's elections, and for the changes to its log, or to its values if it has no log.
+pub(super) fn state_change_signs(run: Run<'_>, node: NodeId, states: &[ServerState]) -> Vec<Sign> {
+    let own_states = || states.iter().filter(|state| state.node == node);
+    // A server that is down reports no log, so check its earlier states, too.
+    let had_log = own_states().filter_map(|state| state.status.as_ref()).any(|status| !status.log.is_empty());
+    let has_log = had_log || run.world.node(node).status().log.is_some();
+
+    let while_up: Vec<&ServerState> = own_states().filter(|state| state.is_up).collect();
+    let mut signs = Vec::new();
+    for (before, after) in while_up.iter().zip(while_up.iter().skip(1)) {
+        let mut kinds = match (&before.status, &after.status) {
+            (Some(before), Some(after)) if has_log => log_signs(run, before, after),
+            _ => value_signs(run, before, after),
+        };
+        if let Some(band) = Band::from_state(run, after)
+            && band.is_leader
+            && Band::from_state(run, before).as_ref() != Some(&band)
+        {
+            kinds.push(SignKind::Elected { hue: band.hue });
+        }
+        signs.extend(kinds.into_iter().map(|kind| Sign { at: after.stamp(), node, kind }));
+    }
+    signs
+}
+
+fn log_signs(run: Run<'_>, before: &StatusSnapshot, after: &StatusSnapshot) -> Vec<SignKind> {
+    let changes = after.log_changes(before);
+    let mut kinds = Vec::new();
+    if changes.added.iter().all(|entry| changes.committed.contains(entry))
+        && let Some(label) = TokenLabel::from_entries(run, &changes.committed)
+    {
+        kinds.push(SignKind::Committed(format!("{} ✓", label.text)));
+    }
+
+    // The no-op that a new leader appends gets no token, because the token would replace the leader's crown.
+    let is_newly_elected = after.leads && !before.leads;
+    if !is_newly_elected && let Some(mut label) = TokenLabel::from_entries(run, &changes.added) {
+        // Name the term of an old entry. Otherwise, it would seem to be from the term of the band under the token.
+        if let [entry] = changes.added[..]
+            && let Some(term) = entry.term
+            && Some(term) < after.term
+        {
+            label.text = format!("{}, {term}", label.text);
+        }
+        kinds.push(SignKind::Stored(label));
+    }
+
+    if let Some(label) = TokenLabel::from_entries(run, &changes.dropped) {
+        kinds.push(SignKind::Dropped(label.text));
+    }
+    kinds
+}
+
+fn value_signs(run: Run<'_>, before: &ServerState, after: &ServerState) -> Vec<SignKind> {
+    let mut kinds = Vec::new();
+    if let Some(new) = after.held.iter().find(|held| !held.is_among(&before.held)) {
+        let hue = run.hue_of_value(&new.key, &new.value);
+        kinds.push(SignKind::Stored(TokenLabel { text: value_words(run, new), hue }));
+    }
+
+    // Overwriting a value is normal, so it is only pointed out in the step where the run goes wrong.
+    let is_culprit = run.view.circle.is_some_and(|circle| circle.blames(after.time, after.node));
+    for gone in before.held.iter().filter(|held| !held.is_among(&after.held)) {
+        let is_overwritten = after.held.iter().any(|held| held.key == gone.key);
+        if is_culprit || !is_overwritten {
+            kinds.push(SignKind::Dropped(value_words(run, gone)));
+        }
+    }
+    kinds
+}
+
+impl Diagram<'_> {
+    /// Draws the signs up to the current moment, newest first, and skips any sign that would cover another.
+    ///
+    /// If `circle_center` is given, the circle around it may contain signs, but is kept clear of later labels.
+    pub(super) fn draw_signs(&self, canvas: &mut Canvas, signs: &[Sign], circle_center: Option<Point>) {
+        let mut shown: Vec<&Sign> = signs.iter().filter(|sign| self.shows(sign.at)).collect();
+        shown.sort_by_key(|sign| (Reverse(sign.at.time), &sign.kind));
+        let right_edge = if self.axis.runs_down { canvas.width } else { self.now_along + MARGIN };
+
+        // The remarks are written last, so that they don't take the room of a sign.
+        let mut remarks = Vec::new();
+        for Sign { at, node, kind } in shown {
+            let Some(on_line) = self.point_on_line(*node, *at) else { continue };
+            let half_width = kind.half_width();
+            let x = on_line.x.min(right_edge - half_width).max(half_width);
+            let area = Area::around(point(x, on_line.y), 2.0 * half_width, 2.0 * SIGN_RADIUS);
+
+            let has_room = canvas.is_free(area.shrunk(OVERLAP_MAX));
+            if has_room {
+                canvas.in_foreground(|canvas| draw_sign(canvas, kind, area));
+            }
+            match kind {
+                SignKind::Dropped(text) => remarks.push(("bold bad", format!("drops {text}"), on_line)),
+                SignKind::Fault(text) => remarks.push(("bold bad", text.clone(), on_line)),
+                SignKind::Timeout if !has_room => remarks.push(("bold", "times out".into(), on_line)),
+                _ => {}
+            }
+        }
+
+        if let Some(center) = circle_center {
+            canvas.reserve_area(Area::around(center, 2.0 * CIRCLE_RADIUS, 2.0 * CIRCLE_RADIUS));
+        }
+        for (look, text, on_line) in remarks {
+            self.draw_remark(canvas, look, &text, on_line);
+        }
+    }
+}
+
+fn draw_sign(canvas: &mut Canvas, kind: &SignKind, area: Area) {
+    let center = area.middle();
+    match kind {
+        SignKind::Committed(text) => draw_token(canvas, area, "outline good", "bold good", text),
+        SignKind::Stored(TokenLabel { text, hue }) => {
+            draw_token(canvas, area, &format!("solid rimmed {hue}"), &format!("bold {hue} inverse"), text);
+        }
+        SignKind::Request(TokenLabel { text, hue }) => {
+            draw_token(canvas, area, &format!("outline {hue}"), &format!("bold {hue}"), text);
+        }
+        SignKind::Elected { hue } => {
+            canvas.dot(&format!("solid {hue}"), center, SIGN_RADIUS + 1.0);
+            canvas.path("solid gold", CROWN.centered_at(center));
+        }
+        SignKind::Timeout => {
+            canvas.dot("outline", center, SIGN_RADIUS - 1.0);
+            canvas.path("stroke", CLOCK_HANDS.centered_at(center));
+        }
+        SignKind::Fault(_) => {
+            canvas.dot("outline bad", center, SIGN_RADIUS);
+            canvas.path("solid bad", LIGHTNING_BOLT.centered_at(center));
+        }
+        SignKind::Heartbeat => canvas.dot("outline", center, HEARTBEAT_RADIUS),
+        SignKind::Dropped(_) => return,
+    }
+    canvas.reserve_area(area.shrunk(OVERLAP_MAX));
+}
+
+fn draw_token(canvas: &mut Canvas, area: Area, pill_look: &str, text_look: &str, text: &str) {
+    canvas.rounded(pill_look, area, SIGN_RADIUS);
+    canvas.text(text_look, area.middle(), MIDDLE, &fitted(text_look, text, area.width() - MARGIN));
+}
+
+/// An SVG path that can be drawn at any position.
+struct IconPath {
+    /// The first point, relative to the icon's center.
+    start: Point,
+    /// Path commands in relative coordinates.
+    commands: &'static str,
+}
+
+impl IconPath {
+    fn centered_at(&self, center: Point) -> String {
+        let start = center + self.start;
+        format!("M{} {}{}", number(start.x), number(start.y), self.commands)
+    }
+}

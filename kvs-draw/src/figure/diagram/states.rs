@@ -1,0 +1,50 @@
+//! Queries over the recorded states of servers.
+//!
+//! The player records a [`ServerState`] after every step that changes a server. The slices in this module hold the
+//! states of all servers together, oldest first.
+
+use kvs_process::process::NodeId;
+use kvs_process::status::Term;
+
+use crate::player::{ServerState, Stamp};
+
+/// Returns each server's first state, and the later states in which its values or its role have changed.
+pub(super) fn visible_changes(states: &[ServerState]) -> Vec<&ServerState> {
+    let mut changes: Vec<&ServerState> = Vec::new();
+    for state in states {
+        let previous = changes.iter().rfind(|previous| previous.node == state.node);
+        if previous.is_none_or(|previous| !previous.has_same_values(state) || !previous.has_same_role(state)) {
+            changes.push(state);
+        }
+    }
+    changes
+}
+
+/// Returns a server's latest state at or before a moment.
+pub(super) fn state_at<'a>(states: &[&'a ServerState], node: NodeId, at: Stamp) -> Option<&'a ServerState> {
+    states.iter().copied().rfind(|state| state.node == node && state.stamp() <= at)
+}
+
+impl ServerState {
+    /// Returns the server's term, or None if it is down or its protocol has no terms.
+    pub(super) fn term(&self) -> Option<Term> {
+        self.status.as_ref()?.term
+    }
+
+    /// Returns a name such as `follower`, or an empty string if the server reports no status.
+    pub(super) fn role_name(&self) -> &'static str {
+        self.status.as_ref().map_or("", |status| status.role.name())
+    }
+
+    pub(super) fn is_leader(&self) -> bool {
+        self.status.as_ref().is_some_and(|status| status.leads)
+    }
+
+    pub(super) fn has_same_role(&self, other: &Self) -> bool {
+        self.role_name() == other.role_name() && self.is_leader() == other.is_leader()
+    }
+
+    fn has_same_values(&self, other: &Self) -> bool {
+        self.held.len() == other.held.len() && self.held.iter().zip(&other.held).all(|(a, b)| a.value == b.value)
+    }
+}

@@ -1,0 +1,64 @@
+//! Short texts for messages, log entries and values.
+//!
+//! They have to fit on an arrow, in a cell of a server's card, or on a token (a pill on a server's line).
+
+use kvs_process::message::Message;
+use kvs_process::model::KVSOperation;
+use kvs_process::replication::LogCommand;
+use kvs_process::status::LogEntry;
+use kvs_sim::story::token_words;
+
+use crate::figure::Run;
+use crate::figure::canvas::breadth;
+use crate::player::Held;
+
+/// The widest text that fits on an arrow, in pixels.
+const ARROW_TEXT_WIDTH_MAX: f64 = 170.0;
+/// The widest text that fits on a token, in pixels.
+pub(super) const TOKEN_TEXT_WIDTH_MAX: f64 = 100.0;
+/// A value needs at least this many letters to count as a word.
+const WORD_LENGTH_MIN: usize = 3;
+
+/// Returns the name of a message between servers, with as much of its contents as fits on an arrow.
+pub(super) fn message_words(message: &Message) -> String {
+    let label = message.label();
+    let brief = label.brief();
+    [brief.as_str(), up_to_first_detail(&brief)]
+        .into_iter()
+        .find(|text| breadth("", text) < ARROW_TEXT_WIDTH_MAX)
+        .unwrap_or(&label.kind)
+        .into()
+}
+
+/// Shortens `Handover: shard 1, epoch 2` to `Handover: shard 1`, unless the comma may be inside brackets or quotes.
+pub(super) fn up_to_first_detail(text: &str) -> &str {
+    match text.split_once(", ") {
+        Some((first, _)) if !first.contains(['(', '[', '{', '"']) => first,
+        _ => text,
+    }
+}
+
+/// Returns the text for a log entry. If the entry puts a word, such as `tea`, the key is left out.
+pub(super) fn entry_words(run: Run<'_>, entry: &LogEntry) -> String {
+    let operations: Vec<_> = entry_operations(entry).collect();
+    match operations[..] {
+        [KVSOperation::Put(_, value)] if is_word(value.as_str()) => value.to_string(),
+        _ => token_words(entry, run.player.names()),
+    }
+}
+
+fn is_word(text: &str) -> bool {
+    text.len() >= WORD_LENGTH_MIN && text.chars().all(char::is_alphabetic)
+}
+
+/// Returns the operations of the client requests in a log entry.
+pub(super) fn entry_operations(entry: &LogEntry) -> impl Iterator<Item = &KVSOperation> {
+    entry.command.iter().flat_map(LogCommand::requests).map(|request| &request.op)
+}
+
+/// Returns a text such as `x=1`. The key is left out if the value is a node's name, or if both don't fit on a token.
+pub(super) fn value_words(run: Run<'_>, Held { key, value, .. }: &Held) -> String {
+    let with_key = format!("{key}={value}");
+    let is_name = run.player.names().node(value).is_some();
+    if is_name || breadth("bold", &with_key) > TOKEN_TEXT_WIDTH_MAX { value.clone() } else { with_key }
+}
