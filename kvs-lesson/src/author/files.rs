@@ -120,7 +120,7 @@ fn with_store(scene: &str, read: ReadFile<'_>, library: &Library) -> Result<Stri
     match front.hole() {
         Some(hole) if front.lattice.is_none() && config.rules_off().is_empty() => {
             let line = line_of("hole", scene);
-            let start = Draft::of_hole(hole, &file.text).map_err(|why| Mistake::new(line, why))?;
+            let start = Draft::from_hole(hole, &file.text).map_err(|why| Mistake::new(line, why))?;
             file.kind = Kind::Variant { original: config.name().into(), text: start.text() };
             let file = library.load(file).map_err(|error| mistake_in_draft(&error, &start, line, scene))?;
             Ok(store.renamed(&file.name, scene))

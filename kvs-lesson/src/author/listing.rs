@@ -7,19 +7,20 @@ use kvs_sim::schedule::Hole;
 
 use super::{Mistake, Review, line_of, lines_of};
 use crate::scene::Scene;
-use crate::workbench::{Draft, Exercise, Source};
+use crate::workbench::{Draft, Exercise, SourceFile};
 
 /// Checks the listing of a scene, with its hole, its folds and the changes of its suggestions. `text` is its schedule.
 pub(super) fn check_listing(scene: &Scene, text: &str) -> Result<(), Mistake> {
     let Some(listing) = &scene.header.listing else { return Ok(()) };
     let at_listing = |why| Mistake::new(line_of("listing", text), why);
-    let Some(source) = Source::of(scene) else {
+    let Some(source) = SourceFile::from_scene(scene) else {
         if let Some(store) = scene.library.file(scene.config().name()) {
             return Err(at_listing(format!("the listing must name the file of the store, \"{}\"", store.path)));
         }
         return listing.hole.as_ref().map_or(Ok(()), |hole| check_hole(hole, scene, text));
     };
-    let (path, code) = source.path_and_text();
+    let path = source.path();
+    let code = source.text();
     for name in &listing.functions {
         let mut heads = vec![format!("fn {name}("), format!("fn {name}<")];
         if listing.hole.is_some() {
@@ -37,9 +38,9 @@ pub(super) fn check_listing(scene: &Scene, text: &str) -> Result<(), Mistake> {
 
 fn check_hole(hole: &Hole, scene: &Scene, text: &str) -> Result<(), Mistake> {
     let mut folded = Vec::new();
-    if let Some(source) = Source::of(scene) {
+    if let Some(source) = SourceFile::from_scene(scene) {
         for ((line, _), (lines, _)) in zip(lines_of("fold", text), &hole.folds) {
-            folded.push((line, source.fold(lines).map_err(|why| Mistake::new(line, why))?));
+            folded.push((line, source.excerpt(lines).map_err(|why| Mistake::new(line, why))?));
         }
     }
     let exercise = Exercise::new(scene).map_err(|why| Mistake::new(line_of("hole", text), why))?;
@@ -78,6 +79,6 @@ impl Review {
             "this listing isn't checked: it appears only if the playground was compiled from {file}. For a file of \
              your own, write `zoo \"{file}\"`"
         );
-        Source::of(&self.scene).is_none().then(|| self.mistake_at("listing", why))
+        SourceFile::from_scene(&self.scene).is_none().then(|| self.mistake_at("listing", why))
     }
 }

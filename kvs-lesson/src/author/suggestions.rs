@@ -11,7 +11,7 @@ use super::listing::mistake_in_draft;
 use super::{Mistake, Review, line_of, lines_of};
 use crate::work::{JobReport, SearchJob};
 use crate::workbench::lattice::{Help, LatticeView};
-use crate::workbench::{Draft, Exercise, Source, SourceKind, TestVerdict, Workbench, WorkerTask, name_of};
+use crate::workbench::{Draft, Exercise, SourceFile, SourceKind, TestVerdict, Workbench, WorkerTask, name_of};
 
 /// The random runs in which the starting code is compared with the scene's store.
 const COMPARED_RUNS: u64 = 2;
@@ -65,7 +65,7 @@ impl Review {
 
     /// Checks the types of all code for the hole, and plays a lattice.
     pub(super) fn check_hole(&self) -> Result<(), Mistake> {
-        let (Ok(mut bench), Some(source)) = (Workbench::new(&self.scene), Source::of(&self.scene)) else {
+        let (Ok(mut bench), Some(source)) = (Workbench::new(&self.scene), SourceFile::from_scene(&self.scene)) else {
             return Ok(());
         };
         if name_of(&self.scene).is_empty() {
@@ -140,7 +140,7 @@ impl Review {
 }
 
 fn execute(task: WorkerTask, bench: &mut Workbench) -> Result<(), String> {
-    task.execute(&bench.library().clone(), &mut |reply| bench.receive(reply))
+    task.execute(&bench.library().clone(), &mut |reply| bench.receive(reply)).map_err(|error| error.to_string())
 }
 
 fn verdict(bench: &Workbench) -> Result<&TestVerdict, String> {

@@ -1,28 +1,32 @@
-//! The jobs of a lesson that take long, and their reports. Both are plain data, so a job can run in a web worker.
+//! The long-running jobs of a lesson: random searches, and anything that runs a reader's code.
 //!
-//! Runs are sent in the format of links.
+//! A [`Job`] and its [`JobReport`]s are plain data, so the playground can send the job to a web worker. Runs inside
+//! them are encoded as in [shared links](crate::share). A [`SearchJob`] can run in one piece, or a [`Dispatcher`] can
+//! split it into batches for a pool of workers.
 
+mod dispatcher;
+mod found;
 mod search;
-mod team;
 
 use kvs_sim::search::{Driver, SeedBatch, SeedResult};
 use serde::{Deserialize, Serialize};
 
-pub use self::search::{FoundAttack, FoundRun, FoundStep, RUNS, SearchJob};
-pub use self::team::Dispatcher;
+pub use self::dispatcher::Dispatcher;
+pub use self::found::{FoundAttack, FoundRun, FoundStep};
+pub use self::search::{RUNS, SearchJob};
 use crate::library::{AuthorFile, Library};
 use crate::workbench::{TaskReply, WorkerTask};
 
 /// A job for a worker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Job {
-    /// Simulate some runs of a search.
+    /// Simulate one batch of a search's runs.
     Simulate(SearchJob, SeedBatch),
-    /// Give the verdict on the runs of a search.
+    /// Give the verdict on a search whose batches are done, and shrink the failing run if there is one.
     Conclude(SearchJob, Box<Driver>),
     /// Check, test or draw a reader's code.
     Workbench(WorkerTask),
-    /// Load a file of an author, which later jobs may name. Only an error is reported.
+    /// Load an author's file into the worker's library, so that later jobs can refer to it. Reports nothing on success.
     Learn(AuthorFile),
 }
 
@@ -33,8 +37,8 @@ impl Job {
             Self::Simulate(search, batch) => report(search.simulate(&batch, library)),
             Self::Conclude(search, driver) => search.conclude(*driver, library, report),
             Self::Workbench(task) => {
-                if let Err(why) = task.execute(library, &mut |reply| report(JobReport::Workbench(reply))) {
-                    report(JobReport::Refused(why));
+                if let Err(error) = task.execute(library, &mut |reply| report(JobReport::Workbench(reply))) {
+                    report(JobReport::Refused(error.to_string()));
                 }
             }
             Self::Learn(file) => {
@@ -53,19 +57,19 @@ pub enum JobReport {
     Searching(u32),
     /// Progress in shrinking a run that breaks a guarantee.
     Shrinking {
-        /// Attempts to shrink it.
+        /// The number of smaller runs that have been tried.
         tried: u64,
-        /// Inputs in the smallest run so far.
+        /// The number of inputs in the smallest failing run so far.
         inputs: usize,
     },
-    /// The smallest run found.
+    /// The search has found a violation, and shrunk it to this run.
     Found(FoundRun),
-    /// News about a reader's code.
+    /// The progress or the result of work on a reader's code.
     Workbench(TaskReply),
-    /// No violation found. The number of runs that have passed, and what they have tested.
+    /// The search has found no violation. Holds the number of runs, and a description of what they have tested.
     Nothing(u32, String),
-    /// The results of some runs of a search.
+    /// The results of a [`Job::Simulate`].
     Simulated(Vec<SeedResult>),
-    /// The job is invalid or failed; the reason.
+    /// The job is invalid or has failed, for this reason.
     Refused(String),
 }

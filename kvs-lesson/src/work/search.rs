@@ -1,62 +1,59 @@
-//! Searches for a run that breaks a guarantee, and shrinks it.
+//! The job that searches random runs for a violation of a guarantee or an invariant.
+//!
+//! A [`Search`] contains the code of its store, so it can't be sent to a worker. A [`SearchJob`] describes it as plain
+//! data, from which each worker builds the same search. A failure of a compiled store is reported as a [`FoundRun`]. A
+//! failure of a reader's code goes to the workbench's [`Tester`], which prepares it for the debugger.
 
-use kvs_draw::player::violations;
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, ClusterConfig, Fault, Guarantee};
-use kvs_process::time::{Span, Time};
-use kvs_sim::check::{Anomaly, AnomalyKind};
-use kvs_sim::explore::{Counterexample, with_plain_data};
-use kvs_sim::moves::{Move, Play, in_story, reduce};
-use kvs_sim::schedule::{SceneHeader, Statement};
-use kvs_sim::search::{self, Driver, SearchProgress, SearchVerdict, SeedBatch, Summary};
-use kvs_sim::story::{Culprit, Story, StoryStep};
-use kvs_sim::{ManualNetwork, Recording};
+use kvs_process::time::Time;
+use kvs_sim::Recording;
+use kvs_sim::explore::Counterexample;
+use kvs_sim::search::{Driver, Search, SearchProgress, SearchVerdict, SeedBatch, Summary};
 use serde::{Deserialize, Serialize};
 
-use super::JobReport;
+use super::{FoundRun, JobReport};
 use crate::library::Library;
-use crate::puzzle::Puzzle;
 use crate::scene::Scene;
 use crate::share;
-use crate::share::ShareError;
-use crate::words::place_of;
 use crate::words::sentence;
-use crate::workbench::{LabTest, Submission, TaskReply, TestPhase, Tester};
+use crate::workbench::{LabTest, Submission, TaskError, TaskReply, TestPhase, Tester};
 
 /// How many random runs the search of a scene tries.
 pub const RUNS: u32 = 1_000;
 
-/// A job: which configuration to search, and how long.
+/// Describes a search: which store to run, what to check, and how many runs to try.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SearchJob {
-    /// A run of the configuration to search, as in a link.
+    /// A run, encoded as in a link. The search only uses its cluster configuration.
     pub run: String,
     /// The first seed to try.
     pub seed: u32,
     /// The number of random runs to try.
     pub runs: u32,
-    /// The guarantee to break, whether or not the store claims it. None for any that it claims.
+    /// The guarantee to break, whether or not the store claims it. With `None`, all claimed guarantees are checked.
     pub goal: Option<Guarantee>,
     /// Whether internal invariants are checked, too, and not only the guarantees to clients.
     pub watches_inside: bool,
-    /// The faults that runs must not have.
+    /// The kinds of faults that the search must not inject.
     pub without: Vec<Fault>,
-    /// In a scene: the requests of its people. A failure is told with these if it can be.
+    /// The requests of the scene's clients, if any. Where possible, a failing run is rewritten to use them.
     pub story: Vec<(NodeId, KVSOperation)>,
-    /// A reader's code, which the servers run in place of the compiled store. A whole file decides the search by
-    /// itself, and the fields above have no effect.
+    /// A reader's code, which the servers run in place of the compiled store. A standalone file defines its own search,
+    /// so the fields above are ignored for it.
     pub code: Option<Submission>,
-    /// The test whose runs take the place of that file's own search.
+    /// A lab's test to run on a standalone file, instead of the file's default search.
     pub lab: Option<LabTest>,
 }
 
 impl SearchJob {
-    /// Returns the search of a scene's listing.
+    /// Returns the search that a scene offers for the store `config`, optionally with a reader's code in its servers.
     pub fn of_scene(scene: &Scene, config: &ClusterConfig, code: Option<Submission>) -> Self {
+        let (scene_run, _) = scene.first_run();
         Self {
             run: share::encode(&Recording::new(config.clone(), 1), Time::ZERO),
-            seed: u32::try_from(scene.first_run().0.seed).unwrap_or(u32::MAX),
+            seed: u32::try_from(scene_run.seed).unwrap_or(u32::MAX),
             runs: RUNS,
             goal: None,
             watches_inside: true,
@@ -69,52 +66,58 @@ impl SearchJob {
 
     /// Executes the whole job. Calls `report` with the progress and the result.
     pub fn execute(&self, library: &Library, report: &mut impl FnMut(JobReport)) {
-        self.report_on(library, report, search::Search::run);
+        self.run_and_report(library, report, Search::run);
     }
 
-    /// Simulates some runs, for a [team](super::Dispatcher) of workers.
+    /// Simulates one batch of runs that a [`Dispatcher`](super::Dispatcher) has handed out.
     pub fn simulate(&self, batch: &SeedBatch, library: &Library) -> JobReport {
-        self.prepare(library).map_or_else(JobReport::Refused, |search| JobReport::Simulated(search.simulate(batch)))
+        match self.prepare(library) {
+            Ok(search) => JobReport::Simulated(search.simulate(batch)),
+            Err(error) => JobReport::Refused(error.to_string()),
+        }
     }
 
-    /// Gives the verdict on the runs of a team. Calls `report` with the progress and the result.
+    /// Gives the verdict on the batches that `driver` has collected. Calls `report` with the progress and the result.
     pub fn conclude(&self, driver: Driver, library: &Library, report: &mut impl FnMut(JobReport)) {
-        self.report_on(library, report, |search, may_go_on| search.conclude(driver, may_go_on));
+        self.run_and_report(library, report, |search, may_go_on| search.conclude(driver, may_go_on));
     }
 
-    fn prepare(&self, library: &Library) -> Result<search::Search, String> {
+    /// Builds the search. This loads the reader's code, so it must not be called on the main thread.
+    fn prepare(&self, library: &Library) -> Result<Search, TaskError> {
         if let Some(file @ Submission { scene: None, .. }) = &self.code {
-            return Tester::of_valid(file, library)?.search_of(self.lab.as_ref());
+            return Tester::load(file, library)?.file_search(self.lab.as_ref());
         }
         let mut search = self.without_code(library.catalog())?;
         if let Some(code) = &self.code {
-            Tester::of_valid(code, library)?.install(&mut search);
+            Tester::load(code, library)?.install(&mut search);
         }
         Ok(search)
     }
 
-    /// Returns the search as far as the main thread may know it.
-    pub(super) fn without_code(&self, catalog: &Catalog) -> Result<search::Search, String> {
-        let (recording, _) = share::decode(&self.run, catalog).map_err(|error| error.to_string())?;
-        let mut search = search::Search::new(recording.config, self.goal.into(), &[]);
+    /// Builds the search without loading the reader's code, which is enough for the main thread to hand out seeds.
+    pub(super) fn without_code(&self, catalog: &Catalog) -> Result<Search, TaskError> {
+        let (recording, _) = share::decode(&self.run, catalog)?;
+        let mut search = Search::new(recording.config, self.goal.into(), &[]);
         search.hunt.watches_inside = self.watches_inside;
         search.hunt.faults = search.hunt.faults.without(&self.without);
         if self.code.is_some() {
-            // The workbench shows the cause of a stall, too.
+            // After a stall, a search normally goes on to look for a wrong reply, which is easier to understand. That
+            // isn't needed here, because the workbench can point to the cause of a stall.
             search.runs_after_stall = 0;
         }
-        Ok(search::Search { first_seed: self.seed.into(), runs: self.runs, ..search })
+        Ok(Search { first_seed: self.seed.into(), runs: self.runs, ..search })
     }
 
-    fn report_on(
+    /// Builds the search, calls `work` on it, and translates the progress and the verdict into reports.
+    fn run_and_report(
         &self,
         library: &Library,
         report: &mut impl FnMut(JobReport),
-        work: impl FnOnce(&search::Search, &mut dyn FnMut(SearchProgress<'_>) -> bool) -> SearchVerdict,
+        work: impl FnOnce(&Search, &mut dyn FnMut(SearchProgress<'_>) -> bool) -> SearchVerdict,
     ) {
         let search = match self.prepare(library) {
             Ok(search) => search,
-            Err(why) => return report(JobReport::Refused(why)),
+            Err(error) => return report(JobReport::Refused(error.to_string())),
         };
         let verdict = work(&search, &mut |progress| {
             report(match progress {
@@ -125,26 +128,18 @@ impl SearchJob {
             });
             true
         });
+
         let result = match verdict {
-            SearchVerdict::Passed(summary) => JobReport::Nothing(summary.runs, tested(&summary)),
+            SearchVerdict::Passed(summary) => JobReport::Nothing(summary.runs, describe_coverage(&summary)),
             SearchVerdict::Failed { counterexample, runs, nondeterminism: Some(why), .. } => JobReport::Refused(
                 format!("run {runs} fails: {}. It can't be shown, because {why}", counterexample.describe()),
             ),
             SearchVerdict::Failed { counterexample, runs, .. } if let Some(code) = &self.code => {
-                match Tester::of_valid(code, library) {
-                    Ok(tester) => {
-                        if code.scene.is_none() {
-                            report(JobReport::Workbench(TaskReply::Passed(TestPhase::Search, runs - 1)));
-                        }
-                        let verdict = tester.explain(*counterexample, &mut |reply| report(JobReport::Workbench(reply)));
-                        JobReport::Workbench(TaskReply::Tested(verdict))
-                    }
-                    Err(why) => JobReport::Refused(why),
-                }
+                explain_failure(code, *counterexample, runs, library, report)
             }
             SearchVerdict::Failed { counterexample, runs, .. } => {
                 let varied = search.hunt.varied_in(&counterexample);
-                JobReport::Found(FoundRun { varied, ..retell(&counterexample, &self.story, runs) })
+                JobReport::Found(FoundRun { varied, ..FoundRun::new(&counterexample, &self.story, runs) })
             }
             SearchVerdict::Invalid(why) => JobReport::Refused(why),
         };
@@ -152,132 +147,41 @@ impl SearchJob {
     }
 }
 
-/// Says what a search without a failure has tested.
-fn tested(summary: &Summary) -> String {
-    let mut tested = format!("{} random runs ({}). Checked: {}.", summary.runs, summary.setting(), summary.checked());
-    for note in summary.file_notes() {
-        tested = format!("{tested} {}", sentence(&note));
+/// Builds the report for a failure of the reader's code, which the search has found in the last of `runs` runs.
+fn explain_failure(
+    code: &Submission,
+    counterexample: Counterexample,
+    runs: u32,
+    library: &Library,
+    report: &mut impl FnMut(JobReport),
+) -> JobReport {
+    let tester = match Tester::load(code, library) {
+        Ok(tester) => tester,
+        Err(error) => return JobReport::Refused(error.to_string()),
+    };
+    if code.scene.is_none() {
+        report(JobReport::Workbench(TaskReply::Passed(TestPhase::Search, runs - 1)));
     }
+    let verdict = tester.explain(counterexample, &mut |reply| report(JobReport::Workbench(reply)));
+    JobReport::Workbench(TaskReply::Tested(verdict))
+}
+
+/// Describes what a search that found no failure has and hasn't tested.
+fn describe_coverage(summary: &Summary) -> String {
+    let mut sentences = vec![
+        format!("{} random runs ({}).", summary.runs, summary.setting()),
+        format!("Checked: {}.", summary.checked()),
+    ];
+    for note in summary.file_notes() {
+        sentences.push(sentence(&note));
+    }
+
     let untested: Vec<&str> = summary.untested.iter().map(|untested| untested.what.as_str()).collect();
     if !untested.is_empty() {
-        tested = format!("{tested} Not tested: {}.", untested.join(", "));
+        sentences.push(format!("Not tested: {}.", untested.join(", ")));
     }
-    match summary.warning() {
-        Some(warning) => format!("{tested} But {warning}."),
-        None => tested,
+    if let Some(warning) = summary.warning() {
+        sentences.push(format!("But {warning}."));
     }
-}
-
-/// A run that breaks a guarantee or an invariant.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FoundRun {
-    /// The shrunk run, as a link to the moment of the violation.
-    pub run: String,
-    /// The name of the guarantee or invariant.
-    pub name: String,
-    /// The violation, in a sentence.
-    pub what: String,
-    /// The violation as it happens in `run`, which can differ from the `attack`.
-    pub outcome: String,
-    /// The number of random runs tried.
-    pub runs: u32,
-    /// The sentence about the options that the search has chosen for this run.
-    pub varied: Option<String>,
-    /// The run in words.
-    pub steps: Vec<FoundStep>,
-    /// The step in which it goes wrong, if that is known.
-    pub culprit: Option<Culprit>,
-    /// The failure as moves, if it can be reduced to some. `what` is about these then.
-    pub attack: Option<Box<FoundAttack>>,
-}
-
-/// The moves of a failure, as a worker sends them.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FoundAttack {
-    /// The number of clients, which can exceed that of the store that was searched.
-    clients: u32,
-    network: ManualNetwork,
-    moves: Vec<Move>,
-    /// The guarantee that they break, or else the name of the invariant.
-    violation: Result<Guarantee, String>,
-}
-
-impl FoundAttack {
-    fn new((play, counterexample): &(Play, Counterexample)) -> Self {
-        let violation =
-            counterexample.violation.property.guarantee().ok_or_else(|| counterexample.violation.name().into());
-        let (clients, network) = (play.runner().config().clients, play.network().clone());
-        Self { clients, network, moves: play.moves().cloned().collect(), violation }
-    }
-
-    /// Returns the puzzle that the moves solve. `run` is the one that they were found in.
-    pub fn puzzle(&self, run: &Recording, front: &SceneHeader) -> Puzzle {
-        let config = ClusterConfig { clients: self.clients, ..run.config.clone() };
-        let goal = match self.violation.clone() {
-            Ok(guarantee) => Statement::ExpectVerdict { guarantee, holds: false },
-            Err(invariant) => Statement::ExpectViolation(invariant),
-        };
-        Puzzle::of_attack(&Play::new(&config, run.seed, self.network.clone()).after(&self.moves), goal, front)
-    }
-}
-
-/// A step of a [`Story`], as a worker sends it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FoundStep {
-    /// A few short sentences.
-    pub text: String,
-    /// The instant at which it ends.
-    pub at: Time,
-    /// The line at which a rule that is off would have acted, as `FILE:LINE`.
-    pub rule: Option<String>,
-}
-
-impl From<StoryStep> for FoundStep {
-    fn from(StoryStep { text, at, rule, .. }: StoryStep) -> Self {
-        Self { text, at: at.time, rule: rule.and_then(place_of) }
-    }
-}
-
-/// How long before the guarantee breaks the replay starts.
-const WATCHED: Span = Span::from_ms(150);
-
-impl FoundRun {
-    fn new(counterexample: &Counterexample, attack: Option<&(Play, Counterexample)>, runs: u32) -> Self {
-        let Counterexample { violation, recording, at, .. } = counterexample;
-        let Story { steps, culprit, .. } = Story::new(counterexample);
-        let is_causal = violation.property.guarantee() == Some(Guarantee::CausalConsistency);
-        Self {
-            run: share::encode(recording, *at),
-            name: violation.name().into(),
-            what: attack.map_or(counterexample, |(_, reduced)| reduced).outcome(),
-            // Only the checker knows the dependency that a reply has missed.
-            outcome: if is_causal { counterexample.what() } else { counterexample.outcome() },
-            runs,
-            varied: None,
-            steps: steps.into_iter().map(FoundStep::from).collect(),
-            culprit,
-            attack: attack.map(FoundAttack::new).map(Box::new),
-        }
-    }
-
-    /// Returns the run, and where its replay starts: shortly before the guarantee breaks, but after all other
-    /// violations, because the replay would pause there.
-    pub fn replay(&self, catalog: &Catalog) -> Result<(Recording, Time), ShareError> {
-        let (recording, at) = share::decode(&self.run, catalog)?;
-        let belongs =
-            |anomaly: &Anomaly| anomaly.kind == AnomalyKind::LostWrite || anomaly.guarantee.title() == self.name;
-        let violations = violations(&recording, at);
-        let index = violations.iter().rposition(belongs);
-        let breaks = index.map_or(at, |index| violations[index].at);
-        let others = &violations[..index.unwrap_or(violations.len())];
-        let before = Time::from_us(breaks.as_us().saturating_sub(WATCHED.as_us()));
-        Ok((recording, others.last().map_or(before, |other| before.max(other.at))))
-    }
-}
-
-/// Tells a shrunk run with the requests of a story.
-fn retell(shrunk: &Counterexample, story: &[(NodeId, KVSOperation)], runs: u32) -> FoundRun {
-    let best = &with_plain_data(shrunk, story);
-    let attack = reduce(best).map(|attack| in_story(attack, story));
-    FoundRun::new(best, attack.as_ref(), runs)
+    sentences.join(" ")
 }

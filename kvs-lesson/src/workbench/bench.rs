@@ -1,29 +1,33 @@
-//! The page's state for one text: its error, its last test, and the step that is shown.
+//! The main thread's view of the code that a reader is editing.
+//!
+//! A [`Bench`] never runs the code. It creates [`WorkerTask`]s, and stores what the workers reply: the first error in
+//! the text, and the results of the last test. If that test has found a failing run, the bench also tracks which step
+//! the debugger shows.
 
 use std::iter::zip;
 
 use kvs_interpreter::{Error, LatticeListing, LineValues};
 
-use super::exercise::line_number;
+use super::excerpt::line_number;
 use super::lattice::{Help, LatticeSession, LatticeVerdict};
 use super::{Chapter, Draft, Submission, TaskReply, TestPhase, TestVerdict, TracedRun, WorkerTask};
 
-/// The test of one text.
+/// The progress and the results of a test.
 pub struct TestState {
-    /// The text.
+    /// The code as it was when the test began.
     pub code: Submission,
-    /// The stages that have passed, each with its number of runs.
+    /// The phases that have passed, each with its number of runs.
     pub passed: Vec<(TestPhase, u32)>,
-    /// None until the first one is there. The long search can replace it by a failure.
+    /// The latest verdict, or `None` until one arrives. A later random search may replace it with a failure.
     pub verdict: Option<TestVerdict>,
-    /// For a value that merges: the checks of its scene that it has passed.
+    /// Which of the scene's checks the code has passed, if it is a lattice.
     pub judgment: Option<LatticeVerdict>,
-    /// The index of the step that is shown.
+    /// The index of the step that the debugger shows.
     pub step: usize,
 }
 
 impl TestState {
-    /// Returns the run that is shown.
+    /// Returns the run for the debugger, if the verdict has one.
     pub fn replay(&self) -> Option<&TracedRun> {
         match self.verdict.as_ref()? {
             TestVerdict::Fails(replay) | TestVerdict::Differs(replay) => Some(replay),
@@ -31,22 +35,25 @@ impl TestState {
         }
     }
 
-    /// Returns the number of runs with which a stage has passed.
-    pub fn runs_of(&self, stage: TestPhase) -> Option<u32> {
-        self.passed.iter().find(|(passed, _)| *passed == stage).map(|(_, runs)| *runs)
+    /// Returns how many runs a phase has made, or `None` if it hasn't passed.
+    pub fn runs_of(&self, phase: TestPhase) -> Option<u32> {
+        self.passed.iter().find(|(passed, _)| *passed == phase).map(|(_, runs)| *runs)
     }
 }
 
-/// A reader's text, in a hole or as a whole file, and all that workers have said about it.
+/// The text in the editor, and the workers' results for it.
 pub struct Bench {
+    /// The schedule of the scene that has the hole. `None` for a standalone file.
     scene: Option<String>,
     pub(super) chapter: Chapter,
     draft: Draft,
-    pub(super) error: Option<Error>,
-    /// It stays during edits, so that the reader can look at a failure while mending it.
+    /// The error found by the check that runs as the reader types.
+    pub(super) check_error: Option<Error>,
+    /// The last test. Edits don't clear it, so that the reader can look at a failure while fixing it.
     pub(super) test: Option<TestState>,
+    /// The run in the lattice figure. `None` if the code is a server.
     session: Option<LatticeSession>,
-    /// Whether the figure of a lattice is in front, and not the run of a test.
+    /// Whether the lattice figure is displayed instead of the test's run.
     shows_figure: bool,
 }
 
@@ -56,14 +63,14 @@ impl Bench {
             scene,
             chapter: Chapter::default(),
             draft,
-            error: None,
+            check_error: None,
             test: None,
             session: is_lattice.then(LatticeSession::default),
             shows_figure: true,
         }
     }
 
-    /// Opens a file that has no scene.
+    /// Opens a standalone file.
     pub fn of_file(text: &str) -> Self {
         Self::new(None, Draft::whole(text), LatticeListing::is_lattice(text))
     }
@@ -78,29 +85,29 @@ impl Bench {
         self.test.as_ref()
     }
 
-    /// Whether all lines are the reader's, and the file has no scene.
+    /// Whether the text is a standalone file, rather than a hole in a scene.
     pub fn is_whole_file(&self) -> bool {
         self.scene.is_none()
     }
 
-    /// Whether the file is a value that merges.
+    /// Whether the code implements a lattice, rather than a server.
     pub fn is_lattice(&self) -> bool {
         self.session.is_some()
     }
 
-    /// Brings the figure of such a value to the front, or else the run of its test.
+    /// Switches between the lattice figure (`true`) and the test's run (`false`).
     pub fn show_figure(&mut self, shows_figure: bool) {
         self.shows_figure = shows_figure;
     }
 
-    /// The run in that figure, while it is in front.
+    /// Returns the run in the lattice figure, if the figure is displayed.
     pub fn session(&self) -> Option<&LatticeSession> {
-        self.session.as_ref().filter(|_| self.shows_figure)
+        if self.shows_figure { self.session.as_ref() } else { None }
     }
 
-    /// The same, for the reader's moves.
+    /// Mutable version of [`session`](Self::session).
     pub fn session_mut(&mut self) -> Option<&mut LatticeSession> {
-        self.session.as_mut().filter(|_| self.shows_figure)
+        if self.shows_figure { self.session.as_mut() } else { None }
     }
 
     /// Whether the text has changed since the last test.
@@ -110,71 +117,70 @@ impl Bench {
 
     /// Returns the first error in the text, or the line at which it has panicked.
     pub fn error(&self) -> Option<Error> {
-        let of_test = match self.test.as_ref().and_then(|test| test.verdict.as_ref()) {
-            _ if self.is_stale() => None,
-            Some(TestVerdict::Error(error)) => Some(error),
-            Some(TestVerdict::Fails(replay)) => replay.panic.as_ref(),
-            Some(TestVerdict::Judged(judgment)) => {
-                judgment.counterexample.as_ref().and_then(|found| found.panic.as_ref())
-            }
-            _ => None,
-        };
-        self.error.as_ref().or(of_test).cloned()
+        self.check_error.as_ref().or_else(|| self.test_error()).cloned()
     }
 
-    /// Returns the values of the step that is shown. The lines that have changed since the test have none.
+    fn test_error(&self) -> Option<&Error> {
+        if self.is_stale() {
+            return None;
+        }
+        match self.test.as_ref()?.verdict.as_ref()? {
+            TestVerdict::Error(error) => Some(error),
+            TestVerdict::Fails(replay) => replay.panic.as_ref(),
+            TestVerdict::Judged(judgment) => judgment.counterexample.as_ref()?.panic.as_ref(),
+            TestVerdict::Differs(_) | TestVerdict::ActsAlike(_) => None,
+        }
+    }
+
+    /// Returns the values to show beside the code for the current step. Lines that were edited since the test get none.
     pub fn values(&self) -> Vec<LineValues> {
         if let Some(session) = self.session().filter(|session| !session.is_stale()) {
             return session.view().and_then(|view| view.values.clone()).map(|(_, lines)| lines).unwrap_or_default();
         }
-        let Some((test, replay)) = self.test.as_ref().and_then(|test| Some((test, test.replay()?))) else {
-            return Vec::new();
-        };
-        let (old, new) = (test.code.draft.text(), self.draft.text());
-        let [old_lines, new_lines] = [&old, &new].map(|text| line_number(text.lines().count()));
-        let head = line_number(zip(old.lines(), new.lines()).take_while(|(old, new)| old == new).count());
-        let tail = line_number(zip(old.lines().rev(), new.lines().rev()).take_while(|(old, new)| old == new).count());
-        let tail = tail.min(old_lines.min(new_lines) - head);
+        let Some(test) = &self.test else { return Vec::new() };
+        let Some(replay) = test.replay() else { return Vec::new() };
+
         let mut values = replay.steps[test.step].values.clone();
-        values.retain(|values| values.line <= head || values.line > old_lines - tail);
-        for values in values.iter_mut().filter(|values| values.line > head) {
-            values.line = values.line + new_lines - old_lines;
-        }
+        follow_edit(&mut values, &test.code.draft.text(), &self.draft.text());
         values
     }
 
-    /// Takes an edit of the reader.
+    /// Applies an edit that the reader has typed.
     pub fn edit(&mut self, draft: Draft) {
-        if self.scene.is_none() && LatticeListing::is_lattice(&draft.text()) != self.session.is_some() {
+        if !self.is_whole_file() {
+            // In a scene, the figure updates as the reader types.
+            self.shows_figure = true;
+        } else if LatticeListing::is_lattice(&draft.text()) != self.is_lattice() {
+            // The edit has turned a server into a lattice or the reverse, so the old results no longer apply.
             *self = Self::of_file(&draft.text());
         }
-        (self.draft, self.error) = (draft, None);
-        // In a scene, the figure follows the code as the reader types.
-        self.shows_figure |= self.scene.is_some();
+
+        self.draft = draft;
+        self.check_error = None;
         if let Some(session) = &mut self.session {
-            session.expire();
+            session.mark_stale();
         }
     }
 
-    /// Returns the text for a worker.
+    /// Returns the current code, in the form that is sent to workers.
     pub fn submission(&self) -> Submission {
         Submission { scene: self.scene.clone(), chapter: self.chapter.clone(), draft: self.draft.clone() }
     }
 
-    /// Returns the task that helps with the puzzle of a value that merges.
+    /// Returns the task that finds a hint or a solution for a lattice's puzzle. `None` if the code is not a lattice.
     pub fn solve(&self, help: Help) -> Option<WorkerTask> {
         let session = self.session.as_ref()?;
         Some(WorkerTask::Solve(self.submission(), session.moves()[..session.shown()].into(), help))
     }
 
-    /// Begins a test, and returns the code for its [task](Task::Test).
+    /// Resets the test results, and returns the code to send in a task such as [`WorkerTask::Test`].
     pub fn begin_test(&mut self) -> Submission {
         let code = self.submission();
         self.test = Some(TestState { code: code.clone(), passed: Vec::new(), verdict: None, judgment: None, step: 0 });
         code
     }
 
-    /// Goes to a step of the run, or to its last one.
+    /// Goes to a step of the displayed run. An index past the end selects the last step.
     pub fn show(&mut self, step: usize) {
         if let Some(session) = self.session_mut() {
             session.show(step);
@@ -183,10 +189,11 @@ impl Bench {
         }
     }
 
-    /// Returns the task that draws the step that is shown, in a room of this size.
+    /// Returns the task that draws the current step. `size` is the available width and height, in pixels.
     pub fn draw(&self, size: (u32, u32)) -> Option<WorkerTask> {
         if let Some(session) = self.session() {
-            let (moves, shown) = (session.moves().into(), session.shown());
+            let moves = session.moves().into();
+            let shown = session.shown();
             return Some(WorkerTask::View { code: self.submission(), moves, shown, size });
         }
         let test = self.test.as_ref()?;
@@ -198,31 +205,60 @@ impl Bench {
         })
     }
 
-    /// Takes the reply to a check or to the present test.
+    /// Stores a worker's reply. Checks and figures of a text that has since been edited are ignored.
     pub fn receive(&mut self, reply: TaskReply) {
-        match (reply, &mut self.test) {
-            (TaskReply::Checked(text, error), _) if text == self.draft.text() => self.error = error,
-            (TaskReply::Viewed(text, view), _) if text == self.draft.text() => {
-                self.error = self.session.as_mut().and_then(|session| session.receive(view));
+        match reply {
+            TaskReply::Checked(text, error) if text == self.draft.text() => self.check_error = error,
+            TaskReply::Viewed(text, view) if text == self.draft.text() => {
+                self.check_error = self.session.as_mut().and_then(|session| session.receive(view));
             }
-            (TaskReply::Solved(Some(moves)), _) if let Some(session) = &mut self.session => session.replace(moves),
-            (TaskReply::Passed(stage, runs), Some(test)) => test.passed.push((stage, runs)),
-            (TaskReply::Judged(judgment), Some(test)) => test.judgment = Some(judgment),
-            (TaskReply::Preview(verdict) | TaskReply::Tested(verdict), Some(test)) => {
-                if let TestVerdict::Judged(judgment) = &verdict {
-                    test.judgment = Some(judgment.clone());
-                    if let (Some(found), Some(session)) = (&judgment.counterexample, &mut self.session) {
-                        session.replace(found.moves.clone());
-                    }
-                }
-                if self.scene.is_some() {
-                    self.shows_figure = !matches!(verdict, TestVerdict::Fails(_));
-                }
-                test.verdict = Some(verdict);
-                let mistake = test.replay().and_then(|replay| replay.run.mistake);
-                self.show(mistake.unwrap_or(usize::MAX));
-            }
+            TaskReply::Solved(Some(moves)) if let Some(session) = &mut self.session => session.replace(moves),
+            TaskReply::Passed(phase, runs) if let Some(test) = &mut self.test => test.passed.push((phase, runs)),
+            TaskReply::Judged(judgment) if let Some(test) = &mut self.test => test.judgment = Some(judgment),
+            TaskReply::Preview(verdict) | TaskReply::Tested(verdict) => self.receive_verdict(verdict),
             _ => {}
         }
     }
+
+    fn receive_verdict(&mut self, verdict: TestVerdict) {
+        let Some(test) = &mut self.test else { return };
+        if let TestVerdict::Judged(judgment) = &verdict {
+            test.judgment = Some(judgment.clone());
+            if let Some(failure) = &judgment.counterexample
+                && let Some(session) = &mut self.session
+            {
+                session.replace(failure.moves.clone());
+            }
+        }
+        if self.scene.is_some() {
+            self.shows_figure = !matches!(verdict, TestVerdict::Fails(_));
+        }
+        test.verdict = Some(verdict);
+
+        // Start the debugger at the mistake, or at the end of the run if no single step is to blame.
+        let mistake = test.replay().and_then(|replay| replay.run.mistake);
+        self.show(mistake.unwrap_or(usize::MAX));
+    }
+}
+
+/// Adjusts values that were recorded for the text `old` to the edited text `new`.
+///
+/// Everything from the first to the last changed line loses its values. The values further down move with their lines.
+fn follow_edit(values: &mut Vec<LineValues>, old: &str, new: &str) {
+    let old_len = line_number(old.lines().count());
+    let new_len = line_number(new.lines().count());
+    let prefix_len = common_lines(old.lines(), new.lines());
+    // A line of the common prefix must not count again as part of the common suffix.
+    let suffix_max = old_len.min(new_len) - prefix_len;
+    let suffix_len = common_lines(old.lines().rev(), new.lines().rev()).min(suffix_max);
+
+    values.retain(|values| values.line <= prefix_len || values.line > old_len - suffix_len);
+    for values in values.iter_mut().filter(|values| values.line > prefix_len) {
+        values.line = values.line + new_len - old_len;
+    }
+}
+
+/// Counts the lines up to the first difference.
+fn common_lines<'a>(old: impl Iterator<Item = &'a str>, new: impl Iterator<Item = &'a str>) -> u32 {
+    line_number(zip(old, new).take_while(|(old, new)| old == new).count())
 }

@@ -1,80 +1,72 @@
-//! The tests of a whole file: the search for a run that breaks its claims, or a test of a lab.
+//! Starts the test of a standalone file, which has no reference answer to compare with.
+//!
+//! By default, a random search looks for a run that breaks one of the file's own claims. If the file belongs to a lab,
+//! it runs the lab's tests instead, each of which is a script or a search. A script is played right here. A search is
+//! only set up, so that the main thread can spread its runs over several workers.
 
 use kvs_process::store::Names;
-use kvs_sim::explore::{Counterexample, shrink, with_plain_data};
-use kvs_sim::moves::reduce;
 use kvs_sim::search::Search;
 use serde::{Deserialize, Serialize};
 
-use super::replay::Case;
-use super::{TaskReply, TestPhase, Tester};
+use super::failure::FailingRun;
+use super::{TaskError, TaskReply, TestPhase, Tester};
 use crate::lab::{Lab, LabFailure, Test};
 
-/// The seed with which `kvs lab` judges by default.
+/// The default seed of `kvs lab`. Using it here gives the playground and the command the same runs.
 const LAB_SEED: u32 = 1;
-/// The most rounds of shrinking for a run that stays in real time. Each takes up to a few seconds.
-const ROUNDS_MAX: usize = 3;
 
-/// The name of a lab's test.
+/// Identifies a test of a lab, in a form that can be sent to a worker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LabTest {
     /// The name of the lab.
     pub lab: String,
-    /// The index among all of its tests.
+    /// The index of the test, counted across all parts of the lab.
     pub index: usize,
 }
 
 impl LabTest {
-    /// Returns the lab and the test. None if there is no such test.
+    /// Returns the lab and the test. `None` if there is no such test.
     pub fn find(&self) -> Option<(&'static Lab, &'static Test)> {
         let lab = crate::lab::find(&self.lab)?;
-        Some((lab, lab.tests().nth(self.index)?.1))
+        let (_part, test) = lab.tests().nth(self.index)?;
+        Some((lab, test))
     }
 }
 
 impl Tester {
-    /// Plays the script of a test, or returns its search. Without a test, that is the [usual one](Self::search).
-    fn start(&self, test: Option<&LabTest>) -> Result<Option<Search>, LabFailure> {
-        let Some(test) = test else { return Ok(Some(self.search())) };
-        let (lab, test) = test.find().ok_or_else(|| LabFailure::Invalid("the lab has no such test".into()))?;
-        Ok(lab.start(test, &self.config, LAB_SEED)?.map(|search| Search { shrinks: false, ..search }))
-    }
-
-    /// Returns the search that a worker has [begun](super::Task::Begin). Fails if the test has none.
-    pub fn search_of(&self, test: Option<&LabTest>) -> Result<Search, String> {
-        self.start(test).map_err(|failure| failure.reason())?.ok_or_else(|| "this test has no random runs".into())
-    }
-
-    /// Shrinks a run with more effort than for a hole: no answer shows which of its steps matter.
-    pub(super) fn smallest_of_file(&self, mut found: Counterexample) -> Case {
-        for _ in 0..ROUNDS_MAX {
-            let smaller = shrink(&found, &mut |_| true);
-            if self.search().allows_moves()
-                && let Some((play, found)) = reduce(&with_plain_data(&smaller, &[]))
-            {
-                return Case { found, play: Some(play) };
-            }
-            if smaller == found {
-                break;
-            }
-            found = smaller;
-        }
-        Case { found: with_plain_data(&found, &[]), play: None }
-    }
-
-    /// The error says why the store can't be tested.
-    pub(super) fn begin(&self, test: Option<&LabTest>) -> Result<TaskReply, String> {
-        match self.start(test) {
+    /// Begins a lab's test, or the default search if `test` is `None`. Returns the result of a script, or the initial
+    /// state of a search.
+    pub(super) fn begin_file_test(&self, test: Option<&LabTest>) -> Result<TaskReply, TaskError> {
+        match self.play_or_prepare(test) {
             Ok(None) => Ok(TaskReply::Passed(TestPhase::Scenes, 1)),
-            Ok(Some(search)) => Ok(TaskReply::Begun(search.start()?.into(), search.runs)),
-            Err(LabFailure::Run(mut found)) => {
-                // A script calls the servers S1 and S2.
-                if !found.violation.has_users_words {
-                    found.violation.what = Names::new(&found.recording.config).replace_standard(&found.violation.what);
-                }
-                Ok(TaskReply::Tested(Case { found: *found, play: None }.verdict(self)))
+            Ok(Some(search)) => {
+                let driver = search.start().map_err(TaskError::untestable)?;
+                Ok(TaskReply::Begun(Box::new(driver), search.runs))
             }
-            Err(LabFailure::Invalid(why)) => Err(why),
+            Err(LabFailure::Run(mut counterexample)) => {
+                // A script's messages call the servers S1, S2 and so on. Use the names that the picture shows.
+                let violation = &mut counterexample.violation;
+                if !violation.has_users_words {
+                    violation.what = Names::new(&counterexample.recording.config).replace_standard(&violation.what);
+                }
+                Ok(TaskReply::Tested(FailingRun::timed(*counterexample).verdict(self)))
+            }
+            Err(LabFailure::Invalid(reason)) => Err(TaskError::Untestable(reason)),
         }
+    }
+
+    /// Rebuilds the search that [`begin_file_test`](Self::begin_file_test) has started, possibly in another worker.
+    pub(crate) fn file_search(&self, test: Option<&LabTest>) -> Result<Search, TaskError> {
+        let search = self.play_or_prepare(test).map_err(|failure| TaskError::Untestable(failure.reason()))?;
+        search.ok_or(TaskError::NoRandomRuns)
+    }
+
+    /// Plays a scripted test, and returns `None` if it passes. For any other test, returns the search to run.
+    fn play_or_prepare(&self, test: Option<&LabTest>) -> Result<Option<Search>, LabFailure> {
+        let Some(test) = test else { return Ok(Some(self.default_search())) };
+        let (lab, test) = test.find().ok_or_else(|| LabFailure::Invalid("the lab has no such test".into()))?;
+        let search = lab.start(test, &self.config, LAB_SEED)?;
+        // The search doesn't need to shrink a failing run, because `Tester::explain` does.
+        Ok(search.map(|search| Search { shrinks: false, ..search }))
     }
 }

@@ -1,6 +1,8 @@
-//! A link to a reader's answer. It leads to the page that has the scene, so it carries only what the reader changed.
+//! Encodes a reader's answer as a link that can be shared.
 //!
-//! Its fragment ends with `answer=SCENE.DATA`. `embed/kvs-zoo.js` scrolls to the scene of that name.
+//! The link leads to the web page that contains the scene, so it only needs to carry what the reader changed. Its
+//! fragment ends with `answer=SCENE.DATA`, where `SCENE` is the scene's name and `DATA` an encoded [`AnswerLink`].
+//! `kvs-web/embed/kvs-zoo.js` reads the name, too, to scroll to the scene.
 
 use kvs_sim::moves::Move;
 use serde::{Deserialize, Serialize};
@@ -9,13 +11,13 @@ use super::Answer;
 use crate::scene::Scene;
 use crate::share::{SCHEDULE, decode_data, encode_data};
 
-const PART: &str = "answer=";
-/// The most moves of an attack, as in a puzzle.
+const ANSWER_KEY: &str = "answer=";
+/// The maximum number of moves in a link. Puzzles have the same limit.
 const MOVES_MAX: usize = 200;
-/// The most lines of an answer, as in the editor.
+/// The maximum number of lines of code in a link. The editor has the same limit.
 const LINES_MAX: usize = 2_000;
 
-/// The contents of a link. Tests are deterministic, so it also stands for the verdict.
+/// The contents of a link. Tests are deterministic, so the recipient gets the same verdict as the sender.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AnswerLink {
     /// The reader's code.
@@ -25,30 +27,51 @@ pub struct AnswerLink {
 }
 
 impl AnswerLink {
-    /// Returns the link to a scene on the page with this address.
+    /// Returns the URL to share. `address` is the URL of the web page that contains `scene`.
     pub fn link(&self, address: &str, scene: &Scene) -> String {
         let (page, fragment) = address.split_once('#').unwrap_or((address, ""));
-        // A scene that has a page of its own is in the fragment.
-        let own_page = fragment.split('&').find(|part| part.starts_with(SCHEDULE)).map(|part| format!("{part}&"));
-        format!("{page}#{}{PART}{}.{}", own_page.unwrap_or_default(), name_of(scene), encode_data(self))
+        let mut link = format!("{page}#");
+        // If the scene itself was loaded from the fragment, the link has to include it.
+        if let Some(schedule) = fragment.split('&').find(|part| part.starts_with(SCHEDULE)) {
+            link.push_str(schedule);
+            link.push('&');
+        }
+        link.push_str(&data_prefix(scene));
+        link.push_str(&encode_data(self));
+        link
     }
 
-    /// Reads an address. None if it has no answer for this scene. The error is a sentence for the reader.
-    pub fn from_link(address: &str, scene: &Scene) -> Option<Result<Self, &'static str>> {
-        let (_, data) = address.split_once('#')?.1.split_once(&format!("{PART}{}.", name_of(scene)))?;
-        let is_small = |Self { answer, attack }: &Self| {
-            attack.len() <= MOVES_MAX && answer.code.lines().count() + answer.patch.lines().count() <= LINES_MAX
-        };
-        Some(decode_data(data).filter(is_small).ok_or("The code in this link is damaged or too long."))
+    /// Decodes the answer for `scene` from a URL. Returns `Ok(None)` if the URL has no answer for this scene.
+    pub fn from_link(address: &str, scene: &Scene) -> Result<Option<Self>, InvalidAnswerLink> {
+        let Some((_, fragment)) = address.split_once('#') else { return Ok(None) };
+        let Some((_, data)) = fragment.split_once(&data_prefix(scene)) else { return Ok(None) };
+        let link: Self = decode_data(data).ok_or(InvalidAnswerLink)?;
+
+        let lines = link.answer.code.lines().count() + link.answer.patch.lines().count();
+        if lines > LINES_MAX || link.attack.len() > MOVES_MAX {
+            return Err(InvalidAnswerLink);
+        }
+        Ok(Some(link))
     }
+}
+
+/// The answer in a link can't be decoded, or exceeds the size limits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("The code in this link is damaged or too long.")]
+pub struct InvalidAnswerLink;
+
+/// Returns the `answer=SCENE.` part of a fragment.
+fn data_prefix(scene: &Scene) -> String {
+    format!("{ANSWER_KEY}{}.", name_of(scene))
 }
 
 /// Returns the name of a scene in links and in the browser's storage: the words of its title, with hyphens.
 pub fn name_of(scene: &Scene) -> String {
-    name_of_title(scene.header.title.as_deref().unwrap_or_default())
+    slug(scene.header.title.as_deref().unwrap_or_default())
 }
 
-pub(super) fn name_of_title(title: &str) -> String {
-    let words = title.split(|sign: char| !sign.is_ascii_alphanumeric());
+/// Turns a title such as `Two votes!` into `two-votes`.
+pub(super) fn slug(title: &str) -> String {
+    let words = title.split(|character: char| !character.is_ascii_alphanumeric());
     words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join("-").to_ascii_lowercase()
 }

@@ -1,17 +1,34 @@
-//! The workbench, in which a reader writes a rule, and sees the step at which it goes wrong.
+//! The workbench, in which a reader writes code, and sees the step at which it goes wrong.
 //!
-//! **The reader's text is neither checked nor run on the main thread.** [`Bench`] is the page's state. It hands out
-//! [`WorkerTask`]s, a [`Tester`] executes them in a worker, and all that comes back is plain data.
+//! The code either fills a *hole*, a few lines that a scene cuts out of a store's source (see [`Exercise`]), or is a
+//! standalone file from the [Workshop](crate::workshop). It implements a server or a [`lattice`].
+//!
+//! **The reader's code is never checked or run on the main thread,** so the module has two halves:
+//!
+//! - On the main thread, a [`Bench`] holds the text and its test results, and hands out [`WorkerTask`]s. For a hole, a
+//!   [`Workbench`] wraps the bench, and adds the exercise.
+//! - In a worker, `tester` loads the code, and `hole` or `file` tests it. If a run fails, `shrinking` makes it small,
+//!   `failure` finds the step to blame, and `replay` and `picture` prepare it for the debugger. The results go back to
+//!   the main thread as plain data, in [`TaskReply`]s. A worker also runs the interactive cluster of [`live`].
 
 mod bench;
+mod budget;
 mod chapter;
+mod error;
+mod excerpt;
 mod exercise;
+mod failure;
 mod file;
+mod hole;
 pub mod lattice;
 mod link;
 pub mod live;
 mod picture;
 mod replay;
+mod scene_run;
+mod shrinking;
+mod source;
+mod steps;
 mod task;
 mod tester;
 mod variations;
@@ -25,18 +42,20 @@ use kvs_sim::schedule::Suggestion;
 
 pub use self::bench::{Bench, TestState};
 pub use self::chapter::{Chapter, Rule, schedules_of};
+pub use self::error::{ExerciseError, TaskError};
 pub use self::exercise::{Answer, Draft, Exercise};
-pub(crate) use self::exercise::{Source, SourceKind};
 pub use self::file::LabTest;
-pub use self::link::{AnswerLink, name_of};
+pub use self::link::{AnswerLink, InvalidAnswerLink, name_of};
 pub use self::picture::{DebuggedRun, Picture};
 pub use self::replay::{TracedRun, TracedStep};
+pub(crate) use self::source::{SourceFile, SourceKind};
 pub use self::task::{Submission, TaskReply, TestPhase, TestVerdict, WorkerTask};
-pub use self::tester::Tester;
+pub(crate) use self::tester::Tester;
 use crate::library::Library;
 use crate::scene::Scene;
 
-/// Returns a store whose three servers and people have the same names as those of a whole file.
+/// Returns a cluster whose three servers and clients are named like those of a standalone file. It provides the names
+/// without loading the reader's code.
 pub fn cast() -> ClusterConfig {
     ClusterConfig { servers: 3, clients: 3, ..kvs_core::stores::replicated::store().with_plain_names().config() }
 }
@@ -44,7 +63,7 @@ pub fn cast() -> ClusterConfig {
 /// Where the text in the editor comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TextOrigin {
-    /// The scene begins with it.
+    /// The scene's starting code.
     Start,
     /// The suggestion with this index.
     Suggestion(usize),
@@ -52,14 +71,14 @@ pub enum TextOrigin {
     Book,
     /// The book's answer stands in for a rule that the reader has skipped. It isn't shown.
     Skipped,
-    /// A link has brought it.
+    /// A shared link.
     Link,
     /// The reader has typed it.
     Reader,
 }
 
 impl TextOrigin {
-    /// Whether the text is the book's answer, and no choice of the reader.
+    /// Whether the text is the book's answer, rather than something that the reader typed or chose.
     pub fn is_books_answer(self) -> bool {
         matches!(self, Self::Book | Self::Skipped)
     }
@@ -74,32 +93,35 @@ pub struct Workbench {
 }
 
 impl Workbench {
-    /// Opens the hole of a scene. The error tells the author what is missing.
-    pub fn new(scene: &Scene) -> Result<Self, String> {
+    /// Opens the hole of a scene, with its starting code.
+    pub fn new(scene: &Scene) -> Result<Self, ExerciseError> {
         Self::in_chapter(scene, Chapter::default())
     }
 
-    /// Opens a rule of a chapter, with its answer. The runs are those of the scene, whichever rule that is.
-    pub fn in_chapter(scene: &Scene, chapter: Chapter) -> Result<Self, String> {
+    /// Opens the hole of the chapter's open rule, with the reader's saved answer if there is one. Tests use the runs of
+    /// `scene`, even if the rule belongs to another scene.
+    pub fn in_chapter(scene: &Scene, chapter: Chapter) -> Result<Self, ExerciseError> {
         let exercise = Exercise::in_chapter(scene, &chapter)?;
-        let text = scene.text.clone().unwrap_or_default();
+        let schedule = scene.text.clone().unwrap_or_default();
         let (draft, origin) = match chapter.open_rule().and_then(|rule| rule.answer.as_ref()) {
             Some(answer) => (exercise.with_answer(answer), origin_of(answer, &exercise)),
             None if chapter.is_revisiting() => (exercise.with_solution(), TextOrigin::Skipped),
             None => (exercise.start.clone(), TextOrigin::Start),
         };
-        let mut bench = Bench::new(Some(text), draft, scene.header.lattice.is_some());
+
+        let is_lattice = scene.header.lattice.is_some();
+        let mut bench = Bench::new(Some(schedule), draft, is_lattice);
         bench.chapter = chapter;
         Ok(Self { library: scene.library.clone(), exercise, origin, bench })
     }
 
-    /// Takes over the test of another bench, if that has tested the same program.
+    /// Takes over the test results of `other` if they are for the same program text. Otherwise, clears the results.
     pub fn adopt_test(&mut self, other: Self) {
-        let same = other.bench.test.filter(|test| test.code.draft.text() == self.draft().text());
-        self.bench.test = same.map(|test| TestState { code: self.submission(), ..test });
+        let matching = other.bench.test.filter(|test| test.code.draft.text() == self.draft().text());
+        self.bench.test = matching.map(|test| TestState { code: self.submission(), ..test });
     }
 
-    /// The stores and files that its scene can name.
+    /// The stores and files that the scene can refer to.
     pub fn library(&self) -> &Library {
         &self.library
     }
@@ -114,15 +136,17 @@ impl Workbench {
         self.exercise.answer(self.draft())
     }
 
-    /// Returns the answer that the open rule is to have if the text in the editor passes.
+    /// Returns the answer to save for the open rule if the text in the editor passes its test.
     ///
-    /// In the rule's own scene, a reader who looks at suggestions, or at the book's answer, keeps what she has typed.
+    /// In the rule's own scene, trying a suggestion or the book's answer doesn't overwrite an answer that the reader
+    /// typed.
     pub fn answer_to_keep(&self) -> Option<Answer> {
-        let (kept, is_revisiting) = (&self.chapter().open_rule()?.answer, self.chapter().is_revisiting());
-        let is_typed = kept.as_ref().is_some_and(|kept| origin_of(kept, &self.exercise) == TextOrigin::Reader);
+        let kept = &self.chapter().open_rule()?.answer;
+        let is_revisiting = self.chapter().is_revisiting();
+        let kept_was_typed = kept.as_ref().is_some_and(|kept| origin_of(kept, &self.exercise) == TextOrigin::Reader);
         match self.origin {
             TextOrigin::Reader => Some(self.answer()),
-            TextOrigin::Suggestion(_) if is_revisiting || !is_typed => Some(self.answer()),
+            TextOrigin::Suggestion(_) if is_revisiting || !kept_was_typed => Some(self.answer()),
             TextOrigin::Book if is_revisiting => None,
             TextOrigin::Suggestion(_)
             | TextOrigin::Book
@@ -132,18 +156,19 @@ impl Workbench {
         }
     }
 
-    /// Whether the text in the editor is the answer that the open rule has.
+    /// Whether the text in the editor is the saved answer of the open rule.
     pub fn is_kept(&self) -> bool {
         self.chapter().open_rule().is_some_and(|rule| rule.answer == Some(self.answer()))
     }
 
-    /// Gives the open rule an answer, and returns the one that it had.
+    /// Saves an answer for the open rule, and returns the previous answer.
     pub fn keep(&mut self, answer: Option<Answer>) -> Option<Answer> {
         let Chapter { rules, open, .. } = &mut self.bench.chapter;
         mem::replace(&mut rules.get_mut(*open)?.answer, answer)
     }
 
-    /// Returns the index of the rule that has the mistake, if that is one of the reader's, and isn't open.
+    /// Returns the index of the rule that the last test blames, if the reader wrote that rule and it isn't the open
+    /// one.
     pub fn culprit(&self) -> Option<usize> {
         let test = self.test()?;
         let index = match test.verdict.as_ref()? {
@@ -151,10 +176,11 @@ impl Workbench {
             TestVerdict::Error(error) => self.exercise.rule_at(error.line, &test.code.draft)?,
             _ => return None,
         };
-        (index != self.chapter().open && self.chapter().rules.get(index)?.answer.is_some()).then_some(index)
+        let is_readers = self.chapter().rules.get(index)?.answer.is_some();
+        (is_readers && index != self.chapter().open).then_some(index)
     }
 
-    /// Returns the path of the file, and its text, in which the headings say which rules are the reader's.
+    /// Returns the path and the text of the file. Each rule's heading says whether the reader or the book wrote it.
     pub fn program(&self) -> (&'static str, String) {
         let mut text = self.draft().text();
         for (index, rule) in self.chapter().rules.iter().enumerate() {
@@ -163,7 +189,7 @@ impl Workbench {
             let author = if is_readers { "yours" } else { "the book's" };
             text = text.replacen(&rule.heading(), &format!("{} ({author})", rule.heading()), 1);
         }
-        (self.exercise.source.path_and_text().0, text)
+        (self.exercise.source.path(), text)
     }
 
     /// The file with its hole.
@@ -171,7 +197,7 @@ impl Workbench {
         &self.exercise
     }
 
-    /// Where that text comes from.
+    /// Where the text in the editor comes from.
     pub fn origin(&self) -> TextOrigin {
         self.origin
     }
@@ -187,13 +213,18 @@ impl Workbench {
 
     /// Returns the [error](Bench::error) of the text, at a line that the reader can see.
     pub fn error(&self) -> Option<Error> {
-        let (error, first) = (self.bench.error()?, self.draft().hole().start);
-        // The parser can blame the book's brace for one that the reader has left open.
-        let is_early = error.line < first && self.bench.error.is_some() && self.culprit().is_none();
-        // A type of the reader that doesn't fit is found where the hidden lines use it.
-        let is_hidden = self.is_lattice() && !self.draft().hole().contains(&error.line);
-        let is_misplaced = (is_early || is_hidden) && !self.has_changes_outside();
-        Some(if is_misplaced { Error { line: first, column: 1, ..error } } else { error })
+        let mut error = self.bench.error()?;
+        let hole = self.draft().hole();
+
+        // If the reader leaves a brace open, the parser may blame an earlier brace in the book's code.
+        let is_before_hole = error.line < hole.start && self.bench.check_error.is_some() && self.culprit().is_none();
+        // A mistake in a lattice's type may only be noticed in the hidden lines that use the type.
+        let is_hidden = self.is_lattice() && !hole.contains(&error.line);
+        if (is_before_hole || is_hidden) && !self.has_changes_outside() {
+            error.line = hole.start;
+            error.column = 1;
+        }
+        Some(error)
     }
 
     /// Whether the text differs from the book's outside of the hole.
@@ -201,19 +232,21 @@ impl Workbench {
         self.draft().before != self.exercise.start.before || self.draft().after != self.exercise.start.after
     }
 
-    /// Takes an edit of the reader.
+    /// Applies an edit that the reader has typed.
     pub fn edit(&mut self, draft: Draft) {
         self.bench.edit(draft);
         self.origin = TextOrigin::Reader;
     }
 
-    /// Puts another text into the editor.
+    /// Replaces the text in the editor, and discards the test results.
     pub fn replace(&mut self, draft: Draft, origin: TextOrigin) {
         self.bench.edit(draft);
-        (self.origin, self.bench.test) = (origin, None);
+        self.bench.test = None;
+        self.origin = origin;
     }
 }
 
+/// Works out whether a saved answer is one of the suggestions, or was typed by the reader.
 fn origin_of(answer: &Answer, exercise: &Exercise) -> TextOrigin {
     let draft = exercise.with_answer(answer);
     exercise

@@ -1,6 +1,11 @@
-//! Draws a run of the reader's code. That replays it, so a worker does it.
+//! Draws the debugger's picture: a space-time diagram of a run, with a cursor at the current step.
+//!
+//! Drawing replays the run, which executes the reader's code, so it has to happen in a worker. The main thread keeps
+//! the [`DebuggedRun`], sends it to a worker for each step that the reader selects, and gets a [`Picture`] back.
 
-use kvs_draw::figure::{self, Circle, FigureOptions, MoveOptions, StepCursor, Stop, Tone};
+use std::iter;
+
+use kvs_draw::figure::{self, Circle, Drawing, FigureOptions, MoveOptions, StepCursor, Stop, Tone};
 use kvs_draw::player::Player;
 use kvs_process::store::{Catalog, EncodedConfig, Figure};
 use kvs_process::time::Time;
@@ -8,103 +13,148 @@ use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording, Runner};
 use serde::{Deserialize, Serialize};
 
-use super::Tester;
+use super::steps::StepPosition;
+use super::{TaskError, Tester};
 
-/// A run with the stops of its cursor.
+/// A run, with the positions of the debugger's steps in it.
+///
+/// It holds the parts of a [`Recording`] instead of the recording itself, because that would refer to the reader's
+/// store, which only workers may load.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DebuggedRun {
-    /// The parts of the [`Recording`]. Only workers may know its store, so the page can't hold the recording itself.
     pub(super) config: EncodedConfig,
     pub(super) seed: u64,
     pub(super) inputs: Vec<(Moment, Input)>,
+    /// The time at which the diagram ends.
     pub(super) until: Time,
-    /// The instant of each move. None if the run is in real time.
-    pub(super) moves: Option<Vec<Time>>,
-    /// Whether the messages of clients are moves, too.
+    /// The time of each move, if the run consists of the moves of a puzzle.
+    pub(super) move_times: Option<Vec<Time>>,
+    /// Whether the clients' messages also wait for a move, instead of arriving automatically.
     pub(super) holds_clients: bool,
-    /// Each with the number of events and inputs up to its end.
-    pub(super) stops: Vec<(u64, Stop)>,
-    /// The index of the step in which the reader's code goes wrong, or differs from the book's. In a whole file, it
-    /// is the last step before a check fails.
+    /// Where each step of the debugger is in the run.
+    pub(super) positions: Vec<StepPosition>,
+    /// The index of the step in which the reader's code goes wrong, or differs from the book's answer. For a standalone
+    /// file, it is the last step before a check fails.
     pub mistake: Option<usize>,
-    /// False if the code only differs from the book's.
+    /// Whether a check fails in the run. If not, the code only differs from the book's answer.
     pub has_failed: bool,
 }
 
-/// The picture of a [`DebuggedRun`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Picture {
-    /// Several `svg` elements: the diagram, its [margins](figure::draw_margins), and a server's disk if the scene is
-    /// about that.
-    pub svg: String,
-    /// Whether time runs downwards.
-    pub runs_down: bool,
-    /// The position of each step on the axis of time, in pixels.
-    pub positions: Vec<i32>,
-}
-
-impl Picture {
-    /// Returns the index of the step that is nearest to a point.
-    pub fn step_at(&self, x: f64, y: f64) -> Option<usize> {
-        let distance = |step: &usize| (f64::from(self.positions[*step]) - if self.runs_down { y } else { x }).abs();
-        (0..self.positions.len()).min_by(|one, other| distance(one).total_cmp(&distance(other)))
-    }
-}
-
 impl DebuggedRun {
+    /// Draws the run with the cursor at the step with index `step`. The width and the height are in pixels.
     pub(super) fn draw(
         &self,
         tester: &Tester,
         catalog: &Catalog,
         step: usize,
         (width, height): (u32, u32),
-    ) -> Result<Picture, String> {
-        // The tester's store may be a file that no catalog has. An attack from another scene can have another store.
-        let own = tester.config.store.as_ref().and_then(|store| self.config.decode_as(store));
-        let config = own.or_else(|| catalog.decode(&self.config));
-        let mut recording = Recording::new(config.ok_or("the store of this run is unknown")?, self.seed);
-        recording.swap_tail(0, self.inputs.clone());
-        recording.config = tester.running(&recording.config);
-        let front = tester.scene.as_ref().map(|scene| scene.header.clone()).unwrap_or_default();
-        let (progress, chosen) = self.stops[step];
-        let mut runner = Runner::new(recording.clone(), &mut ());
-        while runner.replay().progress() < progress && runner.step(&mut ()) {}
-        // The caption tells the whole move.
-        if self.stops.get(step + 1).is_none_or(|(_, next)| next.at > chosen.at) {
-            runner.advance_to(chosen.at, &mut ());
-        }
-        let player_at = |at| {
-            let mut player = Player::at(recording.clone(), at);
-            player.finish_seek();
-            player
-        };
-        let mut view = FigureOptions::new(width.into(), height.into());
-        let disk =
-            (front.figure == Some(Figure::Disk)).then(|| figure::draw(Figure::Disk, &player_at(chosen.at), &view));
-        view.height -= disk.as_ref().map_or(0.0, |disk| disk.height);
+    ) -> Result<Picture, TaskError> {
+        let recording = self.recording(tester, catalog)?;
+        let header = tester.scene.as_ref().map(|scene| scene.header.clone()).unwrap_or_default();
+        let stops: Vec<Stop> = self.positions.iter().map(|position| position.stop).collect();
+        let runner = self.replay_to(step, &recording);
 
-        let stops: Vec<Stop> = self.stops.iter().map(|(_, stop)| *stop).collect();
-        let circled = self.mistake.map(|index| stops[index]);
-        let tone = if self.has_failed { Tone::Bad } else { Tone::Neutral };
-        let circle = circled.and_then(|stop| Some(Circle { at: stop.at, node: stop.marked?, words: None, tone }));
-        let shows_people = front.shows_people || self.holds_clients || recording.config.servers == 1;
-        let moves = self.moves.clone().map(|instants| MoveOptions { instants, shows_people, ..MoveOptions::default() });
-        let cursor = StepCursor { stops: &stops, chosen, circled, world: disk.is_none().then(|| runner.world()) };
-        let view = FigureOptions {
-            card: &front.card,
+        // A scene about disks also shows the disk, and the diagram gets the remaining height.
+        let mut options = FigureOptions::new(width.into(), height.into());
+        let shows_disk = header.figure == Some(Figure::Disk);
+        let disk = shows_disk.then(|| figure::draw(Figure::Disk, &player_at(&recording, stops[step].at), &options));
+        if let Some(disk) = &disk {
+            options.height -= disk.height;
+        }
+
+        let mistake = self.mistake.map(|index| stops[index]);
+        let circle = mistake.and_then(|stop| self.circle_around(stop));
+        let shows_people = header.shows_people || self.holds_clients || recording.config.servers == 1;
+        let moves =
+            self.move_times.clone().map(|instants| MoveOptions { instants, shows_people, ..MoveOptions::default() });
+        let world = if shows_disk { None } else { Some(runner.world()) };
+        let cursor = StepCursor { stops: &stops, chosen: stops[step], circled: mistake, world };
+        let options = FigureOptions {
+            card: &header.card,
             circle: circle.as_ref(),
             moves: moves.as_ref(),
             cursor: Some(&cursor),
-            ..view
+            ..options
         };
-        let player = player_at(self.until);
-        let diagram = figure::draw(Figure::Time, &player, &view);
-        let margins = diagram.axis.as_ref().map(|axis| figure::draw_margins(&player, &view, axis)).unwrap_or_default();
+
+        let player = player_at(&recording, self.until);
+        let diagram = figure::draw(Figure::Time, &player, &options);
+        let margins =
+            diagram.axis.as_ref().map(|axis| figure::draw_margins(&player, &options, axis)).unwrap_or_default();
 
         let mut svg = String::new();
-        [&diagram].into_iter().chain(&margins).chain(&disk).for_each(|drawing| drawing.root.print(&mut svg));
+        for drawing in iter::once(&diagram).chain(&margins).chain(&disk) {
+            drawing.root.print(&mut svg);
+        }
+        Ok(Picture::new(svg, &diagram, &stops))
+    }
+
+    /// Reassembles the recording, with the reader's code in its servers.
+    fn recording(&self, tester: &Tester, catalog: &Catalog) -> Result<Recording, TaskError> {
+        // Try the tester's store first, because a standalone file isn't in the catalog. A run that comes from another
+        // scene may use a different store.
+        let own_config = tester.config.store.as_ref().and_then(|store| self.config.decode_as(store));
+        let config = own_config.or_else(|| catalog.decode(&self.config)).ok_or(TaskError::UnknownStore)?;
+
+        let mut recording = Recording::new(config, self.seed);
+        recording.swap_tail(0, self.inputs.clone());
+        recording.config = tester.with_reader_code(&recording.config);
+        Ok(recording)
+    }
+
+    /// Replays the run to the end of the step with index `step`.
+    fn replay_to(&self, step: usize, recording: &Recording) -> Runner {
+        let StepPosition { progress, stop } = self.positions[step];
+        let mut runner = Runner::new(recording.clone(), &mut ());
+        while runner.replay().progress() < progress {
+            if !runner.step(&mut ()) {
+                break;
+            }
+        }
+
+        // The caption describes a whole move, so the last step of an instant includes all its remaining events.
+        let is_last_of_instant = self.positions.get(step + 1).is_none_or(|next| next.stop.at > stop.at);
+        if is_last_of_instant {
+            runner.advance_to(stop.at, &mut ());
+        }
+        runner
+    }
+
+    fn circle_around(&self, mistake: Stop) -> Option<Circle> {
+        let tone = if self.has_failed { Tone::Bad } else { Tone::Neutral };
+        Some(Circle { at: mistake.at, node: mistake.marked?, words: None, tone })
+    }
+}
+
+fn player_at(recording: &Recording, time: Time) -> Player {
+    let mut player = Player::at(recording.clone(), time);
+    player.finish_seek();
+    player
+}
+
+/// The picture of a [`DebuggedRun`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Picture {
+    /// Several `svg` elements: the diagram, its [margins](figure::draw_margins), and in a scene about disks, the disk.
+    pub svg: String,
+    /// Whether the time axis is vertical.
+    pub runs_down: bool,
+    /// The position of each step on the axis of time, in pixels.
+    pub positions: Vec<i32>,
+}
+
+impl Picture {
+    fn new(svg: String, diagram: &Drawing, stops: &[Stop]) -> Self {
+        let Some(axis) = &diagram.axis else { return Self { svg, runs_down: false, positions: Vec::new() } };
         #[expect(clippy::cast_possible_truncation, reason = "coordinates are small")]
-        let positions = stops.iter().filter_map(|stop| Some(diagram.axis.as_ref()?.x_of_stop(stop) as i32)).collect();
-        Ok(Picture { svg, positions, runs_down: diagram.axis.is_some_and(|axis| axis.runs_down) })
+        let positions = stops.iter().map(|stop| axis.x_of_stop(stop) as i32).collect();
+        Self { svg, runs_down: axis.runs_down, positions }
+    }
+
+    /// Returns the index of the step that is nearest to a point.
+    pub fn step_at(&self, x: f64, y: f64) -> Option<usize> {
+        let along_axis = if self.runs_down { y } else { x };
+        let distance = |step: &usize| (f64::from(self.positions[*step]) - along_axis).abs();
+        (0..self.positions.len()).min_by(|one, other| distance(one).total_cmp(&distance(other)))
     }
 }

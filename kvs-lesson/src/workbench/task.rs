@@ -1,4 +1,8 @@
 //! The messages between the workbench and its workers.
+//!
+//! The main thread sends a [`WorkerTask`], and the worker answers with one or more [`TaskReply`]s: any progress reports
+//! first, and the result last. Every task carries the code that it is about, so a new worker needs no earlier task to
+//! execute it.
 
 use kvs_interpreter::{Completion, Error, LatticeListing, Listing};
 use kvs_sim::moves::Move;
@@ -6,94 +10,95 @@ use kvs_sim::schedule::Schedule;
 use kvs_sim::search::Driver;
 use serde::{Deserialize, Serialize};
 
-use super::lattice::{self, Help, LatticeVerdict, LatticeView, Model};
-use super::{Bench, Chapter, DebuggedRun, Draft, LabTest, Picture, Tester, TracedRun, live};
+use super::lattice::{Help, LatticeModel, LatticeMove, LatticeVerdict, LatticeView};
+use super::{Bench, Chapter, DebuggedRun, Draft, LabTest, Picture, TaskError, Tester, TracedRun, live};
 use crate::library::Library;
 use crate::scene::Scene;
 
-/// A reader's code.
+/// A reader's code, with the context that a worker needs to run it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Submission {
-    /// The schedule of the scene that has the hole. None for a whole file.
+    /// The schedule of the scene that has the hole. `None` for a standalone file.
     pub scene: Option<String>,
     /// The other rules of the file.
     pub chapter: Chapter,
-    /// The file.
+    /// The full text in the editor.
     pub draft: Draft,
 }
 
 impl Submission {
-    pub(super) fn scene(&self, library: &Library) -> Result<Scene, String> {
-        let schedule = Schedule::parse(self.scene.as_deref().ok_or("this file has no scene")?, library.catalog())
-            .map_err(|error| error.to_string())?;
-        Scene::new(&schedule, library).map_err(|error| error.to_string())
+    /// Parses and simulates the scene that has the hole.
+    pub(super) fn load_scene(&self, library: &Library) -> Result<Scene, TaskError> {
+        let text = self.scene.as_deref().ok_or(TaskError::NoScene)?;
+        let schedule = Schedule::parse(text, library.catalog())?;
+        Ok(Scene::new(&schedule, library)?)
     }
 }
 
-/// Work on a reader's text. None of it may run on the main thread.
+/// Work on a reader's text. `None` of it may run on the main thread.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum WorkerTask {
-    /// Look for an error in a text.
+    /// Find the first error in a text, without testing it.
     Check {
-        /// The name of the store. None for a whole file.
+        /// The name of the store. `None` for a standalone file.
         store: Option<String>,
-        /// The file.
+        /// The full text in the editor.
         text: String,
     },
-    /// List the words that can follow.
+    /// List the completions for the word at the cursor.
     Complete {
-        /// The name of the store. None for a whole file, and for a value that merges.
+        /// The name of the store. `None` for a standalone file and for a lattice.
         store: Option<String>,
         /// The file up to the word.
         before: String,
         /// The rest of the file.
         after: String,
     },
-    /// Give the first verdict.
+    /// Test the server code in a hole against the book's answer. A longer random search may follow as a separate job.
     Test {
-        /// The code.
+        /// The reader's code.
         code: Submission,
         /// The moves with which the reader has won the puzzle, if any.
         attack: Vec<Move>,
         /// The schedules of the book's scenes. Those of other stores are skipped.
         scenes: Vec<String>,
     },
-    /// Begin the search of a whole file, or a test of its lab.
+    /// Begin to test a standalone file, with a lab's test or else with the default search.
     Begin(Submission, Option<LabTest>),
-    /// Go on with the cluster that runs a whole file.
+    /// Advance the interactive cluster, and draw its next frame.
     Play(live::FrameRequest),
-    /// Draw a run.
+    /// Draw a run for the debugger.
     Draw {
         /// The code that the servers run.
         code: Submission,
-        /// The run.
+        /// The run from the test's verdict.
         run: Box<DebuggedRun>,
         /// The index of the step at the cursor.
         step: usize,
-        /// The width and the height of the room, in pixels.
+        /// The available width and height, in pixels.
         size: (u32, u32),
     },
-    /// Give the verdict on a value that merges, in its scene.
+    /// Test a lattice against the checks of its scene.
     Judge(Submission),
-    /// Show a run of such a value.
+    /// Draw the replicas of a lattice after some moves.
     View {
-        /// The code.
+        /// The reader's code.
         code: Submission,
-        /// The run.
-        moves: Vec<lattice::LatticeMove>,
-        /// The number of moves to show.
+        /// All moves of the run.
+        moves: Vec<LatticeMove>,
+        /// How many of the moves have been made at the moment to draw.
         shown: usize,
-        /// The width and the height of the room, in pixels.
+        /// The available width and height, in pixels.
         size: (u32, u32),
     },
-    /// Go on with the puzzle of such a value, after these moves.
-    Solve(Submission, Vec<lattice::LatticeMove>, Help),
+    /// Find a hint or a solution for a lattice's puzzle, given the reader's moves so far.
+    Solve(Submission, Vec<LatticeMove>, Help),
 }
 
-/// The parts of a test, in their order.
+/// The phases of a test, in the order in which they run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum TestPhase {
-    /// The reader's own attack.
+    /// The moves with which the reader has won the scene's puzzle.
     Attack,
     /// The runs of the book's scenes, or the script of a lab's test.
     Scenes,
@@ -106,93 +111,124 @@ pub enum TestPhase {
 pub enum TestVerdict {
     /// The code can't run.
     Error(Error),
-    /// This run fails.
+    /// The code panics or violates a property in this run.
     Fails(Box<TracedRun>),
-    /// In the last step of this run, the code acts unlike the book's. That is no failure.
+    /// In the last step of this run, the code acts differently from the book's answer. It may still be correct.
     Differs(Box<TracedRun>),
     /// No run has failed, and the code has acted like the book's in this many steps.
     ActsAlike(u32),
-    /// The code is a value that merges, and has met the checks of its scene.
+    /// The code is a lattice, and these are the results of its scene's checks.
     Judged(LatticeVerdict),
 }
 
 /// A worker's reply to a [`WorkerTask`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TaskReply {
-    /// A text, and its first error.
+    /// The text that was checked, and its first error.
     Checked(String, Option<Error>),
-    /// The text up to a word, and the words that can follow.
+    /// The text before the word at the cursor, and the completions for that word.
     Completed(String, Vec<Completion>),
-    /// A stage of a test has passed, with this many runs.
+    /// A phase of the test has passed, with this many runs.
     Passed(TestPhase, u32),
-    /// The checks that a value has passed. The verdict that follows is a run which fails the next one.
+    /// The checks that a lattice has passed. It is followed by a verdict with a run that fails the next check.
     Judged(LatticeVerdict),
-    /// The verdict, with a run that is yet to be made smaller.
+    /// A preliminary verdict, to show while the worker shrinks its run.
     Preview(TestVerdict),
-    /// The verdict.
+    /// The final verdict of the task.
     Tested(TestVerdict),
-    /// The search of a whole file can begin with this state. It has at most so many runs.
+    /// The initial state of a standalone file's search, and its maximum number of runs.
     Begun(Box<Driver>, u32),
-    /// The next picture of a cluster.
+    /// The next frame of the interactive cluster.
     Played(Box<live::LiveFrame>),
     /// The picture of a run.
     Drawn(Picture),
-    /// The text of a value that merges, and a moment of its run.
+    /// The source text of a lattice, and either the view of its replicas or the error in the text.
     Viewed(String, Result<Box<LatticeView>, Error>),
-    /// The run after some help. None if no short one wins the puzzle.
-    Solved(Option<Vec<lattice::LatticeMove>>),
+    /// The moves that include the hint or the solution. `None` if no short run wins the puzzle.
+    Solved(Option<Vec<LatticeMove>>),
 }
 
 impl WorkerTask {
-    /// Executes the task. The error says why its scene or its store makes no sense.
-    pub fn execute(self, library: &Library, reply: &mut dyn FnMut(TaskReply)) -> Result<(), String> {
-        let last = match self {
+    /// Executes the task, and calls `reply` with its progress and its result.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the task's scene or store is invalid. An error in the reader's code is a normal result, except for
+    /// [`Draw`](Self::Draw) and [`Play`](Self::Play), which expect code that has already been checked.
+    pub fn execute(self, library: &Library, reply: &mut dyn FnMut(TaskReply)) -> Result<(), TaskError> {
+        let result = match self {
             Self::Check { store, text } => {
-                let error = match store {
-                    Some(store) => listing_of(&store, library)?.check(&text).err(),
-                    None => Tester::of(&Bench::of_file(&text).submission(), library)?.err(),
-                };
+                let error = first_error(store.as_deref(), &text, library)?;
                 TaskReply::Checked(text, error)
             }
             Self::Complete { store, before, after } => {
-                let text = [&*before, &after].concat();
-                let words = match store {
-                    Some(store) => listing_of(&store, library)?.complete(&text, before.len()),
-                    None if LatticeListing::is_lattice(&text) => LatticeListing::complete(&text, before.len()),
-                    None => kvs_interpreter::complete(&text, before.len()),
-                };
-                TaskReply::Completed(before, words)
+                let text = format!("{before}{after}");
+                let completions = complete(store.as_deref(), &text, before.len(), library)?;
+                TaskReply::Completed(before, completions)
             }
-            Self::Test { code, attack, scenes } => TaskReply::Tested(match Tester::of(&code, library)? {
-                Ok(tester) => tester.test(&attack, &scenes, reply)?,
-                Err(error) => TestVerdict::Error(error),
-            }),
-            Self::Draw { code, run, step, size } => {
-                TaskReply::Drawn(run.draw(&*Tester::of_valid(&code, library)?, library.catalog(), step, size)?)
-            }
-            Self::Begin(code, test) => match Tester::of(&code, library)? {
-                Ok(tester) => tester.begin(test.as_ref())?,
-                Err(error) => TaskReply::Tested(TestVerdict::Error(error)),
+            Self::Test { code, attack, scenes } => match Tester::load(&code, library) {
+                Ok(tester) => TaskReply::Tested(tester.test_hole(&attack, &scenes, reply)?),
+                Err(error) => TaskReply::Tested(TestVerdict::Error(code_error(error)?)),
             },
-            Self::Play(order) => TaskReply::Played(order.execute(library)?.into()),
-            Self::Judge(code) => TaskReply::Tested(match Model::of(&code, library)? {
-                Ok(mut model) => model.judge(library, reply),
-                Err(error) => TestVerdict::Error(error),
-            }),
+            Self::Begin(code, test) => match Tester::load(&code, library) {
+                Ok(tester) => tester.begin_file_test(test.as_ref())?,
+                Err(error) => TaskReply::Tested(TestVerdict::Error(code_error(error)?)),
+            },
+            Self::Play(request) => TaskReply::Played(Box::new(request.execute(library)?)),
+            Self::Draw { code, run, step, size } => {
+                let tester = Tester::load(&code, library)?;
+                TaskReply::Drawn(run.draw(&tester, library.catalog(), step, size)?)
+            }
+            Self::Judge(code) => match LatticeModel::load(&code, library) {
+                Ok(mut model) => TaskReply::Tested(model.judge(library, reply)),
+                Err(error) => TaskReply::Tested(TestVerdict::Error(code_error(error)?)),
+            },
             Self::View { code, moves, shown, size } => {
-                let view = Model::of(&code, library)?.and_then(|mut model| model.view(&moves, shown, size));
-                TaskReply::Viewed(code.draft.text(), view.map(Box::new))
+                let view = match LatticeModel::load(&code, library) {
+                    Ok(mut model) => model.view(&moves, shown, size).map(Box::new),
+                    Err(error) => Err(code_error(error)?),
+                };
+                TaskReply::Viewed(code.draft.text(), view)
             }
-            Self::Solve(code, moves, help) => {
-                TaskReply::Solved(Model::of(&code, library)?.ok().and_then(|mut model| model.solve(&moves, help)))
-            }
+            Self::Solve(code, moves, help) => match LatticeModel::load(&code, library) {
+                Ok(mut model) => TaskReply::Solved(model.solve(&moves, help)),
+                Err(TaskError::Code(_)) => TaskReply::Solved(None),
+                Err(error) => return Err(error),
+            },
         };
-        reply(last);
+        reply(result);
         Ok(())
     }
 }
 
-fn listing_of(store: &str, library: &Library) -> Result<&'static Listing, String> {
+/// Extracts an error in the reader's code, which belongs in the reply. Passes on any other error, which fails the task.
+fn code_error(error: TaskError) -> Result<Error, TaskError> {
+    match error {
+        TaskError::Code(error) => Ok(error),
+        other => Err(other),
+    }
+}
+
+fn first_error(store: Option<&str>, text: &str, library: &Library) -> Result<Option<Error>, TaskError> {
+    if let Some(store) = store {
+        return Ok(find_listing(store, library)?.check(text).err());
+    }
+    match Tester::load(&Bench::of_file(text).submission(), library) {
+        Ok(_) => Ok(None),
+        Err(error) => code_error(error).map(Some),
+    }
+}
+
+/// Returns the completions at the byte `offset` of `text`.
+fn complete(store: Option<&str>, text: &str, offset: usize, library: &Library) -> Result<Vec<Completion>, TaskError> {
+    Ok(match store {
+        Some(store) => find_listing(store, library)?.complete(text, offset),
+        None if LatticeListing::is_lattice(text) => LatticeListing::complete(text, offset),
+        None => kvs_interpreter::complete(text, offset),
+    })
+}
+
+fn find_listing(store: &str, library: &Library) -> Result<&'static Listing, TaskError> {
     let listing = library.catalog().find(store).and_then(|store| kvs_interpreter::listing(&store.config()));
-    listing.ok_or_else(|| format!("the file of the store {store} can't be edited"))
+    listing.ok_or_else(|| TaskError::StoreNotEditable(store.into()))
 }

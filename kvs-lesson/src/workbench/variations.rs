@@ -1,8 +1,11 @@
-//! Tests a reader's code on random [variations](variation) of the book's puzzles.
+//! Tests a reader's code on random variations of the book's puzzles.
 //!
-//! A difference from the book's answer shows in a single step, so it is easy to find. A failure needs some more steps
-//! after that one, so it is sought near the run with the difference.
+//! A [`variation`] plays the first moves of a base run, such as a puzzle's solution, and continues at random. The
+//! search has two phases. The first looks for a step in which the reader's code acts differently from the book's
+//! answer, which is easy to find. The second tries to turn that difference into a real failure. That takes further
+//! steps after the difference, so half of its variations are based on the run from the first phase.
 
+use std::iter;
 use std::rc::Rc;
 
 use kvs_interpreter::{Program, has_differed};
@@ -11,27 +14,28 @@ use kvs_process::process::NodeId;
 use kvs_process::random::{Purpose, Stream};
 use kvs_process::store::{ClusterConfig, Fault};
 use kvs_sim::ManualNetwork;
-use kvs_sim::explore::first_violation;
 use kvs_sim::moves::{Play, variation};
 
+use super::budget::WorkBudget;
 use super::exercise::with_all_rules;
-use super::replay::Case;
-use super::tester::{Known, Programs, budget, is_about_code};
+use super::failure::{FailingRun, is_from_interpreter};
+use super::scene_run::{SceneRun, scene_requests};
+use super::tester::ServerPrograms;
 use crate::scene::Scene;
 
-/// The [work](Program::take_work) for finding a difference, and then for finding a failure. Each takes about a second.
-const DIFFERENCE_WORK: u32 = 11_000_000;
-const FAILURE_WORK: u32 = 11_000_000;
-/// The number of clients in a variation. None gives up while time stands still.
-const CLIENTS: u32 = 5;
+/// The budget of each phase, in operations of the interpreter. It lasts about a second.
+const PHASE_WORK: u32 = 11_000_000;
+/// The seeds of the two phases. They are fixed, so that the same code always gets the same verdict.
+const DIFFERENCE_SEED: u64 = 1;
+const FAILURE_SEED: u64 = 2;
+/// The minimum number of clients. Requests never time out in a puzzle, so each unanswered request ties up a client.
+const CLIENTS_MIN: u32 = 5;
 
-/// The requests of a scene's people.
-type Story = Vec<(NodeId, KVSOperation)>;
-
+/// A search through the variations of some scenes' puzzles.
 pub(super) struct Variations<'a> {
-    /// The reader's scene is the first.
+    /// The scenes to vary, starting with the one that the reader is working on.
     scenes: &'a [Rc<Scene>],
-    /// The other numbers of servers to try.
+    /// Additional cluster sizes to try.
     sizes: &'a [u32],
 }
 
@@ -40,81 +44,115 @@ impl<'a> Variations<'a> {
         Self { scenes, sizes }
     }
 
-    /// Looks for a step in which a program differs from its reference. Other violations don't count here.
-    pub(super) fn find_difference(&self, strict: &Program) -> Option<Case> {
-        let attacks = self.attacks(strict);
-        let mut random = Stream::new(1, Purpose::Workload);
-        let mut has_time = budget(strict, DIFFERENCE_WORK);
-        // The reader's scene gets every third turn.
-        let turns = attacks.chunks(2).flat_map(|two| attacks[..1].iter().chain(two));
-        turns.cycle().take_while(|_| has_time()).find_map(|(attack, story)| {
-            let play = variation(attack, story, &mut random);
-            let world = play.runner().world();
-            // A server remembers that it has differed, so most runs need no replay with checks.
-            if !world.node_ids().filter_map(|node| world.node(node).as_server()).any(has_differed) {
-                return None;
+    /// Looks for a step in which the reader's code differs from the book's answer. `strict` is a program that fails at
+    /// such a step. Violations of the store's own checks are ignored.
+    pub(super) fn find_difference(&self, strict: &Program) -> Option<FailingRun> {
+        let bases = self.base_runs(strict);
+        let mut random = Stream::new(DIFFERENCE_SEED, Purpose::Workload);
+        let mut budget = WorkBudget::new(strict, PHASE_WORK);
+
+        // The first base run, which comes from the reader's scene, gets every third turn.
+        let first = bases.first()?;
+        let turns = bases.chunks(2).flat_map(|pair| iter::once(first).chain(pair));
+        for base in turns.cycle() {
+            if !budget.has_remaining() {
+                break;
             }
-            let found = first_violation(play.runner().recording(), play.runner().now(), true).filter(is_about_code)?;
-            Some(Case { found, play: Some(play) })
-        })
+            let play = base.vary(&mut random);
+            // Servers remember whether they have differed, which saves replaying most runs with checks.
+            let world = play.runner().world();
+            let any_differed = world.node_ids().filter_map(|node| world.node(node).as_server()).any(has_differed);
+            if any_differed
+                && let Some(run) = FailingRun::check(play)
+                && is_from_interpreter(&run.counterexample)
+            {
+                return Some(run);
+            }
+        }
+        None
     }
 
-    /// Looks for a run that fails with the reader's code, and not with the book's.
-    pub(super) fn find_failure(&self, difference: &Case, programs: &Programs) -> Option<Case> {
-        let Programs { own, reference, .. } = programs;
+    /// Looks for a run that fails with the reader's code, but not with the book's answer.
+    pub(super) fn find_failure(&self, difference: &FailingRun, programs: &ServerPrograms) -> Option<FailingRun> {
+        let ServerPrograms { reader, reference, .. } = programs;
         let differing = difference.play.as_ref()?;
         let config = differing.runner().config();
-        // While time stands still, a lease never ends.
+        // Time stands still in a puzzle, so a lease would never expire. Skip stores that rely on their clocks.
         if config.claims().iter().any(|claim| claim.ended_by.contains(&Fault::Drift)) {
             return None;
         }
-        let config = own.install(&ClusterConfig { clients: config.clients.max(CLIENTS), ..config.clone() });
-        let seed = differing.runner().recording().seed;
-        let near = Play::new(&config, seed, differing.network().clone()).after(differing.moves());
-        let near = (near, story_in(&config, self.scenes.first()?));
 
-        let attacks = self.attacks(own);
-        let unlucky = self.scenes.iter().filter_map(|scene| {
-            let puzzle = scene.puzzle.as_ref()?;
-            let config = own.install(&with_all_rules(scene.config()));
-            let start = Play::new(&config, Stream::UNLUCKY_SEED, puzzle.front.network.clone());
-            Some(start.after(&puzzle.set_up).after(&puzzle.solution))
-        });
-        let mut random = Stream::new(2, Purpose::Workload);
-        let turns = attacks.iter().flat_map(|attack| [&near, attack]);
-        let varied = turns.cycle().map(|(attack, story)| variation(attack, story, &mut random));
-        let mut has_time = budget(own, FAILURE_WORK);
-        unlucky.chain(varied).take_while(|_| has_time()).find_map(|play| {
-            let found = first_violation(play.runner().recording(), play.runner().now(), true)?;
-            // A variation fires timers at any moment. If the store relies on them, that would refute any code.
-            Some(Case { found, play: Some(play) }).filter(|case| reference.iter().all(|right| !case.fails_with(right)))
-        })
+        let config = reader.install(&with_spare_clients(config.clone()));
+        let seed = differing.runner().recording().seed;
+        let near_difference = BaseRun {
+            play: Play::new(&config, seed, differing.network().clone()).after(differing.moves()),
+            requests: scene_requests(self.scenes.first()?, &config),
+        };
+        let bases = self.base_runs(reader);
+        let mut random = Stream::new(FAILURE_SEED, Purpose::Workload);
+        let unlucky = self.scenes.iter().filter_map(|scene| unlucky_solution(scene, reader));
+        let varied = bases.iter().flat_map(|base| [&near_difference, base]).cycle().map(|base| base.vary(&mut random));
+
+        let mut budget = WorkBudget::new(reader, PHASE_WORK);
+        for play in unlucky.chain(varied) {
+            if !budget.has_remaining() {
+                break;
+            }
+            let Some(run) = FailingRun::check(play) else { continue };
+            // A variation fires timers at any moment, which breaks even correct code if the store relies on timing.
+            let breaks_reference = reference.as_ref().is_some_and(|reference| run.fails_with(reference));
+            if !breaks_reference {
+                return Some(run);
+            }
+        }
+        None
     }
 
-    /// Returns the solution of each puzzle, and a run without moves for each number of servers.
-    fn attacks(&self, program: &Program) -> Vec<(Play, Story)> {
-        let store_of = |scene: &Scene| {
-            let clients = scene.config().clients.max(CLIENTS);
-            program.install(&ClusterConfig { clients, ..with_all_rules(scene.config()) })
-        };
-        let mut attacks = Vec::new();
+    /// Returns the solution of each puzzle, and an empty run for each cluster size.
+    fn base_runs(&self, program: &Program) -> Vec<BaseRun> {
+        let config_for = |scene: &Scene| program.install(&with_spare_clients(with_all_rules(scene.config())));
+        let mut bases = Vec::new();
         for scene in self.scenes {
-            let solution = Known { scene, moves: None }.play(&store_of(scene));
-            attacks.extend(solution.map(|play| (play, scene.requests.clone())));
+            let solution = SceneRun { scene, moves: None };
+            if let Some(play) = solution.play(&config_for(scene)) {
+                bases.push(BaseRun { play, requests: scene.requests.clone() });
+            }
         }
-        let Some(own) = self.scenes.first().filter(|own| own.puzzle.is_some()) else { return attacks };
-        // A puzzle may let some messages arrive by themselves, so its own size needs such a run, too.
-        let others = self.sizes.iter().filter_map(|servers| store_of(own).with_servers(*servers));
-        let sizes = others.chain([store_of(own)]);
-        let starts = sizes.map(|config| (Play::new(&config, 1, ManualNetwork::default()), story_in(&config, own)));
-        // They come early, because the budget may not last for all.
-        attacks.splice(1..1, starts);
-        attacks
+
+        let Some(own_scene) = self.scenes.first().filter(|scene| scene.puzzle.is_some()) else { return bases };
+        let resized = self.sizes.iter().filter_map(|servers| config_for(own_scene).with_servers(*servers));
+        // The scene's own size needs an empty run, too, because its puzzle may deliver some messages automatically.
+        let empty_runs = resized.chain([config_for(own_scene)]).map(|config| BaseRun {
+            play: Play::new(&config, 1, ManualNetwork::default()),
+            requests: scene_requests(own_scene, &config),
+        });
+        // Put the empty runs near the front, because the budget may run out before the end of the list.
+        bases.splice(1..1, empty_runs);
+        bases
     }
 }
 
-/// Returns the requests of a scene's people, who are numbered after the servers of this store.
-pub(super) fn story_in(config: &ClusterConfig, scene: &Scene) -> Story {
-    let renumbered = |client: NodeId| NodeId(client.0 - scene.config().servers + config.servers);
-    scene.requests.iter().map(|(client, op)| (renumbered(*client), op.clone())).collect()
+/// A run from which variations branch off.
+struct BaseRun {
+    play: Play,
+    /// The requests that clients can send in the random part of a variation.
+    requests: Vec<(NodeId, KVSOperation)>,
+}
+
+impl BaseRun {
+    fn vary(&self, random: &mut Stream) -> Play {
+        variation(&self.play, &self.requests, random)
+    }
+}
+
+/// Plays a puzzle's solution with all servers drawing the same random numbers, which catches code that relies on luck.
+fn unlucky_solution(scene: &Scene, program: &Program) -> Option<Play> {
+    let puzzle = scene.puzzle.as_ref()?;
+    let config = program.install(&with_all_rules(scene.config()));
+    let start = Play::new(&config, Stream::UNLUCKY_SEED, puzzle.front.network.clone());
+    Some(start.after(&puzzle.set_up).after(&puzzle.solution))
+}
+
+fn with_spare_clients(config: ClusterConfig) -> ClusterConfig {
+    ClusterConfig { clients: config.clients.max(CLIENTS_MIN), ..config }
 }

@@ -1,47 +1,63 @@
-//! Tests a cluster against one check, and says what is wrong.
+//! Tests the replicas of a lattice against one of a scene's checks, and explains any violation to the reader.
 //!
-//! The laws are tested only on states that replicas have at the same moment. States of different runs need not merge:
-//! one ID may stand for different writes in them.
+//! The algebraic laws are only tested on states that replicas hold at the same moment. Even a correct lattice may be
+//! unable to merge states from different runs, because the same ID can stand for a different write in each.
 
 use kvs_interpreter::{Error, LatticeOp};
 use kvs_process::model::{BrokenLaw, Law};
 use kvs_sim::schedule::LatticeCheck;
 
-use super::cluster::{Cluster, Model};
-use super::table::State;
-use crate::lattice_store::latest;
+use super::cluster::{LatticeCluster, Retraction};
+use super::model::LatticeModel;
+use super::table::StateId;
 
-/// An equation has its values in place if none has more characters. Otherwise it has letters.
-const INLINE_MAX: usize = 12;
+/// Operands up to this length are written directly into an equation. If any is longer, the equation uses letters.
+const INLINE_CHARS_MAX: usize = 12;
+
+/// The algebraic laws that `merge` must obey.
+pub(super) const MERGE_LAWS: [LatticeCheck; 3] =
+    [LatticeCheck::Commutative, LatticeCheck::Idempotent, LatticeCheck::Associative];
 
 /// The way in which a cluster fails a check.
-pub(super) enum Violation {
-    Law(BrokenLaw<State>),
+pub(super) enum LatticeViolation {
+    /// The replicas' states break an algebraic law.
+    Law(BrokenLaw<StateId>),
     /// Two replicas differ, although the same updates have reached them.
     Divergence(usize, usize),
     /// A replica has taken back the answer of an earlier state.
-    Retraction(usize, State),
-    /// A method of the value has this to say about a replica.
-    Complaint(usize, String),
+    Retraction(Retraction),
+    /// One of the lattice's own check methods rejects a replica's state.
+    Complaint { replica: usize, message: String },
 }
 
-impl Violation {
-    /// Whether it shows in the state of this replica.
+impl LatticeViolation {
+    /// Whether the figure should mark this replica as wrong.
     pub(super) fn concerns(&self, replica: usize) -> bool {
         match *self {
             Self::Law(_) => false,
             Self::Divergence(one, other) => replica == one || replica == other,
-            Self::Retraction(at, _) | Self::Complaint(at, _) => replica == at,
+            Self::Retraction(retraction) => replica == retraction.replica,
+            Self::Complaint { replica: at, .. } => replica == at,
         }
     }
 }
 
-impl Model {
-    pub(super) fn violation(&mut self, check: &LatticeCheck, cluster: &Cluster) -> Result<Option<Violation>, Error> {
-        let replicas = self.replicas().filter(|&replica| !cluster.heard[replica].is_empty());
+impl LatticeModel {
+    /// Whether the cluster violates the check, or the code panics while it is being checked.
+    pub(super) fn fails(&mut self, check: &LatticeCheck, cluster: &LatticeCluster) -> bool {
+        !matches!(self.violation(check, cluster), Ok(None))
+    }
+
+    /// Returns the first violation of a check among the replicas that have a value.
+    pub(super) fn violation(
+        &mut self,
+        check: &LatticeCheck,
+        cluster: &LatticeCluster,
+    ) -> Result<Option<LatticeViolation>, Error> {
+        let replicas = self.replicas().filter(|&replica| cluster.has_value(replica));
         for one in replicas.clone() {
             for other in replicas.clone() {
-                if let Some(violation) = self.violation_at(check, cluster, one, other)? {
+                if let Some(violation) = self.check_pair(check, cluster, one, other)? {
                     return Ok(Some(violation));
                 }
             }
@@ -49,95 +65,108 @@ impl Model {
         Ok(None)
     }
 
-    fn violation_at(
+    /// Applies a check to an ordered pair of replicas. Checks of a single state only run when both are the same
+    /// replica.
+    fn check_pair(
         &mut self,
         check: &LatticeCheck,
-        cluster: &Cluster,
+        cluster: &LatticeCluster,
         one: usize,
         other: usize,
-    ) -> Result<Option<Violation>, Error> {
-        let Cluster { states, heard, retraction, .. } = cluster;
-        let (a, b) = (states[one], states[other]);
+    ) -> Result<Option<LatticeViolation>, Error> {
+        let LatticeCluster { states, heard, retraction, .. } = cluster;
+        let a = states[one];
+        let b = states[other];
+        let other_is_ahead = || heard[other].includes(heard[one]) && heard[other] != heard[one];
+
         Ok(match check {
-            LatticeCheck::Commutative if one < other => self.broken(Law::Commutativity, [a, b, b])?,
-            LatticeCheck::Idempotent if one == other => self.broken(Law::Idempotence, [a, a, a])?,
-            LatticeCheck::Associative => self.regrouping(a, b, cluster)?,
-            LatticeCheck::Inflationary if heard[other].includes(heard[one]) && heard[other] != heard[one] => {
-                self.broken(Law::Inflation, [a, b, b])?
+            LatticeCheck::Commutative if one < other => self.check_law(Law::Commutativity, [a, b, b])?,
+            LatticeCheck::Idempotent if one == other => self.check_law(Law::Idempotence, [a, a, a])?,
+            LatticeCheck::Associative => self.check_associativity(a, b, cluster)?,
+            LatticeCheck::Inflationary if other_is_ahead() => self.check_law(Law::Inflation, [a, b, b])?,
+            LatticeCheck::Convergent if heard[one] == heard[other] && a != b => {
+                Some(LatticeViolation::Divergence(one, other))
             }
-            LatticeCheck::Convergent if heard[one] == heard[other] && a != b => Some(Violation::Divergence(one, other)),
-            LatticeCheck::Monotonic => retraction.map(|(replica, before)| Violation::Retraction(replica, before)),
+            LatticeCheck::Monotonic => retraction.map(LatticeViolation::Retraction),
             LatticeCheck::Method { name, .. } if one == other => {
-                self.complaint(name, cluster, one)?.map(|words| Violation::Complaint(one, words))
+                self.complaint(name, cluster, one)?.map(|message| LatticeViolation::Complaint { replica: one, message })
             }
             _ => None,
         })
     }
 
-    fn broken(&mut self, law: Law, operands: [State; 3]) -> Result<Option<Violation>, Error> {
-        let broken = law.check(operands.each_ref(), &mut |a, b| self.lattice.apply(LatticeOp::Merge(*a, *b)))?;
-        Ok(broken.map(Violation::Law))
+    /// Tests a law on some states. For a law with fewer than three operands, repeat the last one.
+    fn check_law(&mut self, law: Law, operands: [StateId; 3]) -> Result<Option<LatticeViolation>, Error> {
+        let broken = law.check(operands.each_ref(), &mut |a, b| self.table.apply(LatticeOp::Merge(*a, *b)))?;
+        Ok(broken.map(LatticeViolation::Law))
     }
 
-    /// Looks for a third state with which the parentheses matter.
-    fn regrouping(&mut self, a: State, b: State, cluster: &Cluster) -> Result<Option<Violation>, Error> {
-        for replica in self.replicas().filter(|&replica| !cluster.heard[replica].is_empty()) {
-            if let Some(violation) = self.broken(Law::Associativity, [a, b, cluster.states[replica]])? {
+    /// Tests associativity on `a`, `b`, and each replica's state as the third operand.
+    fn check_associativity(
+        &mut self,
+        a: StateId,
+        b: StateId,
+        cluster: &LatticeCluster,
+    ) -> Result<Option<LatticeViolation>, Error> {
+        for replica in self.replicas().filter(|&replica| cluster.has_value(replica)) {
+            if let Some(violation) = self.check_law(Law::Associativity, [a, b, cluster.states[replica]])? {
                 return Ok(Some(violation));
             }
         }
         Ok(None)
     }
 
-    fn complaint(&mut self, method: &str, cluster: &Cluster, replica: usize) -> Result<Option<String>, Error> {
-        let events = cluster.history.iter().filter(|(after, _)| cluster.heard[replica].includes(*after));
-        let all = events.clone().map(|(_, update)| *update).collect();
-        let question = (cluster.states[replica], all, latest(events), method.into());
-        if let Some(known) = self.complaints.get(&question) {
-            return Ok(known.clone());
-        }
-        let complaint = self.lattice.complaint(method, question.0, &question.1, &question.2)?;
-        self.complaints.insert(question, complaint.clone());
-        Ok(complaint)
-    }
-
-    /// Returns a violation in a sentence or two.
-    pub(super) fn explain(&mut self, violation: &Violation, cluster: &Cluster) -> Result<String, Error> {
+    /// Describes a violation in a sentence or two of Markdown.
+    pub(super) fn explain(&mut self, violation: &LatticeViolation, cluster: &LatticeCluster) -> Result<String, Error> {
         Ok(match *violation {
-            Violation::Law(BrokenLaw { law, ref operands, ref results }) => {
-                let (verdict, equation) = words_of(law);
-                format!("**{verdict}:** {}.", self.filled(equation, operands, results))
+            LatticeViolation::Law(BrokenLaw { law, ref operands, ref results }) => {
+                let (verdict, equation) = law_wording(law);
+                format!("**{verdict}:** {}.", self.fill_equation(equation, operands, results))
             }
-            Violation::Divergence(one, other) => {
-                let (one, other) = (&self.places[one].0, &self.places[other].0);
+            LatticeViolation::Divergence(one, other) => {
+                let one = &self.sites[one].server;
+                let other = &self.sites[other].server;
                 format!("The same updates have reached {one} and {other}, **and they differ.**")
             }
-            Violation::Retraction(replica, before) => {
-                let now = cluster.states[replica];
-                let old = self.answer(before)?.unwrap_or_default();
-                let new = self.answer(now)?.map_or_else(|| "retracts its answer".into(), |new| format!("says “{new}”"));
-                let (before, now) = (self.lattice.label(before)?, self.lattice.label(now)?);
-                format!(
-                    "When its value was *{before}*, {} said “{old}”. Now that its value is *{now}*, **it {new}.**",
-                    self.places[replica].0
-                )
+            LatticeViolation::Retraction(retraction) => self.explain_retraction(retraction, cluster)?,
+            LatticeViolation::Complaint { replica, ref message } => {
+                format!("**{} {message}.**", self.sites[replica].server)
             }
-            Violation::Complaint(replica, ref words) => format!("**{} {words}.**", self.places[replica].0),
         })
     }
 
-    fn filled(&self, equation: &str, operands: &[State], results: &[State]) -> String {
-        let contents = |state: &State| self.lattice.contents(*state, &self.names);
-        let is_inline = operands.iter().all(|state| contents(state).chars().count() <= INLINE_MAX);
-        let (mut equation, mut legend) = (equation.to_owned(), Vec::new());
+    fn explain_retraction(&mut self, retraction: Retraction, cluster: &LatticeCluster) -> Result<String, Error> {
+        let state = cluster.states[retraction.replica];
+        let answer = self.answer(retraction.before)?.unwrap_or_default();
+        let change = match self.answer(state)? {
+            Some(new_answer) => format!("says “{new_answer}”"),
+            None => "retracts its answer".into(),
+        };
+
+        let old = self.table.label(retraction.before)?;
+        let new = self.table.label(state)?;
+        let name = &self.sites[retraction.replica].server;
+        Ok(format!(
+            "When its value was *{old}*, {name} said “{answer}”. Now that its value is *{new}*, **it {change}.**"
+        ))
+    }
+
+    /// Substitutes states for the placeholders in an equation from [`law_wording`].
+    fn fill_equation(&self, equation: &str, operands: &[StateId], results: &[StateId]) -> String {
+        let contents = |state: &StateId| self.table.contents(*state, &self.names);
+        let is_inline = operands.iter().all(|state| contents(state).chars().count() <= INLINE_CHARS_MAX);
+
+        let mut equation = equation.to_owned();
+        let mut legend = Vec::new();
         for (letter, state) in ["a", "b", "c"].into_iter().zip(operands) {
             let value = contents(state);
             equation = equation.replace(&format!("{{{letter}}}"), if is_inline { &value } else { letter });
             legend.push(format!("{letter} = {value}"));
         }
-        for (place, state) in ["{x}", "{y}"].into_iter().zip(results) {
-            equation = equation.replace(place, &contents(state));
+        for (placeholder, state) in ["{x}", "{y}"].into_iter().zip(results) {
+            equation = equation.replace(placeholder, &contents(state));
         }
+
         if is_inline {
             equation
         } else {
@@ -146,9 +175,9 @@ impl Model {
     }
 }
 
-/// Returns the verdict on a broken law, and its equation. That has `a`, `b` and `c` for the operands, and `x` and `y`
-/// for the results, each in braces.
-fn words_of(law: Law) -> (&'static str, &'static str) {
+/// Returns the headline for a broken law, and the equation that shows it. In the equation, `{a}`, `{b}` and `{c}` are
+/// placeholders for the operands, and `{x}` and `{y}` for the results.
+fn law_wording(law: Law) -> (&'static str, &'static str) {
     match law {
         Law::Commutativity => ("The merge isn't commutative", "merge({a}, {b}) = {x}, but merge({b}, {a}) = {y}"),
         Law::Idempotence => ("The merge isn't idempotent", "merge({a}, {a}) = {x}"),

@@ -1,4 +1,7 @@
-//! Gives the verdict on a value in a scene: by its short runs, and then by the usual search on the real gossip.
+//! Gives the verdict on a lattice in a scene.
+//!
+//! The [exhaustive](super::exhaustive) test comes first, but only covers a few updates. A lattice that passes it then
+//! becomes the value type of a simulated gossip store, where it has to survive longer, random runs with network faults.
 
 use kvs_process::model::Law;
 use kvs_process::store::{ClusterConfig, Fault, StoreInfo};
@@ -6,107 +9,116 @@ use kvs_sim::explore::{CheckTarget, Counterexample, Style};
 use kvs_sim::schedule::LatticeCheck;
 use kvs_sim::search::Search;
 
-use super::super::{TaskReply, TestVerdict, Tester};
-use super::{LatticeVerdict, Model, exhaustive};
+use super::{LatticeFailure, LatticeModel, LatticeVerdict};
 use crate::lattice_store::{COMPLAINT, LatticeType, RETRACTION};
 use crate::library::Library;
+use crate::workbench::{TaskReply, TestVerdict, Tester};
 
-/// The [work](kvs_interpreter::Lattice::work) after which no further random run begins, and the most runs. Either
-/// takes about a second.
+/// The [work](kvs_interpreter::Lattice::work) that the random runs may do. It takes about a second.
 const RANDOM_WORK: usize = 3_000_000;
-const RANDOM_RUNS: u64 = 40;
+/// The maximum number of ordinary random runs. Simulating them takes about a second, even if the code is fast.
+const RANDOM_RUNS_MAX: u64 = 40;
 
-impl Model {
-    /// Returns the store in which the replicas of the scene keep this value.
-    pub(in super::super) fn store(&self) -> Result<ClusterConfig, kvs_interpreter::Error> {
-        let of_type = LatticeType::new(self.lattice.code.clone(), self.scene.checks.clone());
-        let mut config = of_type.store(StoreInfo::named("lattice"))?.with_plain_names().config();
+impl LatticeModel {
+    /// Returns a gossip store that holds this lattice, with one server and one client for each replica of the scene.
+    pub(crate) fn gossip_config(&self) -> Result<ClusterConfig, kvs_interpreter::Error> {
+        let lattice_type = LatticeType::new(self.table.code.clone(), self.scene.checks.clone());
+        let mut config = lattice_type.store(StoreInfo::named("lattice"))?.with_plain_names().config();
         config.servers = u32::try_from(self.replicas().len()).unwrap_or(u32::MAX);
         config.clients = config.servers;
         Ok(config)
     }
 
-    /// Gives the verdict. If a run on the real gossip fails, `reply` gets the judgment, and the verdict is that run.
-    pub(in super::super) fn judge(&mut self, library: &Library, reply: &mut dyn FnMut(TaskReply)) -> TestVerdict {
-        let mut judgment = self.judge_short_runs();
-        // Without the laws, gossip would never come to rest.
-        if judgment.counterexample.is_some() || judgment.breaks_other_law {
-            return TestVerdict::Judged(judgment);
+    /// Tests the lattice. If a random run fails, that run is returned, and `reply` is told which checks have passed.
+    pub(crate) fn judge(&mut self, library: &Library, reply: &mut dyn FnMut(TaskReply)) -> TestVerdict {
+        let mut verdict = self.judge_short_runs();
+        // Skip the random runs if any law is broken, because the replicas might then gossip forever.
+        if verdict.counterexample.is_some() || verdict.breaks_other_law {
+            return TestVerdict::Judged(verdict);
         }
-        let config = match self.store() {
+
+        let config = match self.gossip_config() {
             Ok(config) => config,
             Err(error) => return TestVerdict::Error(error),
         };
-        let Some(found) = self.search(&config, &mut judgment) else {
-            return TestVerdict::Judged(self.with_constant_answer(judgment, &config));
+        let Some(counterexample) = self.search_random_runs(&config, &mut verdict) else {
+            return TestVerdict::Judged(self.check_nontrivial(verdict, &config));
         };
-        match self.failed_check(&found) {
-            Some(index) => judgment.passed = index,
-            None if is_about_a_law(&found) => {
-                return TestVerdict::Judged(LatticeVerdict { breaks_other_law: true, ..judgment });
+
+        match self.failed_check(&counterexample) {
+            Some(index) => verdict.passed = index,
+            None if breaks_law(&counterexample) => {
+                return TestVerdict::Judged(LatticeVerdict { breaks_other_law: true, ..verdict });
             }
-            None => judgment.passed = 0,
+            None => verdict.passed = 0,
         }
-        reply(TaskReply::Judged(judgment));
-        Tester::of_store(config, library).explain(found, reply)
+        reply(TaskReply::Judged(verdict));
+        Tester::from_config(config, library).explain(counterexample, reply)
     }
 
-    /// Returns the first random run that fails, and counts those that pass.
-    fn search(&self, config: &ClusterConfig, judgment: &mut LatticeVerdict) -> Option<Counterexample> {
+    /// Returns the first random run that fails. Counts the runs that pass in `verdict`.
+    fn search_random_runs(&self, config: &ClusterConfig, verdict: &mut LatticeVerdict) -> Option<Counterexample> {
         let mut hunt = Search::new(config.clone(), CheckTarget::Claims, &["clients"]).hunt;
-        // The values of the book count by server, so no server may forget its count.
+        // The book's lattices keep a counter per server, and would break if a server lost its own count.
         hunt.faults = hunt.faults.without(&[Fault::Crash, Fault::Wipe]);
         hunt.checks_progress = false;
-        let budget = self.lattice.code.work() + RANDOM_WORK;
-        let seeds = (1..=RANDOM_RUNS).take_while(|_| self.lattice.code.work() < budget);
-        // The last run has hundreds of updates, for a count that overflows.
+
+        let budget = self.table.code.work() + RANDOM_WORK;
+        let seeds = (1..=RANDOM_RUNS_MAX).take_while(|_| self.table.code.work() < budget);
+        // The last run has hundreds of updates, to catch counters that overflow.
         let runs = seeds.map(|seed| (seed, None)).chain([(1, Some(Style::Long))]);
         for (seed, style) in runs {
             hunt.style = style;
-            if let Some(found) = hunt.run_seen_by(seed, &mut ()) {
-                return Some(found);
+            if let Some(counterexample) = hunt.run_seen_by(seed, &mut ()) {
+                return Some(counterexample);
             }
-            judgment.random_runs += 1;
+            verdict.random_runs += 1;
         }
         None
     }
 
     /// Returns the index of the scene's check that a run fails.
-    fn failed_check(&self, found: &Counterexample) -> Option<usize> {
-        let name = found.violation.name();
+    fn failed_check(&self, counterexample: &Counterexample) -> Option<usize> {
+        let name = counterexample.violation.name();
         self.scene.checks.iter().position(|check| match check {
             LatticeCheck::Commutative => name == Law::Commutativity.name(),
             LatticeCheck::Idempotent => name == Law::Idempotence.name(),
             LatticeCheck::Associative => name == Law::Associativity.name(),
             LatticeCheck::Inflationary => name == Law::Inflation.name(),
-            LatticeCheck::Convergent => found.violation.property.guarantee().is_some(),
+            LatticeCheck::Convergent => counterexample.violation.property.guarantee().is_some(),
             LatticeCheck::Nontrivial => false,
             LatticeCheck::Monotonic => name == RETRACTION,
             LatticeCheck::Method { .. } => name == COMPLAINT,
         })
     }
 
-    /// Fails a question to which all states give the same answer, if the scene demands otherwise.
-    fn with_constant_answer(&self, judgment: LatticeVerdict, config: &ClusterConfig) -> LatticeVerdict {
+    /// Applies the scene's [`Nontrivial`](LatticeCheck::Nontrivial) check, if it has one: some states must give an
+    /// answer, and some must not. Otherwise, a reader could avoid retractions by never answering.
+    fn check_nontrivial(&self, verdict: LatticeVerdict, config: &ClusterConfig) -> LatticeVerdict {
         let Some(passed) = self.scene.checks.iter().position(|check| *check == LatticeCheck::Nontrivial) else {
-            return judgment;
+            return verdict;
         };
+
+        // Count the states of both the short runs and the random runs.
         let has_seen = |has_answer: bool| {
             self.answers.values().any(|answer| answer.is_some() == has_answer)
-                || LatticeType::of_store(config).is_some_and(|of_type| of_type.has_seen_answer(has_answer))
+                || LatticeType::of_store(config).is_some_and(|lattice_type| lattice_type.has_seen_answer(has_answer))
         };
-        let headline = match (has_seen(true), has_seen(false)) {
-            (true, true) => return judgment,
-            (false, _) => "**No state that the search reached gets a yes.**",
-            (true, false) => "**Every state that the search reached gets a yes,** even the empty one.",
+        let headline = if !has_seen(true) {
+            "**No state that the search reached gets a yes.**"
+        } else if !has_seen(false) {
+            "**Every state that the search reached gets a yes,** even the empty one."
+        } else {
+            return verdict;
         };
-        let found = exhaustive::LatticeFailure { headline: headline.into(), moves: Vec::new(), panic: None };
-        LatticeVerdict { passed, counterexample: Some(found), ..judgment }
+        let failure = LatticeFailure { headline: headline.into(), moves: Vec::new(), panic: None };
+        LatticeVerdict { passed, counterexample: Some(failure), ..verdict }
     }
 }
 
-/// Whether a run breaks one of the laws that a scene can demand.
-fn is_about_a_law(found: &Counterexample) -> bool {
+/// Whether a run violates convergence or an algebraic law, as opposed to a panic, for example.
+fn breaks_law(counterexample: &Counterexample) -> bool {
     let laws = [Law::Commutativity, Law::Idempotence, Law::Associativity, Law::Inflation];
-    found.violation.property.guarantee().is_some() || laws.map(Law::name).contains(&found.violation.name())
+    counterexample.violation.property.guarantee().is_some()
+        || laws.map(Law::name).contains(&counterexample.violation.name())
 }

@@ -1,30 +1,35 @@
-//! The workbench for a value that merges.
+//! The workbench for a lattice: a replicated value with a `merge` function, also known as a state-based CRDT.
 //!
-//! Its figure shows a few replicas, whose moves are updates, and merges of one replica's state into another's. In a
-//! scene, the verdict first tries all short runs of such moves (`exhaustive`), because the figure can show those. Then
-//! the value runs on the real gossip, in the usual search (`gossip`). A whole file has only that search.
+//! The reader plays with two or three replicas in a figure. Each *move* either updates a replica, or merges one
+//! replica's state into another's. The main thread keeps the moves in a [`LatticeSession`]. A worker runs them on the
+//! reader's code (`model`), and sends back a [`LatticeView`].
+//!
+//! The test of a scene first tries all short sequences of moves (`exhaustive`), because the figure can show a failure
+//! among those. Then it runs the lattice in a simulated gossip store, with random requests and faults (`gossip`). A
+//! standalone file only gets random runs.
 
 mod checks;
 mod cluster;
+mod counterexample;
 mod exhaustive;
+mod figure;
 mod gossip;
+mod model;
+mod search;
 mod table;
 mod view;
 
 use kvs_interpreter::Error;
-use kvs_sim::schedule::LatticeCheck;
 use serde::{Deserialize, Serialize};
 
 pub use self::cluster::LatticeMove;
-pub(super) use self::cluster::Model;
-pub use self::exhaustive::{LatticeFailure, LatticeVerdict};
-pub use self::view::{LatticeView, ReplicaView};
+pub use self::counterexample::LatticeFailure;
+pub use self::exhaustive::LatticeVerdict;
+pub(super) use self::model::LatticeModel;
+pub use self::view::{LatticeView, ReplicaButton, ReplicaView};
 
-/// The most moves of a run.
+/// The maximum number of moves in a run.
 const MOVES_MAX: usize = 40;
-
-/// The demand that the figure of a whole file watches.
-const FILE_CHECKS: [LatticeCheck; 1] = [LatticeCheck::Convergent];
 
 /// How much of a puzzle the search solves for the reader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,30 +40,30 @@ pub enum Help {
     Solution,
 }
 
-/// The run in the figure. Its moves stay while the reader edits, so they are repeated with each new text.
+/// The run in the figure. Its moves are kept when the reader edits the code, and are replayed with the new code.
 #[derive(Default)]
 pub struct LatticeSession {
     moves: Vec<LatticeMove>,
     shown: usize,
-    is_readers: bool,
+    reader_moved_last: bool,
     view: Option<LatticeView>,
     is_stale: bool,
 }
 
 impl LatticeSession {
-    /// All moves, also those after the one that is shown.
+    /// All moves of the run, including any that the reader has stepped back over.
     pub fn moves(&self) -> &[LatticeMove] {
         &self.moves
     }
 
-    /// The number of moves that are shown.
+    /// How many of the moves have been made at the moment that the figure shows.
     pub fn shown(&self) -> usize {
         self.shown
     }
 
-    /// Whether the reader has made the last move, and not the search.
+    /// Whether the last move came from the reader, rather than from a hint or a test.
     pub fn is_readers(&self) -> bool {
-        self.is_readers
+        self.reader_moved_last
     }
 
     /// Whether the run has no room for another move.
@@ -71,36 +76,48 @@ impl LatticeSession {
         self.view.as_ref()
     }
 
-    /// Whether the view is that of an earlier text.
+    /// Whether the view was computed for an earlier version of the code.
     pub fn is_stale(&self) -> bool {
         self.is_stale
     }
 
-    /// Makes a move after those that are shown, and drops the later ones.
+    /// Makes a move at the moment that is shown, and discards any later moves. Does nothing if the run is full.
     pub fn make(&mut self, next: LatticeMove) {
         if !self.is_full() {
             self.moves.truncate(self.shown);
             self.moves.push(next);
-            (self.shown, self.is_readers) = (self.moves.len(), true);
+            self.shown = self.moves.len();
+            self.reader_moved_last = true;
         }
     }
 
-    /// Shows the end of another run.
+    /// Replaces the run, and goes to its end.
     pub fn replace(&mut self, moves: Vec<LatticeMove>) {
-        (self.shown, self.moves, self.is_readers) = (moves.len(), moves, false);
+        self.shown = moves.len();
+        self.moves = moves;
+        self.reader_moved_last = false;
     }
 
+    /// Goes to the moment after this many moves, or to the end of a shorter run.
     pub(super) fn show(&mut self, moves: usize) {
         self.shown = moves.min(self.moves.len());
     }
 
-    pub(super) fn expire(&mut self) {
+    pub(super) fn mark_stale(&mut self) {
         self.is_stale = true;
     }
 
-    /// Takes the view of the present text. Returns the error of that text, if any.
+    /// Stores a worker's view of the current code, and returns the code's error or panic, if any. After an error, the
+    /// previous view is kept, but marked as stale.
     pub(super) fn receive(&mut self, view: Result<Box<LatticeView>, Error>) -> Option<Error> {
         self.is_stale = view.is_err();
-        view.map_or_else(Some, |view| self.view.insert(*view).panic.clone())
+        match view {
+            Ok(view) => {
+                let panic = view.panic.clone();
+                self.view = Some(*view);
+                panic
+            }
+            Err(error) => Some(error),
+        }
     }
 }

@@ -1,104 +1,126 @@
-//! Numbers the states of a value, so that the exhaustive step compares numbers, and runs no operation twice.
+//! Interns the states of a reader's lattice, and caches the results of its operations.
+//!
+//! The exhaustive search reaches the same few states over and over, and interpreting code is slow. With a
+//! [`StateTable`], it compares [`StateId`]s instead of values, and interprets each successful update or merge only
+//! once.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use kvs_interpreter::{Error, Lattice, LatticeOp, LineValues};
+use kvs_interpreter::{Error, Lattice, LatticeOp, LatticeValue, LineValues};
 use kvs_process::store::Names;
 
-/// The [work](Lattice::work) after which all new calls fail: a few seconds.
+/// The total [work](Lattice::work) after which the code is rejected as too slow. It amounts to a few seconds.
 const WORK_MAX: usize = 60_000_000;
 
-/// The number of a value. Equal values have the same one.
+/// Identifies a state in a [`StateTable`]. Equal states have the same ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct State(usize);
+pub(super) struct StateId(usize);
 
-impl State {
-    /// The default value.
+impl StateId {
+    /// The lattice's default value, with which every replica starts.
     pub(super) const BOTTOM: Self = Self(0);
 }
 
-/// A [`Lattice`] with the states that it has had. Once a call has reached a limit, all new ones fail.
-pub(super) struct Table {
+/// A [`Lattice`], with all states that it has produced so far.
+pub(super) struct StateTable {
     pub(super) code: Arc<Lattice>,
-    states: Vec<kvs_interpreter::LatticeValue>,
-    numbers: BTreeMap<Arc<[u8]>, State>,
-    results: BTreeMap<LatticeOp<State>, (State, bool)>,
+    /// The states, indexed by ID.
+    states: Vec<LatticeValue>,
+    /// The ID of each state, by its encoded bytes.
+    ids: BTreeMap<Arc<[u8]>, StateId>,
+    /// The cached results of [`apply`](Self::apply).
+    results: BTreeMap<LatticeOp<StateId>, (StateId, bool)>,
 }
 
-impl Table {
+impl StateTable {
     pub(super) fn new(code: Lattice) -> Result<Self, Error> {
         let bottom = code.bottom()?;
-        let mut table =
-            Self { code: code.into(), states: Vec::new(), numbers: BTreeMap::new(), results: BTreeMap::new() };
-        table.number(bottom);
+        let mut table = Self { code: code.into(), states: Vec::new(), ids: BTreeMap::new(), results: BTreeMap::new() };
+        table.intern(bottom);
         Ok(table)
     }
 
-    /// Returns the state after an update or a merge, and the result of `merge`.
-    pub(super) fn apply(&mut self, operation: LatticeOp<State>) -> Result<(State, bool), Error> {
+    /// Applies an update or a merge. Returns the new state, and whether `merge` has reported a change.
+    pub(super) fn apply(&mut self, operation: LatticeOp<StateId>) -> Result<(StateId, bool), Error> {
         if let Some(known) = self.results.get(&operation) {
             return Ok(*known);
         }
+
         let (state, has_changed) = self.within_limits()?.apply(self.resolve(operation))?;
-        let result = (self.number(state), has_changed);
+        let result = (self.intern(state), has_changed);
         self.results.insert(operation, result);
         Ok(result)
     }
 
-    pub(super) fn label(&self, state: State) -> Result<String, Error> {
-        self.within_limits()?.label(&self.states[state.0])
+    /// Returns the lattice's own short description of a state.
+    pub(super) fn label(&self, state: StateId) -> Result<String, Error> {
+        self.within_limits()?.label(self.value(state))
     }
 
-    pub(super) fn answer(&self, state: State) -> Result<Option<String>, Error> {
-        self.within_limits()?.answer(&self.states[state.0])
+    /// Returns the final answer that a replica in this state gives to the scene's question, if it has one.
+    pub(super) fn answer(&self, state: StateId) -> Result<Option<String>, Error> {
+        self.within_limits()?.answer(self.value(state))
     }
 
+    /// Calls one of the lattice's check methods, and returns its message if the check fails. `all` has the indexes of
+    /// the updates that led to the state, and `latest` those that no other update has seen.
     pub(super) fn complaint(
         &self,
-        check: &str,
-        state: State,
+        method: &str,
+        state: StateId,
         all: &[usize],
         latest: &[usize],
     ) -> Result<Option<String>, Error> {
-        self.within_limits()?.complaint(check, &self.states[state.0], all, latest)
+        self.within_limits()?.complaint(method, self.value(state), all, latest)
     }
 
-    pub(super) fn contents(&self, state: State, names: &Names) -> String {
-        self.code.contents(&self.states[state.0], names)
+    /// Formats all fields of a state, such as `({B: 1}, {tea})`.
+    pub(super) fn contents(&self, state: StateId, names: &Names) -> String {
+        self.code.contents(self.value(state), names)
     }
 
-    pub(super) fn values(
+    /// Returns the values to show beside the code while it runs `operation` and then reads the state `read`.
+    pub(super) fn line_values(
         &self,
-        operation: Option<LatticeOp<State>>,
-        read: Option<State>,
+        operation: Option<LatticeOp<StateId>>,
+        read: Option<StateId>,
         names: &Names,
     ) -> Vec<LineValues> {
         let operation = operation.map(|operation| self.resolve(operation));
-        self.code.values(operation, read.map(|state| &self.states[state.0]), names)
+        self.code.values(operation, read.map(|state| self.value(state)), names)
     }
 
+    /// Returns the code, or an error once it has hit a limit of the interpreter or exceeded [`WORK_MAX`].
     fn within_limits(&self) -> Result<&Lattice, Error> {
-        match self.code.limit() {
-            Some(limit) => Err(limit.clone()),
-            None if self.code.work() > WORK_MAX => Err(self.code.too_slow()),
-            None => Ok(&self.code),
+        if let Some(error) = self.code.limit() {
+            return Err(error.clone());
         }
+        if self.code.work() > WORK_MAX {
+            return Err(self.code.too_slow());
+        }
+        Ok(&self.code)
     }
 
-    fn resolve(&self, operation: LatticeOp<State>) -> LatticeOp<&kvs_interpreter::LatticeValue> {
+    fn value(&self, state: StateId) -> &LatticeValue {
+        &self.states[state.0]
+    }
+
+    /// Replaces the IDs in an operation with the states that they identify.
+    fn resolve(&self, operation: LatticeOp<StateId>) -> LatticeOp<&LatticeValue> {
         match operation {
             LatticeOp::Update { state, update, replica } => {
-                LatticeOp::Update { state: &self.states[state.0], update, replica }
+                LatticeOp::Update { state: self.value(state), update, replica }
             }
-            LatticeOp::Merge(mine, theirs) => LatticeOp::Merge(&self.states[mine.0], &self.states[theirs.0]),
+            LatticeOp::Merge(mine, theirs) => LatticeOp::Merge(self.value(mine), self.value(theirs)),
         }
     }
 
-    fn number(&mut self, state: kvs_interpreter::LatticeValue) -> State {
-        *self.numbers.entry(state.bytes().clone()).or_insert_with(|| {
+    /// Returns the ID of a state, and adds the state to the table if it is new.
+    fn intern(&mut self, state: LatticeValue) -> StateId {
+        *self.ids.entry(state.bytes().clone()).or_insert_with(|| {
             self.states.push(state);
-            State(self.states.len() - 1)
+            StateId(self.states.len() - 1)
         })
     }
 }

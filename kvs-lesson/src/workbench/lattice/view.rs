@@ -1,31 +1,30 @@
-//! Turns a moment of a run into what the page shows: the figure, the buttons, and the values beside the code.
+//! Turns one moment of a lattice's run into what the playground shows.
+//!
+//! A worker replays the moves with the reader's code, and builds a [`LatticeView`]: the figure, a caption for the last
+//! move, each replica's buttons, and the values to show beside the code.
 
-use kvs_draw::figure::lattice as figure;
 use kvs_interpreter::{Error, LineValues};
 use kvs_sim::schedule::LatticeCheck;
 use serde::{Deserialize, Serialize};
 
-use super::checks::Violation;
-use super::cluster::{Cluster, LatticeMove, Model, update_at};
-use super::table::State;
-
-/// The most states that the figure has besides those of the run.
-const BACKGROUND_MAX: usize = 20;
+use super::checks::LatticeViolation;
+use super::cluster::{LatticeCluster, LatticeMove};
+use super::model::LatticeModel;
 
 /// A moment of a run, as plain data.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LatticeView {
-    /// The figure.
+    /// The figure, as SVG markup.
     pub svg: String,
     /// The last move, in a sentence.
     pub caption: String,
     /// The violation that the replicas show now, in a sentence or two.
     pub violation: Option<String>,
-    /// Whether that is the goal of the puzzle.
+    /// Whether the violation is the one that the puzzle asks for.
     pub is_won: bool,
-    /// The replicas.
+    /// The controls of each replica.
     pub replicas: Vec<ReplicaView>,
-    /// The name of a replica that the last move has reached, and the values of the lines there.
+    /// The name of the replica at which the last move has run, and the values to show beside the code.
     pub values: Option<(String, Vec<LineValues>)>,
     /// The line at which the last move panics, if it does.
     pub panic: Option<Error>,
@@ -34,80 +33,122 @@ pub struct LatticeView {
 /// A replica in a [`LatticeView`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReplicaView {
-    /// Its name.
+    /// The replica's name, such as `Berlin`.
     pub name: String,
     /// For each client, the number of its updates that have reached this replica.
     pub heard: Vec<u32>,
-    /// Its buttons: a label, a name for screen readers, and the move if it is possible.
-    pub buttons: Vec<(String, String, Option<LatticeMove>)>,
+    /// The buttons for the moves that start at this replica.
+    pub buttons: Vec<ReplicaButton>,
 }
 
-impl Model {
-    /// Returns the moment after `shown` moves, with a figure for a room of this size. A panic ends the run early.
-    pub(in super::super) fn view(
+/// A button that makes a move.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReplicaButton {
+    /// The text on the button, such as `→ Tokyo`.
+    pub label: String,
+    /// The move in a sentence, for screen readers.
+    pub description: String,
+    /// The move to make. `None` if the button is disabled, because a replica has no value to send yet.
+    pub action: Option<LatticeMove>,
+}
+
+impl LatticeModel {
+    /// Returns the view after the first `shown` moves, or at an earlier move that panics. The size is in pixels.
+    pub(crate) fn view(
         &mut self,
         moves: &[LatticeMove],
         shown: usize,
-        size: (u32, u32),
+        (width, height): (u32, u32),
     ) -> Result<LatticeView, Error> {
-        let (mut clusters, mut panic) = (vec![Cluster::new()], None);
-        for (index, &next) in moves.iter().enumerate() {
-            match self.step(&clusters[index], next) {
-                Ok(after) => clusters.push(after),
-                Err(error) => {
-                    panic = (index < shown).then_some(error);
-                    break;
-                }
-            }
-        }
-        let (made, tried) = (shown.min(clusters.len() - 1), shown.min(clusters.len()));
-        let now = &clusters[made];
-        let (violation, is_won) = self.visible_violation(now)?;
-        let figure = self.figure(&clusters, &moves[..made], violation.as_ref())?;
-        let mut svg = String::new();
-        figure.draw(size.0.into(), size.1.into()).root.print(&mut svg);
+        let (clusters, panic) = self.play_until_panic(moves);
+        // The two counts differ if one of the shown moves panics. A panic in a later move isn't reported yet.
+        let completed = shown.min(clusters.len() - 1);
+        let attempted = shown.min(clusters.len());
+        let panic = if attempted > completed { panic } else { None };
+        let now = &clusters[completed];
 
-        let (mut caption, mut values) = ("No update has reached a replica yet.".into(), None);
-        if let Some(&last) = moves[..tried].last() {
-            let before = &clusters[tried - 1];
-            let effect = if panic.is_none() && before.states == now.states { " That changes nothing." } else { "" };
-            caption = format!("**Move {tried}:** {}.{effect}", self.describe(last, before));
-            let (LatticeMove::Update { replica, .. }
-            | LatticeMove::Gossip { to: replica, .. }
-            | LatticeMove::Exchange(replica, _)) = last;
-            let read = panic.is_none().then_some(now.states[replica]);
-            let lines = self.lattice.values(before.operation(last, replica), read, &self.names);
-            values = Some((self.places[replica].0.clone(), lines));
+        let goal_violation = self.goal_violation(now)?;
+        let is_won = goal_violation.is_some();
+        let violation = if is_won { goal_violation } else { self.visible_violation(now)? };
+
+        let figure = self.figure(&clusters, &moves[..completed], violation.as_ref())?;
+        let mut svg = String::new();
+        figure.draw(width.into(), height.into()).root.print(&mut svg);
+
+        let mut caption = "No update has reached a replica yet.".into();
+        let mut values = None;
+        if let Some(&last) = moves[..attempted].last() {
+            let before = &clusters[attempted - 1];
+            let after = panic.is_none().then_some(now);
+            let is_unchanged = after.is_some_and(|after| after.states == before.states);
+            let remark = if is_unchanged { " That changes nothing." } else { "" };
+            caption = format!("**Move {attempted}:** {}.{remark}", self.describe(last, before));
+            values = Some(self.trace_move(last, before, after));
         }
+
         let violation = violation.map(|violation| self.explain(&violation, now)).transpose()?;
         let replicas = self.replicas().map(|replica| self.replica_view(replica, now, moves)).collect();
         Ok(LatticeView { svg, caption, violation, is_won, replicas, values, panic })
     }
 
-    /// Returns a violation that one can see in the replicas, and whether it is the puzzle's goal.
-    fn visible_violation(&mut self, cluster: &Cluster) -> Result<(Option<Violation>, bool), Error> {
-        let goal = self.scene.goal.clone().map(|(check, _)| check);
-        let mut others = self.scene.checks.clone();
-        others.retain(|check| matches!(check, LatticeCheck::Monotonic | LatticeCheck::Method { .. }));
-        for check in goal.iter().chain([&LatticeCheck::Convergent]).chain(&others) {
-            if let Some(violation) = self.violation(check, cluster)? {
-                return Ok((Some(violation), goal.as_ref() == Some(check)));
+    /// Returns the initial cluster and the cluster after each move, and the panic that has cut the run short, if any.
+    fn play_until_panic(&mut self, moves: &[LatticeMove]) -> (Vec<LatticeCluster>, Option<Error>) {
+        let mut clusters = vec![LatticeCluster::new()];
+        for (index, &next) in moves.iter().enumerate() {
+            match self.step(&clusters[index], next) {
+                Ok(after) => clusters.push(after),
+                Err(panic) => return (clusters, Some(panic)),
             }
         }
-        Ok((None, false))
+        (clusters, None)
     }
 
-    fn name_of_update(&self, update: usize) -> &str {
-        self.lattice.code.updates().nth(update).unwrap_or_default()
+    /// Returns a violation of the check that the puzzle asks the reader to break.
+    fn goal_violation(&mut self, cluster: &LatticeCluster) -> Result<Option<LatticeViolation>, Error> {
+        let Some((goal, _)) = self.scene.goal.clone() else { return Ok(None) };
+        self.violation(&goal, cluster)
     }
 
-    pub(super) fn describe(&self, next: LatticeMove, before: &Cluster) -> String {
-        let name = |replica: usize| &self.places[replica].0;
+    /// Returns a violation that the reader can see by looking at the replicas, which excludes the algebraic laws.
+    fn visible_violation(&mut self, cluster: &LatticeCluster) -> Result<Option<LatticeViolation>, Error> {
+        let mut checks = self.scene.checks.clone();
+        checks.retain(|check| matches!(check, LatticeCheck::Monotonic | LatticeCheck::Method { .. }));
+        checks.insert(0, LatticeCheck::Convergent);
+        for check in &checks {
+            if let Some(violation) = self.violation(check, cluster)? {
+                return Ok(Some(violation));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Computes [`LatticeView::values`] for the move `last`. `after` is `None` if the move has panicked.
+    fn trace_move(
+        &self,
+        last: LatticeMove,
+        before: &LatticeCluster,
+        after: Option<&LatticeCluster>,
+    ) -> (String, Vec<LineValues>) {
+        let (LatticeMove::Update { replica, .. }
+        | LatticeMove::Gossip { to: replica, .. }
+        | LatticeMove::Exchange(replica, _)) = last;
+        let new_state = after.map(|after| after.states[replica]);
+        let lines = self.table.line_values(before.operation(last, replica), new_state, &self.names);
+        (self.sites[replica].server.clone(), lines)
+    }
+
+    fn update_name(&self, update: usize) -> &str {
+        self.table.code.updates().nth(update).unwrap_or_default()
+    }
+
+    /// Describes a move in a sentence, without the final period.
+    fn describe(&self, next: LatticeMove, before: &LatticeCluster) -> String {
+        let name = |replica: usize| &self.sites[replica].server;
         match next {
             LatticeMove::Update { replica, update } => {
-                format!("{} tells {}: “{}”", self.places[replica].1, name(replica), self.name_of_update(update))
+                format!("{} tells {}: “{}”", self.sites[replica].client, name(replica), self.update_name(update))
             }
-            LatticeMove::Gossip { from, to } if before.heard[to].is_empty() => {
+            LatticeMove::Gossip { from, to } if !before.has_value(to) => {
                 format!("{} has no value yet, and takes {}'s", name(to), name(from))
             }
             LatticeMove::Gossip { from, to } => format!("{} merges {}'s value into its own", name(to), name(from)),
@@ -117,102 +158,35 @@ impl Model {
         }
     }
 
-    fn replica_view(&self, own: usize, cluster: &Cluster, run: &[LatticeMove]) -> ReplicaView {
-        let has_value = |replica: usize| !cluster.heard[replica].is_empty();
-        let mut buttons = Vec::new();
-        // The search has more updates than the scene. The reader can repeat those of its run.
-        let mut offered = self.moves.clone();
+    fn replica_view(&self, replica: usize, cluster: &LatticeCluster, run: &[LatticeMove]) -> ReplicaView {
+        // A failing run from a test may use updates that the scene has no buttons for. Add buttons for them, so that
+        // the reader can repeat the run.
+        let mut offered = self.offered_moves.clone();
         for next in run {
             if !offered.contains(next) {
                 offered.insert(0, *next);
             }
         }
-        for next in offered {
-            let (label, is_possible) = match next {
-                LatticeMove::Update { replica, update } if replica == own => (self.name_of_update(update).into(), true),
-                LatticeMove::Gossip { from, to } if from == own => (format!("→ {}", self.places[to].0), has_value(own)),
-                LatticeMove::Exchange(one, other) if one == own => {
-                    (format!("⇄ {}", self.places[other].0), has_value(own) && has_value(other))
-                }
-                _ => continue,
-            };
-            buttons.push((label, self.describe(next, cluster), is_possible.then_some(next)));
+
+        ReplicaView {
+            name: self.sites[replica].server.clone(),
+            heard: cluster.heard[replica].0[self.replicas()].into(),
+            buttons: offered.into_iter().filter_map(|next| self.button(replica, next, cluster)).collect(),
         }
-        ReplicaView { name: self.places[own].0.clone(), heard: cluster.heard[own].0[self.replicas()].into(), buttons }
     }
 
-    /// Returns the states that each replica reaches alone with a few updates, and their merges. Where the code panics,
-    /// the figure lacks a state: the verdict reports that.
-    fn background(&mut self) -> Vec<State> {
-        let mut all = vec![State::BOTTOM];
-        for own in self.replicas() {
-            let mut alone = vec![State::BOTTOM];
-            for _ in 0..self.scene.drawn {
-                for state in alone.clone().into_iter().take(BACKGROUND_MAX) {
-                    for next in &self.moves {
-                        if let LatticeMove::Update { replica, update } = *next
-                            && replica == own
-                            && let Ok((new, _)) = self.lattice.apply(update_at(replica, state, update))
-                        {
-                            index_of(new, &mut alone);
-                        }
-                    }
-                }
+    /// Returns the button for a move, or `None` if the move starts at a replica other than `owner`.
+    fn button(&self, owner: usize, next: LatticeMove, cluster: &LatticeCluster) -> Option<ReplicaButton> {
+        let (label, is_enabled) = match next {
+            LatticeMove::Update { replica, update } if replica == owner => (self.update_name(update).into(), true),
+            LatticeMove::Gossip { from, to } if from == owner => {
+                (format!("→ {}", self.sites[to].server), cluster.has_value(from))
             }
-            for mine in all.clone() {
-                for &theirs in &alone[1..] {
-                    if let Ok(new) = if mine == State::BOTTOM { Ok(theirs) } else { self.merge(mine, theirs) } {
-                        index_of(new, &mut all);
-                    }
-                }
+            LatticeMove::Exchange(one, other) if one == owner => {
+                (format!("⇄ {}", self.sites[other].server), cluster.has_value(one) && cluster.has_value(other))
             }
-            all.truncate(BACKGROUND_MAX);
-        }
-        all
+            _ => return None,
+        };
+        Some(ReplicaButton { label, description: self.describe(next, cluster), action: is_enabled.then_some(next) })
     }
-
-    /// The figure has the states of all `clusters`, so that it holds still while the reader steps through a run.
-    fn figure(
-        &mut self,
-        clusters: &[Cluster],
-        shown: &[LatticeMove],
-        violation: Option<&Violation>,
-    ) -> Result<figure::LatticeFigure, Error> {
-        let (mut states, mut figure) = (self.background(), figure::LatticeFigure::default());
-        for own in self.replicas() {
-            let (name, is_wrong) = (self.places[own].0.clone(), violation.is_some_and(|it| it.concerns(own)));
-            let mut replica = figure::ReplicaTrail { name, path: Vec::new(), has_moved: false, merged: None, is_wrong };
-            for (index, pair) in clusters.windows(2).enumerate() {
-                let [from, to] = [0, 1].map(|end| index_of(pair[end].states[own], &mut states));
-                figure.origins.push((from, to));
-                let Some(next) = shown.get(index) else { continue };
-                replica.has_moved = from != to;
-                replica.path.extend(replica.has_moved.then_some((to, next.sender(own).is_none())));
-                replica.merged = next.sender(own).map(|sender| index_of(pair[0].states[sender], &mut states));
-            }
-            figure.replicas.push(replica);
-        }
-        for (low, &state) in states.iter().enumerate() {
-            let contents = (self.scene.shows_contents && low > 0).then(|| self.lattice.contents(state, &self.names));
-            let (label, answer) = (self.lattice.label(state)?, self.answer(state)?.as_deref().map(String::from));
-            figure.states.push(figure::LatticeNode { label, contents: contents.unwrap_or_default(), answer });
-            for (high, &other) in states.iter().enumerate().skip(1).filter(|(high, _)| *high != low) {
-                let merged = if low == 0 { Ok(other) } else { self.merge(state, other) };
-                if merged == Ok(other) && (low == 0 || self.merge(other, state) == merged) {
-                    figure.order.push((low, high));
-                } else if let Some(third) = states.iter().position(|known| Ok(*known) == merged && *known != other) {
-                    figure.origins.push((low, third));
-                }
-            }
-        }
-        Ok(figure)
-    }
-}
-
-/// Returns the index of a state in a list, to which it is added if it is new.
-fn index_of(state: State, states: &mut Vec<State>) -> usize {
-    states.iter().position(|known| *known == state).unwrap_or_else(|| {
-        states.push(state);
-        states.len() - 1
-    })
 }

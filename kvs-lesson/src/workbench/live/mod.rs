@@ -1,7 +1,11 @@
-//! The cluster that runs a reader's program. A worker holds it: the page sends clicks, and gets pictures back.
+//! An interactive cluster that runs a reader's program.
+//!
+//! The reader's code may only run in a worker, so the cluster lives there. For each frame, the main thread sends a
+//! [`FrameRequest`] with the reader's clicks, and paints the [`LiveFrame`] that comes back. There are two
+//! [modes](LiveMode): in `stage`, time passes and messages arrive by themselves; in `puzzle`, the reader delivers them.
 
-mod network;
-mod running;
+mod puzzle;
+mod stage;
 
 use std::cell::RefCell;
 
@@ -13,45 +17,52 @@ use kvs_process::store::ClusterConfig;
 use kvs_sim::moves::MoveInput;
 use serde::{Deserialize, Serialize};
 
-use self::network::Network;
-use self::running::Running;
-use super::{Submission, TestVerdict, Tester};
+use self::puzzle::LivePuzzle;
+use self::stage::LiveStage;
+use super::{Submission, TaskError, TestVerdict, Tester};
 use crate::lattice_store::LatticeType;
 use crate::library::Library;
 
+/// The seed of every interactive run.
+const SEED: u64 = 1;
+/// How many of a lattice's updates get a button for each client.
+const UPDATE_BUTTONS_MAX: usize = 3;
+
 thread_local! {
-    static CLUSTERS: RefCell<Option<(Submission, Running, Network)>> = const { RefCell::new(None) };
+    /// The state that this worker keeps between frames.
+    static RUNS: RefCell<Option<LiveRuns>> = const { RefCell::new(None) };
 }
 
-/// A way to play with a store. Each has a run of its own.
+/// A way to play with a store. Each mode has its own run, which is kept when the reader switches modes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LiveMode {
-    /// Time passes on the stage.
+    /// Time passes, and the stage animates the servers and their messages.
     Running,
     /// Time stands still, and the reader makes each move.
     Network,
 }
 
-/// An action of the reader. A mode ignores those of the other one.
+/// An action of the reader. Actions that don't apply to the current mode are ignored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Click {
-    /// Begins the run anew.
+    /// Starts the run over.
     Restart,
-    /// Asks for the steps of the failure.
+    /// Opens the run's failure in the debugger.
     Explain,
     /// Clicks a part of the stage.
     Stage(StagePart),
     /// Plays or pauses.
     TogglePlay,
-    /// Goes on with statements of a schedule.
+    /// Executes statements in the schedule language, such as `Bob: get x`.
     Statements(String),
-    /// Presses a [button](crate::puzzle::Turn::BUTTONS) of the diagram.
+    /// Presses a [button](crate::puzzle::Turn::BUTTONS) in the diagram, given by the name and the value of its
+    /// attribute.
     Board(String, usize),
     /// Makes a move.
     Move(MoveInput),
     /// Takes a move back.
     Undo,
-    /// Shows the moment that is so many moves later.
+    /// Steps forward by this many moves, or backward if the number is negative.
     Step(isize),
     /// Shows the moment at a point of the diagram, in pixels.
     Point(i32, i32),
@@ -60,15 +71,17 @@ pub enum Click {
 /// The request for the next picture.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FrameRequest {
-    /// A file without errors. With a new one, the stage begins anew, and the reader's moves are repeated.
+    /// The code to run, which must have no errors. When it changes, the stage starts over, and the reader's moves in
+    /// the puzzle are replayed.
     pub code: Submission,
-    /// The run to go on with.
+    /// Which of the two runs to advance.
     pub mode: LiveMode,
     /// The actions since the last picture.
     pub clicks: Vec<Click>,
-    /// The real time since then. None for a reader who prefers reduced motion: the run skips to its next quiet moment.
+    /// The wall-clock time since the last picture. `None` if the reader prefers reduced motion, in which case the run
+    /// skips to its next quiet moment.
     pub elapsed_ms: Option<u32>,
-    /// The width and the height of the room, in pixels.
+    /// The available width and height, in pixels.
     pub size: (u32, u32),
 }
 
@@ -77,7 +90,7 @@ pub struct FrameRequest {
 pub struct LiveFrame {
     /// The stage or the diagram.
     pub picture: Element,
-    /// The texts and buttons around it.
+    /// The texts and buttons around the picture.
     pub status: LiveStatus,
     /// The answer to [`Click::Explain`].
     pub verdict: Option<TestVerdict>,
@@ -94,42 +107,63 @@ pub struct LiveStatus {
     pub failure: Option<String>,
     /// The last move, or the reason why a click was refused.
     pub caption: String,
-    /// Each person's name and buttons, if the picture lacks them.
-    pub people: Vec<(String, Vec<(String, MoveInput)>)>,
-    /// For each of them, the [outcome](crate::words::outcome) of the last request.
-    pub outcomes: Vec<Option<String>>,
-    /// The name of the server that has taken the last step, and the values of its lines.
+    /// The clients and their buttons. Empty on the stage, where they are part of the picture.
+    pub people: Vec<ClientControls>,
+    /// The name of the server that has taken the last step, and the values to show beside the code for that step.
     pub values: Option<(String, Vec<LineValues>)>,
 }
 
+/// A client's row of buttons, shown next to the diagram.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClientControls {
+    /// The client's name, such as `Alice`.
+    pub name: String,
+    /// The label of each button, and the move that it makes.
+    pub buttons: Vec<(String, MoveInput)>,
+    /// The outcome of the client's last request, if it has sent one.
+    pub outcome: Option<String>,
+}
+
 impl FrameRequest {
-    /// Fails if the file has an error.
-    pub(super) fn execute(self, library: &Library) -> Result<LiveFrame, String> {
-        let tester = Tester::of_valid(&self.code, library)?;
-        let (mut running, mut network) = match CLUSTERS.take() {
-            Some((code, running, network)) if code == self.code => (running, network),
-            old => {
-                let moves = old.map(|(.., network)| network.moves()).unwrap_or_default();
-                (Running::new(&tester), Network::new(&tester, &moves))
+    /// Applies the clicks, advances the run, and draws it. Fails if the code has an error.
+    pub(super) fn execute(self, library: &Library) -> Result<LiveFrame, TaskError> {
+        let tester = Tester::load(&self.code, library)?;
+        let mut runs = match RUNS.take() {
+            Some(runs) if runs.code == self.code => runs,
+            outdated => {
+                let moves = outdated.map(|runs| runs.puzzle.moves()).unwrap_or_default();
+                LiveRuns {
+                    code: self.code.clone(),
+                    stage: LiveStage::new(&tester),
+                    puzzle: LivePuzzle::new(&tester, &moves),
+                }
             }
         };
-        let ((picture, status), failure) = match self.mode {
-            LiveMode::Running => (running.go_on(&self, &tester), &running.failure),
-            LiveMode::Network => (network.go_on(&self, &tester), &network.failure),
+
+        let (mut frame, failure) = match self.mode {
+            LiveMode::Running => (runs.stage.next_frame(&self, &tester), &runs.stage.failure),
+            LiveMode::Network => (runs.puzzle.next_frame(&self, &tester), &runs.puzzle.failure),
         };
-        let mut frame = LiveFrame { picture, status, verdict: None };
-        if let Some(case) = failure {
-            frame.status.failure = Some(case.headline());
-            frame.verdict = self.clicks.contains(&Click::Explain).then(|| case.verdict(&tester));
+        if let Some(failure) = failure {
+            frame.status.failure = Some(failure.headline());
+            if self.clicks.contains(&Click::Explain) {
+                frame.verdict = Some(failure.verdict(&tester));
+            }
         }
-        CLUSTERS.set(Some((self.code, running, network)));
+
+        RUNS.set(Some(runs));
         Ok(frame)
     }
 }
 
-/// Returns the updates that get buttons, each with its label. None unless the store keeps a reader's value.
-fn updates_of(config: &ClusterConfig) -> Option<Vec<(Option<String>, KVSOperation)>> {
-    const BUTTONS_MAX: usize = 3;
-    let requests = LatticeType::of_store(config)?.requests(BUTTONS_MAX);
-    Some(requests.into_iter().map(|(name, op)| (Some(name), op)).collect())
+/// The runs of both modes, for one version of the code.
+struct LiveRuns {
+    code: Submission,
+    stage: LiveStage,
+    puzzle: LivePuzzle,
+}
+
+/// Returns the label and the request of each update button, or `None` if the store doesn't hold a reader's lattice.
+fn lattice_updates(config: &ClusterConfig) -> Option<Vec<(String, KVSOperation)>> {
+    Some(LatticeType::of_store(config)?.requests(UPDATE_BUTTONS_MAX))
 }

@@ -1,0 +1,27 @@
+//! Limits how long a search may run the reader's code.
+//!
+//! The limit counts operations of the interpreter instead of time, so that a test makes the same runs and reaches the
+//! same verdict on every machine.
+
+use kvs_interpreter::Program;
+
+/// The [work](Program::take_work) that a program may still do.
+pub(super) struct WorkBudget<'a> {
+    program: &'a Program,
+    operations_left: u32,
+}
+
+impl<'a> WorkBudget<'a> {
+    /// Allows `program` this many operations from now on.
+    pub(super) fn new(program: &'a Program, operations: u32) -> Self {
+        // Reset the program's counter, so that earlier work isn't charged to this budget.
+        program.take_work();
+        Self { program, operations_left: operations }
+    }
+
+    /// Deducts the work done since the last call, and returns whether any budget remains.
+    pub(super) fn has_remaining(&mut self) -> bool {
+        self.operations_left = self.operations_left.saturating_sub(self.program.take_work());
+        self.operations_left > 0
+    }
+}

@@ -1,0 +1,165 @@
+//! Tests the server code that a reader has written into the hole of a scene.
+//!
+//! The test is differential: in each step that reaches the reader's lines, the book's answer runs from the same state,
+//! and the results are compared. A *difference* is much easier to find than a *failure*, which violates an invariant
+//! or a guarantee. And as long as there is no difference, the reader's code is as correct as the book's.
+//!
+//! Known runs come first, because a random search needs hundreds of runs to hit some of them, such as Figure 8 of the
+//! Raft paper. The order is:
+//!
+//! 1. the moves with which the reader has won the scene's puzzle,
+//! 2. the runs of the scenes that use the same store,
+//! 3. random [variations](super::variations) of their puzzles,
+//! 4. fully random runs.
+
+use std::iter;
+use std::rc::Rc;
+
+use kvs_interpreter::Program;
+use kvs_process::store::ClusterConfig;
+use kvs_sim::explore::{Counterexample, Tally, stall_after, with_plain_data};
+use kvs_sim::moves::Move;
+use kvs_sim::schedule::Schedule;
+use kvs_sim::search::SearchVerdict;
+use kvs_sim::world::Moment;
+use kvs_sim::{Input, Recording};
+
+use super::budget::WorkBudget;
+use super::failure::{FailingRun, is_from_interpreter};
+use super::scene_run::{SceneRun, scene_requests};
+use super::variations::Variations;
+use super::{TaskError, TaskReply, TestPhase, TestVerdict, Tester, schedules_of};
+use crate::scene::Scene;
+
+/// The budget for fully random runs, in operations of the interpreter. It lasts about half a second.
+const RANDOM_WORK: u32 = 5_000_000;
+
+impl Tester {
+    /// Tests the code, and calls `reply` with the progress. `attack` holds the reader's winning moves, if any, and
+    /// `schedules` the texts of the book's scenes.
+    pub(super) fn test_hole(
+        &self,
+        attack: &[Move],
+        schedules: &[String],
+        reply: &mut dyn FnMut(TaskReply),
+    ) -> Result<TestVerdict, TaskError> {
+        let own_scene = self.scene.as_ref().ok_or(TaskError::NoScene)?;
+        let programs = self.programs.as_ref().ok_or(TaskError::NoScene)?;
+
+        if !attack.is_empty() {
+            if let Some(failure) = self.failure_in(&SceneRun { scene: own_scene, moves: Some(attack) }) {
+                return Ok(self.explain_run(failure, reply));
+            }
+            reply(TaskReply::Passed(TestPhase::Attack, 1));
+        }
+
+        let strict = programs.compared.failing_at_difference();
+        let mut difference = None;
+        let mut passed = Vec::new();
+        for scene in iter::once(own_scene.clone()).chain(self.other_scenes(own_scene, schedules).map(Rc::new)) {
+            let run = SceneRun { scene: &scene, moves: None };
+            // Only the first difference is kept. Until there is one, the strict run also proves that nothing fails.
+            if let Some(violation) = difference.take().or_else(|| run.find_violation(Some(&strict))) {
+                if let Some(failure) = self.failure_in(&run) {
+                    return Ok(self.explain_run(failure, reply));
+                }
+                if is_from_interpreter(&violation.counterexample) {
+                    difference = Some(violation);
+                }
+            }
+            passed.push(scene);
+        }
+        reply(TaskReply::Passed(TestPhase::Scenes, u32::try_from(passed.len()).unwrap_or(u32::MAX)));
+
+        let variations = Variations::new(&passed, &self.sizes);
+        let Some(difference) = difference.or_else(|| variations.find_difference(&strict)) else {
+            return self.compare_random_runs(&strict, reply);
+        };
+
+        // The difference may be harmless, so report it only if no real failure turns up.
+        if let Some(stall) = self.find_simple_stall() {
+            let requests = scene_requests(own_scene, &stall.recording.config);
+            return Ok(FailingRun::timed(with_plain_data(&stall, &requests)).verdict(self));
+        }
+        let run = variations.find_failure(&difference, programs).unwrap_or(difference);
+        Ok(self.explain_run(run, reply))
+    }
+
+    /// Returns the scenes that the hole names as attacks, followed by the book's other scenes of the same store. They
+    /// are built lazily, because building a scene simulates it.
+    fn other_scenes(&self, own_scene: &Scene, schedules: &[String]) -> impl Iterator<Item = Scene> {
+        let catalog = self.library.catalog();
+        // Errors can be ignored here, because the attacks were checked when their files were loaded.
+        let attacks = own_scene
+            .header
+            .hole()
+            .into_iter()
+            .flat_map(|hole| &hole.attacks)
+            .filter_map(|name| self.library.file(name))
+            .flat_map(|file| Schedule::parse(&file.text, catalog));
+        let from_book =
+            schedules_of(self.config.name(), schedules, catalog).filter(|other| other.header != own_scene.header);
+        attacks.chain(from_book).flat_map(|schedule| Scene::new(&schedule, &self.library))
+    }
+
+    /// Repeats `run` with the reader's code, and returns the failure if that code is to blame for one.
+    fn failure_in(&self, run: &SceneRun<'_>) -> Option<FailingRun> {
+        let failure = run.find_violation(Some(&self.programs.as_ref()?.reader))?;
+        // Some of the book's scenes use options under which even correct code fails, so those don't count. The scenes
+        // for an author's own store always count, because the author has picked them as tests.
+        let is_author_store = self.library.file(self.config.name()).is_some();
+        let is_fair = is_author_store || run.find_violation(None).is_none();
+        is_fair.then_some(failure)
+    }
+
+    /// Checks whether a fresh cluster of any size stalls, which often happens if the code rejects too many messages.
+    fn find_simple_stall(&self) -> Option<Counterexample> {
+        let resized = self.sizes.iter().filter_map(|servers| self.config.with_servers(*servers));
+        iter::once(self.config.clone()).chain(resized).find_map(|config| self.stall_at_start(&config))
+    }
+
+    /// Checks that a fresh cluster answers requests, first without faults, and then with a minority of servers down.
+    fn stall_at_start(&self, config: &ClusterConfig) -> Option<Counterexample> {
+        let mut recording = Recording::new(self.with_reader_code(config), 1);
+        if let Some(stall) = stall_after(&recording, &mut Tally::default()) {
+            return Some(stall);
+        }
+
+        // If the store needs more than a majority, `stall_after` restarts the servers that it can't do without.
+        let majority = config.servers as usize / 2 + 1;
+        for server in config.server_ids().skip(majority) {
+            recording.record(Moment::default(), Input::Crash(server));
+        }
+        stall_after(&recording, &mut Tally::default())
+    }
+
+    /// Makes random runs until the budget is spent. `strict` is a program that fails at the first difference.
+    fn compare_random_runs(
+        &self,
+        strict: &Program,
+        reply: &mut dyn FnMut(TaskReply),
+    ) -> Result<TestVerdict, TaskError> {
+        let mut search = self.default_search();
+        self.install(&mut search);
+        search.hunt.config = strict.install(&search.hunt.config);
+        // A difference during the liveness check would go unnoticed, so skip that check.
+        search.hunt.checks_progress = false;
+
+        let mut driver = search.start().map_err(TaskError::untestable)?;
+        let mut budget = WorkBudget::new(strict, RANDOM_WORK);
+        while budget.has_remaining()
+            && let Some(batch) = driver.next_batch(1)
+        {
+            driver.record(search.simulate(&batch));
+        }
+
+        let runs = driver.passed();
+        if driver.is_over()
+            && let SearchVerdict::Failed { counterexample, .. } = search.conclude(driver, &mut |_| true)
+        {
+            return Ok(self.explain(*counterexample, reply));
+        }
+        reply(TaskReply::Passed(TestPhase::Search, runs));
+        Ok(TestVerdict::ActsAlike(strict.compared_steps()))
+    }
+}

@@ -1,0 +1,140 @@
+//! Makes a failing run of the reader's code small enough to step through.
+//!
+//! Two tools do the work. [`shrink`] removes requests and faults from a *timed* run, in which messages have latencies.
+//! [`reduce`] turns such a run into a few *moves*, such as "deliver this message" or "fire that timer". Moves are
+//! easier to follow, but can't show a failure that depends on durations. The reader is waiting for the result, so
+//! shrinking has a budget, which is counted in [simulated steps](kvs_sim::explore::Shrinking::steps).
+
+use kvs_interpreter::{ERROR, PANIC};
+use kvs_process::model::KVSOperation;
+use kvs_process::process::NodeId;
+use kvs_sim::check::Property;
+use kvs_sim::explore::{Counterexample, shrink, with_plain_data};
+use kvs_sim::moves::{Play, in_story, needed_moves, reduce};
+
+use super::failure::{FailingRun, is_from_interpreter};
+use super::scene_run::scene_requests;
+use super::{TaskReply, TestVerdict, Tester};
+use crate::lattice_store::LatticeType;
+
+/// The budget for the quick pass before a run is reduced to moves.
+const ROUGH_STEPS: u64 = 30_000;
+/// The budget for a run that can't be shown as moves after the quick pass.
+const THOROUGH_STEPS: u64 = 400_000;
+/// The budget for a run in which the code in a hole stops answering requests.
+const STALL_STEPS: u64 = 100_000;
+/// The budget for a stall in a standalone file. The debugger can't point to the cause there, so the run must be
+/// smaller.
+const FILE_STALL_STEPS: u64 = 2_000_000;
+/// How often a run of a standalone file is shrunk at most. Each round takes up to a few seconds.
+const FILE_ROUNDS_MAX: usize = 3;
+
+/// The requests of a scene's clients. A shrunk run reuses their keys and values, which the reader already knows.
+type SceneRequests = [(NodeId, KVSOperation)];
+
+impl Tester {
+    /// Shrinks a run that a search has found, and locates the reader's mistake in it.
+    pub(crate) fn explain(&self, counterexample: Counterexample, reply: &mut dyn FnMut(TaskReply)) -> TestVerdict {
+        self.explain_run(FailingRun::timed(counterexample), reply)
+    }
+
+    /// Returns the verdict on the shrunk run. Before it starts to shrink, it sends `reply` a preview with the full run.
+    pub(super) fn explain_run(&self, run: FailingRun, reply: &mut dyn FnMut(TaskReply)) -> TestVerdict {
+        let preview = run.verdict(self);
+        // Don't shrink a run in which the code has crashed. The values in its last step explain the crash, and if the
+        // cause is an endless loop, every attempt would be slow.
+        let has_crashed = [ERROR, PANIC].contains(&run.counterexample.violation.name())
+            || LatticeType::of_store(&self.config).is_some_and(|lattice| lattice.has_reached_limit());
+        if has_crashed {
+            return preview;
+        }
+        reply(TaskReply::Preview(preview));
+        self.minimize(run).verdict(self)
+    }
+
+    fn minimize(&self, run: FailingRun) -> FailingRun {
+        let FailingRun { counterexample, play } = run;
+        if let Some(play) = play
+            && let Some((play, counterexample)) = needed_moves(&play, &counterexample.violation)
+        {
+            return FailingRun::from_moves(play, counterexample);
+        }
+
+        let requests = match &self.scene {
+            Some(scene) => scene_requests(scene, &counterexample.recording.config),
+            None => Vec::new(),
+        };
+        let is_standalone_server = self.scene.is_none() && self.programs.is_some();
+        if counterexample.violation.property == Property::Progress {
+            let steps = if self.scene.is_some() { STALL_STEPS } else { FILE_STALL_STEPS };
+            FailingRun::timed(shrink_within(&counterexample, steps, &requests))
+        } else if is_standalone_server {
+            self.minimize_in_rounds(counterexample)
+        } else {
+            self.minimize_to_moves(&counterexample, &requests)
+        }
+    }
+
+    /// Shrinks a run of a standalone file. It gets more effort than a hole, because there is no reference answer that
+    /// could show the reader which steps matter.
+    fn minimize_in_rounds(&self, mut counterexample: Counterexample) -> FailingRun {
+        for _ in 0..FILE_ROUNDS_MAX {
+            let smaller = shrink(&counterexample, &mut |_| true);
+            if self.default_search().allows_moves()
+                && let Some((play, reduced)) = reduce(&with_plain_data(&smaller, &[]))
+            {
+                return FailingRun::from_moves(play, reduced);
+            }
+            if smaller == counterexample {
+                break;
+            }
+            counterexample = smaller;
+        }
+        FailingRun::timed(with_plain_data(&counterexample, &[]))
+    }
+
+    /// Reduces a run to moves if possible, and otherwise shrinks it thoroughly.
+    fn minimize_to_moves(&self, original: &Counterexample, requests: &SceneRequests) -> FailingRun {
+        // Removing moves is much faster than shrinking a timed run, so try to switch to moves after a quick pass.
+        let rough = shrink_within(original, ROUGH_STEPS, requests);
+        let reduced = match reduce(&rough) {
+            Some(reduced) => reduced,
+            None => {
+                let thorough = shrink_within(&rough, THOROUGH_STEPS, requests);
+                let Some(reduced) = reduce(&thorough) else { return FailingRun::timed(thorough) };
+                reduced
+            }
+        };
+
+        // Rename again, because the requests that prevented it in the rough run may be gone now.
+        let reduced = rename_data(reduced, requests);
+        // `in_story` extends a run until a client sees the failure. But a run that only differs from the book's answer
+        // must end at that difference.
+        let (play, counterexample) = if is_from_interpreter(original) { reduced } else { in_story(reduced, requests) };
+        let run = FailingRun::from_moves(play, counterexample);
+
+        // A move can fire a timer early. If the store relies on its timers, such moves may break even the book's
+        // answer, and then they prove nothing about the reader's code.
+        let reference = self.programs.as_ref().and_then(|programs| programs.reference.as_ref());
+        if !self.default_search().allows_moves() && reference.is_some_and(|reference| run.fails_with(reference)) {
+            return FailingRun::timed(shrink_within(&rough, THOROUGH_STEPS, requests));
+        }
+        run
+    }
+}
+
+/// Shrinks a run until `steps` steps have been simulated, and gives it the keys and values of `requests`.
+fn shrink_within(counterexample: &Counterexample, steps: u64, requests: &SceneRequests) -> Counterexample {
+    let shrunk = shrink(counterexample, &mut |progress| progress.steps < steps);
+    with_plain_data(&shrunk, requests)
+}
+
+/// Gives a run of moves the keys and values of `requests`, if it still fails with them.
+fn rename_data(reduced: (Play, Counterexample), requests: &SceneRequests) -> (Play, Counterexample) {
+    let (_, counterexample) = &reduced;
+    let renamed = with_plain_data(counterexample, requests);
+    if renamed.recording == counterexample.recording {
+        return reduced;
+    }
+    reduce(&renamed).unwrap_or(reduced)
+}
