@@ -1,11 +1,13 @@
-//! Runs the text of a value that merges on the real gossip, as a store like any other.
+//! Turns the source code of a lattice (a CRDT) into a store that runs on the ordinary gossip protocol.
 //!
-//! An interpreted value can't panic, because a browser can't catch that. So a value whose code has stopped carries the
-//! reason, and the checks of the run find it there.
+//! A [`LatticeType`] holds the code and builds the store. Each replica holds an [`InterpretedValue`], which implements
+//! [`AnyCrdt`] by calling the interpreter, so the rest of the simulator treats it like a compiled CRDT.
+//!
+//! A compiled CRDT reports a failure by panicking, but a panic can't be caught in the browser. So an interpreted value
+//! stores its error instead, and the run's checks find it there.
 
 use std::any::Any;
 use std::fmt;
-use std::iter::zip;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
@@ -19,98 +21,76 @@ use kvs_process::model::{
 use kvs_process::store::{ClusterConfig, InitialState, Store, StoreInfo};
 use kvs_sim::check::PANIC;
 use kvs_sim::explore::use_crdt;
-use kvs_sim::schedule::{LatticeCheck, LatticeScene};
-use serde::{Deserialize, Serialize, Serializer};
+use kvs_sim::schedule::LatticeCheck;
+use serde::{Serialize, Serializer};
 
-/// The name of the flaw of a replica that has taken back its answer.
+use crate::lattice_history::{UpdateHistory, latest_updates};
+
+/// The name of the [`Flaw`] that is reported when a replica takes back an answer that was supposed to be final.
 pub(crate) const RETRACTION: &str = "no retraction";
-/// The name of the flaw of which a method of a scene complains.
+/// The name of the [`Flaw`] that is reported when one of a scene's [check methods](LatticeCheck::Method) fails.
 pub(crate) const COMPLAINT: &str = "the scene's check";
 
-/// A version vector: for each replica, the number of its updates. Checks use it, and the value knows nothing of it.
-#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct Heard(pub(crate) [u32; LatticeScene::REPLICAS_MAX]);
-
-impl Heard {
-    pub(crate) fn is_empty(self) -> bool {
-        self == Self::default()
-    }
-
-    pub(crate) fn includes(self, other: Self) -> bool {
-        zip(self.0, other.0).all(|(own, theirs)| own >= theirs)
-    }
-
-    pub(crate) fn join(self, other: Self) -> Self {
-        Self(std::array::from_fn(|replica| self.0[replica].max(other.0[replica])))
-    }
-}
-
-/// An update: what its replica had heard just after it, and its index among the value's updates.
-pub(crate) type Event = (Heard, usize);
-
-/// Returns the updates among these events that no other one has seen.
-pub(crate) fn latest<'a>(events: impl Iterator<Item = &'a Event>) -> Vec<usize> {
-    let mut latest: Vec<&Event> = Vec::new();
-    for event in events {
-        if !latest.iter().any(|(after, _)| after.includes(event.0)) {
-            latest.retain(|(after, _)| !event.0.includes(*after));
-            latest.push(event);
-        }
-    }
-    latest.into_iter().map(|(_, update)| *update).collect()
-}
-
-/// A type of values, with the demands of its scene.
+/// The code of a lattice, and the checks that its scene adds.
 pub(crate) struct LatticeType {
     code: Arc<Lattice>,
     checks: Vec<LatticeCheck>,
-    /// Whether some replica has had no answer, and whether some has had one.
-    answers: [AtomicBool; 2],
+    /// Whether any state checked so far has given an [answer](Lattice::answer).
+    has_seen_answered: AtomicBool,
+    /// Whether any state checked so far has given no answer.
+    has_seen_unanswered: AtomicBool,
 }
 
 impl LatticeType {
-    /// `checks` are those of a scene. A store with a method among them has at most three replicas, which never crash.
+    /// If `checks` contains a [`LatticeCheck::Method`], the store must have at most three replicas, and they must never
+    /// crash. The [`UpdateHistory`] relies on both.
     pub(crate) fn new(code: Arc<Lattice>, checks: Vec<LatticeCheck>) -> Arc<Self> {
-        Arc::new(Self { code, checks, answers: Default::default() })
+        Arc::new(Self {
+            code,
+            checks,
+            has_seen_answered: AtomicBool::new(false),
+            has_seen_unanswered: AtomicBool::new(false),
+        })
     }
 
-    /// Reads a whole file.
-    pub(crate) fn of_file(text: &str) -> Result<Arc<Self>, Error> {
+    /// Loads a lattice from a standalone file, without any checks from a scene.
+    pub(crate) fn from_file(text: &str) -> Result<Arc<Self>, Error> {
         let lines = u32::try_from(text.lines().count()).unwrap_or(u32::MAX);
-        let whole = 1..lines + 1;
-        Ok(Self::new(Lattice::of_file(text, &[whole])?.into(), Vec::new()))
+        let all_lines = 1..lines + 1;
+        Ok(Self::new(Lattice::of_file(text, &[all_lines])?.into(), Vec::new()))
     }
 
     /// Returns the type of a store's values, if they are interpreted.
-    pub(crate) fn of_store(config: &ClusterConfig) -> Option<Arc<Self>> {
+    pub(crate) fn from_config(config: &ClusterConfig) -> Option<Arc<Self>> {
         let InitialState::Crdt(initial) = config.values.initial_state() else { return None };
-        Some(initial.get::<Interpreted>()?.of_type.clone())
+        Some(initial.get::<InterpretedValue>()?.lattice.clone())
     }
 
-    /// Returns the store that `KVSServer::new(Gossip::default(), Sticky)` is for the compiled type.
+    /// Builds a store that acts as `KVSServer::new(Gossip::default(), Sticky)` would if the lattice were compiled.
     pub(crate) fn store(self: &Arc<Self>, info: StoreInfo) -> Result<Store, Error> {
         let count = u32::try_from(self.code.updates().len()).unwrap_or(u32::MAX);
         if count == 0 {
             return Err(Error::in_line(1, "`updates` must return an update"));
         }
-        let initial = Interpreted::new(self, self.code.bottom()?, History::default());
+
+        let initial = InterpretedValue::new(self, self.code.bottom()?, UpdateHistory::default());
         let mut config = BackendKind::GOSSIP.config();
-        let of_type = self.clone();
-        use_crdt(&mut config, initial.into_stored(), move |random| of_type.request(random.below(count) as usize));
+        let lattice = self.clone();
+        use_crdt(&mut config, initial.into_stored(), move |random| lattice.request(random.below(count) as usize));
         config.custom.has_interpreted_values = true;
         config.custom.file = self.code.notes().clone();
         Ok(Store::new(info, config))
     }
 
-    /// Returns the first requests that a client can send, each with its name.
+    /// Returns the name and the request of each of the lattice's first `count` updates.
     pub(crate) fn requests(&self, count: usize) -> Vec<(String, KVSOperation)> {
         let names = self.code.updates().take(count).enumerate();
         names.map(|(update, name)| (name.into(), self.request(update))).collect()
     }
 
-    /// Whether a replica has had an answer, or else none, in a run so far.
-    pub(crate) fn has_seen_answer(&self, has_answer: bool) -> bool {
-        self.answers[usize::from(has_answer)].load(Ordering::Relaxed)
+    /// Whether any run has reached a state with an answer or, if `has_answer` is false, a state without one.
+    pub(crate) fn has_seen_state(&self, has_answer: bool) -> bool {
+        self.seen_flag(has_answer).load(Ordering::Relaxed)
     }
 
     /// Whether the code has reached a limit of the interpreter, as with an endless loop.
@@ -118,72 +98,53 @@ impl LatticeType {
         self.code.limit().is_some()
     }
 
+    fn seen_flag(&self, has_answer: bool) -> &AtomicBool {
+        if has_answer { &self.has_seen_answered } else { &self.has_seen_unanswered }
+    }
+
+    /// Returns the request that applies the update with this index. All requests use the same key.
     fn request(&self, update: usize) -> KVSOperation {
         let name = self.code.updates().nth(update).unwrap_or_default();
         let data = Encoded { bytes: to_bytes(&(update as u64)).into(), text: name.into() };
         KVSOperation::Custom(Arc::new(CustomOp { key: Key::abridged("x"), is_write: true, data }))
     }
 
-    fn methods(&self) -> impl Iterator<Item = &str> {
+    fn check_methods(&self) -> impl Iterator<Item = &str> {
         self.checks.iter().filter(|check| matches!(check, LatticeCheck::Method { .. })).map(LatticeCheck::name)
     }
 }
 
-fn update_of(write: &CustomOp) -> Option<usize> {
+/// Decodes the index of the update in a request that [`LatticeType::request`] has built.
+fn update_index(write: &CustomOp) -> Option<usize> {
     postcard::from_bytes::<u64>(&write.data.bytes).ok()?.try_into().ok()
-}
-
-/// The updates that have reached a value, by replica. It is empty unless a scene's method needs it.
-#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
-struct History([Arc<Vec<Event>>; LatticeScene::REPLICAS_MAX]);
-
-impl History {
-    fn heard(&self) -> Heard {
-        let latest = self.0.iter().filter_map(|events| events.last());
-        latest.fold(Heard::default(), |heard, (after, _)| heard.join(*after))
-    }
-
-    fn add(&mut self, replica: usize, update: usize) {
-        let mut heard = self.heard();
-        heard.0[replica] += 1;
-        Arc::make_mut(&mut self.0[replica]).push((heard, update));
-    }
-
-    fn join(&self, other: &Self) -> Self {
-        let longer = |replica: usize| std::cmp::max_by_key(&self.0[replica], &other.0[replica], |events| events.len());
-        Self(std::array::from_fn(|replica| longer(replica).clone()))
-    }
-
-    fn events(&self) -> impl Iterator<Item = &Event> {
-        self.0.iter().flat_map(|events| events.iter())
-    }
 }
 
 /// The value of a key at one replica.
 #[derive(Clone)]
-struct Interpreted {
-    of_type: Arc<LatticeType>,
+struct InterpretedValue {
+    lattice: Arc<LatticeType>,
     state: LatticeValue,
-    history: History,
+    /// Stays empty unless the scene has a check method, since nothing else needs it.
+    history: UpdateHistory,
     /// The state before the last update or merge.
     before: Option<LatticeValue>,
-    /// The line at which the code has stopped. The state is then the last one before that.
+    /// The run-time error that has stopped the code, if any. `state` is then the last state before the error.
     error: Option<Error>,
-    /// The contract that the last update has broken.
+    /// How the last update has broken the contract of a CRDT, if it has.
     flaw: Option<Flaw>,
-    /// Checks and pictures ask for it again and again.
+    /// The state's label, cached because checks and pictures ask for it repeatedly.
     label: OnceLock<Value>,
 }
 
-/// Returns the line at which the code of a value has stopped, if it is interpreted, and has.
+/// Returns the run-time error that occurred while computing or checking `value`. Always `None` for a compiled value.
 pub(crate) fn error_in(value: &Stored) -> Option<Error> {
-    let value = value.get::<Interpreted>()?;
-    value.error.clone().or_else(|| value.checked().err())
+    let value = value.get::<InterpretedValue>()?;
+    value.error.clone().or_else(|| value.find_flaw().err())
 }
 
-impl Interpreted {
-    fn new(of_type: &Arc<LatticeType>, state: LatticeValue, history: History) -> Self {
-        Self { of_type: of_type.clone(), state, history, before: None, error: None, flaw: None, label: OnceLock::new() }
+impl InterpretedValue {
+    fn new(lattice: &Arc<LatticeType>, state: LatticeValue, history: UpdateHistory) -> Self {
+        Self { lattice: lattice.clone(), state, history, before: None, error: None, flaw: None, label: OnceLock::new() }
     }
 
     fn into_stored(self) -> Stored {
@@ -194,112 +155,132 @@ impl Interpreted {
         self.error.is_some() || self.flaw.is_some()
     }
 
-    /// Returns the value after an operation, and whether `merge` or the history says that it has changed.
-    fn after(&self, operation: LatticeOp<&LatticeValue>, history: History) -> (Stored, bool) {
-        match self.of_type.code.apply(operation) {
+    /// Runs an update or a merge. Returns the new value, and whether the state or the history has changed.
+    fn apply(&self, operation: LatticeOp<&LatticeValue>, history: UpdateHistory) -> (Stored, bool) {
+        match self.lattice.code.apply(operation) {
             Ok((state, has_changed)) => {
-                let has_changed = has_changed || history.heard() != self.history.heard();
-                let new = Self { before: Some(self.state.clone()), ..Self::new(&self.of_type, state, history) };
+                let has_changed = has_changed || history.version() != self.history.version();
+                let new = Self { before: Some(self.state.clone()), ..Self::new(&self.lattice, state, history) };
                 (new.into_stored(), has_changed)
             }
             Err(error) => (Self { error: Some(error), ..self.clone() }.into_stored(), true),
         }
     }
 
-    /// Checks the type's invariant, and the demands of its scene.
-    fn checked(&self) -> Result<Option<Flaw>, Error> {
-        let LatticeType { code, checks, .. } = &*self.of_type;
+    /// Runs the lattice's own invariant and the scene's checks. Fails if their code hits a run-time error.
+    fn find_flaw(&self) -> Result<Option<Flaw>, Error> {
+        let LatticeType { code, checks, .. } = &*self.lattice;
         if let Some(why) = code.broken_invariant(&self.state)? {
             return Ok(Some(Flaw { name: Flaw::INVARIANT, what: format!("the invariant is broken: {why}") }));
         }
+
         if checks.contains(&LatticeCheck::Monotonic)
-            && let Some(what) = self.retraction()?
+            && let Some(what) = self.describe_retraction()?
         {
             return Ok(Some(Flaw { name: RETRACTION, what }));
         }
-        for method in self.of_type.methods() {
-            let all: Vec<usize> = self.history.events().map(|(_, update)| *update).collect();
-            if let Some(words) = code.complaint(method, &self.state, &all, &latest(self.history.events()))? {
+
+        for method in self.lattice.check_methods() {
+            let all: Vec<usize> = self.history.events().map(|event| event.update).collect();
+            let latest = latest_updates(self.history.events());
+            if let Some(words) = code.complaint(method, &self.state, &all, &latest)? {
                 return Ok(Some(Flaw { name: COMPLAINT, what: format!("it {words}") }));
             }
         }
         Ok(None)
     }
 
-    /// Says how the last step has changed or withdrawn an answer, if it has.
-    fn retraction(&self) -> Result<Option<String>, Error> {
-        let code = &self.of_type.code;
+    /// If the last update or merge has changed or withdrawn the replica's answer, describes how.
+    fn describe_retraction(&self) -> Result<Option<String>, Error> {
+        let code = &self.lattice.code;
         let new = code.answer(&self.state)?;
-        self.of_type.answers[usize::from(new.is_some())].store(true, Ordering::Relaxed);
+        self.lattice.seen_flag(new.is_some()).store(true, Ordering::Relaxed);
+
         let Some(before) = &self.before else { return Ok(None) };
-        let Some(old) = code.answer(before)?.filter(|old| Some(old) != new.as_ref()) else { return Ok(None) };
+        let Some(old) = code.answer(before)? else { return Ok(None) };
+        if new.as_ref() == Some(&old) {
+            return Ok(None);
+        }
+
         let change = new.map_or_else(|| "retracts its answer".into(), |new| format!("says “{new}”"));
-        let [before, now] = [code.label(before)?, code.label(&self.state)?];
-        Ok(Some(format!("it said “{old}” with {before}, but {change} with {now}")))
+        let old_state = code.label(before)?;
+        let new_state = code.label(&self.state)?;
+        Ok(Some(format!("it said “{old}” with {old_state}, but {change} with {new_state}")))
     }
 }
 
-impl AnyCrdt for Interpreted {
+impl AnyCrdt for InterpretedValue {
     fn decode(&self, bytes: &[u8]) -> Option<Stored> {
-        let (state, history): (&[u8], History) = postcard::from_bytes(bytes).ok()?;
-        Some(Self::new(&self.of_type, self.of_type.code.decode(state)?, history).into_stored())
+        let (state, history): (&[u8], UpdateHistory) = postcard::from_bytes(bytes).ok()?;
+        Some(Self::new(&self.lattice, self.lattice.code.decode(state)?, history).into_stored())
     }
 
     fn updated(&self, op: &KVSOperation, replica: Replica<'_>) -> Result<Stored, KVStoreError> {
         let KVSOperation::Custom(write) = op else { return Err(KVStoreError::Unsupported) };
-        let update = update_of(write).ok_or(KVStoreError::Unsupported)?;
+        let update = update_index(write).ok_or(KVStoreError::Unsupported)?;
         let mut history = self.history.clone();
-        if self.of_type.methods().next().is_some() {
+        if self.lattice.check_methods().next().is_some() {
             history.add(replica.id.node.index(), update);
         }
-        Ok(self.after(LatticeOp::Update { state: &self.state, update, replica: replica.id }, history).0)
+
+        let operation = LatticeOp::Update { state: &self.state, update, replica: replica.id };
+        let (updated, _) = self.apply(operation, history);
+        Ok(updated)
     }
 
     fn merged(&self, other: &Stored) -> Option<(Stored, bool)> {
         let theirs = other.get::<Self>()?;
-        // A failure must get into the store, where the checks find it.
-        Some(match (self.has_failed(), theirs.has_failed()) {
-            (true, _) => (self.clone().into_stored(), false),
-            (false, true) => (other.clone(), true),
-            (false, false) => {
-                self.after(LatticeOp::Merge(&self.state, &theirs.state), self.history.join(&theirs.history))
-            }
-        })
+
+        // A failed value wins every merge, so that it ends up in the store, where the checks find it.
+        if self.has_failed() {
+            return Some((self.clone().into_stored(), false));
+        }
+        if theirs.has_failed() {
+            return Some((other.clone(), true));
+        }
+
+        let history = self.history.join(&theirs.history);
+        Some(self.apply(LatticeOp::Merge(&self.state, &theirs.state), history))
     }
 
     fn panic(&self) -> Option<String> {
-        self.error.as_ref().map(stop_in)
+        self.error.as_ref().map(describe_error)
     }
 
     fn flaw(&self) -> Option<Flaw> {
-        let checked = match (&self.error, &self.flaw) {
-            (Some(error), _) => Err(error.clone()),
-            (None, Some(flaw)) => Ok(Some(flaw.clone())),
-            (None, None) => self.checked(),
-        };
-        checked.unwrap_or_else(|error| Some(Flaw { name: PANIC, what: stop_in(&error) }))
+        let to_flaw = |error: &Error| Flaw { name: PANIC, what: describe_error(error) };
+        if let Some(error) = &self.error {
+            return Some(to_flaw(error));
+        }
+        if let Some(flaw) = &self.flaw {
+            return Some(flaw.clone());
+        }
+        self.find_flaw().unwrap_or_else(|error| Some(to_flaw(&error)))
     }
 
     fn failing(&self, flaw: Flaw) -> Stored {
-        // The check of the contract merges values, and that may be what has failed.
-        let again = self.before.as_ref().map(|before| self.of_type.code.apply(LatticeOp::Merge(before, &self.state)));
-        let error = self.error.clone().or(again.and_then(Result::err));
+        // Checking the contract involves a merge, so the real cause may be an error in `merge`. Repeat it to find out.
+        let merged = self.before.as_ref().map(|before| self.lattice.code.apply(LatticeOp::Merge(before, &self.state)));
+        let error = self.error.clone().or(merged.and_then(Result::err));
         Self { error, flaw: Some(flaw), ..self.clone() }.into_stored()
     }
 
     fn check_updates(&self, writes: &[&CustomOp]) -> Result<(), String> {
-        let updates: Vec<usize> = writes.iter().filter_map(|write| update_of(write)).collect();
-        let lost = self.of_type.code.lost_updates(&self.state, &updates).map_err(|error| stop_in(&error))?;
+        let updates: Vec<usize> = writes.iter().filter_map(|write| update_index(write)).collect();
+        let lost = self.lattice.code.lost_updates(&self.state, &updates).map_err(|error| describe_error(&error))?;
         lost.map_or(Ok(()), Err)
     }
 
     fn reading(&self) -> Option<String> {
-        self.of_type.code.reading(&self.state).unwrap_or_else(|error| Some(stop_in(&error)))
+        self.lattice.code.reading(&self.state).unwrap_or_else(|error| Some(describe_error(&error)))
     }
 
     fn strings(&self) -> Option<Vec<Value>> {
-        let label = || self.of_type.code.label(&self.state).unwrap_or_else(|error| stop_in(&error));
-        Some(vec![self.label.get_or_init(|| Value::abridged(&label())).clone()])
+        let label = self.label.get_or_init(|| {
+            let text = self.lattice.code.label(&self.state).unwrap_or_else(|error| describe_error(&error));
+            Value::abridged(&text)
+        });
+        Some(vec![label.clone()])
     }
 
     fn context(&self) -> VectorClock {
@@ -315,11 +296,11 @@ impl AnyCrdt for Interpreted {
     }
 }
 
-fn stop_in(error: &Error) -> String {
+fn describe_error(error: &Error) -> String {
     format!("it stops in {error}")
 }
 
-impl AnyData for Interpreted {
+impl AnyData for InterpretedValue {
     fn as_any(&self) -> &dyn Any {
         self
     }
@@ -327,7 +308,7 @@ impl AnyData for Interpreted {
     fn equals(&self, other: &dyn Any) -> bool {
         other.downcast_ref::<Self>().is_some_and(|other| {
             self.state.bytes() == other.state.bytes()
-                && self.history.heard() == other.history.heard()
+                && self.history.version() == other.history.version()
                 && self.error == other.error
         })
     }
@@ -337,14 +318,14 @@ impl AnyData for Interpreted {
     }
 }
 
-impl fmt::Debug for Interpreted {
+impl fmt::Debug for InterpretedValue {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.of_type.code.debug(&self.state).fmt(f)
+        self.lattice.code.debug(&self.state).fmt(f)
     }
 }
 
-/// Only formats for people use this.
-impl Serialize for Interpreted {
+/// Serializes the `Debug` text for human-readable formats. Binary formats use [`AnyData::encode`].
+impl Serialize for InterpretedValue {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(&format_args!("{self:?}"))
     }

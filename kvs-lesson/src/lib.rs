@@ -1,15 +1,17 @@
-//! Teaches with the stores of the zoo: scenes, puzzles, holes and labs, their grading, and an author's checks.
+//! The logic behind the book's interactive parts: scenes, puzzles, coding exercises and labs.
 //!
-//! It uses no browser and no terminal. The page (`kvs-web`) and the command (`kvs-cli`) both show what it computes, and
-//! give it a [`Library`](library::Library) of the stores and files that a scene may name.
+//! This crate depends on neither a browser nor a terminal. The playground (`kvs-web`) and the command line (`kvs-cli`)
+//! display what it computes, and give it a [`Library`](library::Library) of the stores and files that scenes can use.
 //!
-//! A *recording* is a run as a value, and a *schedule* is its text. A [`scene`] is a schedule with captions and a task.
+//! A *recording* holds everything needed to replay a simulated run, and a *schedule* describes a run as text. A
+//! [`scene`] is a schedule with captions, questions or a task.
 //!
-//! - [`reading`] is a reader's place in a scene. In a [`puzzle`], time stands still, and the reader makes the moves.
-//! - The [`workbench`] tests the code that a reader types into a hole. The [`workshop`] has whole files, and a [`lab`]
-//!   judges one of them by its own tests.
-//! - [`work`] has the jobs that take long, and their reports. The page runs them in workers.
-//! - [`author`] loads the files that a scene names, and checks that a reader can do all that the scene asks.
+//! - A [`playthrough`] tracks a reader's progress through a scene.
+//! - In a [`puzzle`], time stands still, and the reader tries to break a store one move at a time.
+//! - The [`workbench`] tests the code that a reader types into a *hole*, a gap in a store's source code.
+//! - In the [`workshop`], the reader edits whole files. A [`lab`] grades such a file with a suite of tests.
+//! - [`work`] defines the long-running jobs that the playground hands to web workers.
+//! - [`author`] loads the files that a scene refers to, and checks that a reader can do everything the scene asks.
 //! - [`share`] encodes runs and a reader's work for links.
 
 // `wasm-pack test` selects this crate, too, but its tests are native.
@@ -17,6 +19,7 @@
 
 pub mod author;
 pub mod lab;
+mod lattice_history;
 mod lattice_store;
 pub mod library;
 pub mod playthrough;

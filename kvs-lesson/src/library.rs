@@ -1,4 +1,8 @@
-//! All that a scene, a link or a command can name: stores, listings, programs, and an author's files.
+//! The registry of everything that a scene, a link or a command can refer to by name.
+//!
+//! A [`Library`] starts out with what is compiled into the binary: a catalog of stores and, optionally, the book's
+//! lattices and finished programs. An author's own files are loaded at run time. If such a file defines a store, the
+//! store runs in the interpreter and joins the catalog.
 
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -10,48 +14,59 @@ use serde::{Deserialize, Serialize};
 
 use crate::lattice_store::LatticeType;
 
-/// The stores and texts of a program. Copies are cheap, and share the files that are [loaded](Self::load) later.
+const BYTE_ORDER_MARK: char = '\u{feff}';
+
+/// The available stores and source files. Clones are cheap, and share the files that are [loaded](Self::load) later.
 #[derive(Clone)]
 pub struct Library {
     catalog: Catalog,
     lattices: &'static [LatticeListing],
     programs: Option<Programs>,
-    /// Stores name their texts for as long as the program runs, so a file is never freed.
+    /// Loaded files are leaked, because stores hold `'static` references to their names and texts.
     files: Arc<Mutex<Vec<&'static AuthorFile>>>,
 }
 
 /// The finished programs of a book, which the Workshop offers.
 #[derive(Clone, Copy)]
 pub struct Programs {
-    /// Returns each with the name of its file, its title and its text.
-    pub all: fn() -> Vec<(&'static str, &'static str, String)>,
-    /// Takes the path of a listing and another text for it. Returns its program, if it needs more than that text.
-    pub with_listing: fn(&str, &str) -> Option<String>,
+    /// Returns all programs.
+    pub all: fn() -> Vec<BookProgram>,
+    /// Builds the complete program around an edited listing. Returns `None` if no program has a listing at `path`.
+    pub with_listing: fn(path: &str, listing: &str) -> Option<String>,
 }
 
-/// A text of an author. Each worker gets a copy before its next job.
+/// The finished program of a chapter, as a single file.
+#[derive(Clone, Debug)]
+pub struct BookProgram {
+    /// The name of the file, such as `raft.rs`.
+    pub file_name: &'static str,
+    /// The title under which the Workshop lists the program.
+    pub title: &'static str,
+    /// The source code.
+    pub text: String,
+}
+
+/// A file that an author has loaded at run time. Each worker gets a copy before its next job.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuthorFile {
-    /// The path, and a number if another text has had that path before: `mine.rs~2`.
+    /// A unique name: the path, plus a number if another file was loaded from that path before, as in `mine.rs~2`.
     pub(crate) name: String,
     /// The path, as the author has written it.
     pub path: String,
-    /// The text, whose lines end with a line feed.
+    /// The contents, with Unix line endings.
     pub text: String,
-    pub(crate) kind: Kind,
+    pub(crate) kind: AuthorFileKind,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Kind {
-    /// A lattice or a scene.
+pub(crate) enum AuthorFileKind {
+    /// A lattice's listing or a scene. It adds nothing to the catalog.
     Text,
+    /// The source code of a store.
     Store,
-    /// A store whose servers run a text with the starting code of a hole. It shares the listing of the `original`, so
-    /// that a reader's code fits both.
-    Variant {
-        original: String,
-        text: String,
-    },
+    /// A variant of the store named `original`. Its servers run `text`, in which an exercise's starting code replaces
+    /// the solution. It shares the listing of the original, so that a reader's code fits both.
+    Variant { original: String, text: String },
 }
 
 impl From<Catalog> for Library {
@@ -63,20 +78,20 @@ impl From<Catalog> for Library {
 }
 
 impl Library {
-    /// Returns it with the files that scenes with a `lattice` can name.
+    /// Sets the listings that a scene with a `lattice` line can refer to.
     #[must_use]
     pub fn with_lattices(self, lattices: &'static [LatticeListing]) -> Self {
         Self { lattices, ..self }
     }
 
-    /// Returns it with a book's programs.
+    /// Sets the book's finished programs.
     #[must_use]
     pub fn with_programs(self, programs: Programs) -> Self {
         Self { programs: Some(programs), ..self }
     }
 
-    /// Returns it as the page has it: with names such as Alice and Berlin. Files that are loaded from now on aren't
-    /// shared with the original.
+    /// Returns a copy whose nodes have names such as Alice and Berlin, as in the playground. Files that are loaded from
+    /// now on aren't shared with the original.
     #[must_use]
     pub fn with_plain_names(&self) -> Self {
         let files = Mutex::new(self.files().clone()).into();
@@ -97,12 +112,12 @@ impl Library {
         self.programs
     }
 
-    /// Returns the file that has this name in a linked scene. None for all that is compiled into the program.
+    /// Looks up a loaded file by its unique name. Returns `None` for anything that is compiled into the binary.
     pub fn file(&self, name: &str) -> Option<&'static AuthorFile> {
         self.files().iter().copied().find(|file| file.name == name)
     }
 
-    /// Returns the name of a store as its author writes it. That doesn't depend on which other files are loaded.
+    /// Returns the name of a store as its author writes it, without a suffix such as `~2`.
     pub fn written_name(&self, config: &ClusterConfig) -> &'static str {
         self.file(config.name()).map_or(config.name(), |file| &file.path)
     }
@@ -112,43 +127,47 @@ impl Library {
         self.files().iter().copied().skip(first).collect()
     }
 
-    /// Adds a file, unless the library has it already. If it is a store, the catalog gets that under the file's name.
+    /// Adds a file, unless the library already has it. A store is also added to the catalog, under the file's name.
     ///
     /// # Errors
     ///
     /// Returns the first mistake in the text of a store.
     pub fn load(&self, mut file: AuthorFile) -> Result<&'static AuthorFile, Error> {
         let mut files = self.files();
-        let is_same =
-            |known: &&&AuthorFile| known.path == file.path && known.text == file.text && known.kind == file.kind;
-        if let Some(known) = files.iter().find(is_same) {
+        if let Some(known) = files.iter().find(|known| known.is_same_as(&file)) {
             return Ok(known);
         }
-        // The catalog ignores case.
+
+        // The catalog ignores case, so paths that differ only in case need distinct names, too.
         let namesakes = files.iter().filter(|known| known.path.eq_ignore_ascii_case(&file.path)).count();
         if namesakes > 0 {
             file.name = format!("{}~{}", file.path, namesakes + 1);
         }
+
         let file: &AuthorFile = Box::leak(file.into());
-        if file.kind != Kind::Text {
-            self.catalog.add(self.store_of(file)?);
+        if file.kind != AuthorFileKind::Text {
+            self.catalog.add(self.build_store(file)?);
         }
         files.push(file);
         Ok(file)
     }
 
-    fn store_of(&self, file: &'static AuthorFile) -> Result<Store, Error> {
-        let store = match &file.kind {
-            Kind::Variant { original, .. } => self.catalog.get(original),
-            _ if LatticeListing::is_lattice(&file.text) => {
-                LatticeType::of_file(&file.text)?.store(StoreInfo::named(&file.path))?
-            }
-            _ => kvs_interpreter::load(&file.path, &file.text)?,
+    fn build_store(&self, file: &'static AuthorFile) -> Result<Store, Error> {
+        let store = if let AuthorFileKind::Variant { original, .. } = &file.kind {
+            self.catalog.get(original)
+        } else if LatticeListing::is_lattice(&file.text) {
+            LatticeType::from_file(&file.text)?.store(StoreInfo::named(&file.path))?
+        } else {
+            kvs_interpreter::load(&file.path, &file.text)?
         };
+
         let mut defaults = store.config();
-        if let (Kind::Variant { text, .. }, Some(listing)) = (&file.kind, kvs_interpreter::listing(&defaults)) {
+        if let AuthorFileKind::Variant { text, .. } = &file.kind
+            && let Some(listing) = kvs_interpreter::listing(&defaults)
+        {
             defaults = Program::new(listing, text, &[])?.install(&defaults);
         }
+
         let has_plain_names = self.catalog.default_store().has_plain_names;
         Ok(Store::new(StoreInfo { name: &file.name, has_plain_names, ..*store }, defaults))
     }
@@ -158,7 +177,7 @@ impl Library {
     }
 }
 
-/// Only copies of one library are equal.
+/// Two libraries are equal only if one is a clone of the other.
 impl PartialEq for Library {
     fn eq(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.files, &other.files)
@@ -172,13 +191,18 @@ impl fmt::Debug for Library {
 }
 
 impl AuthorFile {
-    pub(crate) fn new(path: &str, text: &str, kind: Kind) -> Self {
-        let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
+    pub(crate) fn new(path: &str, text: &str, kind: AuthorFileKind) -> Self {
+        let text = text.trim_start_matches(BYTE_ORDER_MARK).replace("\r\n", "\n");
         Self { name: path.into(), path: path.into(), text, kind }
     }
 
-    /// Returns the text that its servers run.
+    /// Returns the source code that the servers of this file's store run.
     pub fn running_text(&self) -> &str {
-        if let Kind::Variant { text, .. } = &self.kind { text } else { &self.text }
+        if let AuthorFileKind::Variant { text, .. } = &self.kind { text } else { &self.text }
+    }
+
+    /// Compares everything but the unique name, which the library assigns.
+    fn is_same_as(&self, other: &Self) -> bool {
+        self.path == other.path && self.text == other.text && self.kind == other.kind
     }
 }

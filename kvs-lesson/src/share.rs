@@ -1,27 +1,31 @@
-//! Encodes a run as a link: the address fragment carries the store, options, seed, moment and inputs.
+//! Encodes runs, schedules and a reader's work as text that fits into the fragment of a URL.
 //!
-//! Example: `replicated?v=1&seed=42&replicas=5&at=1.25s&run=…&sum=…`. Everything but `run` is readable.
-//! `run` holds the inputs, each as (time since the previous input, events at that instant, input), encoded with
-//! postcard, deflated if that is shorter, in base64url.
-//! `back`, `figure` and `hide` are the [`Presentation`]. `sum` is a checksum of everything before it, so that a
-//! damaged link is rejected instead of showing another run.
+//! A link to a run looks like `replicated?v=1&seed=42&replicas=5&at=1.25s&run=…&sum=…`. The store, its options, the
+//! seed and the time are readable, so a simple link can be written by hand. The other parts are:
+//!
+//! - `run`: the inputs, serialized with postcard, deflated if that is shorter, and encoded in base64url.
+//! - `back`, `figure` and `hide`: the [`Presentation`].
+//! - `sum`: a checksum of everything before it, so that a damaged link is rejected instead of showing another run.
+//!
+//! Links are untrusted input, so every decoder limits the size of its result.
 
 use std::fmt::Write;
 
 use base64ct::{Base64UrlUnpadded, Encoding};
 use kvs_process::options::parse_span;
-use kvs_process::store::{Catalog, DistinctOptions, Figure, GivenNames, OptionError, Store};
+use kvs_process::store::{Catalog, DistinctOptions, Figure, GivenNames, OptionError};
 use kvs_process::time::{Span, Time};
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording, Sim};
-use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh64::xxh64;
 
+/// The version of the link format.
 const VERSION: &str = "1";
 /// The longest link accepted, in bytes.
 pub const LENGTH_MAX: usize = 750_000;
-/// The most bytes that a reader's work may decompress to. The editor accepts fewer.
+/// The most bytes that a reader's work may decompress to. The editor's own limit is lower.
 const DATA_MAX: usize = 200_000;
 /// The most bytes that the inputs may decompress to.
 const UNPACKED_MAX: usize = 4_000_000;
@@ -32,8 +36,23 @@ const INPUTS_MAX: usize = 50_000;
 /// The latest instant a link may point to.
 pub const AT_MAX: Time = Time::from_us(24 * 3_600 * 1_000_000);
 
+/// The seed of a link that doesn't specify one.
+const DEFAULT_SEED: u64 = 1;
+/// How many characters of an unknown store's name an error message quotes.
+const QUOTED_STORE_MAX: usize = 30;
+/// How many characters of an unknown version an error message quotes.
+const QUOTED_VERSION_MAX: usize = 20;
+
+const CHECKSUM_BYTES: usize = 3;
+/// The length of a checksum in base64.
+const CHECKSUM_CHARS: usize = 4;
+
+/// The first byte of a payload that is stored uncompressed.
 const PLAIN: u8 = 0;
+/// The first byte of a compressed payload.
 const DEFLATED: u8 = 1;
+/// The strongest compression that `miniz_oxide` offers.
+const COMPRESSION_LEVEL: u8 = 10;
 
 /// Why a link was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -98,7 +117,7 @@ pub fn encode(recording: &Recording, at: Time) -> String {
     encode_presented(recording, at, &Presentation::default())
 }
 
-/// Returns the same as [`encode`], with the parts of a presentation.
+/// Like [`encode`], but also records how the run is presented.
 pub fn encode_presented(recording: &Recording, at: Time, presentation: &Presentation) -> String {
     let config = &recording.config;
     let mut text = format!("{}?v={VERSION}&seed={}", config.info().name, recording.seed);
@@ -106,6 +125,7 @@ pub fn encode_presented(recording: &Recording, at: Time, presentation: &Presenta
         // Writing to a string can't fail.
         let _infallible = write!(text, "&{name}={}", value.replace('%', "%25"));
     };
+
     for (option, value) in config.changes_since(&config.with_defaults()) {
         add(option.name, &value.to_string());
     }
@@ -127,87 +147,28 @@ pub fn encode_presented(recording: &Recording, at: Time, presentation: &Presenta
     if !recording.inputs().is_empty() {
         add("run", &Base64UrlUnpadded::encode_string(&pack(recording.inputs())));
     }
+
     let sum = checksum(&text);
     text + "&sum=" + &sum
 }
 
-/// The beginning of an address fragment that contains a schedule.
-pub const SCHEDULE: &str = "schedule/";
-
-/// Returns the address fragment of a scene: it contains the schedule, deflated, after a checksum.
-pub fn encode_schedule(text: &str) -> String {
-    format!("{SCHEDULE}{}{}", checksum(text), Base64UrlUnpadded::encode_string(&deflated(text.as_bytes())))
-}
-
-/// Reverses [`encode_schedule`], for the part of the fragment after `schedule/`. Other parts may follow an `&`.
-pub fn decode_schedule(code: &str) -> Result<String, ShareError> {
-    let read = || {
-        let (sum, code) = code.split('&').next()?.split_at_checked(4)?;
-        let packed = Base64UrlUnpadded::decode_vec(code).ok().filter(|_| code.len() <= LENGTH_MAX)?;
-        let text = String::from_utf8(inflated(&packed, SCHEDULE_MAX).ok()?).ok()?;
-        (checksum(&text) == sum).then_some(text)
-    };
-    read().ok_or(ShareError::Damaged)
-}
-
-/// Returns a reader's work as a text for a link or for the browser's storage: deflated, after a checksum.
-pub fn encode_data(data: &impl Serialize) -> String {
-    // Serializing plain data into memory can't fail.
-    let code = Base64UrlUnpadded::encode_string(&deflated(&postcard::to_allocvec(data).unwrap_or_default()));
-    checksum(&code) + &code
-}
-
-/// Reverses [`encode_data`]. None if the text is damaged or too long.
-pub fn decode_data<T: DeserializeOwned>(text: &str) -> Option<T> {
-    let (_, code) = text.split_at_checked(4).filter(|(sum, code)| checksum(code) == *sum)?;
-    postcard::from_bytes(&inflated(&Base64UrlUnpadded::decode_vec(code).ok()?, DATA_MAX).ok()?).ok()
-}
-
-/// Parses an address fragment. The input is untrusted: every part is checked.
+/// Reverses [`encode`]: returns the run in an address fragment, and the time at which to show it.
 pub fn decode(fragment: &str, catalog: &Catalog) -> Result<(Recording, Time), ShareError> {
     if fragment.len() > LENGTH_MAX {
         return Err(ShareError::TooLong);
     }
-    let (name, rest) = fragment.split_once('?').unwrap_or((fragment, ""));
-    // A link with more than a name lists all options that differ from the defaults, as those of `kvs` and `hunt` do.
-    let of_store = if rest.is_empty() { Store::page_config } else { Store::config };
-    let config = catalog.find(name).as_ref().map(of_store);
-    let unknown = || ShareError::UnknownStore(name.chars().take(30).collect());
-    let mut recording = Recording::new(config.ok_or_else(unknown)?, 1);
-    let (mut at, mut run, mut is_checked) = (Time::ZERO, None, false);
-    let (mut given, mut options) = (DistinctOptions::default(), DistinctOptions::default());
-    for part in rest.split('&').filter(|part| !part.is_empty()) {
-        let (name, value) = part.split_once('=').ok_or(ShareError::Damaged)?;
-        let value = value.replace("%25", "%");
-        given.take(name, &value)?;
-        match name {
-            "v" if value != VERSION => return Err(ShareError::Version(value.chars().take(20).collect())),
-            "v" | "back" | "figure" | "hide" => {}
-            "seed" => recording.seed = value.parse().map_err(|_| ShareError::BadPart("seed"))?,
-            "at" => at = parse_span(&value).map(|span| Time::ZERO + span).ok_or(ShareError::BadPart("at"))?,
-            "run" => run = Some(Base64UrlUnpadded::decode_vec(&value).map_err(|_| ShareError::Damaged)?),
-            "sum" => {
-                let before = fragment.rfind("&sum=").map_or("", |end| &fragment[..end]);
-                if checksum(before) != value {
-                    return Err(ShareError::Damaged);
-                }
-                is_checked = true;
-            }
-            option => options.take(option, &value).and_then(|()| recording.config.set(option, &value))?,
-        }
-    }
-    options.check_effects(&recording.config)?;
-    // A link written by hand needs no checksum. But with packed inputs, a missing checksum means that the link was cut
-    // off.
-    if run.is_some() && !is_checked {
-        return Err(ShareError::Damaged);
-    }
+    let LinkParts { mut recording, at, packed_inputs } = LinkParts::parse(fragment, catalog)?;
     if at > AT_MAX {
         return Err(ShareError::TooFar(at));
     }
     recording.config.validate()?;
+
+    // This simulator never runs. It only checks that each input makes sense for the cluster.
     let mut sim = Sim::new(&recording.config, recording.seed, &mut ());
-    let inputs = run.map_or(Ok(Vec::new()), |packed| unpack(&packed))?;
+    let inputs = match packed_inputs {
+        Some(bytes) => unpack(&bytes)?,
+        None => Vec::new(),
+    };
     for (index, (moment, input)) in inputs.into_iter().enumerate() {
         sim.foresee(&input).map_err(|_| ShareError::BadInput(index + 1))?;
         if moment.time > AT_MAX {
@@ -218,37 +179,169 @@ pub fn decode(fragment: &str, catalog: &Catalog) -> Result<(Recording, Time), Sh
     Ok((recording, at))
 }
 
-fn checksum(text: &str) -> String {
-    Base64UrlUnpadded::encode_string(&xxh64(text.as_bytes(), 0).to_le_bytes()[..3])
+/// A link to a run that has been parsed, but whose inputs are still packed.
+struct LinkParts {
+    /// The configuration and the seed, without any inputs.
+    recording: Recording,
+    at: Time,
+    packed_inputs: Option<Vec<u8>>,
 }
 
-/// For each input: the time since the previous input, the number of events at its instant before it, and the input.
-type Packed = Vec<(Span, u32, Input)>;
+impl LinkParts {
+    fn parse(fragment: &str, catalog: &Catalog) -> Result<Self, ShareError> {
+        let (store_name, query) = fragment.split_once('?').unwrap_or((fragment, ""));
+        let Some(store) = catalog.find(store_name) else {
+            return Err(ShareError::UnknownStore(store_name.chars().take(QUOTED_STORE_MAX).collect()));
+        };
+        // A bare name opens the store with the playground's preferred options. Any other link lists every option that
+        // differs from the store's own defaults.
+        let config = if query.is_empty() { store.page_config() } else { store.config() };
+        let mut link = Self { recording: Recording::new(config, DEFAULT_SEED), at: Time::ZERO, packed_inputs: None };
+
+        let mut has_checksum = false;
+        let mut all_parts = DistinctOptions::default();
+        let mut store_options = DistinctOptions::default();
+        for part in query.split('&').filter(|part| !part.is_empty()) {
+            let (name, value) = part.split_once('=').ok_or(ShareError::Damaged)?;
+            let value = value.replace("%25", "%");
+            all_parts.take(name, &value)?;
+            match name {
+                "v" if value != VERSION => {
+                    return Err(ShareError::Version(value.chars().take(QUOTED_VERSION_MAX).collect()));
+                }
+                "v" | "back" | "figure" | "hide" => {}
+                "seed" => link.recording.seed = value.parse().map_err(|_| ShareError::BadPart("seed"))?,
+                "at" => link.at = Time::ZERO + parse_span(&value).ok_or(ShareError::BadPart("at"))?,
+                "run" => link.packed_inputs = Some(decode_base64(&value)?),
+                "sum" => {
+                    let before = fragment.rfind("&sum=").map_or("", |end| &fragment[..end]);
+                    if checksum(before) != value {
+                        return Err(ShareError::Damaged);
+                    }
+                    has_checksum = true;
+                }
+                option => {
+                    store_options.take(option, &value)?;
+                    link.recording.config.set(option, &value)?;
+                }
+            }
+        }
+        store_options.check_effects(&link.recording.config)?;
+
+        // A link written by hand needs no checksum. But with packed inputs, a missing checksum means that the link was
+        // cut off.
+        if link.packed_inputs.is_some() && !has_checksum {
+            return Err(ShareError::Damaged);
+        }
+        Ok(link)
+    }
+}
+
+/// The beginning of an address fragment that contains a schedule.
+pub const SCHEDULE: &str = "schedule/";
+
+/// Returns the address fragment for a scene: a checksum, followed by the compressed schedule.
+pub fn encode_schedule(text: &str) -> String {
+    format!("{SCHEDULE}{}{}", checksum(text), Base64UrlUnpadded::encode_string(&compress(text.as_bytes())))
+}
+
+/// Reverses [`encode_schedule`], for the part of the fragment after `schedule/`. Other parts may follow an `&`.
+pub fn decode_schedule(code: &str) -> Result<String, ShareError> {
+    let code = code.split('&').next().unwrap_or_default();
+    let (sum, payload) = code.split_at_checked(CHECKSUM_CHARS).ok_or(ShareError::Damaged)?;
+    if payload.len() > LENGTH_MAX {
+        return Err(ShareError::Damaged);
+    }
+
+    let bytes = decompress(&decode_base64(payload)?, SCHEDULE_MAX)?;
+    let text = String::from_utf8(bytes).map_err(|_| ShareError::Damaged)?;
+    if checksum(&text) != sum {
+        return Err(ShareError::Damaged);
+    }
+    Ok(text)
+}
+
+/// Encodes a reader's work for a link or for the browser's storage: a checksum, followed by the compressed data.
+pub fn encode_data(data: &impl Serialize) -> String {
+    // Serializing plain data into memory can't fail.
+    let bytes = postcard::to_allocvec(data).unwrap_or_default();
+    let code = Base64UrlUnpadded::encode_string(&compress(&bytes));
+    checksum(&code) + &code
+}
+
+/// Reverses [`encode_data`]. Returns `None` if the text is damaged or too long.
+pub fn decode_data<T: DeserializeOwned>(text: &str) -> Option<T> {
+    let (sum, payload) = text.split_at_checked(CHECKSUM_CHARS)?;
+    if checksum(payload) != sum {
+        return None;
+    }
+
+    let compressed = decode_base64(payload).ok()?;
+    let bytes = decompress(&compressed, DATA_MAX).ok()?;
+    postcard::from_bytes(&bytes).ok()
+}
+
+fn decode_base64(text: &str) -> Result<Vec<u8>, ShareError> {
+    Base64UrlUnpadded::decode_vec(text).map_err(|_| ShareError::Damaged)
+}
+
+fn checksum(text: &str) -> String {
+    Base64UrlUnpadded::encode_string(&xxh64(text.as_bytes(), 0).to_le_bytes()[..CHECKSUM_BYTES])
+}
+
+/// An input as a link stores it. `I` is `&Input` for encoding, and `Input` for decoding.
+#[derive(Serialize, Deserialize)]
+struct PackedInput<I> {
+    /// The time since the previous input, which takes fewer bytes than an absolute time.
+    delay: Span,
+    /// How many events at the same instant come before the input.
+    events: u32,
+    input: I,
+}
 
 fn pack(inputs: &[(Moment, Input)]) -> Vec<u8> {
-    let mut last = Time::ZERO;
-    let packed: Vec<(Span, u32, &Input)> = inputs
-        .iter()
-        .map(|(moment, input)| {
-            let since = moment.time.since(last);
-            last = moment.time;
-            (since, moment.events, input)
-        })
-        .collect();
+    let mut packed = Vec::with_capacity(inputs.len());
+    let mut previous = Time::ZERO;
+    for (moment, input) in inputs {
+        packed.push(PackedInput { delay: moment.time.since(previous), events: moment.events, input });
+        previous = moment.time;
+    }
+
     // Serializing plain data into memory can't fail.
     let plain = postcard::to_allocvec(&packed).unwrap_or_default();
-    deflated(&plain)
+    compress(&plain)
 }
 
-/// Compresses bytes if that makes them shorter.
-fn deflated(plain: &[u8]) -> Vec<u8> {
-    let deflated = miniz_oxide::deflate::compress_to_vec(plain, 10);
+/// Reverses [`pack`], and checks that the inputs are in order.
+fn unpack(bytes: &[u8]) -> Result<Vec<(Moment, Input)>, ShareError> {
+    let plain = decompress(bytes, UNPACKED_MAX)?;
+    let packed: Vec<PackedInput<Input>> = postcard::from_bytes(&plain).map_err(|_| ShareError::Damaged)?;
+    if packed.len() > INPUTS_MAX {
+        return Err(ShareError::TooLong);
+    }
+
+    let mut inputs = Vec::with_capacity(packed.len());
+    let mut previous = Moment::default();
+    for PackedInput { delay, events, input } in packed {
+        let moment = Moment { time: previous.time + delay, events };
+        if moment < previous {
+            return Err(ShareError::Damaged);
+        }
+        inputs.push((moment, input));
+        previous = moment;
+    }
+    Ok(inputs)
+}
+
+/// Compresses bytes if that makes them shorter. The first byte of the result says whether they are compressed.
+fn compress(plain: &[u8]) -> Vec<u8> {
+    let deflated = miniz_oxide::deflate::compress_to_vec(plain, COMPRESSION_LEVEL);
     let (tag, bytes) = if deflated.len() < plain.len() { (DEFLATED, &*deflated) } else { (PLAIN, plain) };
     [&[tag], bytes].concat()
 }
 
-/// Reverses [`deflated`], for a result of at most `max` bytes.
-fn inflated(bytes: &[u8], max: usize) -> Result<Vec<u8>, ShareError> {
+/// Reverses [`compress`], for a result of at most `max` bytes.
+fn decompress(bytes: &[u8], max: usize) -> Result<Vec<u8>, ShareError> {
     match bytes.split_first() {
         Some((&PLAIN, bytes)) if bytes.len() <= max => Ok(bytes.to_vec()),
         Some((&DEFLATED, bytes)) => {
@@ -256,25 +349,6 @@ fn inflated(bytes: &[u8], max: usize) -> Result<Vec<u8>, ShareError> {
         }
         _ => Err(ShareError::Damaged),
     }
-}
-
-fn unpack(bytes: &[u8]) -> Result<Vec<(Moment, Input)>, ShareError> {
-    let packed: Packed = postcard::from_bytes(&inflated(bytes, UNPACKED_MAX)?).map_err(|_| ShareError::Damaged)?;
-    if packed.len() > INPUTS_MAX {
-        return Err(ShareError::TooLong);
-    }
-    let mut time = Time::ZERO;
-    let mut moments = packed.into_iter().map(|(since, events, input)| {
-        time += since;
-        (Moment { time, events }, input)
-    });
-    let mut last = Moment::default();
-    let in_order = moments.by_ref().map(|(moment, input)| {
-        let is_later = moment >= last;
-        last = moment;
-        is_later.then_some((moment, input)).ok_or(ShareError::Damaged)
-    });
-    in_order.collect()
 }
 
 #[cfg(test)]
@@ -383,7 +457,8 @@ mod tests {
     fn a_short_link_may_be_written_by_hand() {
         let (recording, at) =
             decode("replicated?replicas=5&loss=10%&at=1.5s", &catalog::built_in()).expect("it is valid");
-        assert_eq!((recording.config.servers, at), (5, Time::from_us(1_500_000)));
+        assert_eq!(recording.config.servers, 5);
+        assert_eq!(at, Time::from_us(1_500_000));
         assert_eq!(decode("local", &catalog::built_in()).map(|(recording, _)| recording.config.servers), Ok(1));
     }
 

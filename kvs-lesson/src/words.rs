@@ -1,38 +1,45 @@
-//! Small pieces of text that lessons and the page share.
+//! Text formatting that this crate shares with the playground.
 
 use kvs_process::model::Outcome;
 use kvs_process::process::SourceLine;
 use kvs_sim::Operation;
 
-/// Returns a line as `FILE:LINE`, if it is known.
+/// Formats a source location as `FILE:LINE`, if it is known.
 pub fn place_of(line: SourceLine) -> Option<String> {
     line.place().map(|(file, line)| format!("{file}:{line}"))
 }
 
-/// Turns a text into a sentence: adds a period unless it is a question, and capitalizes the first word unless it
-/// contains anything but letters.
+/// Turns a text into a sentence, with a capital letter and a period or question mark.
+///
+/// The first word is capitalized only if it consists of letters, so that code such as `x=1` keeps its spelling.
 pub fn sentence(text: &str) -> String {
     let text = text.trim_end_matches('.');
     let end = if text.ends_with('?') { "" } else { "." };
-    let is_word = |word: &str| word.chars().all(char::is_alphabetic);
+
+    let first_word = text.split(' ').next().unwrap_or_default();
     let mut characters = text.chars();
     match characters.next() {
-        Some(first) if text.split(' ').next().is_some_and(is_word) => {
+        Some(first) if first_word.chars().all(char::is_alphabetic) => {
             format!("{}{}{end}", first.to_ascii_uppercase(), characters.as_str())
         }
         _ => format!("{text}{end}"),
     }
 }
 
-/// Says how a request has ended, as a predicate for its client: "waits", "was refused".
+/// Describes the outcome of a request as a phrase that follows the client's name, such as "waits" or "was refused".
 pub fn outcome(operation: &Operation) -> String {
-    match operation.ended.as_ref().map(|ended| &ended.outcome) {
-        None => "waits".into(),
-        Some(outcome) if outcome.is_refused() => "was refused".into(),
-        Some(Outcome::Ok(response)) if response.is_confirmation() => "got ok ✓".into(),
-        Some(Outcome::Ok(response)) if response.values().is_some_and(<[_]>::is_empty) => "read nothing".into(),
-        Some(Outcome::Ok(response)) if response.values().is_some() => format!("read “{response}”"),
-        Some(Outcome::Ok(response)) => format!("got {response}"),
-        Some(_) => "gave up".into(),
+    let Some(ended) = &operation.ended else { return "waits".into() };
+    if ended.outcome.is_refused() {
+        return "was refused".into();
+    }
+    let Outcome::Ok(response) = &ended.outcome else { return "gave up".into() };
+    if response.is_confirmation() {
+        return "got ok ✓".into();
+    }
+
+    match response.values() {
+        Some([]) => "read nothing".into(),
+        Some(_) => format!("read “{response}”"),
+        None => format!("got {response}"),
     }
 }

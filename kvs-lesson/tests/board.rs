@@ -126,7 +126,7 @@ fn hints_win_from_any_position_and_the_rule_repels_each_of_these_attacks() {
         for _ in 0..8 {
             attempt.take(Turn::Hint);
             match attempt.hint().cloned() {
-                Some(Hint::Move(action, _)) => attempt.take(Turn::Move(action)),
+                Some(Hint::Move { action, .. }) => attempt.take(Turn::Move(action)),
                 Some(Hint::GoBack(moves)) => attempt.take(Turn::Undo(moves)),
                 Some(Hint::NoWay) | None => break,
             }

@@ -5,7 +5,7 @@ use kvs_sim::schedule::Schedule;
 
 use super::listing::mistake_in_draft;
 use super::{Mistake, line_of, lines_of};
-use crate::library::{AuthorFile, Kind, Library};
+use crate::library::{AuthorFile, AuthorFileKind, Library};
 use crate::scene::Scene;
 use crate::workbench::Draft;
 
@@ -33,7 +33,9 @@ pub fn load_store(path: &str, text: &str, library: &Library) -> Result<Store, Mi
     if path.contains(['?', '#']) {
         return refuse("the path of a store must not contain `?` or `#`");
     }
-    let file = library.load(AuthorFile::new(path, text, Kind::Store)).map_err(|error| Mistake::in_file(path, error))?;
+    let file = library
+        .load(AuthorFile::new(path, text, AuthorFileKind::Store))
+        .map_err(|error| Mistake::in_file(path, error))?;
     Ok(library.catalog().get(&file.name))
 }
 
@@ -79,7 +81,7 @@ impl<'a> Reference<'a> {
     /// Keeps a text for this path, and returns the scene with its name.
     fn bound_to(self, text: &str, scene: &str, library: &Library) -> Result<String, Mistake> {
         let file = library
-            .load(AuthorFile::new(self.path, text, Kind::Text))
+            .load(AuthorFile::new(self.path, text, AuthorFileKind::Text))
             .map_err(|error| Mistake::in_file(self.path, error))?;
         Ok(self.renamed(&file.name, scene))
     }
@@ -110,7 +112,7 @@ pub fn link(scene: &str, read: ReadFile<'_>, library: &Library) -> Result<String
 /// Loads the store of a scene. Unless a rule is off, its servers run the starting code of the hole.
 fn with_store(scene: &str, read: ReadFile<'_>, library: &Library) -> Result<String, Mistake> {
     let Some(store) = Reference::of_store(scene) else { return Ok(scene.into()) };
-    let mut file = AuthorFile::new(store.path, &store.read(read)?, Kind::Store);
+    let mut file = AuthorFile::new(store.path, &store.read(read)?, AuthorFileKind::Store);
     let linked = store.renamed(load_store(store.path, &file.text, library)?.name, scene);
     // An element's options may add nodes that the scene needs, so it isn't parsed without need.
     if lines_of("hole", scene).next().is_none() {
@@ -121,7 +123,7 @@ fn with_store(scene: &str, read: ReadFile<'_>, library: &Library) -> Result<Stri
         Some(hole) if front.lattice.is_none() && config.rules_off().is_empty() => {
             let line = line_of("hole", scene);
             let start = Draft::from_hole(hole, &file.text).map_err(|why| Mistake::new(line, why))?;
-            file.kind = Kind::Variant { original: config.name().into(), text: start.text() };
+            file.kind = AuthorFileKind::Variant { original: config.name().into(), text: start.text() };
             let file = library.load(file).map_err(|error| mistake_in_draft(&error, &start, line, scene))?;
             Ok(store.renamed(&file.name, scene))
         }

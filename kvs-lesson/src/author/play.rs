@@ -62,7 +62,7 @@ fn check_show_me(mut reader: SimulatedReader, task: &Task) -> Checked {
     reader.step(SceneStep::ShowMe)?;
     let (mut referee, mut has_reached) = (GoalChecker::default(), false);
     reader.watch(PATIENCE_MS, &mut |reader| {
-        has_reached |= referee.missed(&task.goals, &reader.player).is_none();
+        has_reached |= referee.unmet_goal(&task.goals, &reader.player).is_none();
         reader.reading().phase() != PassageState::Playing
     })?;
     if !has_reached {
@@ -98,7 +98,7 @@ fn win_puzzle(mut reader: SimulatedReader) -> Checked<SimulatedReader> {
     let solution = puzzle.without_ending(&puzzle.solution);
     for _ in solution {
         reader.step(SceneStep::Turn(Turn::Hint))?;
-        if let Some(Hint::Move(action, _)) = reader.attempt()?.hint().cloned() {
+        if let Some(Hint::Move { action, .. }) = reader.attempt()?.hint().cloned() {
             reader.step(SceneStep::Turn(Turn::Move(action)))?;
         }
     }

@@ -121,7 +121,7 @@ impl SimulatedReader {
     /// Reads a part up to its task or its end.
     pub(super) fn read(scene: &Rc<Scene>, part: usize) -> Checked<Self> {
         let mut reader = Self::new(scene.clone())?;
-        while let Some((game, _)) = reader.reading().game() {
+        while let Some(game) = reader.reading().game() {
             if game.is_legal() {
                 return Err(format!("doing nothing solves this puzzle: {}", game.task().text));
             }
@@ -166,7 +166,7 @@ impl SimulatedReader {
 
     fn wait_for_goal(&mut self, goal: &Statement) -> Checked {
         let mut referee = GoalChecker::default();
-        let mut holds = |reader: &Self| referee.missed(slice::from_ref(goal), &reader.player).is_none();
+        let mut holds = |reader: &Self| referee.unmet_goal(slice::from_ref(goal), &reader.player).is_none();
         self.watch(PATIENCE_MS / 2, &mut |reader| reader.has_won() || holds(reader)).map(drop)
     }
 
@@ -215,7 +215,7 @@ impl SimulatedReader {
     }
 
     pub(super) fn missed_goal(&self, task: &Task) -> String {
-        let goal = GoalChecker::default().missed(&task.goals, &self.player);
+        let goal = GoalChecker::default().unmet_goal(&task.goals, &self.player);
         let goal = goal.map(|goal| goal.text(self.player.names()).replacen("expect", "goal", 1));
         format!("`{}` doesn't hold: {}", goal.unwrap_or_default(), self.outcomes())
     }

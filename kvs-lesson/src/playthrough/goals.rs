@@ -1,31 +1,82 @@
-//! Judges the goals of a task on the present of a run. It follows the run, and never replays it.
+//! Checks whether the reader has completed a task.
+//!
+//! A task's goals are expectations that must all hold at the same moment. They are checked on every frame, so a
+//! [`GoalChecker`] works incrementally: it reads only the new entries of the trace, and caches the verdicts of
+//! expensive checks such as linearizability.
 
 use kvs_check::{Budget, Verdict};
-use kvs_draw::player::Player;
+use kvs_draw::player::{Changes, Player};
 use kvs_process::store::Guarantee;
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::Judge;
 use kvs_sim::schedule::{Observations, RunState, Statement};
 
-/// A verdict counts for this long while no request begins or ends. A write can get lost without either.
-const VERDICT_LASTS: Span = Span::from_ms(100);
+use super::{PassageState, Playthrough, Success, miss, path};
+use crate::scene::PassageText;
 
-/// The judge of one run. A run that is replaced or rewound needs a new one.
+/// How long a verdict stays cached while no request begins or ends. It must expire eventually, because a write can be
+/// lost even when all clients are idle.
+const VERDICT_LIFETIME: Span = Span::from_ms(100);
+
+impl Playthrough {
+    /// Checks the goals of the current task, and records either the success or the reason why it isn't done yet.
+    ///
+    /// A completed task stays completed until the run is replaced, for example because a setting has changed.
+    pub(super) fn check_task(&mut self, player: &Player) -> Changes {
+        let is_settled = self.success.is_some() && !self.must_recheck_goals;
+        if self.state != PassageState::Turn || player.is_seeking() || is_settled {
+            return Changes::default();
+        }
+        // The success message would give away the remaining steps of the request that the reader is following.
+        if path::has_steps_left(player) {
+            return Changes::default();
+        }
+        let passage = &self.scene.parts[self.part].passages[self.passage];
+        let PassageText::Task(task) = &passage.text else { return Changes::default() };
+
+        self.was_won |= self.success.is_some();
+        self.must_recheck_goals = false;
+
+        let mut success = None;
+        let mut miss = None;
+        if let Some(goal) = self.goal_checker.unmet_goal(&task.goals, player) {
+            // A scene that only shows the path of a request is not a challenge, so the reader can't fail at it.
+            let explains_misses = self.has_acted && !self.scene.header.shows_path;
+            if explains_misses && !self.goal_checker.is_undecided(goal, player) {
+                miss = miss::explain(goal, passage.from, self.was_won, player);
+            }
+        } else {
+            success = self.success.or(Some(Success::Reader));
+        }
+
+        if self.success == success && self.miss == miss {
+            return Changes::default();
+        }
+        self.success = success;
+        self.miss = miss;
+        Changes::PLAYBACK
+    }
+}
+
+/// Checks goals against one run as it grows. If the run is replaced, create a new checker.
 #[derive(Default)]
 pub struct GoalChecker {
     observed: Observations,
-    /// The number of trace entries that are observed.
+    /// How many trace entries have been added to `observed`.
     entries: usize,
     judge: Option<Judge>,
-    /// The latest verdicts: whether a guarantee holds, or None if that is undecided.
+    /// For each guarantee that was checked recently, whether it holds. `None` means that the check was undecided.
     verdicts: Vec<(Guarantee, Option<bool>)>,
-    /// The time of these verdicts, and the number of calls and returns up to then.
-    judged: (Time, usize),
+    /// When `verdicts` was last cleared.
+    cached_at: Time,
+    /// The number of calls and returns in the history when `verdicts` was last cleared.
+    cached_events: usize,
 }
 
 impl GoalChecker {
-    /// Returns a goal that doesn't hold now, or None if all do. Verdicts take longest, so they come last.
-    pub fn missed<'a>(&mut self, goals: &'a [Statement], player: &Player) -> Option<&'a Statement> {
+    /// Returns a goal that doesn't currently hold, or `None` if all of them do.
+    pub fn unmet_goal<'a>(&mut self, goals: &'a [Statement], player: &Player) -> Option<&'a Statement> {
+        // Start over if the run has been rewound.
         if player.entries() < self.entries {
             *self = Self::default();
         }
@@ -33,37 +84,42 @@ impl GoalChecker {
             self.observed.add(entry);
         }
         self.entries = player.entries();
-        let present = RunState {
+
+        let state = RunState {
             config: player.config(),
             names: player.names(),
             world: player.world(),
             observed: &self.observed,
             last_operation: &|client| player.last_operation_of(client),
         };
-        if let Some(goal) = goals.iter().find(|goal| present.check(goal).is_err()) {
+        if let Some(goal) = goals.iter().find(|goal| state.check(goal).is_err()) {
             return Some(goal);
         }
+
+        // Guarantees take longest to check, so they come last.
         goals.iter().find(|goal| match goal {
             Statement::ExpectVerdict { guarantee, holds } => self.verdict(*guarantee, player) != Some(*holds),
             _ => false,
         })
     }
 
-    /// Whether the search for the verdict on a goal has run out of its budget, so that the goal may hold after all.
+    /// Whether `goal` is about a guarantee whose check gave no verdict, so that the goal may hold after all.
     pub(super) fn is_undecided(&mut self, goal: &Statement, player: &Player) -> bool {
         matches!(goal, Statement::ExpectVerdict { guarantee, .. } if self.verdict(*guarantee, player).is_none())
     }
 
+    /// Returns whether `guarantee` holds so far, or `None` if a quick check can't decide.
     fn verdict(&mut self, guarantee: Guarantee, player: &Player) -> Option<bool> {
         let run = player.run()?;
-        let (at, events) = self.judged;
-        if run.events != events || player.now() >= at + VERDICT_LASTS {
+        if run.events != self.cached_events || player.now() >= self.cached_at + VERDICT_LIFETIME {
             self.verdicts.clear();
-            self.judged = (player.now(), run.events);
+            self.cached_at = player.now();
+            self.cached_events = run.events;
         }
         if let Some((_, holds)) = self.verdicts.iter().find(|(judged, _)| *judged == guarantee) {
             return *holds;
         }
+
         let judge = self.judge.get_or_insert_with(|| Judge::new(player.config()));
         let holds = match judge.judge_only(guarantee, &run, Budget::GLANCE)?.verdict {
             Verdict::Holds => Some(true),

@@ -1,4 +1,7 @@
 //! Explains why the reader's run doesn't meet a goal of the task.
+//!
+//! Most explanations contrast what happened with what the task asks for, as in "Alice got no answer, but the goal is a
+//! confirmation."
 
 use kvs_draw::player::Player;
 use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, ShownValues, Value};
@@ -10,84 +13,118 @@ use kvs_sim::schedule::{Expected, Statement};
 const CONFIRMED: &str = "a confirmation";
 const REFUSED: &str = "a refusal";
 
-/// Returns a sentence about a goal that doesn't hold, in a task that began at `since`. If the task `was_won` with
-/// another setting, the sentence demands nothing. None if there are no words for such a goal.
-pub(super) fn why(goal: &Statement, since: Time, was_won: bool, player: &Player) -> Option<String> {
-    let name = |node: &NodeId| player.names().name(*node);
-    let contrast = |fact: String, demand: &str| {
-        if was_won { format!("{fact}.") } else { format!("{fact}, but the goal is {demand}.") }
-    };
+/// Returns a sentence about a goal that doesn't hold, or `None` if there is no wording for this case.
+///
+/// `was_won` says that the reader has already completed the task with another setting. The sentence then only states
+/// what happened, without a reminder of the goal.
+pub(super) fn explain(goal: &Statement, task_start: Time, was_won: bool, player: &Player) -> Option<String> {
+    let Shortfall { fact, goal } = find_shortfall(goal, task_start, player)?;
     Some(match goal {
-        Statement::ExpectLast { client, expected } => {
-            let last = player.last_operation_of(*client);
-            let client = name(client);
-            match last.map(|last| (last.op(), &last.ended)) {
-                Some((_, None)) => format!("{client} is waiting for a reply."),
-                Some((op, Some(ended))) if ended.at > since => match (op, expected) {
-                    (KVSOperation::Get(_), Expected::Ok) => {
-                        contrast(format!("{client}'s last request was a read"), "to end with a confirmed write")
-                    }
-                    (_, Expected::Values(_)) if op.is_write() => {
-                        contrast(format!("{client}'s last request was a write"), &needed(expected))
-                    }
-                    _ => contrast(format!("{client} got {}", received(&ended.outcome)?), &needed(expected)),
-                },
-                _ => format!("{client} hasn't sent a request."),
-            }
-        }
+        Some(goal) if !was_won => format!("{fact}, but the goal is {goal}."),
+        _ => format!("{fact}."),
+    })
+}
+
+/// The two halves of an explanation.
+struct Shortfall {
+    /// What happened, as a sentence without its period.
+    fact: String,
+    /// What should have happened, as a phrase that completes "the goal is".
+    goal: Option<String>,
+}
+
+impl Shortfall {
+    fn new(fact: String) -> Self {
+        Self { fact, goal: None }
+    }
+
+    fn with_goal(fact: String, goal: &str) -> Self {
+        Self { fact, goal: Some(goal.into()) }
+    }
+}
+
+fn find_shortfall(goal: &Statement, task_start: Time, player: &Player) -> Option<Shortfall> {
+    let name = |node: &NodeId| player.names().name(*node);
+    Some(match goal {
+        Statement::ExpectLast { client, expected } => last_request_shortfall(*client, expected, task_start, player)?,
         Statement::ExpectUp { node, .. } | Statement::ExpectHeld { node, .. } if !player.world().is_up(*node) => {
-            contrast(format!("{} is down", name(node)), "to have it running")
+            Shortfall::with_goal(format!("{} is down", name(node)), "to have it running")
         }
-        Statement::ExpectUp { node, .. } => format!("{} is still running.", name(node)),
+        Statement::ExpectUp { node, .. } => Shortfall::new(format!("{} is still running", name(node))),
         Statement::ExpectHeld { node, key, values } => {
-            let held = player.world().node(*node).as_server()?.read(key);
-            let held = stored(key, held.values().unwrap_or_default());
-            contrast(format!("{} has {held}", name(node)), &stored(key, values))
+            let response = player.world().node(*node).as_server()?.read(key);
+            let held = describe_entry(key, response.values().unwrap_or_default());
+            Shortfall::with_goal(format!("{} has {held}", name(node)), &describe_entry(key, values))
         }
-        Statement::ExpectAgree(true) => "The servers don't agree.".into(),
-        Statement::ExpectAgree(false) => "The servers agree.".into(),
-        Statement::ExpectMark { mark, node } => format!("{} has not reported “{mark}”.", name(node)),
-        Statement::ExpectVerdict { guarantee, holds: false } => match guarantee {
-            Guarantee::Linearizability => "No answer is wrong so far: a single copy could have given them all.".into(),
-            Guarantee::StrictSerializability => "So far, the transactions could have run one after the other.".into(),
-            Guarantee::SnapshotIsolation => "So far, each transaction has seen a consistent snapshot.".into(),
-            Guarantee::Durability => "No confirmed write has been lost so far.".into(),
-            _ => format!("The guarantee “{}” holds so far.", guarantee.title()),
-        },
+        Statement::ExpectAgree(true) => Shortfall::new("The servers don't agree".into()),
+        Statement::ExpectAgree(false) => Shortfall::new("The servers agree".into()),
+        Statement::ExpectMark { mark, node } => Shortfall::new(format!("{} has not reported “{mark}”", name(node))),
+        Statement::ExpectVerdict { guarantee, holds: false } => Shortfall::new(describe_unbroken(*guarantee)),
         Statement::ExpectVerdict { guarantee, holds: true } => {
-            contrast(format!("The guarantee “{}” is broken", guarantee.title()), "to keep it")
+            Shortfall::with_goal(format!("The guarantee “{}” is broken", guarantee.title()), "to keep it")
         }
         _ => return None,
     })
 }
 
-fn received(outcome: &Outcome) -> Option<String> {
+/// Compares a client's last request with the expected outcome. A request that ended before the task doesn't count.
+fn last_request_shortfall(client: NodeId, expected: &Expected, task_start: Time, player: &Player) -> Option<Shortfall> {
+    let name = player.names().name(client);
+    let (op, outcome) = match player.last_operation_of(client).map(|last| (last.op(), &last.ended)) {
+        Some((op, Some(ended))) if ended.at > task_start => (op, &ended.outcome),
+        Some((_, None)) => return Some(Shortfall::new(format!("{name} is waiting for a reply"))),
+        _ => return Some(Shortfall::new(format!("{name} hasn't sent a request"))),
+    };
+
+    Some(match expected {
+        Expected::Ok if matches!(op, KVSOperation::Get(_)) => {
+            Shortfall::with_goal(format!("{name}'s last request was a read"), "to end with a confirmed write")
+        }
+        Expected::Values(_) if op.is_write() => {
+            Shortfall::with_goal(format!("{name}'s last request was a write"), &describe_expected(expected))
+        }
+        _ => Shortfall::with_goal(format!("{name} got {}", describe_outcome(outcome)?), &describe_expected(expected)),
+    })
+}
+
+/// Says that a guarantee that the reader is supposed to break still holds.
+fn describe_unbroken(guarantee: Guarantee) -> String {
+    match guarantee {
+        Guarantee::Linearizability => "No answer is wrong so far: a single copy could have given them all".into(),
+        Guarantee::StrictSerializability => "So far, the transactions could have run one after the other".into(),
+        Guarantee::SnapshotIsolation => "So far, each transaction has seen a consistent snapshot".into(),
+        Guarantee::Durability => "No confirmed write has been lost so far".into(),
+        _ => format!("The guarantee “{}” holds so far", guarantee.title()),
+    }
+}
+
+fn describe_outcome(outcome: &Outcome) -> Option<String> {
     Some(match outcome {
         Outcome::Maybe | Outcome::Unavailable => "no answer".into(),
         Outcome::MaybeClosed => return None,
         Outcome::Ok(response) if response.refusal().is_some() => REFUSED.into(),
-        Outcome::Ok(response) if let Some(values) = response.values() => quoted(values),
+        Outcome::Ok(response) if let Some(values) = response.values() => quote_values(values),
         Outcome::Ok(KVSResponse::PutOk | KVSResponse::PutAt(_) | KVSResponse::DeleteOk) => CONFIRMED.into(),
         Outcome::Ok(response) => format!("“{response}”"),
     })
 }
 
-fn needed(expected: &Expected) -> String {
+fn describe_expected(expected: &Expected) -> String {
     match expected {
         Expected::Ok => CONFIRMED.into(),
         Expected::Refused => REFUSED.into(),
-        Expected::Values(values) => format!("a read that returns {}", quoted(values)),
+        Expected::Values(values) => format!("a read that returns {}", quote_values(values)),
         Expected::Unknown => "a write that times out".into(),
         Expected::Unavailable => "a read that times out".into(),
         _ => "a different outcome".into(),
     }
 }
 
-fn stored(key: &Key, values: &[Value]) -> String {
+fn describe_entry(key: &Key, values: &[Value]) -> String {
     if values.is_empty() { format!("no value for `{key}`") } else { format!("`{key} = {}`", ShownValues(values)) }
 }
 
-fn quoted(values: &[Value]) -> String {
+fn quote_values(values: &[Value]) -> String {
     if values.is_empty() {
         return "no value".into();
     }

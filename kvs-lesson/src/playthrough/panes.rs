@@ -1,58 +1,89 @@
-//! The parts of a frame that share its room. On a phone, only one of them is in front.
+//! Decides which panes a scene has, and which of them is in front.
+//!
+//! A phone has room for only one pane at a time, and shows tabs for the others. Unless the reader picks a tab, the
+//! scene brings forward the pane that currently matters most.
 
 use kvs_process::store::Figure;
 use kvs_sim::schedule::Statement;
 
 use super::{PassageState, Playthrough};
+use crate::scene::FIRST_PASSAGE;
 
-/// A part of a frame that has a tab.
+/// An area of a scene that has its own tab.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pane {
     /// The stage, or the puzzle in its place.
     Stage,
-    /// The second picture.
+    /// The figure that accompanies the stage.
     Figure(Figure),
     /// The listing, or the code that has just run.
     Code,
-    /// The failure that the search of a listing has found.
+    /// The failing run that a search has found.
     Failure,
 }
 
 impl Playthrough {
-    /// Returns the panes of the frame, in the order of their tabs.
+    /// Returns the scene's panes, in the order of their tabs. The list is empty if the scene doesn't use these tabs.
     pub fn panes(&self, figure: Option<Figure>, shows_code: bool) -> Vec<Pane> {
-        let panes = match self.trial() {
-            Some(trial) => [Some(Pane::Code), Some(Pane::Stage), trial.failure().map(|_| Pane::Failure)],
-            None if self.scene.header.listing.is_some() || self.sheet().is_some() || self.game.is_some() => [None; 3],
-            None => [Some(Pane::Stage), figure.map(Pane::Figure), shows_code.then_some(Pane::Code)],
-        };
-        panes.into_iter().flatten().collect()
+        if let Some(experiment) = &self.experiment {
+            let mut panes = vec![Pane::Code, Pane::Stage];
+            if experiment.failure().is_some() {
+                panes.push(Pane::Failure);
+            }
+            return panes;
+        }
+        if self.scene.header.listing.is_some() || self.puzzle.is_some() || self.active_game.is_some() {
+            return Vec::new();
+        }
+
+        let mut panes = vec![Pane::Stage];
+        if let Some(figure) = figure {
+            panes.push(Pane::Figure(figure));
+        }
+        if shows_code {
+            panes.push(Pane::Code);
+        }
+        panes
     }
 
-    /// Returns the pane in front: the reader's choice, or else the one in which she acts, or which shows the result.
+    /// Returns the pane that is in front. Unless the reader has `chosen` one, this is the pane that shows the result,
+    /// or the pane in which the reader acts next.
     pub fn front_pane(&self, panes: &[Pane], chosen: Option<Pane>) -> Pane {
-        match (chosen, panes) {
-            (Some(chosen), _) if panes.contains(&chosen) => chosen,
-            (_, [.., Pane::Failure]) => Pane::Failure,
-            (_, [Pane::Code, ..]) if self.sheet().is_none() => Pane::Code,
-            (_, [_, Pane::Figure(figure)]) if self.is_told_by(*figure) => Pane::Figure(*figure),
+        if let Some(chosen) = chosen
+            && panes.contains(&chosen)
+        {
+            return chosen;
+        }
+        match panes {
+            [.., Pane::Failure] => Pane::Failure,
+            [Pane::Code, ..] if self.puzzle.is_none() => Pane::Code,
+            [_, Pane::Figure(figure)] if self.prefers_figure(*figure) => Pane::Figure(*figure),
             _ => Pane::Stage,
         }
     }
 
-    /// Whether a figure matters more than the stage at present.
-    fn is_told_by(&self, figure: Figure) -> bool {
-        let has_buttons =
-            self.scene.header.buttons.iter().any(|button| matches!(button.statements[..], [Statement::Call { .. }]));
-        match figure {
-            // The controls below the picture drive these, unless people have buttons on the stage.
-            Figure::Lanes | Figure::Load | Figure::Ring if !has_buttons => true,
-            _ if self.has_task() => self.success.is_some() && self.phase != PassageState::Playing,
-            // A scene with a single caption and buttons is for free play.
-            _ if has_buttons && self.current_part().passages.len() <= 2 && self.head().question.is_none() => false,
-            // It sums up the messages that have crossed the stage.
-            Figure::Time => self.phase == PassageState::End,
-            _ => true,
+    /// Whether `figure` currently matters more than the stage.
+    fn prefers_figure(&self, figure: Figure) -> bool {
+        let buttons = &self.scene.header.buttons;
+        let has_stage_buttons = buttons.iter().any(|button| matches!(button.statements[..], [Statement::Call { .. }]));
+
+        // The reader drives these figures with the controls below them, and needs the stage only if it has buttons.
+        if matches!(figure, Figure::Lanes | Figure::Load | Figure::Ring) && !has_stage_buttons {
+            return true;
         }
+
+        // The reader solves a task on the stage, and then sees the result in the figure.
+        if self.has_task() {
+            return self.success.is_some() && self.state != PassageState::Playing;
+        }
+
+        // A scene with buttons and a single caption is meant for free play on the stage.
+        let has_single_passage = self.current_part().last_index() == FIRST_PASSAGE;
+        if has_stage_buttons && has_single_passage && self.head().question.is_none() {
+            return false;
+        }
+
+        // The space-time diagram sums up the messages that have crossed the stage, so it waits until the end.
+        figure != Figure::Time || self.state == PassageState::End
     }
 }

@@ -1,4 +1,4 @@
-//! Decides whether a scene as a whole is solved, so that a book can remember that.
+//! Decides whether a scene as a whole is solved, so that the book can track the reader's progress.
 
 use kvs_draw::order::OrderStatus;
 
@@ -6,8 +6,10 @@ use super::{Playthrough, Success};
 use crate::scene::{PassageText, Question};
 
 impl Playthrough {
-    /// Returns who has solved the scene's last game of orders, or else its task or puzzle, or else its last question.
-    /// None whenever that solution isn't shown.
+    /// Returns who has solved the scene, or `None` if no solution is currently shown.
+    ///
+    /// If the scene has ordering games, the last game counts. Otherwise, its task or puzzle counts, and in a scene
+    /// without either, the last question.
     pub fn solved_by(&self) -> Option<Success> {
         if !self.scene.games.is_empty() {
             self.last_game_solved_by()
@@ -21,22 +23,27 @@ impl Playthrough {
     }
 
     fn last_game_solved_by(&self) -> Option<Success> {
-        let (game, is_last) = self.game()?;
-        match game.outcome() {
-            OrderStatus::Solved if is_last => Some(Success::Reader),
-            OrderStatus::Shown if is_last => Some(Success::Author),
+        if !self.is_last_game() {
+            return None;
+        }
+        match self.game()?.outcome() {
+            OrderStatus::Solved => Some(Success::Reader),
+            OrderStatus::Shown => Some(Success::Author),
             _ => None,
         }
     }
 
-    /// After a wrong answer, the author gives the right one.
+    /// A wrong answer counts as solved by the author, because the scene then reveals the right one.
     fn last_question_solved_by(&self) -> Option<Success> {
-        let (foot, last) = (self.foot(), self.last_question()?);
-        // A scene may ask the same question twice.
-        if !foot.has_reasons || !std::ptr::eq(foot.question?, last) {
+        let below = self.foot();
+        let question = self.last_question()?;
+        // Compare addresses, because a scene may ask the same question twice.
+        if !below.has_reasons || !std::ptr::eq(below.question?, question) {
             return None;
         }
-        Some(if last.answers.get(foot.chosen?)?.is_right { Success::Reader } else { Success::Author })
+
+        let answer = question.answers.get(below.chosen?)?;
+        Some(if answer.is_right { Success::Reader } else { Success::Author })
     }
 
     fn last_question(&self) -> Option<&Question> {

@@ -1,121 +1,151 @@
-//! The texts above and below the stage: those of the present, and all that can appear, so that the frame can reserve
-//! their room.
+//! Selects the texts that appear above and below the stage.
+//!
+//! A [`Playthrough`] provides the texts of its current passage. The playground also needs the texts of all other
+//! passages: it reserves room for the tallest, so that the layout doesn't jump while the scene plays.
 
 use super::{PassageState, Playthrough, Success};
-use crate::scene::{PassageText, Question, Scene};
+use crate::scene::{FIRST_PASSAGE, PassageText, Question, Scene};
 
 /// The text above the stage.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct TextAbove<'a> {
-    /// Whether this is the second part.
+    /// Whether the scene is in its second part.
     pub is_fixed: bool,
-    /// Whether the second part is another ending, and no fix.
+    /// Whether the second part shows an alternative ending rather than a fix.
     pub is_other_ending: bool,
-    /// The caption of the passage that plays, or that has led to the question or the task.
+    /// The caption of the current passage. A question or a task keeps the caption of the passage before it.
     pub caption: Option<&'a str>,
-    /// The question.
+    /// The question that the passage asks.
     pub question: Option<&'a str>,
-    /// The task.
+    /// The instruction of the passage's task.
     pub task: Option<&'a str>,
 }
 
 /// The texts below the stage.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct TextBelow<'a> {
-    /// Who has done the task, and the text about that.
+    /// Who has completed the task, and the author's success message.
     pub done: Option<(Success, &'a str)>,
-    /// Why the task is not done.
+    /// Why the reader's actions haven't completed the task.
     pub miss: Option<&'a str>,
-    /// Whether the task was done with another setting. A miss then shows the effect of the change, not a failure.
+    /// Whether the task had been completed before the reader changed a setting. If so, `miss` describes the effect of
+    /// that change rather than a failure.
     pub was_won: bool,
-    /// The question whose answers are shown. After a task, its own text stands here, too.
+    /// The question whose answers are shown. If it follows a task, the question itself appears below the stage, too.
     pub question: Option<&'a Question>,
     /// The index of the reader's answer.
     pub chosen: Option<usize>,
-    /// Whether the reasons are shown in place of the answers.
+    /// Whether the explanations of the answers are shown in place of their buttons.
     pub has_reasons: bool,
-    /// The conclusion.
+    /// The scene's conclusion, which appears at the very end.
     pub rule: Option<&'a str>,
 }
 
-fn head(scene: &Scene, part: usize, index: usize) -> TextAbove<'_> {
-    let passages = &scene.parts[part].passages;
-    let mut head = TextAbove { is_fixed: part > 0, is_other_ending: scene.has_other_ending(), ..TextAbove::default() };
-    if let PassageText::Say(caption) = &passages[index - 1].text {
-        head.caption = Some(caption);
-    }
-    match &passages[index].text {
-        PassageText::None => {}
-        PassageText::Say(caption) => head.caption = Some(caption),
-        PassageText::Ask(question) => head.question = Some(&question.text),
-        PassageText::Task(task) => head.task = Some(&task.text),
-    }
-    head
-}
-
-fn foot(
-    scene: &Scene,
-    (part, index): (usize, usize),
-    is_over: bool,
-    chosen: Option<usize>,
-    by: Success,
-) -> TextBelow<'_> {
-    let is_last = part + 1 == scene.parts.len() && index + 1 == scene.parts[part].passages.len();
-    let mut foot = TextBelow { chosen, has_reasons: is_over && chosen.is_some(), ..TextBelow::default() };
-    match &scene.parts[part].passages[index].text {
-        PassageText::Ask(question) => foot.question = Some(question),
-        PassageText::Task(task) if is_over => {
-            foot.done = Some((by, task.done.as_deref().unwrap_or_default()));
-            foot.question = scene.parts[part].last_question.as_ref();
-        }
-        PassageText::None | PassageText::Say(_) | PassageText::Task(_) => {}
-    }
-    if is_last && is_over && (foot.question.is_none() || foot.has_reasons) {
-        foot.rule = scene.header.rule.as_deref();
-    }
-    foot
-}
-
-/// Returns the part and the index of each passage that the reader sees.
-fn places(scene: &Scene) -> Vec<(usize, usize)> {
-    let mut places = Vec::new();
-    for (part, each) in scene.parts.iter().enumerate() {
-        places.extend((1..each.passages.len()).map(|index| (part, index)));
-    }
-    places
-}
-
-/// Returns every head that the scene can show.
-pub fn heads(scene: &Scene) -> Vec<TextAbove<'_>> {
-    places(scene).into_iter().map(|(part, index)| head(scene, part, index)).collect()
-}
-
-/// Returns the feet for which the frame keeps room. It grows for the reasons of an answer, and for a question after
-/// a task: both follow an action of the reader.
-pub fn feet(scene: &Scene) -> Vec<TextBelow<'_>> {
-    let mut feet: Vec<TextBelow<'_>> =
-        places(scene).into_iter().map(|place| foot(scene, place, true, None, Success::Reader)).collect();
-    for foot in feet.iter_mut().filter(|foot| foot.done.is_some()) {
-        foot.question = None;
-    }
-    feet.retain(|foot| *foot != TextBelow::default());
-    feet
+/// Identifies a passage by its indices in the scene.
+#[derive(Clone, Copy)]
+struct PassageId {
+    part: usize,
+    index: usize,
 }
 
 impl Playthrough {
     /// Returns the text above the stage.
     pub fn head(&self) -> TextAbove<'_> {
-        head(&self.scene, self.part, self.passage)
+        TextAbove::new(&self.scene, self.passage_id())
     }
 
     /// Returns the texts below the stage.
     pub fn foot(&self) -> TextBelow<'_> {
-        let is_over = matches!(self.phase, PassageState::Waiting | PassageState::End) || self.success.is_some();
-        let by = self.success.unwrap_or(Success::Author);
-        TextBelow {
-            miss: self.miss.as_deref(),
-            was_won: self.was_won,
-            ..foot(&self.scene, (self.part, self.passage), is_over, self.chosen, by)
+        let is_over = matches!(self.state, PassageState::Waiting | PassageState::End) || self.success.is_some();
+        let below = if is_over {
+            let success = self.success.unwrap_or(Success::Author);
+            TextBelow::after_passage(&self.scene, self.passage_id(), self.chosen_answer, success)
+        } else {
+            TextBelow::during_passage(&self.current_passage().text, self.chosen_answer)
+        };
+        TextBelow { miss: self.miss.as_deref(), was_won: self.was_won, ..below }
+    }
+
+    fn passage_id(&self) -> PassageId {
+        PassageId { part: self.part, index: self.passage }
+    }
+}
+
+/// Returns every text that can appear above the stage.
+pub fn heads(scene: &Scene) -> Vec<TextAbove<'_>> {
+    visible_passages(scene).into_iter().map(|id| TextAbove::new(scene, id)).collect()
+}
+
+/// Returns the texts for which room is reserved below the stage.
+///
+/// This leaves out the explanations of answers and the question after a task. Both appear in response to the reader's
+/// action, so the layout may grow for them.
+pub fn feet(scene: &Scene) -> Vec<TextBelow<'_>> {
+    let mut texts = Vec::new();
+    for id in visible_passages(scene) {
+        let mut below = TextBelow::after_passage(scene, id, None, Success::Reader);
+        if below.done.is_some() {
+            below.question = None;
         }
+        if below != TextBelow::default() {
+            texts.push(below);
+        }
+    }
+    texts
+}
+
+/// Returns all passages except the setup of each part.
+fn visible_passages(scene: &Scene) -> Vec<PassageId> {
+    let mut ids = Vec::new();
+    for (part_index, part) in scene.parts.iter().enumerate() {
+        for index in FIRST_PASSAGE..part.passages.len() {
+            ids.push(PassageId { part: part_index, index });
+        }
+    }
+    ids
+}
+
+impl<'a> TextAbove<'a> {
+    fn new(scene: &'a Scene, id: PassageId) -> Self {
+        let passages = &scene.parts[id.part].passages;
+        let mut above = Self { is_fixed: id.part > 0, is_other_ending: scene.has_other_ending(), ..Self::default() };
+        if let PassageText::Say(caption) = &passages[id.index - 1].text {
+            above.caption = Some(caption);
+        }
+        match &passages[id.index].text {
+            PassageText::None => {}
+            PassageText::Say(caption) => above.caption = Some(caption),
+            PassageText::Ask(question) => above.question = Some(&question.text),
+            PassageText::Task(task) => above.task = Some(&task.text),
+        }
+        above
+    }
+}
+
+impl<'a> TextBelow<'a> {
+    fn during_passage(text: &'a PassageText, chosen: Option<usize>) -> Self {
+        let question = match text {
+            PassageText::Ask(question) => Some(question),
+            _ => None,
+        };
+        Self { question, chosen, ..Self::default() }
+    }
+
+    /// Returns the texts once a passage has played, or once its task is completed.
+    fn after_passage(scene: &'a Scene, id: PassageId, chosen: Option<usize>, success: Success) -> Self {
+        let part = &scene.parts[id.part];
+        let text = &part.passages[id.index].text;
+        let mut below = Self { has_reasons: chosen.is_some(), ..Self::during_passage(text, chosen) };
+        if let PassageText::Task(task) = text {
+            below.done = Some((success, task.done.as_deref().unwrap_or_default()));
+            below.question = part.last_question.as_ref();
+        }
+
+        let ends_scene = id.part + 1 == scene.parts.len() && id.index == part.last_index();
+        let awaits_answer = below.question.is_some() && chosen.is_none();
+        if ends_scene && !awaits_answer {
+            below.rule = scene.header.rule.as_deref();
+        }
+        below
     }
 }

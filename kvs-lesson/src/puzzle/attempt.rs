@@ -1,4 +1,9 @@
-//! A reader's place in a puzzle: the moves so far, the store that they are played on, and the moment that is shown.
+//! A reader's progress in a puzzle.
+//!
+//! The run of an [`Attempt`] has three sections: the author's setup, the reader's moves, and possibly an ending, which
+//! the puzzle plays automatically once the win is certain. The run is rebuilt from the start whenever the moves or the
+//! store's configuration change, so a reader can try a winning attack against a fixed store. The reader can also step
+//! back, in which case only a prefix of the run is shown.
 
 use std::rc::Rc;
 
@@ -11,17 +16,18 @@ use kvs_sim::story::{Culprit, Story};
 
 use super::{Hint, Puzzle};
 
-/// The most moves of a run. With more, the first timers would fire by themselves.
+/// The maximum number of moves in a run. Each move takes a little simulated time, so in a longer run, timers would
+/// start to fire by themselves.
 const MOVES_MAX: usize = 200;
 
 /// Something that a reader does in a puzzle.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Turn {
-    /// Goes on to the next caption of the set-up, to the task, or to the next move of the ending.
+    /// Goes on to the next caption of the setup, to the task, or to the next move of the ending.
     Next,
-    /// Makes a move at the moment that is shown. Later moves are gone.
+    /// Makes a move at the moment that is shown, discarding any later moves.
     Move(MoveInput),
-    /// Delivers a message, and then its answer.
+    /// Delivers a message, and then the reply to it.
     Exchange(MessageName),
     /// Takes back this many of the reader's moves before the moment that is shown.
     Undo(usize),
@@ -29,40 +35,49 @@ pub enum Turn {
     Reset,
     /// Asks for a hint.
     Hint,
-    /// Replaces the reader's moves by the author's.
+    /// Replaces the reader's moves with the author's solution.
     ShowMe,
-    /// Replaces the reader's moves by those of an earlier visit.
+    /// Replaces the reader's moves with moves that were saved during an earlier visit.
     Restore(Vec<Move>),
-    /// Shows the moment after this many moves, with those of the set-up.
+    /// Shows the moment after this many moves, counting the setup.
     Show(usize),
 }
 
-/// A reader's place in a puzzle.
+/// A reader's moves in a puzzle, and the run that results from them.
 #[derive(Clone)]
 pub struct Attempt {
     puzzle: Rc<Puzzle>,
-    /// The reader's moves. After a change of the store, some may not be possible, and are left out of `play`.
+    /// The reader's moves. After the configuration has changed, some may be impossible, and are left out of `play`.
     moves: Vec<Move>,
-    /// The set-up, the reader's moves and the ending, on the present store.
+    /// The whole run, played with the current configuration.
     play: Play,
-    /// The number of moves of `play` that are of the set-up.
-    set_up: usize,
+    /// How many moves of `play` belong to the setup.
+    setup_len: usize,
     /// The number of moves of `play` before its ending.
     before_ending: usize,
     is_ending: bool,
     story: Story,
     is_won: bool,
-    /// The beginning of `play` that is shown.
+    /// The prefix of `play` that is shown.
     shown: Play,
-    /// The number of captions of the set-up that the reader has left behind.
+    /// How many captions of the setup the reader has moved past.
     captions_read: usize,
     hint: Option<Hint>,
-    /// The ID of the move in which the reader's moves went wrong when they last won, with the culprit.
-    weak_point: Option<(u32, Culprit)>,
+    /// Where the store went wrong when these moves last won. It is kept when the configuration changes, so that the
+    /// reader can see what a fixed store does at the same point.
+    weak_point: Option<WeakPoint>,
+}
+
+/// The move in which the store goes wrong.
+#[derive(Clone)]
+struct WeakPoint {
+    /// Unlike the index in `culprit`, the ID stays valid when a replay leaves out some moves.
+    move_id: u32,
+    culprit: Culprit,
 }
 
 impl Attempt {
-    /// Begins a puzzle at the first caption of its set-up.
+    /// Begins a puzzle at the first caption of its setup.
     pub fn new(puzzle: Rc<Puzzle>) -> Self {
         let play = puzzle.start(&puzzle.config);
         let mut attempt = Self {
@@ -71,7 +86,7 @@ impl Attempt {
             play,
             puzzle,
             moves: Vec::new(),
-            set_up: 0,
+            setup_len: 0,
             before_ending: 0,
             is_ending: false,
             is_won: false,
@@ -83,7 +98,7 @@ impl Attempt {
         attempt
     }
 
-    /// Returns a puzzle after the author's moves.
+    /// Returns an attempt in which the author's solution has been played.
     pub fn solved(puzzle: Rc<Puzzle>) -> Self {
         let mut attempt = Self::new(puzzle);
         attempt.take(Turn::ShowMe);
@@ -95,7 +110,7 @@ impl Attempt {
         &self.puzzle
     }
 
-    /// Returns the whole run: the set-up, the reader's moves, and the ending if they have led to one.
+    /// Returns the whole run: the setup, the reader's moves, and the ending if there is one.
     pub fn play(&self) -> &Play {
         &self.play
     }
@@ -105,14 +120,14 @@ impl Attempt {
         &self.shown
     }
 
-    /// Returns the number of moves of the set-up.
+    /// Returns the number of moves in the setup.
     pub fn set_up(&self) -> usize {
-        self.set_up
+        self.setup_len
     }
 
     /// Returns the number of the reader's moves in the run.
     pub fn moves_made(&self) -> usize {
-        self.before_ending - self.set_up
+        self.before_ending - self.setup_len
     }
 
     /// Whether the ending is being shown, move by move. [`Turn::Next`] shows the next one.
@@ -125,9 +140,9 @@ impl Attempt {
         &self.story
     }
 
-    /// Returns the caption of the set-up that is shown, with its index. None when it is the reader's turn.
+    /// Returns the index and text of the setup caption that is shown, or `None` once it is the reader's turn.
     pub fn caption(&self) -> Option<(usize, &str)> {
-        self.puzzle.captions.get(self.captions_read).map(|(text, _)| (self.captions_read, text.as_str()))
+        self.puzzle.captions.get(self.captions_read).map(|caption| (self.captions_read, caption.text.as_str()))
     }
 
     /// Whether the whole run reaches the goals.
@@ -135,24 +150,25 @@ impl Attempt {
         self.is_won
     }
 
-    /// Whether the store differs from the one that the puzzle's texts are about.
+    /// Whether the store's configuration differs from the author's, which the puzzle's texts describe.
     pub fn is_switched(&self) -> bool {
         self.play.runner().config() != self.puzzle.start(&self.puzzle.config).runner().config()
     }
 
-    /// Whether the reader's moves have won on another store than the present one, and don't on this one.
+    /// Whether the reader's moves won with an earlier configuration, but don't win with the current one.
     pub fn is_repelled(&self) -> bool {
         !self.is_won && self.weak_point.is_some()
     }
 
-    /// Returns the step in which the run goes wrong, if it is won. If it is [repelled](Self::is_repelled), that is the
-    /// step that went wrong on the other store.
+    /// Returns the step in which the store goes wrong in a winning run. If the attack is [repelled](Self::is_repelled),
+    /// returns the step that went wrong with the earlier configuration.
     pub fn culprit(&self) -> Option<Culprit> {
-        let (id, culprit) = self.weak_point.as_ref()?;
-        Some(Culprit { step: self.play.moves().position(|made| made.id == *id)?, ..culprit.clone() })
+        let WeakPoint { move_id, culprit } = self.weak_point.as_ref()?;
+        let step = self.play.moves().position(|made| made.id == *move_id)?;
+        Some(Culprit { step, ..culprit.clone() })
     }
 
-    /// Returns how many of the reader's moves aren't possible on the present store.
+    /// Returns how many of the reader's moves are impossible with the current configuration.
     pub fn impossible_moves(&self) -> usize {
         self.moves.len() - self.moves_made()
     }
@@ -166,7 +182,7 @@ impl Attempt {
     pub fn is_open(&self) -> bool {
         let shown = self.shown.moves().len();
         let is_over = self.is_won && shown >= self.before_ending;
-        self.caption().is_none() && (self.set_up..MOVES_MAX).contains(&shown) && !is_over
+        self.caption().is_none() && (self.setup_len..MOVES_MAX).contains(&shown) && !is_over
     }
 
     /// Returns the buttons that work at the moment that is shown.
@@ -179,12 +195,12 @@ impl Attempt {
         if self.is_open() || self.caption().is_some() { self.puzzle.inbox(&self.shown) } else { Vec::new() }
     }
 
-    /// Returns the move that the reader can make in place of one of the author's.
+    /// Returns the available move that best matches `wanted`, a move from another run such as the author's.
     pub fn offered_like(&self, wanted: &MoveInput) -> Option<MoveInput> {
-        if self.is_open() { self.puzzle.offered_like(wanted, &self.shown) } else { None }
+        if self.is_open() { self.puzzle.closest_move(wanted, &self.shown) } else { None }
     }
 
-    /// Plays the reader's moves on another store, such as one with a rule on.
+    /// Replays the reader's moves with another configuration, for example with a safety rule switched on.
     pub fn switch(&mut self, config: &ClusterConfig) {
         self.captions_read = self.puzzle.captions.len();
         self.replay(config);
@@ -192,72 +208,114 @@ impl Attempt {
 
     /// Takes a turn. Does nothing if it isn't possible now.
     pub fn take(&mut self, turn: Turn) {
-        let (store, shown) = (self.play.runner().config().clone(), self.shown.moves().len());
-        let mut next = self.shown.clone();
-        let is_move = matches!(turn, Turn::Move(_) | Turn::Exchange(_));
-        self.moves = match turn {
-            Turn::Next if self.is_ending => return self.show_ending(shown + 1),
+        let shown = self.shown.moves().len();
+        match turn {
+            Turn::Next if self.is_ending => self.show_ending(shown + 1),
             Turn::Next => {
                 self.captions_read = (self.captions_read + 1).min(self.puzzle.captions.len());
-                return self.show(usize::MAX);
+                self.show_latest();
             }
-            Turn::Show(moves) => return self.show(moves),
-            Turn::Hint => return self.hint = self.is_open().then(|| self.puzzle.hint(&self.shown, self.set_up)),
-            Turn::Move(action) if self.is_open() && next.act(action.clone()) => self.own_moves(&next, usize::MAX),
-            Turn::Exchange(name) if self.is_open() && next.act(MoveInput::Message(Fate::Deliver, name.clone())) => {
-                if let Some(answer) = self.puzzle.answer(&next)
-                    && !self.puzzle.is_decided(&next)
-                {
-                    next.act(answer);
+            Turn::Show(count) => self.show(count),
+            Turn::Hint => self.hint = self.is_open().then(|| self.puzzle.hint(&self.shown, self.setup_len)),
+            Turn::Move(action) => {
+                if let Some(next) = self.try_move(action) {
+                    self.adopt(&next);
                 }
-                self.own_moves(&next, usize::MAX)
             }
-            Turn::Move(_) | Turn::Exchange(_) => return,
-            Turn::Undo(moves) => self.own_moves(&next, shown.min(self.before_ending).saturating_sub(moves)),
-            Turn::Reset => Vec::new(),
-            Turn::ShowMe => self.puzzle.without_ending(&self.puzzle.solution).to_vec(),
-            Turn::Restore(moves) => self.puzzle.without_ending(&moves).to_vec(),
-        };
-        self.weak_point = None;
-        self.switch(&store);
-        if is_move && self.is_won {
+            Turn::Exchange(name) => self.exchange(name),
+            Turn::Undo(count) => {
+                let kept = shown.min(self.before_ending).saturating_sub(count);
+                let moves = self.shown.moves().take(kept).skip(self.setup_len).cloned().collect();
+                self.replace_moves(moves);
+            }
+            Turn::Reset => self.replace_moves(Vec::new()),
+            Turn::ShowMe => self.replace_moves(self.puzzle.without_ending(&self.puzzle.solution).to_vec()),
+            Turn::Restore(moves) => self.replace_moves(self.puzzle.without_ending(&moves).to_vec()),
+        }
+    }
+
+    /// Delivers a message and then its reply, unless the message already decides the puzzle.
+    fn exchange(&mut self, name: MessageName) {
+        let Some(mut next) = self.try_move(MoveInput::Message(Fate::Deliver, name)) else { return };
+        if let Some(reply) = self.puzzle.reply_delivery(&next)
+            && !self.puzzle.is_decided(&next)
+        {
+            next.act(reply);
+        }
+        self.adopt(&next);
+    }
+
+    /// Returns a copy of the shown run with one more move, or `None` if that move is impossible.
+    fn try_move(&self, action: MoveInput) -> Option<Play> {
+        if !self.is_open() {
+            return None;
+        }
+        let mut next = self.shown.clone();
+        let was_made = next.act(action);
+        was_made.then_some(next)
+    }
+
+    /// Makes `next` the reader's run. If it wins, starts to show the ending.
+    fn adopt(&mut self, next: &Play) {
+        self.replace_moves(next.moves().skip(self.setup_len).cloned().collect());
+        if self.is_won {
             self.show_ending(self.before_ending);
         }
     }
 
-    fn show_ending(&mut self, moves: usize) {
-        self.show(moves);
-        self.is_ending = moves < self.play.moves().len();
+    fn replace_moves(&mut self, moves: Vec<Move>) {
+        self.moves = moves;
+        self.weak_point = None;
+        let config = self.play.runner().config().clone();
+        self.switch(&config);
     }
 
-    /// Returns the moves after the set-up among the first `count` of a run.
-    fn own_moves(&self, play: &Play, count: usize) -> Vec<Move> {
-        play.moves().take(count).skip(self.set_up).cloned().collect()
-    }
-
+    /// Rebuilds the run from the start, along with everything that is derived from it.
     fn replay(&mut self, config: &ClusterConfig) {
-        let set_up = self.puzzle.start(config).after(&self.puzzle.set_up);
-        self.set_up = set_up.moves().len();
-        let play = set_up.after(&self.moves);
+        let start = self.puzzle.start(config).after(&self.puzzle.setup);
+        self.setup_len = start.moves().len();
+        let play = start.after(&self.moves);
         self.before_ending = play.moves().len();
         self.play = self.puzzle.with_ending(&play).unwrap_or(play);
-        (self.story, self.is_won) = (Story::of_moves(&self.play, self.set_up), self.puzzle.is_won(&self.play));
+
+        self.story = Story::of_moves(&self.play, self.setup_len);
+        self.is_won = self.puzzle.is_won(&self.play);
         if self.is_won {
-            // The usual checks don't judge a guarantee that the store doesn't claim.
-            let breaks = |goal: &Statement| matches!(goal, Statement::ExpectVerdict { holds: false, .. });
-            if self.story.culprit.is_none() && self.puzzle.task.goals.iter().any(breaks) {
-                self.story = Story::of_play(&self.play, self.set_up, Some(self.play.runner().now()));
+            // A story only checks the guarantees that the store claims. If the goal was to break another guarantee, the
+            // story must be told that the run fails.
+            let goals = &self.puzzle.task.goals;
+            let breaks_guarantee =
+                goals.iter().any(|goal| matches!(goal, Statement::ExpectVerdict { holds: false, .. }));
+            if self.story.culprit.is_none() && breaks_guarantee {
+                self.story = Story::of_play(&self.play, self.setup_len, Some(self.play.runner().now()));
             }
-            let with_id = |culprit: Culprit| Some((self.play.moves().nth(culprit.step)?.id, culprit));
-            self.weak_point = self.story.culprit.clone().and_then(with_id);
+            self.weak_point = self.find_weak_point();
         }
-        self.show(usize::MAX);
+        self.show_latest();
     }
 
-    /// Shows the moment after some moves, but none that the captions haven't reached.
-    fn show(&mut self, moves: usize) {
-        let last = self.puzzle.captions.get(self.captions_read).map_or(usize::MAX, |(_, end)| *end);
-        self.shown = self.play.restarted().after(self.play.moves().take(moves.min(last)));
+    fn find_weak_point(&self) -> Option<WeakPoint> {
+        let culprit = self.story.culprit.clone()?;
+        let move_id = self.play.moves().nth(culprit.step)?.id;
+        Some(WeakPoint { move_id, culprit })
+    }
+
+    fn show_ending(&mut self, count: usize) {
+        self.show(count);
+        self.is_ending = count < self.play.moves().len();
+    }
+
+    fn show_latest(&mut self) {
+        let count = self.play.moves().len();
+        self.show(count);
+    }
+
+    /// Shows the moment after `count` moves. During the setup, goes no further than the current caption.
+    fn show(&mut self, mut count: usize) {
+        if let Some(caption) = self.puzzle.captions.get(self.captions_read) {
+            count = count.min(caption.end);
+        }
+        self.shown = self.play.restarted().after(self.play.moves().take(count));
         self.hint = None;
         self.is_ending = false;
     }

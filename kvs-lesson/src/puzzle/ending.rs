@@ -1,48 +1,64 @@
-//! The ending of a puzzle with the line `finish`: the moves that only show the damage, and are made for the reader.
+//! Plays the last moves of a puzzle for the reader.
+//!
+//! Once an attack has done its damage, it often takes a request and several more deliveries before a client sees it. An
+//! author can spare the reader those moves with a line such as `finish Alice: get seat`. As soon as that request would
+//! win, the puzzle sends it and delivers the resulting messages. These automatic moves are the *ending*.
 
 use kvs_sim::Fate;
 use kvs_sim::moves::{Move, MoveInput, Play};
 
 use super::Puzzle;
-use super::offers::offer;
+use super::offers::button_offer;
 
-/// The most moves of an ending. Servers may answer each other forever.
-const ENDING_MAX: usize = 20;
+/// Limits the length of an ending, because servers may keep answering each other forever.
+const ENDING_MOVES_MAX: usize = 20;
 
 impl Puzzle {
-    /// Returns a run with its ending. None if that doesn't win, or if the run has won without it.
+    /// Returns `play` followed by the ending. Returns `None` if the ending doesn't win, or if `play` has already won.
     ///
-    /// It delivers only messages that follow from its request, so that the attack is left to the reader.
+    /// Only messages that result from the final request are delivered, so the attack itself is left to the reader.
     pub(super) fn with_ending(&self, play: &Play) -> Option<Play> {
-        let request = offer(self.front.finish.as_ref()?, play)?.action;
-        let mut play = play.clone();
-        if self.is_won(&play) || !play.act(request) {
+        let request = button_offer(self.header.finish.as_ref()?, play)?.action;
+        if self.is_won(play) {
             return None;
         }
-        let first = play.moves().last()?.id;
-        for _ in 0..ENDING_MAX {
+        let mut play = play.clone();
+        let was_sent = play.act(request);
+        if !was_sent {
+            return None;
+        }
+
+        let request_move = play.moves().last()?.id;
+        for _ in 0..ENDING_MOVES_MAX {
             if self.is_won(&play) {
                 return Some(play);
             }
-            let (.., newest) = self.deliverable(&play).into_iter().rfind(|(.., sent)| sent.name.origin >= first)?;
-            let delivery = MoveInput::Message(Fate::Deliver, newest.name.clone());
+            let newest =
+                self.deliverable(&play).into_iter().rfind(|message| message.info.name.origin >= request_move)?;
+            let delivery = MoveInput::Message(Fate::Deliver, newest.info.name.clone());
             play.act(delivery);
         }
         None
     }
 
-    /// Whether a run wins without another move of the reader.
+    /// Whether a run wins without another move by the reader.
     pub(super) fn is_decided(&self, play: &Play) -> bool {
         self.is_won(play) || self.with_ending(play).is_some()
     }
 
-    /// Returns those moves of a solution that a reader has to make.
+    /// Cuts a solution off at the point where the ending takes over.
     pub fn without_ending<'a>(&self, moves: &'a [Move]) -> &'a [Move] {
-        if self.front.finish.is_none() {
+        if self.header.finish.is_none() {
             return moves;
         }
-        let mut play = self.start(&self.config).after(&self.set_up);
-        let last = moves.iter().position(|next| play.make(next, &mut ()) && self.is_decided(&play));
-        last.map_or(moves, |last| &moves[..=last])
+
+        let mut play = self.start(&self.config).after(&self.setup);
+        for (index, next) in moves.iter().enumerate() {
+            let was_made = play.make(next, &mut ());
+            if was_made && self.is_decided(&play) {
+                return &moves[..=index];
+            }
+        }
+        moves
     }
 }

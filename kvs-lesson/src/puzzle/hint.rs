@@ -1,106 +1,124 @@
-//! Finds the fewest of the author's moves that still win from the reader's position.
+//! Finds a hint by adapting the author's solution to the reader's position.
+//!
+//! Instead of searching all possible moves, this tries ever longer suffixes of the solution until one wins, and then
+//! drops the moves that aren't needed. The reader may have used the servers in other roles than the author did, for
+//! example by electing another leader, so each suffix is also tried with the servers permuted.
 
 use kvs_process::process::NodeId;
-use kvs_sim::moves::{Move, MoveInput, Play};
-use kvs_sim::{Fate, Input};
+use kvs_sim::Input;
+use kvs_sim::moves::{MoveInput, Play};
 
 use super::Puzzle;
 
-/// With up to this many servers, the reader may have given them other parts than the author.
-const RENAMED_MAX: u32 = 3;
+/// The largest cluster for which all permutations of the servers are tried.
+const PERMUTED_SERVERS_MAX: u32 = 3;
 
 /// Advice for a reader.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Hint {
-    /// This move is the first of so many that win.
-    Move(MoveInput, usize),
-    /// The author's moves win only after this many of the reader's are taken back.
+    /// The reader can win from the current position.
+    Move {
+        /// The move to make next.
+        action: MoveInput,
+        /// How many moves it takes to win, including `action`.
+        moves_to_win: usize,
+    },
+    /// The author's solution works only after the reader takes back this many moves.
     GoBack(usize),
-    /// The author's moves win from no position of this run.
+    /// The author's solution doesn't work from any position of this run.
     NoWay,
 }
 
 impl Puzzle {
-    /// Returns advice for a run whose first `set_up` moves are not the reader's.
-    pub(super) fn hint(&self, play: &Play, set_up: usize) -> Hint {
+    /// Returns advice for `play`, whose first `setup_len` moves can't be taken back.
+    pub(super) fn hint(&self, play: &Play, setup_len: usize) -> Hint {
         let count = play.moves().len();
-        for kept in (set_up..=count).rev() {
+        for kept in (setup_len..=count).rev() {
             let position = play.restarted().after(play.moves().take(kept));
-            match self.plan(&position).as_deref() {
-                Some(plan @ [first, ..]) if kept == count => return Hint::Move(first.clone(), plan.len()),
-                Some(_) => return Hint::GoBack(count - kept),
-                None => {}
+            let Some(plan) = self.winning_suffix(&position) else { continue };
+            if kept < count {
+                return Hint::GoBack(count - kept);
             }
+
+            let plan = self.shorten(&position, plan);
+            return Hint::Move { action: plan[0].clone(), moves_to_win: plan.len() };
         }
         Hint::NoWay
     }
 
-    /// Returns moves that win from a position: the shortest end of the solution that does, less what it doesn't need.
-    fn plan(&self, position: &Play) -> Option<Vec<MoveInput>> {
-        let orders = orders(position.runner().config().servers);
-        let ends = (0..self.solution.len()).rev().flat_map(|start| orders.iter().map(move |order| (start, order)));
-        let mut plan = ends.into_iter().find_map(|(start, order)| {
-            let wanted = self.solution[start..].iter().map(|Move { action, .. }| renamed(action, order));
-            self.follow(position, wanted)
-        })?;
+    /// Returns the shortest suffix of the solution that wins from `position`, adapted to the moves available there.
+    fn winning_suffix(&self, position: &Play) -> Option<Vec<MoveInput>> {
+        let permutations = server_permutations(position.runner().config().servers);
+        for start in (0..self.solution.len()).rev() {
+            for permutation in &permutations {
+                let suffix = self.solution[start..].iter().map(|next| permute_servers(&next.action, permutation));
+                if let Some(plan) = self.try_plan(position, suffix) {
+                    return Some(plan);
+                }
+            }
+        }
+        None
+    }
+
+    /// Drops each move without which `plan` still wins.
+    fn shorten(&self, position: &Play, mut plan: Vec<MoveInput>) -> Vec<MoveInput> {
         let mut index = 0;
         while index < plan.len() {
-            let others = plan.iter().enumerate().filter(|(other, _)| *other != index);
-            match self.follow(position, others.map(|(_, action)| action.clone())) {
+            let other_moves = plan[..index].iter().chain(&plan[index + 1..]).cloned();
+            match self.try_plan(position, other_moves) {
                 Some(shorter) => plan = shorter,
                 None => index += 1,
             }
         }
-        Some(plan)
+        plan
     }
 
-    /// Makes the offered moves that are like these. Returns them if they win.
-    fn follow(&self, position: &Play, wanted: impl Iterator<Item = MoveInput>) -> Option<Vec<MoveInput>> {
-        let (mut play, mut made) = (position.clone(), Vec::new());
-        for wanted in wanted {
-            made.extend(self.offered_like(&wanted, &play).filter(|action| play.act(action.clone())));
+    /// Follows `plan` as closely as possible, skipping moves that aren't available.
+    ///
+    /// Returns the moves that were made, if there is at least one and they win.
+    fn try_plan(&self, position: &Play, plan: impl Iterator<Item = MoveInput>) -> Option<Vec<MoveInput>> {
+        let mut play = position.clone();
+        let mut made = Vec::new();
+        for wanted in plan {
+            let Some(action) = self.closest_move(&wanted, &play) else { continue };
+            let was_made = play.act(action.clone());
+            if was_made {
+                made.push(action);
+            }
         }
-        (!made.is_empty() && self.is_decided(&play)).then_some(made)
-    }
 
-    /// Returns the move that a position offers in place of one of another run.
-    pub(super) fn offered_like(&self, wanted: &MoveInput, play: &Play) -> Option<MoveInput> {
-        if let MoveInput::Message(Fate::Deliver, wanted) = wanted {
-            let names = self.deliverable(play).into_iter().map(|(.., sent)| &sent.name);
-            let alike = names.filter(|name| (name.from, name.to, &name.kind) == (wanted.from, wanted.to, &wanted.kind));
-            let best = alike.max_by_key(|name| name.content == wanted.content)?;
-            return Some(MoveInput::Message(Fate::Deliver, best.clone()));
-        }
-        let is_like = |offered: &MoveInput| match (offered, wanted) {
-            (
-                MoveInput::Input(Input::Call { client, call }),
-                MoveInput::Input(Input::Call { client: same, call: other }),
-            ) => client == same && call.op == other.op,
-            _ => offered == wanted,
-        };
-        let alike = self.offers(play).into_iter().map(|offer| offer.action).filter(is_like);
-        alike.max_by_key(|offered| offered == wanted)
+        let wins = !made.is_empty() && self.is_decided(&play);
+        wins.then_some(made)
     }
 }
 
-/// Returns the ways to give the parts of the author's servers to those of the reader. The author's own comes first.
-fn orders(servers: u32) -> Vec<Vec<NodeId>> {
-    let rotated = |by, is_mirrored| {
-        (0..servers)
-            .map(|server| NodeId((if is_mirrored { servers - server } else { server } + by) % servers))
-            .collect()
-    };
-    // Of three servers, each order is a rotation or its mirror image.
-    let all = [false, true].into_iter().flat_map(|is_mirrored| (0..servers).map(move |by| rotated(by, is_mirrored)));
-    all.take(if servers <= RENAMED_MAX { usize::MAX } else { 1 }).collect()
+/// Returns the ways to map the author's servers to the reader's, starting with the identity.
+fn server_permutations(servers: u32) -> Vec<Vec<NodeId>> {
+    if servers > PERMUTED_SERVERS_MAX {
+        return vec![(0..servers).map(NodeId).collect()];
+    }
+
+    // With up to three servers, every permutation is either a rotation or a mirrored rotation.
+    let mut permutations = Vec::new();
+    for shift in 0..servers {
+        permutations.push((0..servers).map(|server| NodeId((server + shift) % servers)).collect());
+    }
+    for shift in 0..servers {
+        permutations.push((0..servers).map(|server| NodeId((servers - server + shift) % servers)).collect());
+    }
+    permutations
 }
 
-fn renamed(action: &MoveInput, order: &[NodeId]) -> MoveInput {
+/// Replaces server `i` with `permutation[i]` in a delivery, a reboot or a timer. Other nodes stay the same.
+fn permute_servers(action: &MoveInput, permutation: &[NodeId]) -> MoveInput {
+    let permute = |node: NodeId| permutation.get(node.index()).copied().unwrap_or(node);
     let mut action = action.clone();
-    let rename = |node: &mut NodeId| *node = order.get(node.index()).copied().unwrap_or(*node);
     match &mut action {
-        MoveInput::Message(_, name) => [&mut name.from, &mut name.to].into_iter().for_each(rename),
-        MoveInput::Reboot(node) | MoveInput::Input(Input::Fire { node, .. }) => rename(node),
+        MoveInput::Message(_, name) => {
+            name.from = permute(name.from);
+            name.to = permute(name.to);
+        }
+        MoveInput::Reboot(node) | MoveInput::Input(Input::Fire { node, .. }) => *node = permute(*node),
         MoveInput::Input(_) => {}
     }
     action

@@ -1,4 +1,10 @@
 //! The playback speed of a scene: slow around events that matter, fast during long waits.
+//!
+//! A [`Pace`] cuts the run into segments at the events that matter. Each segment plays in slow motion, but its real
+//! duration is capped, so a long wait is compressed into about a second. If a passage would still take too long, all of
+//! its segments are sped up evenly.
+
+use std::ops::Range;
 
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::invariant::{Loss, WorldEvent};
@@ -11,11 +17,11 @@ use kvs_sim::world::Observer;
 const SLOWDOWN: f64 = 20.0;
 /// The run plays slowly for this long (simulated time) after each event that matters, and before a server's data
 /// changes. That is the longest time that a message takes on a usual link.
-const FLIGHT: Span = Span::from_ms(60);
-/// Longer runs, in events, are paced only by their inputs and replies.
+const FLIGHT_TIME: Span = Span::from_ms(60);
+/// A run with this many events is paced only by its inputs and replies.
 const EVENTS_MAX: u32 = 20_000;
-/// A wait without events that matter takes at most this long (real time). That is no less than a flight takes.
-const WAIT_MAX_MS: f64 = 1_200.0;
+/// The longest real time that a segment takes. This is just enough for [`FLIGHT_TIME`] at the full [`SLOWDOWN`].
+const SEGMENT_MAX_MS: f64 = 1_200.0;
 /// A passage takes at most this long (real time).
 const PASSAGE_MAX_MS: f64 = 9_000.0;
 /// The most real time that counts per frame, so that a tab that was hidden for an hour doesn't play that hour at once.
@@ -24,8 +30,8 @@ const FRAME_MAX_MS: f64 = 250.0;
 /// The playback speeds of one run.
 #[derive(Debug, PartialEq)]
 pub struct Pace {
-    /// Instants at which the speed changes, in order.
-    turns: Vec<Time>,
+    /// The times at which one segment ends and the next begins, in order.
+    boundaries: Vec<Time>,
 }
 
 impl Pace {
@@ -34,50 +40,56 @@ impl Pace {
     pub(super) fn new(outcome: &ScheduleOutcome) -> Self {
         let inputs = outcome.recording.inputs().iter().map(|(moment, _)| moment.time);
         let answers = outcome.history.operations().iter().filter_map(|operation| Some(operation.ended.as_ref()?.at));
-        let mut turns: Vec<Time> = inputs.chain(answers).flat_map(|at| [at, at + FLIGHT]).collect();
-        turns.extend(events(outcome));
-        turns.sort();
-        turns.dedup();
-        Self { turns }
+        let mut boundaries: Vec<Time> = inputs.chain(answers).flat_map(|at| [at, at + FLIGHT_TIME]).collect();
+        boundaries.extend(event_boundaries(outcome));
+        boundaries.sort();
+        boundaries.dedup();
+        Self { boundaries }
     }
 
-    /// The simulated time that passes after `now` in `elapsed_ms` of real time, in a passage.
-    pub fn passes(&self, (from, to): (Time, Time), now: Time, elapsed_ms: f64) -> Span {
-        let pieces = self.pieces(from, to);
-        let whole_ms: f64 = pieces.iter().map(|(from, to)| lasts_ms(*from, *to)).sum();
-        let hurry = (whole_ms / PASSAGE_MAX_MS).max(1.0);
-        let (mut left_ms, mut reached) = (elapsed_ms.clamp(0.0, FRAME_MAX_MS) * hurry, now);
-        for (from, to) in pieces.into_iter().filter(|(_, to)| *to > now) {
-            let us_per_ms = us(from, to) / lasts_ms(from, to);
-            let needed_ms = us(reached, to) / us_per_ms;
+    /// Returns how much simulated time passes in `elapsed_ms` of real time, starting at `now`. The result never goes
+    /// beyond the end of `passage`.
+    pub fn simulated_time(&self, passage: Range<Time>, now: Time, elapsed_ms: f64) -> Span {
+        let segments = self.segments(passage);
+        let total_ms: f64 = segments.iter().map(playback_ms).sum();
+        let speedup = (total_ms / PASSAGE_MAX_MS).max(1.0);
+
+        // Spend the frame's real time on one segment after another.
+        let mut left_ms = elapsed_ms.clamp(0.0, FRAME_MAX_MS) * speedup;
+        let mut reached = now;
+        for segment in segments.iter().filter(|segment| segment.end > now) {
+            let us_per_ms = us_between(segment.start, segment.end) / playback_ms(segment);
+            let needed_ms = us_between(reached, segment.end) / us_per_ms;
             if needed_ms > left_ms {
                 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "less than a passage")]
                 let part = Span::from_us((left_ms * us_per_ms) as u64);
                 reached += part;
                 break;
             }
-            (left_ms, reached) = (left_ms - needed_ms, to);
+            left_ms -= needed_ms;
+            reached = segment.end;
         }
         reached.since(now)
     }
 
-    /// Splits a passage into pieces of constant speed.
-    fn pieces(&self, from: Time, to: Time) -> Vec<(Time, Time)> {
-        let within = self.turns.iter().copied().filter(|turn| (from..to).contains(turn));
-        let mut ends: Vec<Time> = [from].into_iter().chain(within).chain([to]).collect();
-        ends.dedup();
-        ends.windows(2).map(|pair| (pair[0], pair[1])).collect()
+    /// Splits a passage into segments of constant speed.
+    fn segments(&self, passage: Range<Time>) -> Vec<Range<Time>> {
+        let mut times = vec![passage.start];
+        times.extend(self.boundaries.iter().copied().filter(|time| passage.contains(time)));
+        times.push(passage.end);
+        times.dedup();
+        times.windows(2).map(|pair| pair[0]..pair[1]).collect()
     }
 }
 
-/// Remembers what the last step did.
+/// Records whether a step of the simulator has delivered or dropped a message.
 #[derive(Default)]
-struct LastStep {
+struct StepObserver {
     receiver: Option<NodeId>,
     has_dropped: bool,
 }
 
-impl Observer for LastStep {
+impl Observer for StepObserver {
     fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Delivered { to, .. } => self.receiver = Some(to),
@@ -87,30 +99,35 @@ impl Observer for LastStep {
     }
 }
 
-/// Returns the turns around dropped messages and around changes of a server's data.
-fn events(outcome: &ScheduleOutcome) -> Vec<Time> {
+/// Replays the run, and returns the segment boundaries around dropped messages and changes of a server's data. Returns
+/// an empty list if the run is too long.
+fn event_boundaries(outcome: &ScheduleOutcome) -> Vec<Time> {
     let recording = &outcome.recording;
-    let mut step = LastStep::default();
+    let mut step = StepObserver::default();
     let mut replay = Replay::new(recording, &mut step);
-    let held = |replay: &Replay, node: NodeId| replay.sim().world().node(node).as_server().map(Server::lines);
-    let mut all: Vec<_> = replay.sim().world().node_ids().map(|node| held(&replay, node)).collect();
-    let mut turns = Vec::new();
+    let server_data = |replay: &Replay, node: NodeId| replay.sim().world().node(node).as_server().map(Server::lines);
+    let mut data_by_node: Vec<_> = replay.sim().world().node_ids().map(|node| server_data(&replay, node)).collect();
+
+    let mut boundaries = Vec::new();
     for _ in 0..EVENTS_MAX {
         if replay.next_moment(recording).is_none_or(|next| next.time > outcome.end) {
-            return turns;
+            return boundaries;
         }
-        step = LastStep::default();
+        step = StepObserver::default();
         replay.step(recording, &mut step);
+
         let now = replay.moment().time;
         if step.has_dropped {
-            turns.extend([now, now + FLIGHT]);
+            boundaries.extend([now, now + FLIGHT_TIME]);
         }
         if let Some(node) = step.receiver
-            && let Some(before) = all.get_mut(node.index())
+            && let Some(before) = data_by_node.get_mut(node.index())
         {
-            let after = held(&replay, node);
+            let after = server_data(&replay, node);
             if after != *before {
-                turns.extend([Time::ZERO + now.since(Time::ZERO + FLIGHT), now + FLIGHT]);
+                // Slow down early enough to show the message arriving. `since` saturates at zero.
+                let flight_start = Time::ZERO + now.since(Time::ZERO + FLIGHT_TIME);
+                boundaries.extend([flight_start, now + FLIGHT_TIME]);
                 *before = after;
             }
         }
@@ -118,12 +135,13 @@ fn events(outcome: &ScheduleOutcome) -> Vec<Time> {
     Vec::new()
 }
 
-/// How long a piece plays, in real milliseconds.
-fn lasts_ms(from: Time, to: Time) -> f64 {
-    (us(from, to) / 1_000.0 * SLOWDOWN).min(WAIT_MAX_MS)
+/// How long a segment plays, in real milliseconds.
+fn playback_ms(segment: &Range<Time>) -> f64 {
+    let simulated_ms = us_between(segment.start, segment.end) / 1_000.0;
+    (simulated_ms * SLOWDOWN).min(SEGMENT_MAX_MS)
 }
 
-fn us(from: Time, to: Time) -> f64 {
+fn us_between(from: Time, to: Time) -> f64 {
     to.since(from).as_us() as f64
 }
 
@@ -135,9 +153,10 @@ mod tests {
 
     /// How many real milliseconds a run plays from one instant to another.
     fn watched_ms(pace: &Pace, from: Time, to: Time) -> u32 {
-        let (mut now, mut waited) = (from, 0);
+        let mut now = from;
+        let mut waited = 0;
         while now < to {
-            let passes = pace.passes((from, to), now, 10.0);
+            let passes = pace.simulated_time(from..to, now, 10.0);
             assert!(passes > Span::ZERO, "it stands still at {now}");
             now += passes;
             waited += 10;

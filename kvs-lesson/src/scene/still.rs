@@ -1,4 +1,7 @@
-//! The still picture of a scene, as one SVG file.
+//! Draws a scene or a run as a static, self-contained SVG file.
+//!
+//! A file consists of panels, like a comic strip. Each panel shows one moment of the run, as a stack of pictures with
+//! an optional caption on top. A [`Still`] chooses the pictures and their size, and [`Moments`] chooses the panels.
 
 use std::slice;
 use std::str::FromStr;
@@ -13,39 +16,48 @@ use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
 
-use super::{CueEffect, Passage, PassageText, Scene, ScenePart};
+use super::{CueEffect, FIRST_PASSAGE, Passage, PassageText, Scene, ScenePart};
 use crate::puzzle::{Attempt, Turn};
 
-/// The least width of a step, in pixels. A wider file has several columns of them.
-const STEP_WIDTH_MIN: f64 = 340.0;
-/// The distance between steps, in pixels.
+/// The minimum width of a panel in a strip, in pixels. A row holds as many panels as fit.
+const PANEL_WIDTH_MIN: f64 = 340.0;
+/// The distance between panels, in pixels.
 const GAP: f64 = 16.0;
+/// The picture of a request's path. It is larger than the default, because the arrows need room.
+const PATH_STILL: Still<'static> = Still { pictures: &[StillKind::Stage], width: 960.0, height: 480.0 };
+/// The text that stands in for the pictures of a scene about a lattice.
+const LATTICE_NOTICE: &str = "This lattice is computed from its code, so only the playground can draw it.";
 
 /// The stage or a figure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StillKind {
-    /// The people, servers and messages.
+    /// The clients, servers and messages.
     Stage,
-    /// One idea of the run.
+    /// A figure that shows one aspect of the run, such as the logs.
     Figure(Figure),
 }
 
-impl FromStr for StillKind {
-    type Err = String;
+/// A name that refers to neither the stage nor a figure.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("choose among stage, {}", Figure::ALL.map(Figure::name).join(", "))]
+pub struct UnknownStillKind;
 
-    fn from_str(name: &str) -> Result<Self, String> {
+impl FromStr for StillKind {
+    type Err = UnknownStillKind;
+
+    fn from_str(name: &str) -> Result<Self, Self::Err> {
         match Figure::named(name) {
             Some(figure) => Ok(Self::Figure(figure)),
-            // The element's attribute `figure` calls it `network`.
+            // The HTML attribute `figure` calls the stage `network`.
             None if name == "stage" || name == "network" => Ok(Self::Stage),
-            None => Err(format!("choose among stage, {}", Figure::ALL.map(Figure::name).join(", "))),
+            None => Err(UnknownStillKind),
         }
     }
 }
 
 impl StillKind {
-    /// Whether it shows what has happened before its moment, too.
-    fn has_past(self) -> bool {
+    /// Whether the picture shows the history of the run rather than a single moment.
+    fn shows_history(self) -> bool {
         !matches!(self, Self::Stage | Self::Figure(Figure::Logs | Figure::Ring | Figure::Disk))
     }
 }
@@ -55,11 +67,12 @@ impl StillKind {
 pub enum Moments {
     /// The end of the author's run.
     End,
-    /// This time.
+    /// The given simulated time.
     At(Time),
-    /// The end of each passage, below its text. Another ending follows the first.
+    /// The end of each passage, below its text. The passages of an alternative ending come last.
     Steps,
-    /// The steps if there are several and the pictures show only the present, or else the end. A puzzle is solved.
+    /// Chooses automatically: [`Steps`](Self::Steps) if there are several passages and no picture shows the run's
+    /// history, and otherwise [`End`](Self::End). A puzzle is always shown solved.
     Story,
 }
 
@@ -74,116 +87,129 @@ pub struct Still<'a> {
     pub height: f64,
 }
 
-/// Elements below each other.
-struct Column {
+/// A vertical stack of pictures and captions.
+struct StillPanel {
     elements: Vec<Element>,
     width: f64,
     height: f64,
+    /// What a screen reader says for the elements.
     description: Vec<String>,
 }
 
 impl<'a> Still<'a> {
-    /// The width of a book's column, and the height of a picture in it, in pixels.
-    pub const SIZE: (u16, u16) = (720, 280);
+    /// The width of the book's text column, in pixels.
+    pub const DEFAULT_WIDTH: u16 = 720;
+    /// The height of a picture in the book, in pixels.
+    pub const DEFAULT_HEIGHT: u16 = 280;
 
-    /// Returns a still of the usual [size](Self::SIZE).
+    /// Returns a still of the default size.
     pub fn new(pictures: &'a [StillKind]) -> Self {
-        Self { pictures, width: Self::SIZE.0.into(), height: Self::SIZE.1.into() }
+        Self { pictures, width: Self::DEFAULT_WIDTH.into(), height: Self::DEFAULT_HEIGHT.into() }
     }
 
-    /// Draws moments of a part of a scene as an SVG file with its styles.
+    /// Draws the given moments of one of a scene's parts as an SVG file.
     pub fn of_scene(&self, scene: &Scene, part: &ScenePart, moments: Moments) -> String {
+        let title = scene.header.title.as_deref();
+        let mut panel = StillPanel::new(self.width);
         if scene.header.lattice.is_some() {
-            let words =
-                PassageText::Say("This lattice is computed from its code, so only the playground can draw it.".into());
-            return self.file(scene.header.title.as_deref(), vec![Column::with_caption(&words, self.width)], 1);
+            panel.add_caption(LATTICE_NOTICE);
+            return self.render(title, vec![panel], 1);
         }
-        let is_first = std::ptr::eq(part, &raw const scene.parts[0]);
-        let mut passages: Vec<&Passage> = part.passages[1..].iter().collect();
-        if is_first && scene.has_other_ending() {
-            passages.extend(&scene.parts[1].passages[1..]);
+
+        let is_first_part = std::ptr::eq(part, &raw const scene.parts[0]);
+        let mut passages: Vec<&Passage> = part.passages[FIRST_PASSAGE..].iter().collect();
+        if is_first_part && scene.has_other_ending() {
+            passages.extend(&scene.parts[1].passages[FIRST_PASSAGE..]);
         }
-        let has_past = self.pictures.iter().any(|picture| picture.has_past());
-        let needs_steps = moments == Moments::Story && passages.len() > 1 && !has_past && scene.puzzle.is_none();
-        let mut columns = 1;
-        let mut panels = Vec::new();
-        match if needs_steps { Moments::Steps } else { moments } {
+        let shows_history = self.pictures.iter().any(|picture| picture.shows_history());
+        let needs_strip = passages.len() > 1 && !shows_history && scene.puzzle.is_none();
+
+        match moments {
+            Moments::Steps => return self.draw_strip(scene, &passages),
+            Moments::Story if needs_strip => return self.draw_strip(scene, &passages),
             Moments::End | Moments::Story => {
-                let mut panel = self.panel(scene, &part.passages, part.last().to, Column::new(self.width));
-                if let Some(game) = scene.solved_game(self.width)
-                    && is_first
-                {
+                self.add_moment(&mut panel, scene, &part.passages, part.last().to);
+                if is_first_part && let Some(game) = scene.solved_game(self.width) {
                     panel.add(game.root, game.height, game.description);
                 }
-                panels.push(panel);
             }
             Moments::At(time) => {
                 let begun = part.passages.partition_point(|passage| passage.from <= time).max(1);
-                panels.push(self.panel(scene, &part.passages[..begun], time, Column::new(self.width)));
-            }
-            Moments::Steps => {
-                columns = figure::count((self.width + GAP) / (STEP_WIDTH_MIN + GAP)).clamp(1, passages.len());
-                let width = (self.width + GAP) / columns as f64 - GAP;
-                for row in passages.chunks(columns) {
-                    let captions: Vec<_> = row.iter().map(|it| Column::with_caption(&it.text, width)).collect();
-                    let height = captions.iter().map(|caption| caption.height).fold(0.0, f64::max);
-                    for (passage, caption) in row.iter().zip(captions) {
-                        let words = caption.description.clone();
-                        let column = Column { height, ..caption };
-                        let panel = self.panel(scene, slice::from_ref(passage), passage.to, column);
-                        // The captions tell the story. With the details of each step, it would be too long to hear.
-                        panels.push(if words.is_empty() { panel } else { Column { description: words, ..panel } });
-                    }
-                }
+                self.add_moment(&mut panel, scene, &part.passages[..begun], time);
             }
         }
-        self.file(scene.header.title.as_deref(), panels, columns)
+        self.render(title, vec![panel], 1)
     }
 
-    /// Draws the present of a player as an SVG file with its styles.
-    pub fn of_player(&self, player: &Player, direction: &StageOptions) -> String {
-        let mut column = Column::new(self.width);
-        self.add_pictures(&mut column, player, direction, &[], None);
-        self.file(None, vec![column], 1)
+    /// Draws a captioned panel for the end of each passage.
+    fn draw_strip(&self, scene: &Scene, passages: &[&Passage]) -> String {
+        let columns = figure::count((self.width + GAP) / (PANEL_WIDTH_MIN + GAP)).clamp(1, passages.len());
+        let width = (self.width + GAP) / columns as f64 - GAP;
+
+        let mut panels = Vec::new();
+        for row in passages.chunks(columns) {
+            let captioned: Vec<_> = row.iter().map(|passage| StillPanel::with_caption(&passage.text, width)).collect();
+            let caption_height = max_height(&captioned);
+            for (passage, mut panel) in row.iter().zip(captioned) {
+                let caption = panel.description.clone();
+                // Align the pictures of a row below its tallest caption.
+                panel.height = caption_height;
+                self.add_moment(&mut panel, scene, slice::from_ref(passage), passage.to);
+
+                // A screen reader gets only the captions. Describing every picture would take too long to listen to.
+                if !caption.is_empty() {
+                    panel.description = caption;
+                }
+                panels.push(panel);
+            }
+        }
+        self.render(scene.header.title.as_deref(), panels, columns)
     }
 
-    /// Draws the whole path of the request that a player follows, with the sentence of each step below it, as an SVG
-    /// file with its styles. None if it follows none.
-    pub fn of_path(player: &Player, direction: &StageOptions) -> Option<String> {
-        // Arrows need more room than the servers alone.
-        let still = Still { pictures: &[StillKind::Stage], width: 960.0, height: 480.0 };
+    /// Draws a player's current moment as an SVG file.
+    pub fn of_player(&self, player: &Player, options: &StageOptions) -> String {
+        let mut panel = StillPanel::new(self.width);
+        self.add_pictures(&mut panel, player, options, &[], None);
+        self.render(None, vec![panel], 1)
+    }
+
+    /// Draws the whole path of the request that a player follows as an SVG file, with a sentence for each step. Returns
+    /// `None` if the player isn't following a request.
+    pub fn of_path(player: &Player, options: &StageOptions) -> Option<String> {
         let path = player.followed()?.path;
         let mut at_end = Player::at(player.recording().clone(), path.called);
         at_end.set_follows(true);
         at_end.finish_seek();
         at_end.follow_last_call(path.called);
-        let _is_drawn_anew = at_end.apply(Command::ShowStep(path.steps.len())).ok()?;
+        let _changes = at_end.apply(Command::ShowStep(path.steps.len())).ok()?;
         at_end.finish_seek();
 
-        let direction = StageOptions { buttons: Vec::new(), is_locked: true, ..direction.clone() };
-        let stage = Stage::new(&at_end, &direction, still.width, still.height);
-        let mut column = Column::new(still.width);
-        column.add(stage.draw_path(), stage.height(), "The path of the request.".into());
+        let options = without_controls(options);
+        let stage = Stage::new(&at_end, &options, PATH_STILL.width, PATH_STILL.height);
+        let mut panel = StillPanel::new(PATH_STILL.width);
+        panel.add(stage.draw_path(), stage.height(), "The path of the request.".into());
+
         let steps = (1..).zip(&path.steps).map(|(number, step)| format!("{number}. {}", step.sentence));
         for sentence in steps.chain([path.conclusion.clone()]) {
-            let drawing = figure::draw_caption(&sentence.replace(['*', '`'], ""), still.width);
-            column.add(drawing.root, drawing.height, drawing.description);
+            panel.add_caption(&sentence.replace(['*', '`'], ""));
         }
-        Some(still.file(None, vec![column], 1))
+        Some(PATH_STILL.render(None, vec![panel], 1))
     }
 
-    /// Arranges panels in rows.
-    fn file(&self, title: Option<&str>, mut panels: Vec<Column>, columns: usize) -> String {
+    /// Arranges panels in rows of `columns`, and returns the text of the SVG file.
+    fn render(&self, title: Option<&str>, mut panels: Vec<StillPanel>, columns: usize) -> String {
         let mut description: Vec<String> = title.iter().map(|title| format!("{title}.")).collect();
-        let (mut groups, mut top) = (Vec::new(), 0.0);
+        let mut groups = Vec::new();
+        let mut top = 0.0;
         for row in panels.chunks_mut(columns) {
             for (index, panel) in row.iter_mut().enumerate() {
                 let left = index as f64 * (self.width + GAP) / columns as f64;
-                groups.push(moved(left, top).children(panel.elements.drain(..)));
+                groups.push(translated_group(left, top).children(panel.elements.drain(..)));
                 description.append(&mut panel.description);
             }
-            top += row.iter().map(|panel| panel.height).fold(0.0, f64::max) + GAP;
+            top += max_height(row) + GAP;
         }
+
         let height = (top - GAP).ceil();
         let has_stage = self.pictures.contains(&StillKind::Stage);
         let styles = if has_stage { stage::STYLES.concat() } else { figure::STYLES.into() };
@@ -197,97 +223,112 @@ impl<'a> Still<'a> {
             .with("aria-label", description.join(" "))
             .children(title.map(|title| element("title").text(title)))
             .child(element("style").text(styles))
-            // The colors are made for white paper, also in a dark page.
+            // The colors are designed for a white background, so the file brings its own in case the page is dark.
             .child(element("rect").at("width", self.width).at("height", height).with("fill", "#fff"))
             .children(groups)
             .print(&mut text);
         text
     }
 
-    /// Adds one moment of the last of these passages to a column.
-    fn panel(&self, scene: &Scene, passages: &[Passage], at: Time, mut column: Column) -> Column {
+    /// Adds the pictures for the time `at`, which lies in the last of `passages`. Earlier passages only provide notes.
+    fn add_moment(&self, panel: &mut StillPanel, scene: &Scene, passages: &[Passage], at: Time) {
         let passage = &passages[passages.len() - 1];
         let mut player = Player::at(passage.recording.clone(), at);
         player.finish_seek();
-        let direction = scene.direction(&player, &mut passage.cues.iter().filter(|cue| cue.at <= at));
-        // The stage shows the notes itself.
+        let options = scene.direction(&player, &mut passage.cues.iter().filter(|cue| cue.at <= at));
+
+        // Figures show the notes only if there is no stage to show them.
         let mut notes = Vec::new();
-        for cue in passages.iter().flat_map(|passage| &passage.cues).filter(|cue| cue.at <= at) {
-            if let CueEffect::Note(node, text) = &cue.effect
-                && !self.pictures.contains(&StillKind::Stage)
-            {
-                notes.push((cue.at, *node, text.as_str()));
+        if !self.pictures.contains(&StillKind::Stage) {
+            for cue in passages.iter().flat_map(|passage| &passage.cues).filter(|cue| cue.at <= at) {
+                if let CueEffect::Note(node, text) = &cue.effect {
+                    notes.push((cue.at, *node, text.as_str()));
+                }
             }
         }
+
         let board = scene.puzzle.clone().map(|puzzle| {
             let mut attempt = Attempt::solved(puzzle);
             attempt.take(Turn::Show(attempt.board().steps_by(at)));
             attempt.board()
         });
-        self.add_pictures(&mut column, &player, &direction, &notes, board.as_ref());
-        column
+        self.add_pictures(panel, &player, &options, &notes, board.as_ref());
     }
 
+    /// Adds each picture of the player's current moment. A puzzle's `board` replaces the figure that it is played on.
     fn add_pictures(
         &self,
-        column: &mut Column,
+        panel: &mut StillPanel,
         player: &Player,
-        direction: &StageOptions,
+        options: &StageOptions,
         notes: &[(Time, NodeId, &str)],
         board: Option<&Board>,
     ) {
-        let width = column.width;
-        // A file has nothing to press.
-        let direction = &StageOptions { buttons: Vec::new(), is_locked: true, ..direction.clone() };
+        let width = panel.width;
+        let options = &without_controls(options);
         for picture in self.pictures {
             match picture {
                 StillKind::Stage => {
-                    let stage = Stage::new(player, direction, width, self.height);
+                    let stage = Stage::new(player, options, width, self.height);
                     let height = stage.height();
-                    column.add(stage.draw(&Interaction::default()), height, "The cluster.".into());
+                    panel.add(stage.draw(&Interaction::default()), height, "The cluster.".into());
                 }
                 StillKind::Figure(figure) => {
-                    let StageOptions { hidden, card, .. } = direction;
-                    let view =
+                    let StageOptions { hidden, card, .. } = options;
+                    let figure_options =
                         FigureOptions { hidden, card, notes, is_file: true, ..FigureOptions::new(width, self.height) };
                     let drawing = match board.filter(|board| board.figure() == *figure) {
                         Some(board) => board.draw_still(width, self.height),
-                        None => figure::draw(*figure, player, &view),
+                        None => figure::draw(*figure, player, &figure_options),
                     };
-                    column.add(drawing.root, drawing.height, drawing.description);
+                    panel.add(drawing.root, drawing.height, drawing.description);
                 }
             }
         }
     }
 }
 
-impl Column {
+impl StillPanel {
     fn new(width: f64) -> Self {
         Self { elements: Vec::new(), width, height: 0.0, description: Vec::new() }
     }
 
     fn with_caption(text: &PassageText, width: f64) -> Self {
-        let mut column = Self::new(width);
+        let mut panel = Self::new(width);
         let caption = match text {
-            PassageText::None => return column,
+            PassageText::None => return panel,
             PassageText::Say(text) => text,
             PassageText::Ask(question) => &question.text,
             PassageText::Task(task) => &task.text,
         };
-        let drawing = figure::draw_caption(&caption.replace("**", ""), width);
-        column.add(drawing.root, drawing.height, drawing.description);
-        column
+        panel.add_caption(&caption.replace("**", ""));
+        panel
+    }
+
+    fn add_caption(&mut self, text: &str) {
+        let drawing = figure::draw_caption(text, self.width);
+        self.add(drawing.root, drawing.height, drawing.description);
     }
 
     fn add(&mut self, picture: Element, height: f64, description: String) {
-        // The styles of a picture are made for a page. In a file, librsvg would stretch it to the size of the file.
+        // A picture's styles are written for a web page, and librsvg would stretch the picture over the whole file. A
+        // nested `svg` element keeps it at its size.
         let frame = element("svg").at("width", self.width).at("height", height);
-        self.elements.push(moved(0.0, self.height).child(frame.child(picture)));
+        self.elements.push(translated_group(0.0, self.height).child(frame.child(picture)));
         self.height += height;
         self.description.push(description);
     }
 }
 
-fn moved(left: f64, top: f64) -> Element {
+/// Removes everything interactive from the stage, since nothing can be pressed in a file.
+fn without_controls(options: &StageOptions) -> StageOptions {
+    StageOptions { buttons: Vec::new(), is_locked: true, ..options.clone() }
+}
+
+fn max_height(panels: &[StillPanel]) -> f64 {
+    panels.iter().map(|panel| panel.height).fold(0.0, f64::max)
+}
+
+fn translated_group(left: f64, top: f64) -> Element {
     element("g").with("transform", format!("translate({} {})", number(left), number(top)))
 }

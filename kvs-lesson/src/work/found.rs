@@ -137,7 +137,7 @@ impl FoundAttack {
             AttackTarget::Guarantee(guarantee) => Statement::ExpectVerdict { guarantee, holds: false },
             AttackTarget::Invariant(name) => Statement::ExpectViolation(name),
         };
-        Puzzle::of_attack(&play, goal, header)
+        Puzzle::from_attack(&play, goal, header)
     }
 }
 

@@ -28,7 +28,7 @@ impl SceneRun<'_> {
     pub(super) fn play(&self, config: &ClusterConfig) -> Option<Play> {
         let puzzle = self.scene.puzzle.as_ref()?;
         let moves = self.moves.unwrap_or(&puzzle.solution);
-        Some(puzzle.start(config).after(&puzzle.set_up).after(moves))
+        Some(puzzle.start(config).after(&puzzle.setup).after(moves))
     }
 
     /// Repeats the run with all safety rules on, and returns it if it fails. The servers run `program`, or the store's

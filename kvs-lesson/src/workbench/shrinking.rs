@@ -44,7 +44,7 @@ impl Tester {
         // Don't shrink a run in which the code has crashed. The values in its last step explain the crash, and if the
         // cause is an endless loop, every attempt would be slow.
         let has_crashed = [ERROR, PANIC].contains(&run.counterexample.violation.name())
-            || LatticeType::of_store(&self.config).is_some_and(|lattice| lattice.has_reached_limit());
+            || LatticeType::from_config(&self.config).is_some_and(|lattice| lattice.has_reached_limit());
         if has_crashed {
             return preview;
         }

@@ -80,7 +80,7 @@ impl Tester {
         // Stores are compared by name, so different texts need different names.
         let name = format!("file-{:x}", xxh64(text.as_bytes(), 0));
         if LatticeListing::is_lattice(text) {
-            let store = LatticeType::of_file(text)?.store(StoreInfo::named(name.leak()))?;
+            let store = LatticeType::from_file(text)?.store(StoreInfo::named(name.leak()))?;
             return Ok(Self::from_config(store.with_plain_names().config(), library));
         }
 

@@ -149,8 +149,8 @@ impl BaseRun {
 fn unlucky_solution(scene: &Scene, program: &Program) -> Option<Play> {
     let puzzle = scene.puzzle.as_ref()?;
     let config = program.install(&with_all_rules(scene.config()));
-    let start = Play::new(&config, Stream::UNLUCKY_SEED, puzzle.front.network.clone());
-    Some(start.after(&puzzle.set_up).after(&puzzle.solution))
+    let start = Play::new(&config, Stream::UNLUCKY_SEED, puzzle.header.network.clone());
+    Some(start.after(&puzzle.setup).after(&puzzle.solution))
 }
 
 fn with_spare_clients(config: ClusterConfig) -> ClusterConfig {

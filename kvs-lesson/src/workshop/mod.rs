@@ -168,8 +168,8 @@ pub fn templates(library: &Library) -> Vec<Template> {
         add("Labs", &format!("{}_lab.rs", lab.name), lab.title, lab.skeleton, Some(lab.name));
     }
     if let Some(programs) = library.programs() {
-        for (name, title, text) in (programs.all)() {
-            add("The book's finished programs", name, title, &text, None);
+        for program in (programs.all)() {
+            add("The book's finished programs", program.file_name, program.title, &program.text, None);
         }
     }
     all

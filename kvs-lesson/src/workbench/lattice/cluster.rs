@@ -13,7 +13,7 @@ use kvs_sim::schedule::LatticeScene;
 use serde::{Deserialize, Serialize};
 
 use super::table::StateId;
-use crate::lattice_store::{Event, Heard};
+use crate::lattice_history::{UpdateEvent, VersionVector};
 
 /// A move of a run. Replicas are numbered from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,12 +57,12 @@ impl LatticeMove {
 pub(super) struct LatticeCluster {
     pub(super) states: [StateId; LatticeScene::REPLICAS_MAX],
     /// Each replica's version vector, which says what updates have reached it.
-    pub(super) heard: [Heard; LatticeScene::REPLICAS_MAX],
+    pub(super) heard: [VersionVector; LatticeScene::REPLICAS_MAX],
     /// The answer that was taken back in the last move, if any.
     pub(super) retraction: Option<Retraction>,
     /// All updates, each with its replica's version vector just after it. The list is sorted, so that runs which differ
     /// only in the order of concurrent updates lead to equal clusters.
-    pub(super) history: Rc<Vec<Event>>,
+    pub(super) history: Rc<Vec<UpdateEvent>>,
 }
 
 /// A replica has changed or withdrawn an answer that was supposed to be final.
@@ -86,7 +86,7 @@ impl LatticeCluster {
     /// Adds an update to the replica's version vector and to the history.
     pub(super) fn record_update(&mut self, replica: usize, update: usize) {
         self.heard[replica].0[replica] += 1;
-        let event = (self.heard[replica], update);
+        let event = UpdateEvent { version: self.heard[replica], update };
         let history = Rc::make_mut(&mut self.history);
         let index = history.partition_point(|earlier| *earlier < event);
         history.insert(index, event);

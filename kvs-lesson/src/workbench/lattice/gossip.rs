@@ -102,7 +102,7 @@ impl LatticeModel {
         // Count the states of both the short runs and the random runs.
         let has_seen = |has_answer: bool| {
             self.answers.values().any(|answer| answer.is_some() == has_answer)
-                || LatticeType::of_store(config).is_some_and(|lattice_type| lattice_type.has_seen_answer(has_answer))
+                || LatticeType::from_config(config).is_some_and(|lattice_type| lattice_type.has_seen_state(has_answer))
         };
         let headline = if !has_seen(true) {
             "**No state that the search reached gets a yes.**"

@@ -15,7 +15,7 @@ use kvs_sim::schedule::{LatticeCheck, LatticeScene};
 
 use super::cluster::{LatticeCluster, LatticeMove, Retraction};
 use super::table::{StateId, StateTable};
-use crate::lattice_store::latest;
+use crate::lattice_history::latest_updates;
 use crate::library::Library;
 use crate::workbench::{Draft, Exercise, SourceKind, Submission, TaskError, cast};
 
@@ -170,11 +170,11 @@ impl LatticeModel {
         cluster: &LatticeCluster,
         replica: usize,
     ) -> Result<Option<String>, Error> {
-        let events = cluster.history.iter().filter(|(version, _)| cluster.heard[replica].includes(*version));
+        let events = cluster.history.iter().filter(|event| cluster.heard[replica].includes(event.version));
         let call = CheckCall {
             state: cluster.states[replica],
-            all_updates: events.clone().map(|(_, update)| *update).collect(),
-            latest_updates: latest(events),
+            all_updates: events.clone().map(|event| event.update).collect(),
+            latest_updates: latest_updates(events),
             method: method.into(),
         };
         if let Some(cached) = self.complaints.get(&call) {

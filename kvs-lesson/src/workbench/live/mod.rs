@@ -165,5 +165,5 @@ struct LiveRuns {
 
 /// Returns the label and the request of each update button, or `None` if the store doesn't hold a reader's lattice.
 fn lattice_updates(config: &ClusterConfig) -> Option<Vec<(String, KVSOperation)>> {
-    Some(LatticeType::of_store(config)?.requests(UPDATE_BUTTONS_MAX))
+    Some(LatticeType::from_config(config)?.requests(UPDATE_BUTTONS_MAX))
 }

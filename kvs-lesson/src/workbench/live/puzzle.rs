@@ -47,8 +47,8 @@ impl LivePuzzle {
             Some(scene) => scene.header.clone(),
             None => SceneHeader { buttons: request_buttons(&play).unwrap_or_default(), ..SceneHeader::default() },
         };
-        let mut puzzle = Puzzle::of_attack(&play, goal_for(counterexample.as_ref()), &header);
-        puzzle.front.allowed = allowed_moves(&play);
+        let mut puzzle = Puzzle::from_attack(&play, goal_for(counterexample.as_ref()), &header);
+        puzzle.header.allowed = allowed_moves(&play);
 
         let attempt = Attempt::solved(puzzle.into());
         let failure = counterexample.map(|counterexample| FailingRun::from_moves(play, counterexample));

@@ -1,0 +1,260 @@
+//! Handles what a reader does in a scene.
+//!
+//! The scene's own buttons and controls produce a [`SceneStep`]. The stage and the keyboard produce a [`Command`] for
+//! the player, which is passed on only if the current passage allows it. Both return [`Changes`], from which the
+//! playground knows what to redraw. `Changes` has no flag for the scene's own texts and panels, so a change to them is
+//! reported as [`Changes::PLAYBACK`].
+
+use kvs_draw::command::Command;
+use kvs_draw::order::OrderMove;
+use kvs_draw::player::{Changes, CommandError, Player};
+use kvs_process::store::ClusterConfig;
+use kvs_sim::schedule::Control;
+
+use super::passages::play_if_quiet;
+use super::{ActiveGame, ExperimentStep, GoalChecker, PassageState, Playthrough, RunDiagram, Success};
+use crate::puzzle::Turn;
+use crate::scene::FIRST_PASSAGE;
+use crate::work::JobReport;
+
+/// Something that a reader does with a scene's buttons and controls.
+#[derive(Clone, Debug, PartialEq)]
+pub enum SceneStep {
+    /// Skips to the end of the passage if it is playing. Otherwise, goes to the next game, passage or part.
+    Next,
+    /// Goes back to the first part.
+    Back,
+    /// Restarts the current part. Keeps the settings that the reader has chosen for a task, and a listing's switches.
+    Again,
+    /// Plays the author's solution of the task.
+    ShowMe,
+    /// Chooses an answer, by its index.
+    Answer(usize),
+    /// Presses the button with this index in the scene's header.
+    Press(usize),
+    /// Experiments with the safety rules of the listing.
+    Trial(ExperimentStep),
+    /// Acts in the puzzle.
+    Turn(Turn),
+    /// Makes a move in the ordering game.
+    Order(OrderMove),
+    /// Goes back from the stage to the first ordering game.
+    Games,
+    /// Changes a setting or moves a slider.
+    Move {
+        /// The index of the control in the scene's header.
+        control: usize,
+        /// The index of the new value.
+        position: usize,
+    },
+}
+
+impl Playthrough {
+    /// Carries out a step. Does nothing if the scene doesn't currently offer it.
+    pub fn step(&mut self, step: SceneStep, player: &mut Player) -> Result<Changes, CommandError> {
+        if self.puzzle.is_some() {
+            return match step {
+                SceneStep::Trial(step) => self.step_experiment(step, player),
+                SceneStep::Turn(turn) => Ok(self.take_turn(turn)),
+                SceneStep::Move { control, position } => self.change_puzzle_setting(control, position, player),
+                _ => Ok(Changes::default()),
+            };
+        }
+
+        match step {
+            SceneStep::Next => self.go_to_next(player),
+            SceneStep::Back => self.restart(0, FIRST_PASSAGE, player),
+            SceneStep::Again => self.start_again(player),
+            SceneStep::ShowMe if self.has_task() => self.play_last_passage(player),
+            SceneStep::Answer(choice) => self.answer(choice, player),
+            SceneStep::Press(button) if !self.is_locked() => self.press_button(button, player),
+            SceneStep::Move { control, position } if !self.is_locked() => self.move_control(control, position, player),
+            SceneStep::Trial(step) => self.step_experiment(step, player),
+            SceneStep::Games => self.open_game(0, player),
+            SceneStep::Order(order_move) => {
+                if let Some(active) = &mut self.active_game {
+                    active.game.play(order_move);
+                }
+                Ok(Changes::default())
+            }
+            SceneStep::ShowMe | SceneStep::Press(_) | SceneStep::Move { .. } | SceneStep::Turn(_) => {
+                Ok(Changes::default())
+            }
+        }
+    }
+
+    /// Executes a command from the stage or the keyboard. While the author's run plays, the reader can only pause and
+    /// resume it.
+    pub fn apply(&mut self, command: Command, player: &mut Player) -> Result<Changes, CommandError> {
+        let may_play = !matches!(self.state, PassageState::Asking | PassageState::Waiting);
+        match command {
+            Command::Play | Command::Pause | Command::TogglePlay if may_play => player.apply(command),
+            Command::ShowStep(_) if !self.is_locked() => {
+                // The run pauses after the request's last step, so no later frame would check the goals.
+                let changes = player.apply(command)?;
+                Ok(changes.and(self.check_task(player)))
+            }
+            Command::Input(_) | Command::Continue(..) | Command::SetOption { .. } if !self.is_locked() => {
+                let changes = player.apply(command)?;
+                self.record_action(changes);
+                Ok(changes.and(player.apply(Command::Play)?))
+            }
+            _ => Ok(Changes::default()),
+        }
+    }
+
+    /// Catches up after a script has changed the player directly. If the run now differs from the author's, the change
+    /// counts as the reader's action, and the reader gets control.
+    pub fn follow(&mut self, changes: Changes, player: &Player) {
+        // Until a question or a task has played, the player still has the recording of the previous passage.
+        let passages = &self.current_part().passages[self.passage - 1..=self.passage];
+        if !changes.recording || passages.iter().any(|passage| passage.recording == *player.recording()) {
+            return;
+        }
+
+        if self.is_locked() {
+            self.state = if self.is_at_task() { PassageState::Turn } else { PassageState::End };
+        }
+        self.record_action(changes);
+    }
+
+    /// Handles a report from the worker that runs the experiment's search.
+    pub fn report(&mut self, report: JobReport) {
+        if let Some(experiment) = &mut self.experiment {
+            experiment.report(report);
+        }
+    }
+
+    fn record_action(&mut self, changes: Changes) {
+        self.has_begun = true;
+        self.has_acted = true;
+        if changes.run {
+            self.goal_checker = GoalChecker::default();
+            self.must_recheck_goals = true;
+        }
+    }
+
+    fn go_to_next(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
+        if let Some(active) = &self.active_game {
+            return self.open_game(active.index + 1, player);
+        }
+        if !self.has_next() {
+            return Ok(Changes::default());
+        }
+
+        match self.state {
+            PassageState::Playing => self.end_passage(player),
+            PassageState::Waiting => self.enter_passage(self.passage + 1, player),
+            _ => self.restart(self.part + 1, FIRST_PASSAGE, player),
+        }
+    }
+
+    fn start_again(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
+        if let Some(experiment) = &self.experiment
+            && experiment.config() != self.scene.config()
+        {
+            let changes = self.replay_with(experiment.config().clone(), player)?;
+            let start = self.scene.parts[0].passages[FIRST_PASSAGE].from;
+            let rewound = player.apply(Command::Seek(start))?;
+            return Ok(changes.and(rewound).and(player.apply(Command::Play)?));
+        }
+
+        let reader_config = player.config().clone();
+        let author_config = &self.current_part().passages[0].recording.config;
+        if self.state != PassageState::Turn || reader_config == *author_config {
+            return self.restart(self.part, FIRST_PASSAGE, player);
+        }
+
+        // Go straight to the task, because the captions before it describe a run with the author's settings.
+        let changes = self.restart(self.part, self.current_part().last_index(), player)?;
+        let replayed = player.apply(Command::Compose(Box::new(reader_config)))?;
+        player.finish_seek();
+        Ok(changes.and(replayed).and(play_if_quiet(player)?))
+    }
+
+    fn answer(&mut self, choice: usize, player: &mut Player) -> Result<Changes, CommandError> {
+        let is_offered = self.foot().question.is_some_and(|question| choice < question.answers.len());
+        if !is_offered || self.chosen_answer.is_some() {
+            return Ok(Changes::default());
+        }
+
+        self.chosen_answer = Some(choice);
+        if self.state == PassageState::Asking { self.play_passage(player) } else { Ok(Changes::PLAYBACK) }
+    }
+
+    /// Shows an ordering game. If `index` is past the last game, the stage plays the run that the games were about.
+    fn open_game(&mut self, index: usize, player: &mut Player) -> Result<Changes, CommandError> {
+        self.active_game = ActiveGame::start(&self.scene, index);
+        self.restart(0, FIRST_PASSAGE, player)
+    }
+
+    /// Takes a turn in the puzzle. If the puzzle is then won, records who gets the credit.
+    fn take_turn(&mut self, turn: Turn) -> Changes {
+        let Some(RunDiagram::Moves(attempt)) = &mut self.puzzle else { return Changes::default() };
+        let credit = match turn {
+            Turn::ShowMe => Some(Success::Author),
+            Turn::Move(_) | Turn::Exchange(_) | Turn::Restore(_) => Some(Success::Reader),
+            _ => self.success,
+        };
+
+        attempt.take(turn);
+        if attempt.is_won() {
+            self.success = credit;
+            if credit == Some(Success::Reader) {
+                self.attack = attempt.play().moves().skip(attempt.set_up()).cloned().collect();
+            }
+        }
+        Changes::PLAYBACK
+    }
+
+    /// Changes an option of the puzzle's store, and replays the reader's moves with the new value.
+    fn change_puzzle_setting(
+        &mut self,
+        control: usize,
+        position: usize,
+        player: &mut Player,
+    ) -> Result<Changes, CommandError> {
+        let Some(RunDiagram::Moves(attempt)) = &mut self.puzzle else { return Ok(Changes::default()) };
+        let Some(Control::Setting(setting)) = self.scene.header.controls.get(control) else {
+            return Ok(Changes::default());
+        };
+        let Some(value) = setting.values.get(position) else { return Ok(Changes::default()) };
+
+        let mut config = attempt.play().runner().config().clone();
+        config.set(setting.option, value)?;
+        config.validate()?;
+        attempt.switch(&config);
+
+        // The listing may have a switch for the same rule, which must stay in sync.
+        if matches!(value.as_str(), "on" | "off") {
+            return self.step_experiment(ExperimentStep::Switch(setting.option, value == "on"), player);
+        }
+        Ok(Changes::PLAYBACK)
+    }
+
+    /// Passes a step on to the experiment, and replays the scene if the step has switched a rule.
+    fn step_experiment(&mut self, step: ExperimentStep, player: &mut Player) -> Result<Changes, CommandError> {
+        let Some(experiment) = &mut self.experiment else { return Ok(Changes::PLAYBACK) };
+        let old_config = experiment.config().clone();
+        experiment.step(step)?;
+        let new_config = experiment.config().clone();
+        if new_config == old_config { Ok(Changes::PLAYBACK) } else { self.replay_with(new_config, player) }
+    }
+
+    /// Replays the scene with another configuration: the reader's moves in a puzzle, or else the author's first run.
+    fn replay_with(&mut self, config: ClusterConfig, player: &mut Player) -> Result<Changes, CommandError> {
+        if let Some(RunDiagram::Moves(attempt)) = &mut self.puzzle {
+            attempt.switch(&config);
+            return Ok(Changes::PLAYBACK);
+        }
+
+        let restarted = self.restart(0, self.scene.parts[0].last_index(), player)?;
+        let ended = self.end_passage(player)?;
+
+        // Counting the change as an action hides the author's notes, which only describe the original options.
+        self.has_acted = config != *player.config();
+        let replayed = player.apply(Command::Compose(Box::new(config)))?;
+        player.finish_seek();
+        Ok(restarted.and(ended).and(replayed))
+    }
+}

@@ -1,0 +1,120 @@
+//! The buttons, settings and sliders that a scene's header declares.
+//!
+//! A setting changes an option of the store, and so replays the whole run. A button or a slider executes schedule
+//! statements at the current moment of the run.
+
+use std::slice;
+
+use kvs_draw::command::Command;
+use kvs_draw::player::{Changes, CommandError, Player, statements};
+use kvs_sim::Input;
+use kvs_sim::schedule::{Control, OptionControl, Slider, Statement};
+
+use super::Playthrough;
+use crate::scene::CueEffect;
+
+impl Playthrough {
+    /// Returns the index of the value that a control shows.
+    ///
+    /// Returns `None` if there is no such control, or if the store's current value is not among a setting's choices.
+    pub fn position(&self, control: usize, player: &Player) -> Option<usize> {
+        match self.scene.header.controls.get(control)? {
+            Control::Setting(setting) => self.setting_position(setting, player),
+            Control::Dial(slider) => self.slider_position(control, slider, player),
+        }
+    }
+
+    fn setting_position(&self, setting: &OptionControl, player: &Player) -> Option<usize> {
+        let config = match self.attempt() {
+            Some(attempt) => attempt.play().runner().config(),
+            None => player.config(),
+        };
+        let current = config.option(setting.option)?.to_string();
+        setting.values.iter().position(|value| *value == current)
+    }
+
+    fn slider_position(&self, index: usize, slider: &Slider, player: &Player) -> Option<usize> {
+        // The reader can also set a clock on the stage, to any offset. Show the nearest position.
+        if let Some(offset) = clock_reading(slider, player) {
+            let distance = |position: usize| {
+                let (number, _) = slider.positions[position];
+                (f64::from(number) - offset).abs()
+            };
+            return (0..slider.positions.len()).min_by(|&a, &b| distance(a).total_cmp(&distance(b)));
+        }
+
+        if let Some(position) = self.slider_positions[index] {
+            return Some(position);
+        }
+
+        // The reader hasn't touched the slider, so it stays where the author last put it.
+        let earlier_cues = self.current_part().passages[..self.passage].iter().flat_map(|passage| &passage.cues);
+        let mut latest = slider.start;
+        for cue in earlier_cues.chain(self.past_cues(player.now())) {
+            if let CueEffect::Slider { control, position } = cue.effect
+                && control == index
+            {
+                latest = position;
+            }
+        }
+        Some(latest)
+    }
+
+    pub(super) fn press_button(&mut self, index: usize, player: &mut Player) -> Result<Changes, CommandError> {
+        let Some(button) = self.scene.header.buttons.get(index) else { return Ok(Changes::default()) };
+        let command = to_command(&button.statements, player)?;
+        self.apply(command, player)
+    }
+
+    pub(super) fn move_control(
+        &mut self,
+        control: usize,
+        position: usize,
+        player: &mut Player,
+    ) -> Result<Changes, CommandError> {
+        match self.scene.header.controls.get(control) {
+            Some(Control::Setting(setting)) if let Some(value) = setting.values.get(position) => {
+                self.apply(Command::SetOption { name: setting.option, value: value.clone() }, player)
+            }
+            Some(Control::Dial(slider)) if let Some((_, statement)) = slider.positions.get(position) => {
+                let command = to_command(slice::from_ref(statement), player)?;
+                let changes = self.apply(command, player)?;
+                self.slider_positions[control] = Some(position);
+                Ok(changes)
+            }
+            _ => Ok(Changes::default()),
+        }
+    }
+}
+
+/// Returns the command that executes `statements`, starting at the player's current time.
+fn to_command(statements: &[Statement], player: &Player) -> Result<Command, CommandError> {
+    match statements {
+        [Statement::Act(input)] => Ok(Command::Input(input.clone())),
+        [Statement::Call { client, call, .. }] => {
+            Ok(Command::Input(Input::Call { client: *client, call: call.clone() }))
+        }
+        // The inputs of other statements depend on the state of the run, so it takes a replay to find them.
+        _ => {
+            let lines: Vec<String> = statements.iter().map(|statement| statement.text(player.names())).collect();
+            match statements::command(player, &lines.join("\n")).map_err(CommandError::Statements)? {
+                // Stay at the current time, so that the reader can watch the statements play.
+                Command::Continue(recording, _) => Ok(Command::Continue(recording, player.now())),
+                _ => Ok(Command::Play),
+            }
+        }
+    }
+}
+
+/// Returns the current offset of the clock that `slider` sets, in the slider's unit and to one decimal place.
+///
+/// Returns `None` if the slider doesn't set a clock.
+pub fn clock_reading(slider: &Slider, player: &Player) -> Option<f64> {
+    // Any position other than zero reveals the scale: `number` units are `offset_us` microseconds.
+    let (number, statement) = slider.positions.iter().find(|(number, _)| *number != 0)?;
+    let Statement::Act(Input::Clock { node, offset_us }) = statement else { return None };
+
+    let current_us = player.world().clock_offset_us(*node);
+    let tenths = current_us.checked_mul(i64::from(*number) * 10)?.checked_div(*offset_us)?;
+    Some(tenths as f64 / 10.0)
+}

@@ -1,0 +1,47 @@
+//! Decides which of the author's notes and highlights are visible.
+//!
+//! Each is a [`Cue`] that takes effect at some time in a passage. Notes and highlights describe the author's run, so
+//! they disappear as soon as the reader changes it.
+
+use std::iter;
+
+use kvs_draw::player::Player;
+use kvs_draw::player::statements::Highlight;
+use kvs_draw::stage::StageOptions;
+use kvs_process::time::Time;
+
+use super::{PassageState, Playthrough, Success};
+use crate::scene::{Cue, CueEffect};
+
+impl Playthrough {
+    /// Returns the options for drawing the stage, including the notes that are currently visible.
+    pub fn direction(&self, player: &Player) -> StageOptions {
+        let options = if self.has_acted {
+            self.scene.direction(player, &mut iter::empty())
+        } else {
+            self.scene.direction(player, &mut self.past_cues(player.now()))
+        };
+        StageOptions { is_locked: self.is_locked(), ..options }
+    }
+
+    /// Returns the part of the picture that the author has most recently highlighted in this passage.
+    pub fn highlight(&self, now: Time) -> Option<&Highlight> {
+        if self.has_acted {
+            return None;
+        }
+        self.past_cues(now).rev().find_map(|cue| match &cue.effect {
+            CueEffect::Highlight(highlight) => Some(highlight),
+            _ => None,
+        })
+    }
+
+    /// Returns the cues of the current passage that have taken effect by `now`, oldest first.
+    pub(super) fn past_cues(&self, now: Time) -> impl DoubleEndedIterator<Item = &Cue> {
+        let shows_author_run = match self.state {
+            PassageState::Asking => false,
+            PassageState::Turn => self.success == Some(Success::Author),
+            PassageState::Playing | PassageState::Waiting | PassageState::End => true,
+        };
+        self.current_passage().cues.iter().filter(move |cue| cue.is_initial || (shows_author_run && cue.at <= now))
+    }
+}

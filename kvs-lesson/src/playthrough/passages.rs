@@ -1,0 +1,142 @@
+//! Moves a playthrough from one passage to the next, and keeps the player in step.
+//!
+//! A passage is entered, played and ended. A caption plays as soon as it is entered. A question first waits for the
+//! reader's answer, and a task plays only if the reader asks for the solution. When a passage ends, the scene enters
+//! the next one, waits for "Next", or hands the run over to the reader.
+
+use kvs_draw::command::Command;
+use kvs_draw::player::{Changes, CommandError, Player};
+use kvs_process::time::Time;
+use kvs_sim::Recording;
+
+use super::{PassageState, Playthrough, Success};
+use crate::scene::{FIRST_PASSAGE, Passage, PassageText};
+
+impl Playthrough {
+    /// Starts the scene from the beginning, unless it has already begun.
+    pub fn begin(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
+        if self.has_begun {
+            return Ok(Changes::default());
+        }
+        self.has_begun = true;
+
+        player.set_follows(self.scene.header.shows_path);
+        if self.puzzle.is_some() {
+            let (recording, end) = self.scene.first_run();
+            return pause_at(recording, end, player);
+        }
+        self.restart(0, FIRST_PASSAGE, player)
+    }
+
+    /// Jumps to the end of the author's run of this part. Does nothing in a puzzle, or if the reader has taken over.
+    pub fn skip_to_end(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
+        let has_untouched_task = self.has_task() && !self.has_acted && self.success.is_none();
+        let has_reader_taken_over = !self.is_locked() && !has_untouched_task;
+        if self.puzzle.is_some() || has_reader_taken_over {
+            return Ok(Changes::default());
+        }
+
+        let changes = self.play_last_passage(player)?;
+        Ok(changes.and(self.end_passage(player)?))
+    }
+
+    /// Restarts the current part at its last passage and plays it. If the part has a task, this shows the solution.
+    pub(super) fn play_last_passage(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
+        let changes = self.restart(self.part, self.current_part().last_index(), player)?;
+        Ok(changes.and(self.play_passage(player)?))
+    }
+
+    /// Starts a part at the given passage. Discards the reader's progress, except in the game and the experiment.
+    pub(super) fn restart(
+        &mut self,
+        part: usize,
+        passage: usize,
+        player: &mut Player,
+    ) -> Result<Changes, CommandError> {
+        *self = Self {
+            part,
+            has_begun: true,
+            active_game: self.active_game.take(),
+            experiment: self.experiment.take(),
+            ..Self::new(self.scene.clone())
+        };
+
+        let recording = self.current_part().passages[passage - 1].recording.clone();
+        let changes = player.apply(Command::Load(Box::new(recording), Time::ZERO))?;
+        Ok(changes.and(self.enter_passage(passage, player)?))
+    }
+
+    pub(super) fn enter_passage(&mut self, index: usize, player: &mut Player) -> Result<Changes, CommandError> {
+        self.passage = index;
+        self.chosen_answer = None;
+        self.success = None;
+        self.state = match self.current_passage().text {
+            PassageText::None | PassageText::Say(_) => return self.play_passage(player),
+            PassageText::Ask(_) => PassageState::Asking,
+            PassageText::Task(_) => PassageState::Turn,
+        };
+
+        // This passage's own recording contains the answer or the solution, so use that of the previous passage.
+        let recording = &self.current_part().passages[index - 1].recording;
+        let mut changes = pause_at(recording, self.current_passage().from, player)?;
+        if self.state == PassageState::Turn {
+            changes = changes.and(play_if_quiet(player)?);
+        }
+        Ok(changes)
+    }
+
+    /// Starts playing the author's statements of the current passage.
+    pub(super) fn play_passage(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
+        self.state = PassageState::Playing;
+        let Passage { recording, plays_from, to, .. } = self.current_passage();
+        if plays_from >= to {
+            return self.end_passage(player);
+        }
+
+        let changes = pause_at(recording, *plays_from, player)?;
+        self.follow_author(player);
+        Ok(changes.and(player.apply(Command::Play)?))
+    }
+
+    /// Jumps to the end of the current passage, and enters the next one unless the scene stops here.
+    pub(super) fn end_passage(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
+        let passage = self.current_passage();
+        let mut changes = pause_at(&passage.recording, passage.to, player)?;
+        self.follow_author(player);
+
+        if self.passage == self.current_part().last_index() {
+            self.success = self.has_task().then_some(Success::Author);
+            self.state = if self.has_task() { PassageState::Turn } else { PassageState::End };
+        } else if self.current_part().waits_after(self.passage) {
+            self.state = PassageState::Waiting;
+        } else {
+            changes = changes.and(self.enter_passage(self.passage + 1, player)?);
+        }
+        Ok(changes)
+    }
+}
+
+/// Takes the player to the time `at` in `recording`, and pauses.
+fn pause_at(recording: &Recording, at: Time, player: &mut Player) -> Result<Changes, CommandError> {
+    let command = if recording == player.recording() {
+        Command::Seek(at)
+    } else if recording.config == *player.config() {
+        Command::Continue(Box::new(recording.clone()), at)
+    } else {
+        Command::Load(Box::new(recording.clone()), at)
+    };
+    let mut changes = player.apply(command)?;
+    player.finish_seek();
+
+    // The player limits how far a single seek can go, so a distant time takes several seeks.
+    while player.now() < at {
+        changes = changes.and(player.apply(Command::Seek(at))?);
+        player.finish_seek();
+    }
+    Ok(changes.and(player.apply(Command::Pause)?))
+}
+
+/// Lets time run at the start of a task, unless something is under way that the reader may want to prevent.
+pub(super) fn play_if_quiet(player: &mut Player) -> Result<Changes, CommandError> {
+    player.apply(if player.is_quiet() { Command::Play } else { Command::Pause })
+}

@@ -1,0 +1,126 @@
+//! Advances a scene's run on each animation frame.
+//!
+//! The author's passages play at a precomputed [`Pace`](crate::scene::Pace). Once the reader is in control, the run
+//! plays at the player's speed, unless the scene sets a fixed one. For readers who prefer reduced motion, nothing is
+//! animated: the run jumps to the end of the passage, or to the next [quiet](Player::is_quiet) moment.
+
+use kvs_draw::command::{Command, Speed};
+use kvs_draw::player::{Changes, CommandError, Player};
+use kvs_process::time::Span;
+
+use super::{PassageState, Playthrough, path};
+use crate::scene::Passage;
+
+/// How much simulated time a jump skips if nothing happens.
+const JUMP_WAIT: Span = Span::from_secs(1);
+/// The most instants that one jump simulates. A run under load is never quiet, so the jump might otherwise not end.
+const JUMP_INSTANTS_MAX: u32 = 2_000;
+
+impl Playthrough {
+    /// Advances the run by one frame, and checks the task.
+    ///
+    /// `elapsed_ms` is the real time since the last frame. The simulation stops early when `has_time` returns false.
+    /// If the scene's texts change, the result includes [`Changes::PLAYBACK`].
+    pub fn advance(
+        &mut self,
+        elapsed_ms: f64,
+        reduces_motion: bool,
+        player: &mut Player,
+        has_time: &mut dyn FnMut() -> bool,
+    ) -> Result<Changes, CommandError> {
+        if self.active_game.is_some() || self.puzzle.is_some() {
+            return player.apply(Command::Pause);
+        }
+
+        let step_before = path::current_step(player);
+        let mut changes = if player.is_seeking() || !player.is_playing() {
+            // No time passes, but an unfinished seek continues.
+            player.pass_while(Span::ZERO, has_time)
+        } else {
+            self.play_frame(elapsed_ms, reduces_motion, player, has_time)?
+        };
+
+        // Each step of a followed request has its own caption.
+        if path::current_step(player) != step_before {
+            changes = changes.and(Changes::PLAYBACK);
+        }
+        Ok(changes.and(self.check_task(player)))
+    }
+
+    fn play_frame(
+        &mut self,
+        elapsed_ms: f64,
+        reduces_motion: bool,
+        player: &mut Player,
+        has_time: &mut dyn FnMut() -> bool,
+    ) -> Result<Changes, CommandError> {
+        match self.state {
+            PassageState::Asking | PassageState::Waiting => player.apply(Command::Pause),
+            PassageState::Playing => {
+                let mut changes = self.play_author_frame(elapsed_ms, player, has_time);
+                if reduces_motion || player.now() >= self.current_passage().to {
+                    changes = changes.and(self.end_passage(player)?);
+                }
+                Ok(changes)
+            }
+            PassageState::Turn | PassageState::End if reduces_motion => self.jump(player),
+            PassageState::Turn | PassageState::End => {
+                let span = match self.fixed_speed() {
+                    Some(speed) => speed.passes(elapsed_ms),
+                    None => player.passes(elapsed_ms),
+                };
+                Ok(player.pass_while(span, has_time))
+            }
+        }
+    }
+
+    /// Returns the speed that the scene's `speed` line sets for the reader's turn.
+    fn fixed_speed(&self) -> Option<Speed> {
+        Speed::all().find(|speed| speed.label().strip_suffix('×') == self.scene.header.speed)
+    }
+
+    /// Advances the author's run by one frame, but not beyond the end of the passage.
+    fn play_author_frame(&self, elapsed_ms: f64, player: &mut Player, has_time: &mut dyn FnMut() -> bool) -> Changes {
+        let Passage { plays_from, to, .. } = *self.current_passage();
+        let span = if path::has_steps_left(player) {
+            player.passes(elapsed_ms).min(to.since(player.now()))
+        } else {
+            self.current_part().pace.simulated_time(plays_from..to, player.now(), elapsed_ms)
+        };
+
+        let inputs_before = player.inputs_done();
+        let changes = player.pass_while(span, has_time);
+        if player.inputs_done() != inputs_before {
+            self.follow_author(player);
+        }
+        changes
+    }
+
+    /// Skips ahead until something has happened and the run is quiet again, and pauses.
+    fn jump(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
+        if path::has_steps_left(player) {
+            return player.apply(Command::Skip);
+        }
+
+        let deadline = player.now() + JUMP_WAIT;
+        let mut was_busy = false;
+        let mut changes = player.apply(Command::Pause)?;
+        changes = changes.and(self.check_task(player));
+
+        // The goals may hold only briefly, so check them at every instant.
+        for _ in 0..JUMP_INSTANTS_MAX {
+            let is_quiet = player.is_quiet();
+            if is_quiet && (was_busy || player.now() >= deadline) {
+                break;
+            }
+            was_busy |= !is_quiet;
+
+            let next_instant = player.next_instant().unwrap_or(deadline).max(player.now());
+            let target = if is_quiet { next_instant.min(deadline) } else { next_instant };
+            changes = changes.and(player.apply(Command::Seek(target))?);
+            player.finish_seek();
+            changes = changes.and(self.check_task(player));
+        }
+        Ok(changes)
+    }
+}

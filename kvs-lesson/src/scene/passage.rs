@@ -1,0 +1,211 @@
+//! Divides an author's run into passages.
+//!
+//! Each caption, question or task in a schedule starts a new [`Passage`]. The statements before the first of them form
+//! the setup, which the reader doesn't watch. Every passage keeps a recording of the run up to its own end, so a scene
+//! can jump to any passage without revealing what comes later.
+
+use std::mem;
+
+use kvs_draw::player::Player;
+use kvs_draw::player::statements::{Highlight, lit};
+use kvs_process::process::NodeId;
+use kvs_process::store::ClusterConfig;
+use kvs_process::time::Time;
+use kvs_sim::check::play_lines;
+use kvs_sim::schedule::{Control, LineError, QuizAnswer, RunLimits, SceneHeader, Schedule, Statement, Task};
+use kvs_sim::{Recording, Runner};
+
+use super::Pace;
+
+/// The index of the first passage that the reader sees. Passage 0 is the setup.
+pub(crate) const FIRST_PASSAGE: usize = 1;
+
+/// One of the author's runs.
+#[derive(Debug, PartialEq)]
+pub struct ScenePart {
+    /// The setup, followed by at least one passage that the reader sees.
+    pub passages: Vec<Passage>,
+    /// The question that is asked once the task is completed.
+    pub last_question: Option<Question>,
+    /// How fast each stretch of the run plays.
+    pub pace: Pace,
+}
+
+/// A caption, a question or a task, together with the statements up to the next one.
+#[derive(Debug, PartialEq)]
+pub struct Passage {
+    /// What the reader is told or asked.
+    pub text: PassageText,
+    /// The simulated time at which the passage begins.
+    pub from: Time,
+    /// Where playback starts: at the passage's last `set` statement if it has one, and otherwise at `from`.
+    pub plays_from: Time,
+    /// The simulated time at which the passage ends.
+    pub to: Time,
+    /// The run without the inputs of later passages.
+    pub recording: Recording,
+    /// The passage's notes, highlights and slider movements, in order.
+    pub cues: Vec<Cue>,
+}
+
+/// The text of a passage.
+#[derive(Debug, PartialEq)]
+pub enum PassageText {
+    /// The passage is the setup, or the schedule has no texts at all.
+    None,
+    /// A caption.
+    Say(String),
+    /// A question.
+    Ask(Question),
+    /// A task.
+    Task(Task),
+}
+
+/// A question with its answers.
+#[derive(Debug, PartialEq)]
+pub struct Question {
+    /// The question.
+    pub text: String,
+    /// The answers to choose from, one of which is right.
+    pub answers: Vec<QuizAnswer>,
+}
+
+/// A change of the picture or of a control during a passage.
+#[derive(Debug, PartialEq)]
+pub struct Cue {
+    /// The time of the change.
+    pub at: Time,
+    /// Whether the cue is at the very start of its passage, before any input. Such a cue applies even before the
+    /// author's statements play, for example while a question waits for its answer.
+    pub is_initial: bool,
+    /// The change.
+    pub effect: CueEffect,
+}
+
+/// The change that a cue makes.
+#[derive(Debug, PartialEq)]
+pub enum CueEffect {
+    /// A note appears at a node.
+    Note(NodeId, String),
+    /// A part of the picture is highlighted.
+    Highlight(Highlight),
+    /// A slider moves.
+    Slider {
+        /// The index of the slider among the header's controls.
+        control: usize,
+        /// The index of its new value.
+        position: usize,
+    },
+}
+
+impl ScenePart {
+    /// Runs one part of a schedule, and starts a new passage at each text.
+    pub(super) fn new(schedule: &Schedule, header: &SceneHeader) -> Result<Self, LineError> {
+        let empty = Recording::new(schedule.config.clone(), schedule.seed);
+        let mut passages = Vec::new();
+        let mut current = Passage::new(PassageText::None, Time::ZERO, &empty);
+        let mut last_question = None;
+
+        let mut after_line = |statement: &Statement, runner: &Runner| {
+            let text = match statement.clone() {
+                Statement::Say(caption) => PassageText::Say(caption),
+                Statement::Task(task) => PassageText::Task(task),
+                // A task is always the last passage, so a question after it doesn't start another one.
+                Statement::Ask { question: text, answers } if matches!(current.text, PassageText::Task(_)) => {
+                    last_question = Some(Question { text, answers });
+                    return;
+                }
+                Statement::Ask { question: text, answers } => PassageText::Ask(Question { text, answers }),
+                _ => {
+                    current.add(statement, runner, header);
+                    return;
+                }
+            };
+            current.recording.clone_from(runner.recording());
+            let next = Passage::new(text, runner.now(), runner.recording());
+            passages.push(mem::replace(&mut current, next));
+        };
+        let outcome = play_lines(RunLimits::PAGE, schedule, &mut (), &mut after_line);
+        if let Some(failure) = outcome.failure {
+            return Err(failure);
+        }
+
+        current.recording.clone_from(&outcome.recording);
+        if passages.is_empty() {
+            // The schedule has no texts. Give it an empty setup, and show everything from the first input on.
+            passages.push(Passage::new(PassageText::None, Time::ZERO, &empty));
+            current.from = outcome.recording.inputs().first().map_or(Time::ZERO, |(moment, _)| moment.time);
+            current.plays_from = current.from;
+        }
+        passages.push(current);
+        Ok(Self { passages, last_question, pace: Pace::new(&outcome) })
+    }
+
+    /// Returns the last passage.
+    pub fn last(&self) -> &Passage {
+        &self.passages[self.last_index()]
+    }
+
+    pub(crate) fn last_index(&self) -> usize {
+        self.passages.len() - 1
+    }
+
+    /// Returns the store's configuration at the end of the part.
+    pub(super) fn config(&self) -> &ClusterConfig {
+        &self.last().recording.config
+    }
+
+    /// Returns the task with which the part ends, if any.
+    pub fn task(&self) -> Option<&Task> {
+        if let PassageText::Task(task) = &self.last().text { Some(task) } else { None }
+    }
+
+    /// Whether the reader has to press "Next" after the passage at `index`, which must not be the last one. A caption
+    /// leads into a question or a task without stopping.
+    pub fn waits_after(&self, index: usize) -> bool {
+        matches!(self.passages[index].text, PassageText::Ask(_))
+            || matches!(self.passages[index + 1].text, PassageText::Say(_))
+    }
+}
+
+impl Passage {
+    /// Creates an empty passage that continues `recording`.
+    fn new(text: PassageText, from: Time, recording: &Recording) -> Self {
+        Self { text, from, plays_from: from, to: from, recording: recording.clone(), cues: Vec::new() }
+    }
+
+    /// Adds a statement that has just been executed.
+    fn add(&mut self, statement: &Statement, runner: &Runner, header: &SceneHeader) {
+        self.to = runner.now();
+        let effect = match statement {
+            Statement::Note { node, text } => Some(CueEffect::Note(*node, text.clone())),
+            Statement::Highlight(part) => {
+                let found = lit(&Player::new(self.recording.clone()), part);
+                debug_assert!(found.is_ok(), "the parser has accepted `{part}`");
+                found.ok().map(CueEffect::Highlight)
+            }
+            Statement::Set { .. } => {
+                self.plays_from = self.to;
+                None
+            }
+            _ => slider_effect(statement, header),
+        };
+
+        if let Some(effect) = effect {
+            let is_initial = self.to == self.from && runner.inputs().len() == self.recording.inputs().len();
+            self.cues.push(Cue { at: self.to, is_initial, effect });
+        }
+    }
+}
+
+/// If some position of a slider executes `statement`, returns the cue effect that moves the slider there.
+fn slider_effect(statement: &Statement, header: &SceneHeader) -> Option<CueEffect> {
+    for (index, control) in header.controls.iter().enumerate() {
+        if let Control::Dial(slider) = control
+            && let Some(position) = slider.positions.iter().position(|(_, candidate)| candidate == statement)
+        {
+            return Some(CueEffect::Slider { control: index, position });
+        }
+    }
+    None
+}
