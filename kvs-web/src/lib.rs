@@ -1,14 +1,17 @@
 //! The playground in the browser: simulated clusters that the user can send requests to and inject faults into.
 //!
-//! `click · key · link → Command → Player::apply → Changes → the panels that show what changed`, and
-//! `requestAnimationFrame → Player::advance → scene at that instant → painter`.
+//! [`model`] has the logic that needs no browser, and `ui` is the Yew app on top of it. Two things drive the app:
 //!
-//! There is one program: the binary `playground`, which adds the book's stores to the built-in ones. The
-//! page, the element, their workers and the package for JavaScript all run it. A browser compiles it once, and the page
-//! posts the compiled module to each worker.
+//! - A click, a key or a link becomes a `Command`. `Player::apply` executes it and returns the `Changes`, so that only
+//!   the affected panels render again.
+//! - Each animation frame advances the player, and paints the cluster as it is at the new instant.
 //!
-//! Trunk builds it as `index.html` says. The hook `scripts/build/page.mjs` adds the scripts, the styles and the book,
-//! and puts one checksum into the names of all files, so that a page never mixes two releases.
+//! There is one program: the binary `playground`, which adds the book's stores to the built-in ones. The playground's
+//! own page, the `<kvs-zoo>` element, their workers and the JavaScript package all run it. A browser compiles it once,
+//! and the main thread posts the compiled module to each worker.
+//!
+//! Trunk builds the program as configured in `index.html`. The hook `scripts/build/page.mjs` adds the scripts, the
+//! styles and the book, and puts one checksum into all file names, so that a browser never mixes two releases.
 
 // `wasm-pack test` selects this crate, too, but its tests are native.
 #![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]

@@ -3,7 +3,7 @@
 use kvs_draw::command::Command;
 use kvs_draw::player::{Player, violations};
 use kvs_sim::TraceEvent;
-use kvs_web::model::anomaly::Explained;
+use kvs_web::model::anomaly::AnomalyExplanation;
 
 use crate::support::parse_schedule;
 
@@ -16,8 +16,11 @@ fn arrows(schedule: &str) -> Vec<String> {
     let _changes = player.apply(Command::Seek(outcome.end)).expect("an instant");
     player.finish_seek();
     let anomalies = violations(player.recording(), outcome.end);
-    let arrows: Vec<String> =
-        anomalies.iter().flat_map(|anomaly| Explained::new(&player, anomaly).legs).map(|(_, words)| words).collect();
+    let arrows: Vec<String> = anomalies
+        .iter()
+        .flat_map(|anomaly| AnomalyExplanation::new(&player, anomaly).legs)
+        .map(|(_, words)| words)
+        .collect();
     let messages: Vec<String> = (player.trace().iter())
         .filter_map(|entry| match &entry.what {
             TraceEvent::Delivered { from, to, .. } => {

@@ -10,8 +10,8 @@ use kvs_process::process::SourceLine;
 use kvs_process::time::{Span, Time};
 use kvs_sim::{Input, Recording, TraceEvent};
 use kvs_web::model::code;
-use kvs_web::model::embed::Start;
 use kvs_web::model::guide::GuidedPlayer;
+use kvs_web::model::start::Start;
 
 /// Returns the name of the function in which a line is, and the line's text.
 fn read(line: SourceLine) -> (String, String) {
@@ -122,9 +122,9 @@ fn a_selected_message_has_its_line_until_it_arrives() {
     };
     let _changes = run.apply(Command::Seek(Time::ZERO)).unwrap();
     let id = (0..100).find_map(|_| run.apply(Command::StepForward).ok().and_then(|_| candidate(&run))).unwrap();
-    assert_eq!(read(code::of_message(&run.player, id).unwrap().line).0, "start_election");
+    assert_eq!(read(code::sending_line(&run.player, id).unwrap().line).0, "start_election");
     let _changes = run.apply(Command::Seek(run.player.now() + Span::from_secs(1))).unwrap();
-    assert!(code::of_message(&run.player, id).is_none());
+    assert!(code::sending_line(&run.player, id).is_none());
 }
 
 #[test]

@@ -4,8 +4,8 @@ use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
 use kvs_sim::explore::{FaultScenario, Measure, Measurements, Sample, survey};
 use kvs_sim::world::Moment;
-use kvs_web::model::compare::chart::{outline, scale, stretch, target, words};
-use kvs_web::model::compare::figures::{Tone, rows, span_words};
+use kvs_web::model::compare::chart::{format_sample, interval_at, outline, scale, seek_target};
+use kvs_web::model::compare::summary::{Rating, format_span, rows};
 use kvs_web::model::compare::{Comparison, ComparisonError, ComparisonLink};
 use proptest::prelude::*;
 
@@ -33,7 +33,7 @@ fn all_lanes_always_show_the_same_instant() {
     assert_eq!(nows(&comparison), [Time::ZERO; 3]);
     comparison.seek(ms(5_000));
     assert_eq!(nows(&comparison), [ms(5_000); 3]);
-    comparison.step(true);
+    comparison.step_forward();
     let next = comparison.now();
     assert!(next > ms(5_000));
     assert_eq!(nows(&comparison), [next; 3]);
@@ -43,7 +43,7 @@ fn all_lanes_always_show_the_same_instant() {
         traces.flatten().filter(|entry| entry.time > from && entry.time < until).count()
     };
     assert_eq!(happens(&comparison, ms(5_000), next), 0);
-    comparison.step(false);
+    comparison.step_back();
     assert!(comparison.now() <= ms(5_000));
     comparison.seek(ms(99_000));
     assert_eq!(nows(&comparison), [ms(20_000); 3]);
@@ -53,14 +53,14 @@ fn all_lanes_always_show_the_same_instant() {
 fn all_lanes_play_and_end_together() {
     let mut comparison = comparison("compare?scenario=calm&store=local&store=versioned&at=19.9s");
     assert!(!comparison.advance(16.0), "it is paused");
-    comparison.toggle();
+    comparison.toggle_play();
     assert!(comparison.advance(16.0));
     assert!(comparison.now() > ms(19_900) && comparison.is_playing());
     for _ in 0..200 {
         comparison.advance(250.0);
     }
     assert_eq!((comparison.now(), comparison.is_playing()), (ms(20_000), false));
-    comparison.toggle();
+    comparison.toggle_play();
     assert_eq!((comparison.now(), comparison.is_playing()), (Time::ZERO, true), "Play at the end starts again");
 }
 
@@ -73,8 +73,8 @@ fn the_figures_of_each_run_are_computed_once() {
     assert!(!comparison.compute_next());
     assert_eq!(comparison.now(), ms(2_000));
     for lane in comparison.lanes() {
-        let expected = Measurements::of(lane.player().recording(), comparison.horizon(), comparison.every());
-        assert_eq!(lane.figures(), Some(&expected));
+        let expected = Measurements::of(lane.player().recording(), comparison.horizon(), comparison.interval());
+        assert_eq!(lane.measurements(), Some(&expected));
         assert_eq!((lane.player().now(), lane.player().horizon()), (ms(2_000), ms(20_000)));
     }
 }
@@ -83,24 +83,24 @@ fn the_figures_of_each_run_are_computed_once() {
 fn rows_show_the_figures_of_a_run() {
     let comparison = computed("compare?scenario=partition&seed=1&store=replicated&store=raft");
     let row = |lane: usize, name: &str| {
-        let rows = rows(comparison.lanes()[lane].figures().expect("it is computed"));
+        let rows = rows(comparison.lanes()[lane].measurements().expect("it is computed"));
         rows.into_iter().find(|row| row.name == name).expect("there is such a row")
     };
     assert_eq!(
-        (row(0, "linearizable").value.as_str(), row(0, "linearizable").tone),
-        ("✕ no (not guaranteed)", Tone::Plain)
+        (row(0, "linearizable").value.as_str(), row(0, "linearizable").rating),
+        ("✕ no (not guaranteed)", Rating::Neutral)
     );
-    assert_eq!((row(1, "linearizable").value.as_str(), row(1, "linearizable").tone), ("✓ yes", Tone::Fine));
+    assert_eq!((row(1, "linearizable").value.as_str(), row(1, "linearizable").rating), ("✓ yes", Rating::Good));
     assert_eq!(row(1, "promises").value, "✓ kept");
     assert!(row(1, "stale").value.starts_with("none of "), "{}", row(1, "stale").value);
     assert!(row(0, "stale").value.contains(" old"), "{}", row(0, "stale").value);
-    let figures = comparison.lanes()[1].figures().expect("it is computed");
+    let figures = comparison.lanes()[1].measurements().expect("it is computed");
     assert!(row(1, "answered").value.starts_with(&format!("{} of {}", figures.answered, figures.asked)));
     assert!(figures.unknown == 0 || row(1, "answered").value.contains("unknown"));
     assert!(row(0, "messages").value.ends_with(" per operation"));
-    let [median, slow] = figures.latency.map(|it| [it.p50, it.p99].map(span_words)).expect("there are replies");
+    let [median, slow] = figures.latency.map(|it| [it.p50, it.p99].map(format_span)).expect("there are replies");
     assert_eq!(row(1, "waited").value, format!("half within {median}, 99% within {slow}"));
-    assert_eq!([0, 999, 1_000, 5_270].map(|of| span_words(Span::from_ms(of))), ["0 ms", "999 ms", "1.0 s", "5.2 s"]);
+    assert_eq!([0, 999, 1_000, 5_270].map(|of| format_span(Span::from_ms(of))), ["0 ms", "999 ms", "1.0 s", "5.2 s"]);
 }
 
 /// The comparison and `kvs survey` count with the same function, so they tell the same about a partition.
@@ -110,14 +110,14 @@ fn a_comparison_and_the_survey_agree_on_who_is_served() {
     for lane in comparison.lanes() {
         let store = lane.player().config().with_defaults();
         let surveyed = survey::trial(&store, FaultScenario::Cut, 1).served;
-        let compared = &lane.figures().expect("it is computed").served;
+        let compared = &lane.measurements().expect("it is computed").served;
         assert_eq!((surveyed.len(), compared.len()), (2, 2), "a partition has two sides");
         for (one, other) in surveyed.iter().zip(compared) {
             let [one, other] = [one, other].map(|share| share.per_mille().expect("there are clients"));
             // The requests are not the same. A new leader may have to be elected first.
             assert!(one.abs_diff(other) < 300, "{}: {surveyed:?}, {compared:?}", lane.title());
         }
-        let rows = rows(lane.figures().expect("it is computed"));
+        let rows = rows(lane.measurements().expect("it is computed"));
         let row = rows.iter().find(|row| row.name == "served").expect("there is such a row");
         let sides = match store.name() {
             "raft" => format!("the minority side, {} on the majority side", compared[1]),
@@ -130,28 +130,28 @@ fn a_comparison_and_the_survey_agree_on_who_is_served() {
 #[test]
 fn a_click_on_a_chart_seeks_to_the_event_behind_the_value() {
     let comparison = computed("compare?scenario=partition&seed=1&store=replicated&store=raft");
-    let figures = comparison.lanes()[1].figures().expect("it is computed");
+    let figures = comparison.lanes()[1].measurements().expect("it is computed");
     let series = figures.series(Measure::Latency);
     let (place, spike) =
         series.iter().enumerate().max_by_key(|(_, point)| point.map(|point| point.value)).expect("one");
-    let at = target(&comparison, 1, Measure::Latency, place);
+    let at = seek_target(&comparison, 1, Measure::Latency, place);
     assert_eq!(Some(at), spike.map(|point| point.at));
     // The latency chart leads to the client's call.
     let is_call = |(moment, input): &(Moment, Input)| moment.time == at && matches!(input, Input::Call { .. });
     assert!(comparison.lanes()[1].player().recording().inputs().iter().any(is_call));
-    assert_eq!(stretch(&comparison, at), place);
+    assert_eq!(interval_at(&comparison, at), place);
     // In a gap, a click leads to the beginning of the interval.
     let empty = series.iter().rposition(Option::is_none).expect("an interval without requests");
-    let begins = Time::ZERO + comparison.every().saturating_mul(empty as u64);
-    assert_eq!(target(&comparison, 1, Measure::Latency, empty), begins);
-    assert_eq!(stretch(&comparison, comparison.horizon()), 39);
+    let begins = Time::ZERO + comparison.interval().saturating_mul(empty as u64);
+    assert_eq!(seek_target(&comparison, 1, Measure::Latency, empty), begins);
+    assert_eq!(interval_at(&comparison, comparison.horizon()), 39);
 }
 
 #[test]
 fn charts_of_all_lanes_share_one_scale() {
     let comparison = computed("compare?scenario=partition&seed=1&store=replicated&store=raft");
     let greatest = |lane: usize| {
-        let figures = comparison.lanes()[lane].figures().expect("it is computed");
+        let figures = comparison.lanes()[lane].measurements().expect("it is computed");
         figures.series(Measure::Latency).iter().flatten().map(|point| point.value).max()
     };
     assert_eq!(Some(scale(Measure::Latency, comparison.lanes())), greatest(0).max(greatest(1)));
@@ -164,11 +164,11 @@ fn charts_of_all_lanes_share_one_scale() {
     // Convergence counts distinct states, so 1 is the best value.
     assert_eq!(outline(Measure::Convergence, &[point(3)], 3), "M0 100V4.0H1V100Z");
     let said = [
-        words(Measure::Availability, point(75)),
-        words(Measure::Latency, point(1_250_000)),
-        words(Measure::Staleness, point(0)),
-        words(Measure::Convergence, point(2)),
-        words(Measure::Latency, None),
+        format_sample(Measure::Availability, point(75)),
+        format_sample(Measure::Latency, point(1_250_000)),
+        format_sample(Measure::Staleness, point(0)),
+        format_sample(Measure::Convergence, point(2)),
+        format_sample(Measure::Latency, None),
     ];
     assert_eq!(said, ["75%", "1.2 s", "fresh", "2", "nothing"]);
 }
@@ -185,20 +185,23 @@ fn a_link_restores_the_comparison() {
     assert_eq!(ComparisonLink::decode(&link.encode(), crate::library().catalog()), Ok(link));
     assert_eq!(
         ComparisonLink::decode("compare", crate::library().catalog()),
-        Ok(ComparisonLink::usual(crate::library().catalog()))
+        Ok(ComparisonLink::with_defaults(crate::library().catalog()))
     );
     assert_eq!(
-        ComparisonLink::decode(&ComparisonLink::usual(crate::library().catalog()).encode(), crate::library().catalog()),
-        Ok(ComparisonLink::usual(crate::library().catalog()))
+        ComparisonLink::decode(
+            &ComparisonLink::with_defaults(crate::library().catalog()).encode(),
+            crate::library().catalog()
+        ),
+        Ok(ComparisonLink::with_defaults(crate::library().catalog()))
     );
     assert!(
-        ComparisonLink::is_one("compare")
-            && ComparisonLink::is_one("compare?x")
-            && !ComparisonLink::is_one("compared?x")
+        ComparisonLink::is_comparison("compare")
+            && ComparisonLink::is_comparison("compare?x")
+            && !ComparisonLink::is_comparison("compared?x")
     );
     let abd = crate::library().catalog().find("abd").expect("a store").config();
-    assert_eq!(ComparisonLink::with(&abd, crate::library().catalog()).stores.len(), 3);
-    assert_eq!(ComparisonLink::with(&abd, crate::library().catalog()).stores[0], abd);
+    assert_eq!(ComparisonLink::with_store(&abd, crate::library().catalog()).stores.len(), 3);
+    assert_eq!(ComparisonLink::with_store(&abd, crate::library().catalog()).stores[0], abd);
 }
 
 #[test]

@@ -5,8 +5,8 @@ use kvs_draw::player::Player;
 use kvs_lesson::share;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
-use kvs_web::model::embed::Start;
 use kvs_web::model::guide::GuidedPlayer;
+use kvs_web::model::start::Start;
 
 use crate::support::parse_schedule;
 

@@ -27,7 +27,7 @@ fn load_curve_rises_until_the_server_is_overloaded() {
     assert_eq!((curve.limit, &*curve.limited_by), (200, "the server"));
     let (first, last) = (&curve.points[0], &curve.points[curve.points.len() - 1]);
     assert!(!first.is_overloaded() && last.is_overloaded());
-    let median = |point: &kvs_web::model::work::load::CurvePoint| point.latency_ms.map(|(median, _)| median);
+    let median = |point: &kvs_web::model::work::load::CurvePoint| point.latency_ms.map(|latency| latency.p50);
     assert!(median(first) < Some(150), "{first:?}");
     // The point leads to its run.
     let (recording, at) = share::decode(&first.run, crate::library().catalog()).expect("a link");

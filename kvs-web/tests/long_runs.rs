@@ -11,9 +11,9 @@ use kvs_process::time::{Span, Time};
 use kvs_sim::check::explain::HopRole;
 use kvs_sim::check::{Anomaly, AnomalyKind, Judge};
 use kvs_sim::{History, Input, Links, Recording, Replay};
-use kvs_web::model::anomaly::Explained;
-use kvs_web::model::work::check::Checked;
-use kvs_web::model::work::{Explain, WorkerReport};
+use kvs_web::model::anomaly::AnomalyExplanation;
+use kvs_web::model::work::check::CheckResults;
+use kvs_web::model::work::{ExplainJob, WorkerReport};
 
 fn player(store: &str, options: &[(&str, &str)]) -> Player {
     let mut config = crate::library().catalog().find(store).expect("a store").config();
@@ -163,8 +163,8 @@ fn break_guarantee(player: &mut Player) -> Anomaly {
     player.broken().expect("something has broken").anomaly.clone()
 }
 
-fn explained_by_worker(player: &Player, anomaly: &Anomaly) -> Explained {
-    match Explain::new(player, anomaly).execute(crate::library().catalog()) {
+fn explained_by_worker(player: &Player, anomaly: &Anomaly) -> AnomalyExplanation {
+    match ExplainJob::new(player, anomaly).execute(crate::library().catalog()) {
         WorkerReport::Explained(explained) => *explained,
         report => panic!("{report:?}"),
     }
@@ -183,10 +183,10 @@ fn wait_for(player: &mut Player, events: u64) {
 fn the_page_says_at_once_what_happened_and_a_worker_adds_why() {
     let mut player = player("replicated", &[]);
     let anomaly = break_guarantee(&mut player);
-    let (partial, whole) = (Explained::at_once(&player, &anomaly), explained_by_worker(&player, &anomaly));
-    assert_eq!((partial.is_partial, partial.steps.len(), &partial.remedy), (true, 0, &None));
+    let (partial, whole) = (AnomalyExplanation::preliminary(&player, &anomaly), explained_by_worker(&player, &anomaly));
+    assert_eq!((partial.is_partial, partial.steps.len(), &partial.fix), (true, 0, &None));
     assert!(!whole.is_partial && !whole.steps[0].evidence.operations.is_empty(), "{whole:?}");
-    let fix = whole.remedy.expect("a run with the fix");
+    let fix = whole.fix.expect("a run with the fix");
     let (fixed, at) = kvs_lesson::share::decode(&fix.run, crate::library().catalog()).expect("a link");
     assert_eq!(kvs_draw::player::violations(&fixed, at), []);
     assert_eq!((partial.outcome, partial.guarantee), (whole.outcome, whole.guarantee));
@@ -198,7 +198,7 @@ fn a_worker_explains_a_long_run() {
     let mut player = player("replicated", &[]);
     wait_for(&mut player, 10_000);
     let anomaly = break_guarantee(&mut player);
-    let partial = Explained::at_once(&player, &anomaly);
+    let partial = AnomalyExplanation::preliminary(&player, &anomaly);
     assert!(partial.is_partial && partial.is_long && partial.legs.is_empty(), "{partial:?}");
     let whole = explained_by_worker(&player, &anomaly);
     assert!(
@@ -233,7 +233,7 @@ fn a_stale_read_is_explained_and_can_be_replayed() {
     apply(&mut player, Command::Play);
     while !player.advance(100.0).broken {}
     let broken = player.broken().expect("something has broken").clone();
-    let explained = Explained::new(&player, &broken.anomaly);
+    let explained = AnomalyExplanation::new(&player, &broken.anomaly);
     assert!(
         explained.outcome.starts_with("C1's write of x=1 was confirmed")
             && explained.outcome.contains("C1 found no value for x at R2"),
@@ -283,7 +283,7 @@ fn a_rewound_run_can_be_judged_wherever_it_is() {
                 let events = run.operations().iter().filter(|operation| operation.called <= time).count();
                 assert_eq!(events, run.operations().len(), "{store} at {time}");
             }
-            let judged = Checked::at_once(&player, &mut Judge::new(player.config()));
+            let judged = CheckResults::check_if_short(&player, &mut Judge::new(player.config()));
             assert!(judged.is_none_or(|checked| !checked.guarantees.is_empty()), "{store} at {time}");
             check(&player);
         }

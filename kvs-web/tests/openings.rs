@@ -31,7 +31,7 @@ fn each_store_opens_with_a_caption_and_buttons_that_get_replies() {
         let mut run = open(store.name);
         assert!(run.caption().is_some() && run.player.config().name() == store.name, "{store:?}");
         let _changes = run.apply(Command::Input(Input::HealAll)).unwrap();
-        for button in run.direction().buttons {
+        for button in run.stage_options().buttons {
             assert_eq!(button.call.to, None, "{store:?}: an option can remove this server");
             let _changes = run.apply(Command::Input(button.input(&run.player))).unwrap();
             let _changes = run.apply(Command::Seek(run.player.now() + Span::from_secs(3))).unwrap();
@@ -48,7 +48,7 @@ fn a_link_keeps_the_buttons_of_the_story_also_with_other_options() {
     let _changes = run.apply(Command::SetOption { name: "replicas", value: "5".into() }).unwrap();
     run.player.finish_seek();
     let linked = open(&run.link());
-    let first = &linked.direction().buttons[0];
+    let first = &linked.stage_options().buttons[0];
     assert_eq!((first.client.0, first.call.op.to_string(), linked.caption()), (5, "put price=10".into(), None));
 }
 
@@ -59,7 +59,7 @@ fn a_caption_stays_until_the_reader_has_done_what_it_asks_for() {
         let _changes = run.apply(Command::Input(input)).unwrap();
         assert!(run.headline().contains("Click it twice"));
     }
-    let _changes = run.apply(Command::Input(run.direction().buttons[1].input(&run.player))).unwrap();
+    let _changes = run.apply(Command::Input(run.stage_options().buttons[1].input(&run.player))).unwrap();
     assert_eq!(run.caption(), None);
 }
 
@@ -71,7 +71,7 @@ fn each_experiment_of_an_opening_adds_to_the_run() {
             let mut run = open(store.name);
             let inputs = run.player.recording().inputs().len();
             tried.push(experiment.label.clone());
-            let _changes = run.step(GuideStep::Try(experiment)).unwrap();
+            let _changes = run.step(GuideStep::RunExperiment(experiment)).unwrap();
             assert!(run.player.recording().inputs().len() > inputs, "{tried:?}");
         }
     }

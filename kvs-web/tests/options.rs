@@ -3,7 +3,7 @@
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_process::model::Outcome;
-use kvs_web::model::embed::Start;
+use kvs_web::model::start::Start;
 
 /// Returns the outcomes of the operations up to the present, oldest first.
 fn outcomes(player: &Player) -> Vec<Option<Outcome>> {

@@ -6,7 +6,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
 use kvs_sim::{Input, Links};
-use kvs_web::model::embed::Start;
+use kvs_web::model::start::Start;
 
 fn open(text: &str) -> SimulatedReader {
     SimulatedReader::new(Start::parse([("schedule", text)], crate::library()).unwrap().scene.unwrap()).unwrap()
@@ -165,7 +165,7 @@ expect C2 1"#;
 #[test]
 fn in_the_dare_time_stands_still_and_only_the_cut_wins() {
     for (other, wins) in [(1, true), (2, false)] {
-        let mut reader = SimulatedReader::new(kvs_web::model::front::dare(crate::library()).scene.unwrap()).unwrap();
+        let mut reader = SimulatedReader::new(kvs_web::model::front::puzzle(crate::library()).scene.unwrap()).unwrap();
         reader.watch_passages().unwrap();
         reader.wait(5_000).unwrap();
         assert!(reader.reading().waits_for_action(&reader.player));
@@ -177,7 +177,7 @@ fn in_the_dare_time_stands_still_and_only_the_cut_wins() {
 
 #[test]
 fn with_reduced_motion_each_action_takes_one_frame() {
-    let mut reader = SimulatedReader::new(kvs_web::model::front::dare(crate::library()).scene.unwrap()).unwrap();
+    let mut reader = SimulatedReader::new(kvs_web::model::front::puzzle(crate::library()).scene.unwrap()).unwrap();
     reader.wants_reduced_motion = true;
     reader.wait(FRAME_MS).unwrap();
     assert_eq!(reader.reading().phase(), PassageState::Turn);

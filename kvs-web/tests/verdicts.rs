@@ -9,7 +9,7 @@ use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::check::{Judge, play};
 use kvs_sim::explore::first_violation_of;
-use kvs_web::model::work::{Check, Checked, Checker, WorkerReport};
+use kvs_web::model::work::{CheckJob, CheckResults, IncrementalChecker, WorkerReport};
 
 use crate::support::parse_schedule;
 
@@ -34,15 +34,16 @@ fn page_and_schedule_give_the_same_verdict_for_a_quiet_store() {
 
         let mut player = Player::new(Recording::new(schedule.config.clone(), 1));
         let _changes = player.apply(Command::Load(Box::new(outcome.recording.clone()), outcome.end)).expect("it loads");
-        let at_once = Checked::at_once(&player, &mut Judge::new(player.config())).expect("it is short");
-        assert_eq!(at_once.of(guarantee).expect("it is judged").holds, Some(holds), "{text}");
+        let at_once = CheckResults::check_if_short(&player, &mut Judge::new(player.config())).expect("it is short");
+        assert_eq!(at_once.get(guarantee).expect("it is judged").holds, Some(holds), "{text}");
 
         let run = share::encode(&outcome.recording, outcome.end);
-        let check = Check { run, events: u32::MAX, looks: 0 };
-        let WorkerReport::Checked(checked) = Checker::check(&mut None, &check, crate::library().catalog()) else {
+        let check = CheckJob { run, events: u32::MAX, retries: 0 };
+        let WorkerReport::Checked(checked) = IncrementalChecker::check(&mut None, &check, crate::library().catalog())
+        else {
             panic!("{text}")
         };
-        assert_eq!(checked.of(guarantee).expect("it is judged").holds, Some(holds), "{text}");
+        assert_eq!(checked.get(guarantee).expect("it is judged").holds, Some(holds), "{text}");
     }
 }
 

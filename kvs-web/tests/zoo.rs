@@ -16,15 +16,15 @@ use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
 use kvs_sim::check::Judge;
 use kvs_sim::search::{Search, SearchVerdict};
-use kvs_web::model::embed::Start;
 use kvs_web::model::guide::{GuideStep, GuidedPlayer};
 use kvs_web::model::route::Route;
-use kvs_web::model::work::Checked;
-use kvs_web::model::zoo::cost::{Cost, RequestKind};
+use kvs_web::model::start::Start;
+use kvs_web::model::work::CheckResults;
+use kvs_web::model::zoo::cost::{RequestCost, RequestKind};
 use kvs_web::model::zoo::examples::written_example;
 use kvs_web::model::zoo::guarantees::{lacking, search_against};
-use kvs_web::model::zoo::numbers::Numbers;
 use kvs_web::model::zoo::parts::{Slot, StoreType};
+use kvs_web::model::zoo::stats::RequestStats;
 use kvs_web::model::zoo::{PRESETS, agreement};
 
 const SLOTS: [Slot; 5] = [Slot::Values, Slot::Shards, Slot::Storage, Slot::Router, Slot::Replicas];
@@ -62,7 +62,7 @@ impl Page {
 
     fn visit(start: &Start) -> Self {
         let mut run = GuidedPlayer::new(Player::new(start.recording.clone()), library().catalog());
-        run.stops = true;
+        run.stops_at_anomalies = true;
         let _changes = run.visit(start).unwrap();
         Self(run)
     }
@@ -85,7 +85,7 @@ impl Page {
 
     /// Presses a button, and returns the reply.
     fn press(&mut self, index: usize) -> String {
-        let button = &self.0.direction().buttons[index];
+        let button = &self.0.stage_options().buttons[index];
         self.act(button.input(&self.0.player));
         let ended = &self.0.player.last_operation_of(button.client).unwrap().ended;
         ended.as_ref().map_or_else(|| "waits".into(), |ended| ended.outcome.to_string())
@@ -93,7 +93,7 @@ impl Page {
 
     /// Presses a button, and watches its request as a reader does. Returns each line that is shown above the stage.
     fn follow(&mut self, index: usize) -> Vec<String> {
-        let input = self.0.direction().buttons[index].input(&self.0.player);
+        let input = self.0.stage_options().buttons[index].input(&self.0.player);
         self.apply(Command::Input(input));
         let mut lines = vec![self.0.headline()];
         while self.0.player.followed().unwrap().step().is_some() {
@@ -105,19 +105,25 @@ impl Page {
         lines
     }
 
-    fn numbers(&self) -> Numbers {
-        Numbers::of(&self.0.player).unwrap()
+    fn numbers(&self) -> RequestStats {
+        RequestStats::from_player(&self.0.player).unwrap()
     }
 
     fn holds(&self, guarantee: Guarantee) -> Option<bool> {
         let player = &self.0.player;
-        Checked::at_once(player, &mut Judge::new(player.config())).unwrap().of(guarantee).unwrap().holds
+        CheckResults::check_if_short(player, &mut Judge::new(player.config())).unwrap().get(guarantee).unwrap().holds
     }
 }
 
 fn offered(config: &ClusterConfig, part: &str) -> Result<ClusterConfig, String> {
     let own = StoreType::of(config, library().catalog()).unwrap();
-    SLOTS.into_iter().flat_map(|slot| own.choices(slot)).find(|choice| choice.name == part).unwrap().store
+    SLOTS
+        .into_iter()
+        .flat_map(|slot| own.choices(slot))
+        .find(|choice| choice.name == part)
+        .unwrap()
+        .store
+        .map_err(|why| why.to_string())
 }
 
 /// Returns a store of each type that the menus lead to, by name. Other sizes don't count as other types.
@@ -132,7 +138,7 @@ fn all_types() -> BTreeMap<String, ClusterConfig> {
                     Ok(other) => other,
                     Err(why) => {
                         assert!(
-                            !why.contains("This playground doesn't include"),
+                            !why.to_string().contains("This playground doesn't include"),
                             "Rust can compose {store:?} with {}",
                             choice.name
                         );
@@ -170,7 +176,7 @@ fn each_type_takes_over_the_story_answers_its_buttons_and_has_a_link() {
 
         let linked = Page::open(&page.0.link());
         assert!(linked.0.player.recording() == page.0.player.recording(), "{name}: {}", page.0.link());
-        assert_eq!(linked.0.direction(), page.0.direction(), "{name}");
+        assert_eq!(linked.0.stage_options(), page.0.stage_options(), "{name}");
     }
 }
 
@@ -243,9 +249,9 @@ fn the_gray_numbers_are_those_of_the_same_clicks_in_the_store_before() {
     let (mut gossip, mut raft) = (Page::open("zoo"), Page::open("zoo"));
     raft.choose("Raft");
     assert_eq!([gossip.press(ALICE_READS), raft.press(ALICE_READS)], ["milk", "milk"]);
-    assert_eq!(raft.0.before.as_mut().unwrap().numbers(&raft.0.player), Some(gossip.numbers()));
+    assert_eq!(raft.0.previous_store.as_mut().unwrap().stats(&raft.0.player), Some(gossip.numbers()));
     for (page, answered, stale_reads) in [(&gossip, 3, 1), (&raft, 2, 0)] {
-        assert_eq!(page.numbers(), Numbers { requests: 3, answered, reads: 1, stale_reads, ..page.numbers() });
+        assert_eq!(page.numbers(), RequestStats { requests: 3, answered, reads: 1, stale_reads, ..page.numbers() });
         assert_eq!(page.holds(Guarantee::Linearizability), Some(stale_reads == 0));
     }
     assert!((40..=120).contains(&gossip.numbers().write_ms.unwrap()), "two messages of 20 to 60 ms each");
@@ -266,8 +272,8 @@ fn only_a_broken_guarantee_of_the_store_is_red_and_pauses_the_run() {
         let player = &mut page.0.player;
         let has_paused = player.pass_while(Span::from_secs(5), || true).broken;
         assert_eq!((has_paused, player.anomaly().is_some()), (is_wrong, is_wrong), "{store}: {story}");
-        let _changes = page.0.step(GuideStep::Why).unwrap();
-        assert!(page.0.explained.is_some(), "{store}: {story}");
+        let _changes = page.0.step(GuideStep::ReturnToAnomaly).unwrap();
+        assert!(page.0.explanation.is_some(), "{store}: {story}");
     }
 }
 
@@ -281,7 +287,7 @@ fn show_me_plays_a_run_without_each_guarantee_that_gossip_lacks_and_returns() {
         let mut last = None;
         search_against(guarantee, &own.config).execute(library(), &mut |report| last = Some(report));
         let Some(JobReport::Found(found)) = last else { panic!("{guarantee:?}: {last:?}") };
-        let _changes = page.0.step(GuideStep::Show(found)).unwrap();
+        let _changes = page.0.step(GuideStep::ShowExample(found)).unwrap();
         assert!(page.0.player.config().servers > 1, "{guarantee:?}");
         assert_ne!(page.holds(guarantee), Some(false));
         while page.0.player.is_playing() {
@@ -293,7 +299,7 @@ fn show_me_plays_a_run_without_each_guarantee_that_gossip_lacks_and_returns() {
         assert!(page.0.caption().unwrap().contains(guarantee.title()));
     }
     page.apply(Command::RestoreReplaced);
-    assert!(*page.0.player.recording() == own && page.0.before.is_none());
+    assert!(*page.0.player.recording() == own && page.0.previous_store.is_none());
 }
 
 #[test]
@@ -309,7 +315,7 @@ fn each_lack_of_a_preset_has_a_written_run_in_the_same_store() {
             };
             let speaks_of_replicas = found.steps.iter().any(|step| step.text.contains("replica"));
             assert_eq!(speaks_of_replicas, config.sites() > 1, "{store}: {guarantee:?}");
-            let _changes = page.0.step(GuideStep::Show(found)).unwrap();
+            let _changes = page.0.step(GuideStep::ShowExample(found)).unwrap();
             while page.0.player.is_playing() {
                 let _changes = page.0.advance(250.0, || true).unwrap();
             }
@@ -408,7 +414,7 @@ fn a_swap_says_what_has_come_out_differently() {
 
 #[test]
 fn the_price_of_coordination_is_that_of_the_textbooks() {
-    let costs = Cost::of_well_known(RequestKind::Put, library().catalog());
+    let costs = RequestCost::measure_well_known(RequestKind::Put, library().catalog());
     let of = |title| costs.iter().find(|(each, _)| *each == title).map(|(_, cost)| (cost.messages, cost.spreads_later));
     assert_eq!(of("Local"), Some((2, false)));
     assert_eq!(of("Replicated"), Some((2, true)));
@@ -443,7 +449,7 @@ fn paxos_in_three_shards_has_nine_servers() {
 fn a_run_without_messages_rests() {
     let mut page = Page::open("local");
     assert!(page.0.rest_ms().is_some_and(|ms| ms > 1_000.0));
-    page.apply(Command::Input(page.0.direction().buttons[ALICE_PUTS].input(&page.0.player)));
+    page.apply(Command::Input(page.0.stage_options().buttons[ALICE_PUTS].input(&page.0.player)));
     assert_eq!(page.0.rest_ms(), None);
 }
 
@@ -452,7 +458,7 @@ fn one_stroke_cuts_off_a_site_of_all_shards() {
     for parts in [&[][..], &["4 shards", "Raft"], &["MultiPaxos"], &["Chain"], &["5"]] {
         let mut page = Page::open("sharded-replicated");
         parts.iter().for_each(|part| page.choose(part));
-        let (player, direction) = (&page.0.player, page.0.direction());
+        let (player, direction) = (&page.0.player, page.0.stage_options());
         let wall = player.recording().inputs().iter().map(|(_, input)| input).find(|it| matches!(it, Input::Cut(_)));
         for (width, height) in [(940.0, 440.0), (370.0, 420.0)] {
             let stage = Stage::new(player, &direction, width, height);
@@ -467,7 +473,7 @@ fn one_stroke_cuts_off_a_site_of_all_shards() {
 fn rumors_go_cold_and_values_stay() {
     let mut page = Page::open("zoo");
     let shown = |page: &Page| {
-        let picture = to_bare_svg(&page.0.player, &page.0.direction(), 940.0, 440.0);
+        let picture = to_bare_svg(&page.0.player, &page.0.stage_options(), 940.0, 440.0);
         (picture.contains("hot rumor"), picture.contains("token solid"))
     };
     assert_eq!(shown(&page), (true, true));
@@ -488,7 +494,7 @@ fn no_value_reaches_a_replica_without_words_on_its_message() {
     for _ in 0..200 {
         let next = page.0.player.next_instant().unwrap();
         page.apply(Command::Seek(Time::from_us(next.as_us() - 1)));
-        let picture = to_bare_svg(&page.0.player, &page.0.direction(), 940.0, 440.0);
+        let picture = to_bare_svg(&page.0.player, &page.0.stage_options(), 940.0, 440.0);
         let before = values(&page);
         page.apply(Command::Seek(next));
         if values(&page) != before {

@@ -1,8 +1,9 @@
-//! Explains an anomaly on the page: in sentences, as a path in the picture, and with marks in the figures.
+//! Explains an anomaly, such as a stale read: in sentences, as a path on the stage, and with marks in the figures.
 //!
-//! The page says at once what is wrong. Finding what prevents it takes many replays, so a worker does that, and tells
-//! the steps. Of a very long run, the page says only what kind of anomaly it is until the worker answers. A run with
-//! many inputs gets no steps: the worker shrinks it, and the page offers the small run.
+//! The explanation comes in two phases. [`AnomalyExplanation::preliminary`] is fast enough for the main thread, and
+//! only says what is wrong. A worker then calls [`AnomalyExplanation::new`], which replays the run many times to find a
+//! fix, and describes the steps that led to the anomaly. If there are too many steps to list, the worker shrinks the
+//! run instead, and the reader gets a link to the result.
 
 use kvs_draw::player::Player;
 use kvs_draw::stage::AnomalyHighlight;
@@ -15,103 +16,66 @@ use kvs_sim::story::Story;
 use kvs_sim::{HistoryEvent, Input, Runner};
 use serde::{Deserialize, Serialize};
 
-/// The most events and inputs of a run that the main thread replays at all. A replay takes some milliseconds.
-const SHORT_MAX: u64 = 10_000;
-/// The most events and inputs of a run that is replayed at all. In a worker, this takes a few seconds.
-const EXPLAINED_MAX: u64 = 1_000_000;
+/// The longest run that the main thread replays, in events and inputs. Such a replay takes a few milliseconds.
+const MAIN_THREAD_STEPS_MAX: u64 = 10_000;
+/// The longest run that a worker explains, in events and inputs. That takes a few seconds.
+const WORKER_STEPS_MAX: u64 = 1_000_000;
 
 /// An anomaly, with the sentences that explain it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Explained {
+pub struct AnomalyExplanation {
     /// The anomaly.
     pub anomaly: Anomaly,
     /// Says what happened.
     pub outcome: String,
     /// The guarantee that is broken, and whether the store claims it.
     pub guarantee: String,
-    /// The steps of the run, unless it is too long for them.
-    pub steps: Vec<ToldStep>,
-    /// What the steps can't show, or that there are none.
+    /// The steps that led to the anomaly. Empty if there are too many to list.
+    pub steps: Vec<ExplainedStep>,
+    /// Context that is needed to understand the steps, or a note on why they are missing.
     pub background: Option<String>,
-    /// If the run is too long for steps: a link to a small run, made of it, that breaks the same guarantee.
+    /// A link to a shrunk run that breaks the same guarantee, if this run has too many steps to list.
     pub small_run: Option<String>,
-    /// The run with the option or store that prevents it.
-    pub remedy: Option<Twin>,
-    /// The messages that explain it, for the picture.
-    pub spotlight: Option<AnomalyHighlight>,
-    /// The role and label of each of these messages.
+    /// The same run with an option or a store that prevents the anomaly.
+    pub fix: Option<RunWithFix>,
+    /// The messages that the stage highlights to explain the anomaly.
+    pub highlight: Option<AnomalyHighlight>,
+    /// The role and label of each highlighted message.
     pub legs: Vec<(HopRole, String)>,
-    /// Whether the run is too long to explain it at once. The page reserves room for the sentences that follow.
+    /// Whether the run is too long for the main thread to replay. The panel then reserves room for the worker's text.
     pub is_long: bool,
-    /// Whether a worker is to complete this explanation.
+    /// Whether a worker still has to complete this explanation.
     pub is_partial: bool,
 }
 
-/// A step of the run in words.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ToldStep {
-    /// The sentences.
-    pub text: String,
-    /// The events that the figures mark.
-    pub evidence: Evidence,
-}
-
-/// Events of a run that the figures mark.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Evidence {
-    /// Operations, as indices into the history.
-    pub operations: Vec<usize>,
-    /// The instants of faults.
-    pub instants: Vec<Time>,
-}
-
-/// A run that differs from the explained one by an option or its store.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Twin {
-    /// Names the difference: `With “Journal” on`.
-    pub title: String,
-    /// Says what to change.
-    pub advice: String,
-    /// Says how this run ends.
-    pub says: String,
-    /// The run, as a link to the instant that corresponds to the anomaly.
-    pub run: String,
-    /// That instant.
-    pub at: Time,
-}
-
-impl Twin {
-    fn of(explanation: &Explanation) -> Option<Self> {
-        let remedy = explanation.remedy.as_ref()?;
-        let (at, advice, says) = (remedy.experiment.at, explanation.advice()?, explanation.result()?);
-        Some(Self { title: remedy.title(), advice, says, run: share::encode(&remedy.experiment.recording, at), at })
-    }
-}
-
-impl Explained {
-    /// Says what happened in a player's run, as far as that takes some milliseconds.
-    pub fn at_once(player: &Player, anomaly: &Anomaly) -> Self {
-        let outline = is_short(player).then(|| Explanation::outline(player.recording(), anomaly)).flatten();
-        let explained = outline.map_or_else(|| Self::in_general(player, anomaly), |it| Self::of(player, anomaly, &it));
-        Self { is_partial: player.progress() <= EXPLAINED_MAX, ..explained }
-    }
-
-    /// Also tells the steps, and looks for what prevents the anomaly. Takes up to some seconds.
-    pub fn new(player: &Player, anomaly: &Anomaly) -> Self {
-        let Some(found) = Explanation::new(player.recording(), anomaly) else {
-            return Self::in_general(player, anomaly);
+impl AnomalyExplanation {
+    /// Says what is wrong in a player's run, in as much detail as a few milliseconds allow.
+    pub fn preliminary(player: &Player, anomaly: &Anomaly) -> Self {
+        let outline = if is_short(player) { Explanation::outline(player.recording(), anomaly) } else { None };
+        let summary = match outline {
+            Some(outline) => Self::summary(player, anomaly, &outline),
+            None => Self::generic(player, anomaly),
         };
-        let explained = Self { remedy: Twin::of(&found), ..Self::of(player, anomaly, &found) };
-        if let Some(steps) = steps(&Counterexample::of_anomaly(player.recording(), anomaly)) {
-            return Self { steps, background: found.background(), ..explained };
+        Self { is_partial: player.progress() <= WORKER_STEPS_MAX, ..summary }
+    }
+
+    /// Explains an anomaly in full, with its steps and a fix. This can take several seconds.
+    pub fn new(player: &Player, anomaly: &Anomaly) -> Self {
+        let Some(explanation) = Explanation::new(player.recording(), anomaly) else {
+            return Self::generic(player, anomaly);
+        };
+        let summary = Self { fix: RunWithFix::new(&explanation), ..Self::summary(player, anomaly, &explanation) };
+        if let Some(steps) = describe_steps(&Counterexample::of_anomaly(player.recording(), anomaly)) {
+            return Self { steps, background: explanation.background(), ..summary };
         }
+
         let small = shrink_anomaly(player.recording(), anomaly);
         let small_run = small.map(|small| share::encode(&small.recording, small.at));
-        Self { background: Some("The run is too long to list its steps.".into()), small_run, ..explained }
+        Self { background: Some("The run is too long to list its steps.".into()), small_run, ..summary }
     }
 
-    /// Returns what is wrong, without the steps.
-    fn of(player: &Player, anomaly: &Anomaly, explanation: &Explanation) -> Self {
+    /// Says what is wrong and which messages are involved, without the steps or a fix.
+    fn summary(player: &Player, anomaly: &Anomaly, explanation: &Explanation) -> Self {
         let name = |node| player.names().name(node);
         let legs = explanation.path.iter().map(|hop| {
             let what = match hop.role {
@@ -126,13 +90,13 @@ impl Explained {
             outcome: explanation.outcome(),
             guarantee: explanation.guarantee(),
             legs: legs.collect(),
-            spotlight: Some(AnomalyHighlight { legs: explanation.path.clone() }),
-            ..Self::in_general(player, anomaly)
+            highlight: Some(AnomalyHighlight { legs: explanation.path.clone() }),
+            ..Self::generic(player, anomaly)
         }
     }
 
     /// Describes the kind of anomaly, without replaying the run.
-    fn in_general(player: &Player, anomaly: &Anomaly) -> Self {
+    fn generic(player: &Player, anomaly: &Anomaly) -> Self {
         let outcome = match anomaly.kind {
             AnomalyKind::WrongAnswer => "A client got an answer that a single copy could not have given.",
             AnomalyKind::LostWrite => "An acknowledged write is gone: no server has it anymore.",
@@ -146,8 +110,8 @@ impl Explained {
             steps: Vec::new(),
             background: None,
             small_run: None,
-            remedy: None,
-            spotlight: None,
+            fix: None,
+            highlight: None,
             legs: Vec::new(),
             is_long: !is_short(player),
             is_partial: false,
@@ -155,22 +119,87 @@ impl Explained {
     }
 }
 
-/// Returns the steps of a run, each with the faults in it, and the operations that begin or end in it.
-fn steps(counterexample: &Counterexample) -> Option<Vec<ToldStep>> {
-    let (mut runner, mut steps) = (Runner::new(counterexample.recording.clone(), &mut ()), Vec::new());
+/// A step of the run that leads to an anomaly.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExplainedStep {
+    /// Says what happens in this step.
+    pub text: String,
+    /// The events that the figures mark.
+    pub evidence: Evidence,
+}
+
+/// Events of a run that the figures mark.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Evidence {
+    /// Operations, as indices into the history.
+    pub operations: Vec<usize>,
+    /// The instants of faults.
+    pub instants: Vec<Time>,
+}
+
+/// The explained run, repeated with an option or a store that prevents the anomaly.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RunWithFix {
+    /// Names the difference: `With “Journal” on`.
+    pub title: String,
+    /// Says what to change.
+    pub advice: String,
+    /// Says how this run ends.
+    pub outcome: String,
+    /// The run, as a link to the instant that corresponds to the anomaly.
+    pub run: String,
+    /// The instant that the link opens.
+    pub at: Time,
+}
+
+impl RunWithFix {
+    fn new(explanation: &Explanation) -> Option<Self> {
+        let fix = explanation.remedy.as_ref()?;
+        let at = fix.experiment.at;
+        Some(Self {
+            advice: explanation.advice()?,
+            outcome: explanation.result()?,
+            title: fix.title(),
+            run: share::encode(&fix.experiment.recording, at),
+            at,
+        })
+    }
+}
+
+/// Describes the steps of a run. Returns `None` if there are too many.
+fn describe_steps(counterexample: &Counterexample) -> Option<Vec<ExplainedStep>> {
+    let mut runner = Runner::new(counterexample.recording.clone(), &mut ());
+    let mut steps = Vec::new();
     for step in Story::if_short(counterexample)?.steps {
-        let (events, inputs) = (runner.history().events().len(), runner.inputs().len());
-        while runner.replay().progress() < step.progress && runner.step(&mut ()) {}
-        let operations = runner.history().events()[events..].iter();
-        let operations = operations.map(|(HistoryEvent::Called(index) | HistoryEvent::Returned(index))| *index);
-        let faults = runner.inputs()[inputs..].iter().filter(|(_, input)| !matches!(input, Input::Call { .. }));
-        let evidence = Evidence { operations: operations.collect(), instants: faults.map(|(at, _)| at.time).collect() };
-        steps.push(ToldStep { text: step.text, evidence });
+        let evidence = collect_evidence(&mut runner, step.progress);
+        steps.push(ExplainedStep { text: step.text, evidence });
     }
     Some(steps)
 }
 
+/// Advances the runner to `progress`. Returns the faults on the way, and the operations that began or ended.
+fn collect_evidence(runner: &mut Runner, progress: u64) -> Evidence {
+    let first_event = runner.history().events().len();
+    let first_input = runner.inputs().len();
+    while runner.replay().progress() < progress {
+        if !runner.step(&mut ()) {
+            break;
+        }
+    }
+
+    let operations = runner.history().events()[first_event..]
+        .iter()
+        .map(|(HistoryEvent::Called(index) | HistoryEvent::Returned(index))| *index)
+        .collect();
+    let instants = runner.inputs()[first_input..]
+        .iter()
+        .filter(|(_, input)| !matches!(input, Input::Call { .. }))
+        .map(|(at, _)| at.time)
+        .collect();
+    Evidence { operations, instants }
+}
+
 /// Whether the run can be replayed on the main thread.
 fn is_short(player: &Player) -> bool {
-    player.progress() <= SHORT_MAX
+    player.progress() <= MAIN_THREAD_STEPS_MAX
 }

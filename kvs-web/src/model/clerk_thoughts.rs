@@ -1,5 +1,7 @@
-//! Explains a clerk's reasoning (clerk: the client library of MIT 6.5840): why it retries, and why it does or doesn't
-//! know the outcome.
+//! Explains in the first person why a clerk retries a request, and why it does or doesn't know the outcome.
+//!
+//! The *clerk* is the client library of the versioned store, named as in MIT's course 6.5840. It leaves a [`Mark`] in
+//! the trace for each of its decisions, and this module turns the marks of one operation into sentences.
 
 use kvs_core::stores::versioned::ConditionalPuts;
 use kvs_core::stores::versioned::clerk::{
@@ -13,17 +15,42 @@ use kvs_process::model::{KVSOperation, KVSResponse, Outcome, Version};
 use kvs_process::process::Mark;
 use kvs_sim::{Operation, TraceEntry, TraceEvent};
 
-/// Explains the client's reasoning about an operation at the present. None if there is nothing to explain, or if the
-/// store's clients have no clerk.
+/// Explains what the client currently knows about an operation. Returns `None` if there is nothing to explain, or if
+/// the store's clients have no clerk.
 pub fn thoughts(player: &Player, operation: &Operation) -> Option<String> {
     player.config().protocol.downcast_ref::<ConditionalPuts>()?;
     let outcome = operation.ended.as_ref().filter(|ended| ended.at <= player.now()).map(|ended| &ended.outcome);
-    reasoning(operation.op(), &marks_of(player.trace(), operation), outcome)
+    let op = operation.op();
+    let marks = marks_during(player.trace(), operation);
+    let attempts = Attempts::count(&marks);
+
+    let Some(outcome) = outcome else {
+        return explain_waiting(op, attempts);
+    };
+    marks.iter().rev().find_map(|mark| explain_mark(op, *mark)).or_else(|| explain_outcome(op, outcome, attempts))
 }
 
-/// The marks that the client made in the trace between the operation's call and its return, in order.
-pub fn marks_of(trace: &[TraceEntry], operation: &Operation) -> Vec<Mark> {
-    let (id, client) = (operation.id, operation.client());
+/// How often a clerk has tried a request.
+#[derive(Clone, Copy)]
+struct Attempts {
+    /// The first attempt and all retries.
+    tried: usize,
+    /// The attempts that reached the network. The clerk dropped the others itself, so it knows they had no effect.
+    sent: usize,
+}
+
+impl Attempts {
+    fn count(marks: &[Mark]) -> Self {
+        let count = |wanted: Mark| marks.iter().filter(|mark| **mark == wanted).count();
+        let tried = 1 + count(RETRIED);
+        Self { tried, sent: tried.saturating_sub(count(NEVER_LEFT)) }
+    }
+}
+
+/// Returns the marks that the client left between the operation's call and its return, in order.
+fn marks_during(trace: &[TraceEntry], operation: &Operation) -> Vec<Mark> {
+    let id = operation.id;
+    let client = operation.client();
     let start = trace.partition_point(|entry| entry.time < operation.called);
     let is_call = |what: &TraceEvent| match what {
         TraceEvent::Told { message: Message::Called(request), .. } => request.id == id,
@@ -33,64 +60,55 @@ pub fn marks_of(trace: &[TraceEntry], operation: &Operation) -> Vec<Mark> {
         TraceEvent::Told { message: Message::Returned(returned), .. } => returned.id == id,
         _ => false,
     };
-    let during = trace[start..].iter().map(|entry| &entry.what).skip_while(|what| !is_call(what));
-    let marks = during.take_while(|what| !is_return(what)).filter_map(|what| match what {
-        TraceEvent::Marked { node, mark, subject } if *node == client && *subject == u64::from(id.sequence) => {
-            Some(*mark)
-        }
-        _ => None,
-    });
-    marks.collect()
+
+    trace[start..]
+        .iter()
+        .map(|entry| &entry.what)
+        .skip_while(|what| !is_call(what))
+        .take_while(|what| !is_return(what))
+        .filter_map(|what| match what {
+            TraceEvent::Marked { node, mark, subject } if *node == client && *subject == u64::from(id.sequence) => {
+                Some(*mark)
+            }
+            _ => None,
+        })
+        .collect()
 }
 
-/// Derives the explanation from the clerk's marks. Without an outcome, the operation is still pending.
-pub fn reasoning(op: &KVSOperation, marks: &[Mark], outcome: Option<&Outcome>) -> Option<String> {
-    let count = |wanted: Mark| marks.iter().filter(|mark| **mark == wanted).count();
-    let tried = 1 + count(RETRIED);
-    let left = tried.saturating_sub(count(NEVER_LEFT));
-    let words = match outcome {
-        None => explain_waiting(op, tried, left)?,
-        Some(outcome) => {
-            let judged = marks.iter().rev().find_map(|mark| explain_mark(op, *mark));
-            judged.or_else(|| explain_outcome(op, outcome, tried, left))?
-        }
-    };
-    Some(words)
-}
+/// Explains why an operation is still pending. Returns `None` while the first attempt is simply under way.
+fn explain_waiting(op: &KVSOperation, Attempts { tried, sent }: Attempts) -> Option<String> {
+    if tried == 1 {
+        return (sent == 0)
+            .then(|| "I dropped this request before sending it, so no copy can arrive. I'll retry.".into());
+    }
 
-fn explain_waiting(op: &KVSOperation, tried: usize, left: usize) -> Option<String> {
-    Some(match (tried, left) {
-        (1, 0) => "I dropped this request before sending it, so no copy can arrive. I'll retry.".into(),
-        (1, _) => return None,
-        (_, 0) => {
-            format!(
-                "I have tried {} and dropped every copy before sending it. So the write can't have happened.",
-                times(tried)
-            )
-        }
-        _ if !op.is_write() => {
-            format!("No reply. A read changes nothing, so I simply retry. I have asked {}.", times(tried))
-        }
-        (_, 1) => "No reply. I sent the request once, and it may or may not have arrived.".into(),
-        _ => format!("No reply. I can't tell whether my first request arrived. I have asked {}.", times(tried)),
+    let how_often = times(tried);
+    Some(if sent == 0 {
+        format!("I have tried {how_often} and dropped every copy before sending it. So the write can't have happened.")
+    } else if !op.is_write() {
+        format!("No reply. A read changes nothing, so I simply retry. I have asked {how_often}.")
+    } else if sent == 1 {
+        "No reply. I sent the request once, and it may or may not have arrived.".into()
+    } else {
+        format!("No reply. I can't tell whether my first request arrived. I have asked {how_often}.")
     })
 }
 
-/// The explanation for a mark that ended an operation or replaced it by another one.
+/// Explains a mark with which the clerk ended or replaced an operation. Returns `None` for any other mark.
 fn explain_mark(op: &KVSOperation, mark: Mark) -> Option<String> {
-    let past = match op {
+    let cause = match op {
         KVSOperation::PutIf(_, _, Version::ABSENT) => String::from("the key exists now"),
         KVSOperation::PutIf(_, _, version) => format!("v{version} has been replaced"),
         _ => String::from("there is another version"),
     };
     Some(match mark {
         MAY_HAVE_ARRIVED => format!(
-            "Version conflict: {past}. Either my first request or another client did that. I can't tell which, but no \
-             late copy of mine can succeed now."
+            "Version conflict: {cause}. Either my first request or another client did that. I can't tell which, but \
+             no late copy of mine can succeed now."
         ),
         COPIES_POSSIBLE => format!(
-            "Version conflict: {past}. The network may have copied my request, and the first copy may have changed the \
-             key. I can't tell whether it did, but no other copy can succeed now."
+            "Version conflict: {cause}. The network may have copied my request, and the first copy may have changed \
+             the key. I can't tell whether it did, but no other copy can succeed now."
         ),
         BEFORE_RESTART => {
             "The server has restarted since my first request. It may have executed that request before the restart, so \
@@ -103,10 +121,10 @@ fn explain_mark(op: &KVSOperation, mark: Mark) -> Option<String> {
                 .into()
         }
         NEVER_THERE => "The key doesn't exist, and I sent the request only once. So the write did not happen.".into(),
-        FIRST_COPY => format!("The request was refused: {past}. I sent it only once, so the write did not happen."),
+        FIRST_COPY => format!("The request was refused: {cause}. I sent it only once, so the write did not happen."),
         TAKEN_FOR_SUCCESS => {
             format!(
-                "This was a retry, and {past}. I assume that was my own write and report success, but I can't know."
+                "This was a retry, and {cause}. I assume that was my own write and report success, but I can't know."
             )
         }
         OVERWRITES => {
@@ -120,8 +138,8 @@ fn explain_mark(op: &KVSOperation, mark: Mark) -> Option<String> {
     })
 }
 
-/// The explanation for an outcome if [`explain_mark`] has none.
-fn explain_outcome(op: &KVSOperation, outcome: &Outcome, tried: usize, left: usize) -> Option<String> {
+/// Explains an outcome that no mark accounts for. An ordinary reply needs no explanation.
+fn explain_outcome(op: &KVSOperation, outcome: &Outcome, Attempts { tried, sent }: Attempts) -> Option<String> {
     Some(match outcome {
         Outcome::Maybe | Outcome::MaybeClosed => format!(
             "I have asked {} and got no reply. A late copy may still arrive and succeed, so the outcome is unknown.",
@@ -136,7 +154,7 @@ fn explain_outcome(op: &KVSOperation, outcome: &Outcome, tried: usize, left: usi
         Outcome::Unavailable => {
             format!("I have asked {} and got no reply. A read changes nothing, so nothing is in doubt.", times(tried))
         }
-        Outcome::Ok(KVSResponse::PutAt(_)) if left > 1 => format!(
+        Outcome::Ok(KVSResponse::PutAt(_)) if sent > 1 => format!(
             "I have asked {}. A version can be replaced only once, and the reply says that my request did it. So the \
              write happened exactly once.",
             times(tried)

@@ -1,9 +1,10 @@
 //! Serializes any state into a tree of values, for the inspector.
 //!
 //! The compiler generates code for each type that is serialized, and a server's state has hundreds of types. To keep
-//! that code small, this serializer keeps all its state on a stack: the generated code has nothing to move or to drop.
+//! that code small, all intermediate values live in one shared [`Stack`], and every method returns only `()` or a
+//! reference. That leaves the generated code nothing to move or to drop.
 
-use std::fmt::{self, Display};
+use std::fmt::Display;
 
 use serde::Serialize;
 use serde::ser::{
@@ -12,16 +13,16 @@ use serde::ser::{
 };
 
 /// A serialized value.
-pub(crate) enum Content {
+pub(crate) enum SerdeValue {
     /// `()`, `None`, or a struct without fields.
     Nothing,
     Bool(bool),
     Number(i128),
     Text(String),
-    /// The number of bytes.
+    /// A byte string, of which only the length is kept.
     Bytes(usize),
-    List(Vec<Content>),
-    Map(Vec<(Content, Content)>),
+    List(Vec<SerdeValue>),
+    Map(Vec<(SerdeValue, SerdeValue)>),
     Struct {
         name: &'static str,
         fields: Fields,
@@ -35,85 +36,88 @@ pub(crate) enum Content {
 /// The content of a struct or an enum's variant.
 pub(crate) enum Fields {
     None,
-    One(Box<Content>),
-    Unnamed(Vec<Content>),
-    Named(Vec<(&'static str, Content)>),
+    One(Box<SerdeValue>),
+    Unnamed(Vec<SerdeValue>),
+    Named(Vec<(&'static str, SerdeValue)>),
 }
 
-/// Serializes a value. None if its `Serialize` implementation returns an error, which derived ones don't.
-pub(crate) fn content(value: &impl Serialize) -> Option<Content> {
+/// Serializes a value. `None` if its `Serialize` implementation returns an error, which derived ones don't.
+pub(crate) fn serialize(value: &impl Serialize) -> Option<SerdeValue> {
     let mut stack = Stack::default();
     value.serialize(&mut stack).ok()?;
     stack.values.pop()
 }
 
+/// The serializer. Each value pushes itself, and a compound value then replaces its parts on the stack.
 #[derive(Default)]
 struct Stack {
-    /// The values that are complete but not part of another one yet. Serializing a value adds it.
-    values: Vec<Content>,
-    /// The values whose parts are being serialized, the innermost last.
-    open: Vec<Open>,
+    /// Finished values that have not been moved into their parent yet.
+    values: Vec<SerdeValue>,
+    /// The compound values whose parts are still being serialized, the innermost last.
+    open: Vec<Compound>,
 }
 
-#[expect(clippy::unnecessary_wraps, reason = "the results of the methods of a serializer")]
+#[expect(clippy::unnecessary_wraps, reason = "the methods of `Serializer` return these results directly")]
 impl Stack {
-    fn add(&mut self, content: Content) -> Result<(), Refused> {
+    fn add(&mut self, content: SerdeValue) -> Result<(), Unserializable> {
         self.values.push(content);
         Ok(())
     }
 
-    /// Puts the last value into a struct or variant.
-    fn wrap(&mut self, whole: Whole, name: &'static str) -> Result<(), Refused> {
+    /// Wraps the top value in a newtype struct or variant.
+    fn wrap(&mut self, kind: CompoundKind, name: &'static str) -> Result<(), Unserializable> {
         let fields = self.values.pop().map_or(Fields::None, |content| Fields::One(content.into()));
-        self.add(whole.with_fields(name, fields))
+        self.add(kind.with_fields(name, fields))
     }
 
-    /// Begins a value of several parts.
-    fn begin(&mut self, whole: Whole, name: &'static str) -> Result<&mut Self, Refused> {
-        self.open.push(Open { from: self.values.len(), whole, name, names: Vec::new() });
+    /// Begins a compound value. Everything that is pushed until [`Self::finish`] becomes a part of it.
+    fn begin(&mut self, kind: CompoundKind, name: &'static str) -> Result<&mut Self, Unserializable> {
+        self.open.push(Compound { first_part: self.values.len(), kind, name, field_names: Vec::new() });
         Ok(self)
     }
 
     /// Names the next part.
     fn name(&mut self, name: &'static str) {
         if let Some(open) = self.open.last_mut() {
-            open.names.push(name);
+            open.field_names.push(name);
         }
     }
 
-    /// Builds the value that was begun last from its parts.
-    fn finish(&mut self) -> Result<(), Refused> {
-        let Some(Open { from, whole, name, names }) = self.open.pop() else { return Ok(()) };
-        let mut parts = self.values.split_off(from);
-        self.add(match whole {
-            Whole::List => Content::List(parts),
-            Whole::Map => {
+    /// Replaces the parts of the innermost compound value with the finished value.
+    fn finish(&mut self) -> Result<(), Unserializable> {
+        let Some(Compound { first_part, kind, name, field_names }) = self.open.pop() else { return Ok(()) };
+        let mut parts = self.values.split_off(first_part);
+        self.add(match kind {
+            CompoundKind::List => SerdeValue::List(parts),
+            CompoundKind::Map => {
+                // Keys and values alternate on the stack.
                 let mut entries = Vec::with_capacity(parts.len() / 2);
-                while let (Some(value), Some(key)) = (parts.pop(), parts.pop()) {
+                while let Some(value) = parts.pop()
+                    && let Some(key) = parts.pop()
+                {
                     entries.push((key, value));
                 }
                 entries.reverse();
-                Content::Map(entries)
+                SerdeValue::Map(entries)
             }
-            _ if names.is_empty() => whole.with_fields(name, Fields::Unnamed(parts)),
-            _ => whole.with_fields(name, Fields::Named(names.into_iter().zip(parts).collect())),
+            CompoundKind::Struct | CompoundKind::Variant => {
+                let fields = if field_names.is_empty() {
+                    Fields::Unnamed(parts)
+                } else {
+                    Fields::Named(field_names.into_iter().zip(parts).collect())
+                };
+                kind.with_fields(name, fields)
+            }
         })
     }
 }
 
 /// The error of a type that can't be serialized.
-#[derive(Debug)]
-struct Refused;
+#[derive(Debug, thiserror::Error)]
+#[error("this value can't be shown")]
+struct Unserializable;
 
-impl Display for Refused {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("this value can't be shown")
-    }
-}
-
-impl std::error::Error for Refused {}
-
-impl Error for Refused {
+impl Error for Unserializable {
     fn custom<T: Display>(_: T) -> Self {
         Self
     }
@@ -121,33 +125,34 @@ impl Error for Refused {
 
 /// The kind of value that is built from its parts when all of them are on the stack.
 #[derive(Clone, Copy, PartialEq)]
-enum Whole {
+enum CompoundKind {
     List,
     Map,
     Struct,
     Variant,
 }
 
-impl Whole {
-    fn with_fields(self, name: &'static str, fields: Fields) -> Content {
-        if self == Self::Variant { Content::Variant { name, fields } } else { Content::Struct { name, fields } }
+impl CompoundKind {
+    fn with_fields(self, name: &'static str, fields: Fields) -> SerdeValue {
+        if self == Self::Variant { SerdeValue::Variant { name, fields } } else { SerdeValue::Struct { name, fields } }
     }
 }
 
-/// A value of several parts, which are on the stack from `from` on.
-struct Open {
-    from: usize,
-    whole: Whole,
+/// A compound value whose parts are being serialized.
+struct Compound {
+    /// The index of its first part in [`Stack::values`].
+    first_part: usize,
+    kind: CompoundKind,
     /// The name of the struct or variant.
     name: &'static str,
     /// The names of the fields, if they have any.
-    names: Vec<&'static str>,
+    field_names: Vec<&'static str>,
 }
 
 /// Implements the methods that only convert a value and add it to the stack.
 macro_rules! add {
     ($($method:ident($value:ident: $type:ty) => $content:expr;)*) => {
-        $(fn $method(self, $value: $type) -> Result<(), Refused> {
+        $(fn $method(self, $value: $type) -> Result<(), Unserializable> {
             self.add($content)
         })*
     };
@@ -155,7 +160,7 @@ macro_rules! add {
 
 impl Serializer for &mut Stack {
     type Ok = ();
-    type Error = Refused;
+    type Error = Unserializable;
     type SerializeSeq = Self;
     type SerializeTuple = Self;
     type SerializeTupleStruct = Self;
@@ -165,42 +170,46 @@ impl Serializer for &mut Stack {
     type SerializeStructVariant = Self;
 
     add! {
-        serialize_bool(value: bool) => Content::Bool(value);
-        serialize_i8(value: i8) => Content::Number(value.into());
-        serialize_i16(value: i16) => Content::Number(value.into());
-        serialize_i32(value: i32) => Content::Number(value.into());
-        serialize_i64(value: i64) => Content::Number(value.into());
-        serialize_u8(value: u8) => Content::Number(value.into());
-        serialize_u16(value: u16) => Content::Number(value.into());
-        serialize_u32(value: u32) => Content::Number(value.into());
-        serialize_u64(value: u64) => Content::Number(value.into());
-        serialize_f32(_value: f32) => Content::Text("a number".into());
-        serialize_f64(_value: f64) => Content::Text("a number".into());
-        serialize_char(value: char) => Content::Text(value.into());
-        serialize_str(value: &str) => Content::Text(value.into());
-        serialize_bytes(value: &[u8]) => Content::Bytes(value.len());
-        serialize_unit_struct(_name: &'static str) => Content::Nothing;
+        serialize_bool(value: bool) => SerdeValue::Bool(value);
+        serialize_i8(value: i8) => SerdeValue::Number(value.into());
+        serialize_i16(value: i16) => SerdeValue::Number(value.into());
+        serialize_i32(value: i32) => SerdeValue::Number(value.into());
+        serialize_i64(value: i64) => SerdeValue::Number(value.into());
+        serialize_u8(value: u8) => SerdeValue::Number(value.into());
+        serialize_u16(value: u16) => SerdeValue::Number(value.into());
+        serialize_u32(value: u32) => SerdeValue::Number(value.into());
+        serialize_u64(value: u64) => SerdeValue::Number(value.into());
+        serialize_f32(_value: f32) => SerdeValue::Text("a number".into());
+        serialize_f64(_value: f64) => SerdeValue::Text("a number".into());
+        serialize_char(value: char) => SerdeValue::Text(value.into());
+        serialize_str(value: &str) => SerdeValue::Text(value.into());
+        serialize_bytes(value: &[u8]) => SerdeValue::Bytes(value.len());
+        serialize_unit_struct(_name: &'static str) => SerdeValue::Nothing;
     }
 
-    fn serialize_none(self) -> Result<(), Refused> {
-        self.add(Content::Nothing)
+    fn serialize_none(self) -> Result<(), Unserializable> {
+        self.add(SerdeValue::Nothing)
     }
 
-    fn serialize_unit(self) -> Result<(), Refused> {
-        self.add(Content::Nothing)
+    fn serialize_unit(self) -> Result<(), Unserializable> {
+        self.add(SerdeValue::Nothing)
     }
 
-    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<(), Refused> {
+    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<(), Unserializable> {
         value.serialize(self)
     }
 
-    fn serialize_unit_variant(self, _: &'static str, _: u32, name: &'static str) -> Result<(), Refused> {
-        self.add(Content::Variant { name, fields: Fields::None })
+    fn serialize_unit_variant(self, _: &'static str, _: u32, name: &'static str) -> Result<(), Unserializable> {
+        self.add(SerdeValue::Variant { name, fields: Fields::None })
     }
 
-    fn serialize_newtype_struct<T: Serialize + ?Sized>(self, name: &'static str, value: &T) -> Result<(), Refused> {
+    fn serialize_newtype_struct<T: Serialize + ?Sized>(
+        self,
+        name: &'static str,
+        value: &T,
+    ) -> Result<(), Unserializable> {
         value.serialize(&mut *self)?;
-        self.wrap(Whole::Struct, name)
+        self.wrap(CompoundKind::Struct, name)
     }
 
     fn serialize_newtype_variant<T: Serialize + ?Sized>(
@@ -209,37 +218,49 @@ impl Serializer for &mut Stack {
         _: u32,
         name: &'static str,
         value: &T,
-    ) -> Result<(), Refused> {
+    ) -> Result<(), Unserializable> {
         value.serialize(&mut *self)?;
-        self.wrap(Whole::Variant, name)
+        self.wrap(CompoundKind::Variant, name)
     }
 
-    fn serialize_seq(self, _: Option<usize>) -> Result<Self, Refused> {
-        self.begin(Whole::List, "")
+    fn serialize_seq(self, _: Option<usize>) -> Result<Self, Unserializable> {
+        self.begin(CompoundKind::List, "")
     }
 
-    fn serialize_tuple(self, _: usize) -> Result<Self, Refused> {
-        self.begin(Whole::List, "")
+    fn serialize_tuple(self, _: usize) -> Result<Self, Unserializable> {
+        self.begin(CompoundKind::List, "")
     }
 
-    fn serialize_tuple_struct(self, name: &'static str, _: usize) -> Result<Self, Refused> {
-        self.begin(Whole::Struct, name)
+    fn serialize_tuple_struct(self, name: &'static str, _: usize) -> Result<Self, Unserializable> {
+        self.begin(CompoundKind::Struct, name)
     }
 
-    fn serialize_tuple_variant(self, _: &'static str, _: u32, name: &'static str, _: usize) -> Result<Self, Refused> {
-        self.begin(Whole::Variant, name)
+    fn serialize_tuple_variant(
+        self,
+        _: &'static str,
+        _: u32,
+        name: &'static str,
+        _: usize,
+    ) -> Result<Self, Unserializable> {
+        self.begin(CompoundKind::Variant, name)
     }
 
-    fn serialize_map(self, _: Option<usize>) -> Result<Self, Refused> {
-        self.begin(Whole::Map, "")
+    fn serialize_map(self, _: Option<usize>) -> Result<Self, Unserializable> {
+        self.begin(CompoundKind::Map, "")
     }
 
-    fn serialize_struct(self, name: &'static str, _: usize) -> Result<Self, Refused> {
-        self.begin(Whole::Struct, name)
+    fn serialize_struct(self, name: &'static str, _: usize) -> Result<Self, Unserializable> {
+        self.begin(CompoundKind::Struct, name)
     }
 
-    fn serialize_struct_variant(self, _: &'static str, _: u32, name: &'static str, _: usize) -> Result<Self, Refused> {
-        self.begin(Whole::Variant, name)
+    fn serialize_struct_variant(
+        self,
+        _: &'static str,
+        _: u32,
+        name: &'static str,
+        _: usize,
+    ) -> Result<Self, Unserializable> {
+        self.begin(CompoundKind::Variant, name)
     }
 }
 
@@ -248,13 +269,13 @@ macro_rules! parts {
     ($($kind:ident::$method:ident)*) => {
         $(impl $kind for &mut Stack {
             type Ok = ();
-            type Error = Refused;
+            type Error = Unserializable;
 
-            fn $method<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Refused> {
+            fn $method<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Unserializable> {
                 value.serialize(&mut **self)
             }
 
-            fn end(self) -> Result<(), Refused> {
+            fn end(self) -> Result<(), Unserializable> {
                 self.finish()
             }
         })*
@@ -268,14 +289,18 @@ macro_rules! named_parts {
     ($($kind:ident)*) => {
         $(impl $kind for &mut Stack {
             type Ok = ();
-            type Error = Refused;
+            type Error = Unserializable;
 
-            fn serialize_field<T: Serialize + ?Sized>(&mut self, name: &'static str, value: &T) -> Result<(), Refused> {
+            fn serialize_field<T: Serialize + ?Sized>(
+                &mut self,
+                name: &'static str,
+                value: &T,
+            ) -> Result<(), Unserializable> {
                 self.name(name);
                 value.serialize(&mut **self)
             }
 
-            fn end(self) -> Result<(), Refused> {
+            fn end(self) -> Result<(), Unserializable> {
                 self.finish()
             }
         })*
@@ -285,17 +310,17 @@ named_parts!(SerializeStruct SerializeStructVariant);
 
 impl SerializeMap for &mut Stack {
     type Ok = ();
-    type Error = Refused;
+    type Error = Unserializable;
 
-    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Result<(), Refused> {
+    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Result<(), Unserializable> {
         key.serialize(&mut **self)
     }
 
-    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Refused> {
+    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Unserializable> {
         value.serialize(&mut **self)
     }
 
-    fn end(self) -> Result<(), Refused> {
+    fn end(self) -> Result<(), Unserializable> {
         self.finish()
     }
 }

@@ -1,53 +1,29 @@
-//! Parses the attributes of a `<kvs-zoo>` element and the options of a script into the [`Start`] of a run.
-
-use std::rc::Rc;
+//! Parses the attributes of a `<kvs-zoo>` element, or the same options from JavaScript, into the [`Start`] of a run.
+//!
+//! The run comes from the first of these attributes that is given: `run` (a shared link), `preset` (a store with its
+//! prepared opening), `schedule` (a scene), or `store` (a new cluster). `options` and `seed` modify the last two. The
+//! remaining attributes say how the run is presented.
 
 use kvs_draw::command::Speed;
 use kvs_lesson::author::{self, Mistake, ReadFile};
 use kvs_lesson::library::Library;
 use kvs_lesson::scene::Scene;
-use kvs_lesson::share::{self, Presentation, ShareError};
+use kvs_lesson::share::{self, ShareError};
 use kvs_process::options::parse_span;
 use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, Figure, OptionError, Store};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::schedule::{ParseError, Schedule};
 
-use super::zoo::opening::Opening;
+use super::start::{DEFAULT_SEED, Start};
+use super::zoo::opening::preset_start;
 
 /// The known attributes.
 pub const ATTRIBUTES: [&str; 11] =
     ["preset", "store", "options", "seed", "schedule", "run", "at", "speed", "autoplay", "figure", "code"];
 
-/// The end of a link that plays the run from its beginning.
-pub const REPLAY: &str = "&replay";
-
-/// The run that an embedded playground starts with, and how it is played.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Start {
-    /// The run.
-    pub recording: Recording,
-    /// The instant shown first.
-    pub at: Time,
-    /// The run is shown this many events and inputs before the end of that instant.
-    pub steps_back: u32,
-    /// The scene. The run is then the author's own of its first part.
-    pub scene: Option<Rc<Scene>>,
-    /// The playback speed.
-    pub speed: Speed,
-    /// Whether the run plays without a click.
-    pub autoplay: bool,
-    /// The figure below the stage of a scene. Without a scene, it is shown in place of the stage.
-    pub figure: Option<Figure>,
-    /// The nodes and kinds of messages that the pictures leave out.
-    pub hidden: Vec<String>,
-    /// Whether the code that has just run is shown below the picture.
-    pub shows_code: bool,
-    /// Whether the page opens with the options and the search for a counterexample.
-    pub searches: bool,
-    /// Whether an element shows the whole zoo, with its presets and its type bar.
-    pub is_zoo: bool,
-}
+/// The most characters of an invalid value that an error message quotes.
+const QUOTED_CHARS_MAX: usize = 40;
 
 /// Why the attributes are invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -55,26 +31,43 @@ pub enum EmbedError {
     /// The attribute is unknown.
     #[error("there is no attribute `{0}`; there are {known}", known = ATTRIBUTES.join(", "))]
     Unknown(String),
-    /// The store is unknown: its name, and those of all stores.
-    #[error("there is no store `{0}`; there are {1}")]
-    Store(String, String),
+    /// The store is unknown.
+    #[error("there is no store `{name}`; there are {known}")]
+    Store {
+        /// The given name.
+        name: String,
+        /// The names of all stores, separated by commas.
+        known: String,
+    },
     /// The figure is unknown.
     #[error("there is no figure `{0}`; there are network, {known}", known = Figure::ALL.map(Figure::name).join(", "))]
     Figure(String),
-    /// The schedule uses another store than the `store` attribute.
-    #[error("this schedule is about the store `{0}`, not `{1}`")]
-    OtherStore(&'static str, String),
+    /// The schedule and the `store` attribute name different stores.
+    #[error("this schedule is about the store `{in_schedule}`, not `{in_attribute}`")]
+    OtherStore {
+        /// The schedule's store.
+        in_schedule: &'static str,
+        /// The attribute's store.
+        in_attribute: String,
+    },
     /// This attribute is given together with `preset`.
     #[error("`preset` opens a store with its own story, so it can't have `{0}`: remove one of them")]
     WithPreset(&'static str),
-    /// The value has the wrong type: attribute, expected type, value.
-    #[error("`{0}` must be {1}, not `{2}`")]
-    Value(&'static str, &'static str, String),
+    /// An attribute has an invalid value.
+    #[error("`{attribute}` must be {expected}, not `{found}`")]
+    Value {
+        /// The attribute's name.
+        attribute: &'static str,
+        /// A description of the valid values.
+        expected: &'static str,
+        /// The given value.
+        found: String,
+    },
     /// An option is invalid.
     #[error(transparent)]
     Option(#[from] OptionError),
     /// The link in `run` is invalid.
-    #[error("{}", link_words(.0))]
+    #[error("{}", describe_link_error(.0))]
     Run(#[from] ShareError),
     /// The schedule has a syntax error.
     #[error("the schedule has an error: {0}")]
@@ -88,53 +81,29 @@ pub enum EmbedError {
     /// A statement or expectation of the schedule failed.
     #[error("the schedule fails: {0}")]
     Failed(String),
-    /// The schedule works, but not with these attributes: their names, and the problem.
-    #[error("the schedule fails with the given {0}: remove the attribute, or try another value ({1})")]
-    Unsuitable(String, String),
+    /// The schedule works on its own, but fails with the given `options` or `seed`.
+    #[error("the schedule fails with the given {attributes}: remove the attribute, or try another value ({problem})")]
+    Unsuitable {
+        /// The names of the attributes that may be to blame.
+        attributes: String,
+        /// How the schedule fails.
+        problem: String,
+    },
 }
 
-/// The error without the sentence about the new run: an embedded element shows none.
-fn link_words(error: &ShareError) -> String {
+impl EmbedError {
+    fn invalid_value(attribute: &'static str, expected: &'static str, found: &str) -> Self {
+        Self::Value { attribute, expected, found: shorten(found) }
+    }
+}
+
+/// Formats the error without its offer of a new run, because an embedded element doesn't fall back to one.
+fn describe_link_error(error: &ShareError) -> String {
     let words = error.to_string();
     words.split(". Here is a new run").next().unwrap_or_default().to_owned()
 }
 
-/// The given values, in the order of [`ATTRIBUTES`].
-#[derive(Debug, Default)]
-struct AttributeValues<'a>([Option<&'a str>; ATTRIBUTES.len()]);
-
-impl<'a> AttributeValues<'a> {
-    fn get(&self, name: &str) -> Option<&'a str> {
-        ATTRIBUTES.iter().position(|known| *known == name).and_then(|index| self.0[index])
-    }
-
-    /// Gives a store the options.
-    fn apply_to(&self, config: ClusterConfig) -> Result<ClusterConfig, EmbedError> {
-        with_options(config, self.get("options").unwrap_or_default())
-    }
-
-    /// Reads an attribute that is present or absent.
-    fn is_present(&self, name: &'static str) -> Result<bool, EmbedError> {
-        match self.get(name) {
-            None | Some("false") => Ok(false),
-            Some(value) if ["", "true", name].contains(&value) => Ok(true),
-            Some(other) => Err(EmbedError::Value(name, "present or absent", short(other))),
-        }
-    }
-}
-
 impl Start {
-    /// Returns a new run of the default store.
-    pub fn of_default_store(catalog: &Catalog) -> Self {
-        Self::new(Recording::new(catalog.default_store().config(), 1), Time::ZERO)
-    }
-
-    /// Returns the run with which the zoo opens a store: its story, or else a new run.
-    pub fn of_preset(store: &Store, catalog: &Catalog) -> Self {
-        let new_run = || Self::new(Recording::new(store.page_config(), 1), Time::ZERO);
-        Self { is_zoo: true, ..Opening::of(store, catalog).map_or_else(new_run, Opening::into_start) }
-    }
-
     /// Parses pairs of attribute name and value.
     pub fn parse<'a>(
         pairs: impl IntoIterator<Item = (&'a str, &'a str)>,
@@ -143,187 +112,210 @@ impl Start {
         Self::with_files(&Vec::from_iter(pairs), &author::no_files, library)
     }
 
-    /// Like [`parse`](Self::parse), on an author's page: the store and the schedule can name files.
+    /// Like [`parse`](Self::parse), but the store and the schedule may name an author's files, which `read` loads.
     pub fn with_files(pairs: &[(&str, &str)], read: ReadFile<'_>, library: &Library) -> Result<Self, EmbedError> {
-        let (mut written, mut given) = (AttributeValues::default(), DistinctOptions::default());
-        for &(name, value) in pairs {
-            let index = ATTRIBUTES.iter().position(|known| *known == name);
-            let index = index.ok_or_else(|| EmbedError::Unknown(short(name)))?;
-            given.take(name, value)?;
-            // The lines of a schedule keep their numbers.
-            written.0[index] = Some(if name == "schedule" { value } else { value.trim() });
-        }
-        // The link may be a whole address.
-        let link = written.get("run").and_then(|link| link.rsplit('#').next());
-        let mut start = match (link, written.get("schedule")) {
-            // A run has a store, options and a seed of its own.
-            (Some(link), _) => match link.strip_prefix(share::SCHEDULE) {
-                Some(code) => Self::played(
-                    &author::link(&share::decode_schedule(code)?, &author::no_files, library)?,
-                    &AttributeValues::default(),
-                    library,
-                )?,
-                None => Self::link(link, library.catalog())?,
-            },
-            _ if written.get("preset").is_some() => Self::preset(&written, library.catalog())?,
-            (_, Some(text)) => Self::from_schedule(&author::link(text, read, library)?, &written, library)?,
-            _ => Self::without_inputs(&written, read, library)?,
+        let attributes = AttributeValues::new(pairs)?;
+        let mut start = if let Some(link) = attributes.get("run") {
+            open_link(link, library)?
+        } else if attributes.has("preset") {
+            open_preset(&attributes, library.catalog())?
+        } else if let Some(text) = attributes.get("schedule") {
+            let text = author::link(text, read, library)?;
+            open_schedule(&text, &attributes, library)
+                .map_err(|error| blame_attributes(error, &text, &attributes, library))?
+        } else {
+            open_store(&attributes, read, library)?
         };
-        if let Some(text) = written.get("at") {
-            let at = if text == "end" { Some(start.at) } else { parse_span(text).map(|span| Time::ZERO + span) };
-            let at = at.filter(|at| *at <= share::AT_MAX);
-            // One moment of a schedule is no scene.
-            (start.steps_back, start.scene) = (0, None);
-            start.at = at.ok_or_else(|| {
-                EmbedError::Value("at", "a time of at most 24 hours, such as 1.5s, or `end`", short(text))
-            })?;
-        }
-        if let Some(text) = written.get("speed") {
-            let speed =
-                Speed::all().find(|speed| speed.label().trim_end_matches('×') == text.trim_end_matches(['×', 'x']));
-            start.speed = speed.ok_or_else(|| {
-                EmbedError::Value("speed", "one of the playground's speeds, such as 1/10 or 2", short(text))
-            })?;
-        }
-        start.figure = match written.get("figure") {
-            None => start.figure,
-            Some("network") => None,
-            Some(name) => Some(Figure::named(name).ok_or_else(|| EmbedError::Figure(short(name)))?),
-        };
-        start.autoplay |= written.is_present("autoplay")?;
-        start.is_zoo = written.get("preset").is_some() && start.scene.is_none();
-        start.shows_code = written.is_present("code")?;
+        attributes.apply_presentation(&mut start)?;
         Ok(start)
-    }
-
-    /// Parses a link made by *Share*. One that ends in `&replay` plays the run from its beginning.
-    pub(crate) fn link(link: &str, catalog: &Catalog) -> Result<Self, ShareError> {
-        if let Some(link) = link.strip_suffix(REPLAY) {
-            let start = Self { steps_back: 0, at: Time::ZERO, ..Self::link(link, catalog)? };
-            return Ok(Self { speed: Speed::REAL, autoplay: true, ..start });
-        }
-        let (recording, at) = share::decode(link, catalog)?;
-        let Presentation { steps_back, figure, hidden } = Presentation::decode(link)?;
-        Ok(Self { steps_back, figure, hidden, ..Self::new(recording, at) })
-    }
-
-    pub(super) fn new(recording: Recording, at: Time) -> Self {
-        Self {
-            recording,
-            at,
-            steps_back: 0,
-            scene: None,
-            speed: Speed::default(),
-            autoplay: false,
-            figure: None,
-            hidden: Vec::new(),
-            shows_code: false,
-            searches: false,
-            is_zoo: false,
-        }
-    }
-
-    /// Opens the store that `preset` names, or the default one if it is empty.
-    fn preset(written: &AttributeValues<'_>, catalog: &Catalog) -> Result<Self, EmbedError> {
-        let mut others = ["store", "options", "seed", "schedule"].into_iter();
-        if let Some(other) = others.find(|name| written.get(name).is_some()) {
-            return Err(EmbedError::WithPreset(other));
-        }
-        let store = match written.get("preset") {
-            // JSX writes an attribute without a value as "true".
-            None | Some("" | "true") => catalog.default_store(),
-            Some(name) => named_store(name, catalog)?,
-        };
-        Ok(Self::of_preset(&store, catalog))
-    }
-
-    /// Starts a run without inputs.
-    fn without_inputs(
-        written: &AttributeValues<'_>,
-        read: ReadFile<'_>,
-        library: &Library,
-    ) -> Result<Self, EmbedError> {
-        let store = match written.get("store") {
-            Some(path) if author::is_rust(path) => {
-                author::load_store(path, &read(path).map_err(EmbedError::File)?, library)?
-            }
-            Some(name) => named_store(name, library.catalog())?,
-            None => library.catalog().default_store(),
-        };
-        let config = written.apply_to(store.page_config())?;
-        let recording = Recording::new(config, seed(written)?.unwrap_or(1));
-        Ok(Self::new(recording, Time::ZERO))
-    }
-
-    /// Runs a schedule. If it fails, finds out whether that is due to `options` or `seed`.
-    fn from_schedule(text: &str, written: &AttributeValues<'_>, library: &Library) -> Result<Self, EmbedError> {
-        Self::played(text, written, library).map_err(|error| {
-            let problem = match &error {
-                EmbedError::Parse(problem) => problem.to_string(),
-                EmbedError::Failed(problem) => problem.clone(),
-                _ => return error,
-            };
-            let given = ["options", "seed"].into_iter().filter(|name| written.get(name).is_some());
-            let given: Vec<_> = given.map(|name| format!("`{name}`")).collect();
-            let is_due_to_them = !given.is_empty() && Self::played(text, &AttributeValues::default(), library).is_ok();
-            if is_due_to_them { EmbedError::Unsuitable(given.join(" or "), problem) } else { error }
-        })
-    }
-
-    /// Runs a schedule, and makes it a scene.
-    fn played(text: &str, written: &AttributeValues<'_>, library: &Library) -> Result<Self, EmbedError> {
-        let config = Schedule::parse(&head(text), library.catalog())?.config;
-        let own = library.written_name(&config);
-        if let Some(name) = written.get("store")
-            && name != own
-            && (author::is_rust(name) || named_store(name, library.catalog())?.name != own)
-        {
-            return Err(EmbedError::OtherStore(own, short(name)));
-        }
-        let mut schedule = Schedule::parse_for(text, &written.apply_to(config)?)?;
-        if let Some(seed) = seed(written)? {
-            schedule.seed = seed;
-            schedule.fixed.iter_mut().for_each(|fixed| fixed.seed = seed);
-        }
-        let scene = Scene::new(&schedule, library).map_err(|failure| EmbedError::Failed(failure.to_string()))?;
-        author::check_opening(&schedule, &scene, text)?;
-        Ok(Self::of_scene(scene.into()))
-    }
-
-    pub(super) fn of_scene(scene: Rc<Scene>) -> Self {
-        let (recording, end) = scene.first_run();
-        let start = Self::new(recording.clone(), end);
-        Self { figure: scene.header.figure, hidden: scene.header.hidden.clone(), scene: Some(scene), ..start }
     }
 }
 
-/// The lines of a schedule up to the one that names the store. Empty if none does.
-fn head(text: &str) -> String {
+/// The given values, in the order of [`ATTRIBUTES`].
+#[derive(Debug, Default)]
+struct AttributeValues<'a>([Option<&'a str>; ATTRIBUTES.len()]);
+
+impl<'a> AttributeValues<'a> {
+    /// Collects pairs of name and value. Fails if a name is unknown or repeated.
+    fn new(pairs: &[(&str, &'a str)]) -> Result<Self, EmbedError> {
+        let mut attributes = Self::default();
+        let mut given = DistinctOptions::default();
+        for &(name, value) in pairs {
+            let index = ATTRIBUTES.iter().position(|known| *known == name);
+            let index = index.ok_or_else(|| EmbedError::Unknown(shorten(name)))?;
+            given.take(name, value)?;
+            // Trimming a schedule would shift the line numbers in its error messages.
+            attributes.0[index] = Some(if name == "schedule" { value } else { value.trim() });
+        }
+        Ok(attributes)
+    }
+
+    fn get(&self, name: &str) -> Option<&'a str> {
+        ATTRIBUTES.iter().position(|known| *known == name).and_then(|index| self.0[index])
+    }
+
+    fn has(&self, name: &str) -> bool {
+        self.get(name).is_some()
+    }
+
+    /// Reads a Boolean attribute. As in HTML, an empty value or the attribute's own name means true.
+    fn flag(&self, name: &'static str) -> Result<bool, EmbedError> {
+        match self.get(name) {
+            None | Some("false") => Ok(false),
+            Some(value) if ["", "true", name].contains(&value) => Ok(true),
+            Some(other) => Err(EmbedError::invalid_value(name, "present or absent", other)),
+        }
+    }
+
+    fn seed(&self) -> Result<Option<u64>, EmbedError> {
+        let Some(text) = self.get("seed") else { return Ok(None) };
+        text.parse().map(Some).map_err(|_| EmbedError::invalid_value("seed", "a whole number", text))
+    }
+
+    fn apply_options(&self, config: ClusterConfig) -> Result<ClusterConfig, EmbedError> {
+        with_options(config, self.get("options").unwrap_or_default())
+    }
+
+    /// Applies the attributes that change how the run is shown, rather than what happens in it.
+    fn apply_presentation(&self, start: &mut Start) -> Result<(), EmbedError> {
+        if let Some(text) = self.get("at") {
+            start.at = parse_instant(text, start.at)?;
+            start.steps_back = 0;
+            // With `at`, the element shows one moment of the schedule instead of playing it as a scene.
+            start.scene = None;
+        }
+        if let Some(text) = self.get("speed") {
+            start.speed = parse_speed(text)?;
+        }
+        start.figure = match self.get("figure") {
+            None => start.figure,
+            Some("network") => None,
+            Some(name) => Some(Figure::named(name).ok_or_else(|| EmbedError::Figure(shorten(name)))?),
+        };
+        start.autoplay |= self.flag("autoplay")?;
+        start.is_zoo = self.has("preset") && start.scene.is_none();
+        start.shows_code = self.flag("code")?;
+        Ok(())
+    }
+}
+
+/// Opens a shared link, given as a whole URL or as its fragment. A link brings its own store, options and seed.
+fn open_link(link: &str, library: &Library) -> Result<Start, EmbedError> {
+    let fragment = link.rsplit('#').next().unwrap_or(link);
+    match fragment.strip_prefix(share::SCHEDULE) {
+        Some(encoded) => {
+            let text = author::link(&share::decode_schedule(encoded)?, &author::no_files, library)?;
+            open_schedule(&text, &AttributeValues::default(), library)
+        }
+        None => Ok(Start::from_link(fragment, library.catalog())?),
+    }
+}
+
+/// Opens the store that `preset` names, or the default store if the attribute is empty.
+fn open_preset(attributes: &AttributeValues<'_>, catalog: &Catalog) -> Result<Start, EmbedError> {
+    for conflicting in ["store", "options", "seed", "schedule"] {
+        if attributes.has(conflicting) {
+            return Err(EmbedError::WithPreset(conflicting));
+        }
+    }
+    let store = match attributes.get("preset") {
+        // JSX writes an attribute without a value as "true".
+        None | Some("" | "true") => catalog.default_store(),
+        Some(name) => find_store(name, catalog)?,
+    };
+    Ok(preset_start(&store, catalog))
+}
+
+/// Starts a run without inputs. The `store` attribute is a name from the catalog, or the path of a Rust file.
+fn open_store(attributes: &AttributeValues<'_>, read: ReadFile<'_>, library: &Library) -> Result<Start, EmbedError> {
+    let store = match attributes.get("store") {
+        Some(path) if author::is_rust(path) => {
+            author::load_store(path, &read(path).map_err(EmbedError::File)?, library)?
+        }
+        Some(name) => find_store(name, library.catalog())?,
+        None => library.catalog().default_store(),
+    };
+    let config = attributes.apply_options(store.page_config())?;
+    let recording = Recording::new(config, attributes.seed()?.unwrap_or(DEFAULT_SEED));
+    Ok(Start::new(recording, Time::ZERO))
+}
+
+/// Runs a schedule, and makes it a scene.
+fn open_schedule(text: &str, attributes: &AttributeValues<'_>, library: &Library) -> Result<Start, EmbedError> {
+    // The store is parsed first, because `options` may add nodes that later statements refer to.
+    let config = Schedule::parse(&up_to_store_line(text), library.catalog())?.config;
+    let in_schedule = library.written_name(&config);
+    if let Some(name) = attributes.get("store")
+        && name != in_schedule
+        && (author::is_rust(name) || find_store(name, library.catalog())?.name != in_schedule)
+    {
+        return Err(EmbedError::OtherStore { in_schedule, in_attribute: shorten(name) });
+    }
+
+    let mut schedule = Schedule::parse_for(text, &attributes.apply_options(config)?)?;
+    if let Some(seed) = attributes.seed()? {
+        schedule.seed = seed;
+        if let Some(fixed) = &mut schedule.fixed {
+            fixed.seed = seed;
+        }
+    }
+
+    let scene = Scene::new(&schedule, library).map_err(|failure| EmbedError::Failed(failure.to_string()))?;
+    author::check_opening(&schedule, &scene, text)?;
+    Ok(Start::from_scene(scene.into()))
+}
+
+/// Turns a schedule's error into [`EmbedError::Unsuitable`] if the schedule works without `options` and `seed`.
+fn blame_attributes(error: EmbedError, text: &str, attributes: &AttributeValues<'_>, library: &Library) -> EmbedError {
+    let problem = match &error {
+        EmbedError::Parse(problem) => problem.to_string(),
+        EmbedError::Failed(problem) => problem.clone(),
+        _ => return error,
+    };
+    let suspects: Vec<_> =
+        ["options", "seed"].into_iter().filter(|name| attributes.has(name)).map(|name| format!("`{name}`")).collect();
+    if suspects.is_empty() || open_schedule(text, &AttributeValues::default(), library).is_err() {
+        return error;
+    }
+    EmbedError::Unsuitable { attributes: suspects.join(" or "), problem }
+}
+
+/// Returns a schedule up to and including its `zoo` line, which names the store. Empty if there is no such line.
+fn up_to_store_line(text: &str) -> String {
+    const BYTE_ORDER_MARK: char = '\u{feff}';
     let lines: Vec<_> = text.lines().collect();
-    let names_store = |line: &&str| line.trim_start_matches('\u{feff}').split_whitespace().next() == Some("zoo");
+    let names_store = |line: &&str| line.trim_start_matches(BYTE_ORDER_MARK).split_whitespace().next() == Some("zoo");
     let end = lines.iter().position(names_store).map_or(0, |index| index + 1);
     lines[..end].join("\n")
 }
 
-fn named_store(name: &str, catalog: &Catalog) -> Result<Store, EmbedError> {
+fn find_store(name: &str, catalog: &Catalog) -> Result<Store, EmbedError> {
     catalog.find(name).ok_or_else(|| {
         let known: Vec<_> = catalog.stores().iter().map(|store| store.name).collect();
-        EmbedError::Store(short(name), known.join(", "))
+        EmbedError::Store { name: shorten(name), known: known.join(", ") }
     })
 }
 
-fn seed(written: &AttributeValues<'_>) -> Result<Option<u64>, EmbedError> {
-    let parse = |text: &str| text.parse().map_err(|_| EmbedError::Value("seed", "a whole number", short(text)));
-    written.get("seed").map(parse).transpose()
+fn parse_instant(text: &str, end: Time) -> Result<Time, EmbedError> {
+    let at = if text == "end" { Some(end) } else { parse_span(text).map(|span| Time::ZERO + span) };
+    at.filter(|at| *at <= share::AT_MAX)
+        .ok_or_else(|| EmbedError::invalid_value("at", "a time of at most 24 hours, such as 1.5s, or `end`", text))
+}
+
+fn parse_speed(text: &str) -> Result<Speed, EmbedError> {
+    let factor = text.trim_end_matches(['×', 'x']);
+    Speed::all()
+        .find(|speed| speed.label().trim_end_matches('×') == factor)
+        .ok_or_else(|| EmbedError::invalid_value("speed", "one of the playground's speeds, such as 1/10 or 2", text))
 }
 
 /// Sets options such as `replicas=5 loss=10%`.
 pub fn with_options(mut config: ClusterConfig, options: &str) -> Result<ClusterConfig, EmbedError> {
     let mut given = DistinctOptions::default();
     for word in options.split_whitespace() {
-        let pair = word.split_once('=');
-        let (name, value) =
-            pair.ok_or_else(|| EmbedError::Value("options", "options such as replicas=5", short(word)))?;
+        let Some((name, value)) = word.split_once('=') else {
+            return Err(EmbedError::invalid_value("options", "options such as replicas=5", word));
+        };
         given.take(name, value)?;
         config.set(name, value)?;
     }
@@ -333,8 +325,8 @@ pub fn with_options(mut config: ClusterConfig, options: &str) -> Result<ClusterC
 }
 
 /// Shortens a value for an error message.
-fn short(text: &str) -> String {
-    text.chars().take(40).collect()
+fn shorten(text: &str) -> String {
+    text.chars().take(QUOTED_CHARS_MAX).collect()
 }
 
 #[cfg(test)]

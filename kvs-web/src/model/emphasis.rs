@@ -1,8 +1,12 @@
-//! The marks in the texts of scenes: `**term**`, `*name*`, and code between backticks.
+//! Parses the inline Markdown in the texts of scenes: `**term**`, `*name*`, and code between backticks.
+
+/// The delimiters with their styles. `**` comes before `*`, so that the longer one matches first.
+const DELIMITERS: [(&str, InlineStyle); 3] =
+    [("**", InlineStyle::Term), ("*", InlineStyle::Name), ("`", InlineStyle::Code)];
 
 /// How a part of a text is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Emphasis {
+pub enum InlineStyle {
     /// Plain text.
     None,
     /// A term that the text explains.
@@ -13,30 +17,46 @@ pub enum Emphasis {
     Code,
 }
 
-/// Divides a text at its marks. A mark without a partner, or with a space after it, is plain text.
-pub fn spans(text: &str) -> Vec<(Emphasis, &str)> {
-    const MARKS: [(&str, Emphasis); 3] = [("**", Emphasis::Term), ("*", Emphasis::Name), ("`", Emphasis::Code)];
-    let marked = |start: usize| {
-        let (mark, emphasis) = MARKS.into_iter().find(|(mark, _)| text[start..].starts_with(mark))?;
-        let (inside, _) = text[start + mark.len()..].split_once(mark)?;
-        let is_word = inside.starts_with(|first: char| !first.is_whitespace());
-        is_word.then_some((emphasis, inside, start + inside.len() + 2 * mark.len()))
-    };
-    let (mut spans, mut done) = (Vec::new(), 0);
+/// Splits a text into styled spans, without their delimiters. Spans don't nest.
+///
+/// A delimiter is plain text if it is never closed, or if a space follows it, as in `2 * 3 * 4`.
+pub fn spans(text: &str) -> Vec<(InlineStyle, &str)> {
+    let mut spans = Vec::new();
+    let mut consumed = 0;
     for (start, _) in text.match_indices(['*', '`']) {
-        if let Some((emphasis, inside, end)) = marked(start).filter(|_| start >= done) {
-            spans.extend([(Emphasis::None, &text[done..start]), (emphasis, inside)]);
-            done = end;
+        if start >= consumed
+            && let Some(span) = DelimitedSpan::parse(&text[start..])
+        {
+            spans.push((InlineStyle::None, &text[consumed..start]));
+            spans.push((span.style, span.content));
+            consumed = start + span.len;
         }
     }
-    spans.push((Emphasis::None, &text[done..]));
+    spans.push((InlineStyle::None, &text[consumed..]));
     spans.retain(|(_, text)| !text.is_empty());
     spans
 }
 
+struct DelimitedSpan<'a> {
+    style: InlineStyle,
+    content: &'a str,
+    /// The length in bytes, including both delimiters.
+    len: usize,
+}
+
+impl<'a> DelimitedSpan<'a> {
+    /// Parses the span at the very beginning of `text`, if there is one.
+    fn parse(text: &'a str) -> Option<Self> {
+        let (delimiter, style) = DELIMITERS.into_iter().find(|(delimiter, _)| text.starts_with(delimiter))?;
+        let (content, _) = text[delimiter.len()..].split_once(delimiter)?;
+        let starts_with_word = content.starts_with(|first: char| !first.is_whitespace());
+        starts_with_word.then_some(Self { style, content, len: content.len() + 2 * delimiter.len() })
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use super::Emphasis::{Code, Name, None, Term};
+    use super::InlineStyle::{Code, Name, None, Term};
     use super::*;
 
     #[test]

@@ -1,4 +1,4 @@
-//! The picture with which a scene begins. The build draws it, and the element shows it until the program is loaded.
+//! Draws the first picture of a scene at build time. `<kvs-zoo>` shows it as a placeholder while the program loads.
 
 use std::rc::Rc;
 
@@ -7,27 +7,30 @@ use kvs_lesson::author::SimulatedReader;
 use kvs_lesson::scene::Scene;
 use kvs_lesson::workbench::{TaskReply, Workbench};
 
-/// Draws a scene before the reader has done anything, as SVG without styles. The size is in pixels. None if the scene
+/// Draws a scene before the reader has done anything, as SVG without styles. The size is in pixels. `None` if the scene
 /// can't begin, or if the code of its lattice has an error.
 pub fn first_picture(scene: &Rc<Scene>, width: u32, height: u32) -> Option<String> {
     if scene.header.lattice.is_some() {
         return draw_lattice(scene, width, height);
     }
+
     let reader = SimulatedReader::new(scene.clone()).ok()?;
-    let reading = reader.reading();
-    let drawing = if let Some((game, _)) = reading.game() {
+    let playthrough = reader.reading();
+    let drawing = if let Some((game, _)) = playthrough.game() {
         figure::order::draw(game, width.into())
-    } else if let Some(sheet) = reading.sheet() {
-        sheet.board().draw(width.into(), height.into())
+    } else if let Some(diagram) = playthrough.sheet() {
+        diagram.board().draw(width.into(), height.into())
     } else {
-        let direction = reading.direction(&reader.player);
-        return Some(stage::to_bare_svg(&reader.player, &direction, width.into(), height.into()));
+        let options = playthrough.direction(&reader.player);
+        return Some(stage::to_bare_svg(&reader.player, &options, width.into(), height.into()));
     };
+
     let mut svg = String::new();
     drawing.root.print(&mut svg);
     Some(svg)
 }
 
+/// Draws a scene in which the reader writes a lattice. It executes the drawing task directly, without a worker.
 fn draw_lattice(scene: &Scene, width: u32, height: u32) -> Option<String> {
     let task = Workbench::new(scene).ok()?.draw((width, height))?;
     let mut svg = None;

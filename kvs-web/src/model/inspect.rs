@@ -1,15 +1,20 @@
-//! Shows any serializable state as a tree of texts, and marks what the last step changed.
+//! Converts any serializable state into a tree of texts for the inspector, and finds what the last step changed.
+//!
+//! The tree is built from the output of `Serialize`, so a store needs no code of its own to be inspected. A few
+//! heuristics make the result readable: node IDs become names, times get a unit, and a vector clock fits on one line.
 
 use kvs_process::data::quotes::quoted;
+use kvs_process::process::NodeId;
 use kvs_process::store::Names;
+use kvs_process::time::Time;
 use serde::Serialize;
 
-use crate::model::content::{Content, Fields, content};
+use crate::model::content::{Fields, SerdeValue, serialize};
 
 /// A node of the tree: one field or element of a state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tree {
-    /// Its name in its parent.
+    /// The field's name, the element's position, or the map's key.
     pub label: String,
     /// Its value as a short text.
     pub value: String,
@@ -30,10 +35,10 @@ pub enum FieldChange {
 
 /// Converts a state to a tree.
 pub fn tree(label: &str, state: &impl Serialize, names: &Names) -> Tree {
-    plant(label.into(), &content(state).unwrap_or(Content::Nothing), names)
+    convert(label.into(), &serialize(state).unwrap_or(SerdeValue::Nothing), names)
 }
 
-/// Compares a tree with the one before the last step; None if there was none.
+/// Compares a field with its state before the last step. `before` is `None` if the field didn't exist then.
 pub fn change(tree: &Tree, before: Option<&Tree>) -> FieldChange {
     match before {
         None => FieldChange::Added,
@@ -44,7 +49,7 @@ pub fn change(tree: &Tree, before: Option<&Tree>) -> FieldChange {
 
 impl Tree {
     /// Returns the direct child with this label.
-    pub fn part(&self, label: &str) -> Option<&Self> {
+    pub fn child(&self, label: &str) -> Option<&Self> {
         self.children.iter().find(|child| child.label == label)
     }
 
@@ -57,49 +62,52 @@ impl Tree {
     }
 }
 
-fn plant(label: String, content: &Content, names: &Names) -> Tree {
+fn convert(label: String, content: &SerdeValue, names: &Names) -> Tree {
     match content {
-        Content::Nothing => Tree::leaf(label, "none"),
-        Content::Bool(yes) => Tree::leaf(label, if *yes { "yes" } else { "no" }),
-        Content::Number(number) => {
-            let value = number_words(&label, *number, names);
+        SerdeValue::Nothing => Tree::leaf(label, "none"),
+        SerdeValue::Bool(yes) => Tree::leaf(label, if *yes { "yes" } else { "no" }),
+        SerdeValue::Number(number) => {
+            let value = format_number(&label, *number, names);
             Tree::leaf(label, value)
         }
-        Content::Text(text) => Tree::leaf(label, quoted(text)),
-        Content::Bytes(length) => Tree::leaf(label, format!("{length} bytes")),
-        Content::List(items) => collection(label, numbered(items, names)),
-        Content::Map(entries) => {
-            if let Some(clock) = vector_clock(entries, names) {
+        SerdeValue::Text(text) => Tree::leaf(label, quoted(text)),
+        SerdeValue::Bytes(length) => Tree::leaf(label, format!("{length} bytes")),
+        SerdeValue::List(items) => collection(label, convert_items(items, names)),
+        SerdeValue::Map(entries) => {
+            if let Some(clock) = format_vector_clock(entries, names) {
                 return Tree::leaf(label, clock);
             }
-            collection(label, entries.iter().map(|(key, value)| plant(key_words(key, names), value, names)).collect())
+            collection(
+                label,
+                entries.iter().map(|(key, value)| convert(format_key(key, names), value, names)).collect(),
+            )
         }
-        Content::Struct { fields, .. } => data(label, String::new(), fields, names),
-        Content::Variant { name, fields } => data(label, spaced(name), fields, names),
+        SerdeValue::Struct { fields, .. } => convert_fields(label, String::new(), fields, names),
+        SerdeValue::Variant { name, fields } => convert_fields(label, split_words(name), fields, names),
     }
 }
 
-/// Converts the content of a struct or enum variant.
-fn data(label: String, name: String, fields: &Fields, names: &Names) -> Tree {
+/// Converts the fields of a struct or enum variant. `name` is the variant's name, and empty for a struct.
+fn convert_fields(label: String, name: String, fields: &Fields, names: &Names) -> Tree {
     match fields {
         Fields::None => Tree::leaf(label, if name.is_empty() { "none".into() } else { name }),
         Fields::One(value) => {
-            let inner = plant(label, value, names);
-            let value =
-                [name, inner.value].iter().filter(|part| !part.is_empty()).cloned().collect::<Vec<_>>().join(": ");
-            Tree { value, ..inner }
+            // A newtype shares a node with the value that it wraps.
+            let inner = convert(label, value, names);
+            let separator = if name.is_empty() || inner.value.is_empty() { "" } else { ": " };
+            Tree { value: format!("{name}{separator}{}", inner.value), ..inner }
         }
-        Fields::Unnamed(items) => Tree::branch(label, name, numbered(items, names)),
+        Fields::Unnamed(items) => Tree::branch(label, name, convert_items(items, names)),
         Fields::Named(fields) => {
-            let children = fields.iter().map(|(field, value)| plant(spaced(field), value, names));
+            let children = fields.iter().map(|(field, value)| convert(split_words(field), value, names));
             Tree::branch(label, name, children.collect())
         }
     }
 }
 
 /// Converts values without names. Their labels are numbers, from 1.
-fn numbered(items: &[Content], names: &Names) -> Vec<Tree> {
-    (1..).zip(items).map(|(index, item): (usize, _)| plant(index.to_string(), item, names)).collect()
+fn convert_items(items: &[SerdeValue], names: &Names) -> Vec<Tree> {
+    items.iter().enumerate().map(|(index, item)| convert((index + 1).to_string(), item, names)).collect()
 }
 
 fn collection(label: String, children: Vec<Tree>) -> Tree {
@@ -111,62 +119,61 @@ fn collection(label: String, children: Vec<Tree>) -> Tree {
     Tree::branch(label, value, children)
 }
 
-/// Formats a number. The state stores times and nodes as plain numbers, so the field's name decides.
-fn number_words(label: &str, number: i128, names: &Names) -> String {
+/// Formats a number. Nodes and times are serialized as plain numbers, so only the field's label can identify them.
+fn format_number(label: &str, number: i128, names: &Names) -> String {
     match label {
-        "node" | "server" | "to" | "from" | "began at" => u32::try_from(number)
-            .map_or_else(|_| number.to_string(), |node| names.name(kvs_process::process::NodeId(node)).into()),
-        "time" | "last time" | "every" => u64::try_from(number)
-            .map_or_else(|_| number.to_string(), |us| kvs_process::time::Time::from_us(us).to_string()),
+        "node" | "server" | "to" | "from" | "began at" if let Ok(node) = u32::try_from(number) => {
+            names.name(NodeId(node)).into()
+        }
+        "time" | "last time" | "every" if let Ok(us) = u64::try_from(number) => Time::from_us(us).to_string(),
         _ => number.to_string(),
     }
 }
 
-/// Formats a map key in one line.
-fn key_words(key: &Content, names: &Names) -> String {
+/// Formats a map key in one line. A numeric key is assumed to be a node.
+fn format_key(key: &SerdeValue, names: &Names) -> String {
     match key {
-        Content::Number(number) => number_words("node", *number, names),
+        SerdeValue::Number(number) => format_number("node", *number, names),
         key => {
-            let tree = plant(String::new(), key, names);
-            flat(&tree)
+            let tree = convert(String::new(), key, names);
+            format_inline(&tree)
         }
     }
 }
 
-/// Formats a tree in one line, such as `R1 · 3`.
-fn flat(tree: &Tree) -> String {
+/// Formats a tree in one line, such as `R1 · 3`, leaving out the children that are zero or empty.
+fn format_inline(tree: &Tree) -> String {
     if tree.children.is_empty() {
         return tree.value.clone();
     }
-    tree.children.iter().map(flat).filter(|part| part != "0" && part != "none").collect::<Vec<_>>().join(" · ")
+    tree.children.iter().map(format_inline).filter(|part| part != "0" && part != "none").collect::<Vec<_>>().join(" · ")
 }
 
 /// Formats a map as a vector clock, such as `R1:2 R2:1`, if its keys are replica IDs.
-fn vector_clock(entries: &[(Content, Content)], names: &Names) -> Option<String> {
-    let parts = entries.iter().map(|(key, value)| match (key, value) {
-        (Content::Struct { name: "ReplicaId", .. }, Content::Number(count)) => {
-            Some(format!("{}:{count}", key_words(key, names)))
-        }
-        _ => None,
-    });
-    let parts: Vec<String> = parts.collect::<Option<_>>()?;
+fn format_vector_clock(entries: &[(SerdeValue, SerdeValue)], names: &Names) -> Option<String> {
+    let mut parts = Vec::new();
+    for (key, value) in entries {
+        let SerdeValue::Struct { name: "ReplicaId", .. } = key else { return None };
+        let SerdeValue::Number(count) = value else { return None };
+        parts.push(format!("{}:{count}", format_key(key, names)));
+    }
     (!parts.is_empty()).then(|| parts.join("  "))
 }
 
 /// Splits `last_sequence` and `LastSequence` into words.
-fn spaced(name: &str) -> String {
+fn split_words(name: &str) -> String {
     let mut words = String::new();
-    let mut last_was_small = false;
+    let mut last_was_lowercase = false;
     for character in name.chars() {
         if character == '_' {
             words.push(' ');
-        } else if character.is_ascii_uppercase() && last_was_small {
+        } else if character.is_ascii_uppercase() && last_was_lowercase {
             words.push(' ');
             words.push(character.to_ascii_lowercase());
         } else {
             words.push(character);
         }
-        last_was_small = character.is_ascii_lowercase();
+        last_was_lowercase = character.is_ascii_lowercase();
     }
     words
 }

@@ -1,6 +1,7 @@
 //! The keyboard shortcuts, as one table for both the bindings and the help page.
 
 use kvs_draw::command::Command;
+use kvs_process::time::Time;
 
 /// The action of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,13 +42,14 @@ pub struct Binding {
     /// The keys, as shown in the help.
     pub keys: &'static str,
     /// Their action, as shown in the help.
-    pub does: &'static str,
-    matches: &'static [(&'static str, KeyAction)],
+    pub description: &'static str,
+    /// The action for each value of `KeyboardEvent.key`. Empty if the keys are handled elsewhere.
+    actions: &'static [(&'static str, KeyAction)],
 }
 
 impl Binding {
-    const fn new(keys: &'static str, does: &'static str, matches: &'static [(&'static str, KeyAction)]) -> Self {
-        Self { keys, does, matches }
+    const fn new(keys: &'static str, description: &'static str, actions: &'static [(&'static str, KeyAction)]) -> Self {
+        Self { keys, description, actions }
     }
 }
 
@@ -66,7 +68,7 @@ pub const BINDINGS: &[Binding] = &[
     Binding::new("-", "slower", &[("-", KeyAction::Slower)]),
     Binding::new("u", "undo your last action", &[("u", KeyAction::Undo)]),
     Binding::new("r", "redo it", &[("r", KeyAction::Redo)]),
-    // `lookup` knows these keys.
+    // `lookup` parses the digits, so they need no entries here.
     Binding::new("1 to 9", "select a server", &[]),
     Binding::new("c", "crash or restart the selected server", &[("c", KeyAction::Crash)]),
     Binding::new("i", "isolate the selected server, or reconnect it", &[("i", KeyAction::Isolate)]),
@@ -75,22 +77,22 @@ pub const BINDINGS: &[Binding] = &[
     Binding::new("?", "this help", &[("?", KeyAction::Help)]),
 ];
 
-/// Returns the action of a key.
+/// Returns the action of a key, given as the browser's `KeyboardEvent.key`.
 pub fn lookup(key: &str) -> Option<KeyAction> {
     if let Ok(number @ 1..=9) = key.parse() {
         return Some(KeyAction::Pick(number - 1));
     }
-    BINDINGS.iter().flat_map(|binding| binding.matches).find(|(name, _)| *name == key).map(|(_, action)| *action)
+    BINDINGS.iter().flat_map(|binding| binding.actions).find(|(name, _)| *name == key).map(|(_, action)| *action)
 }
 
 impl KeyAction {
-    /// The player command for this action. None if the action needs more context, such as the selection.
+    /// The player command for this action. `None` if the action needs more context, such as the selection.
     pub fn command(self) -> Option<Command> {
         Some(match self {
             Self::TogglePlay => Command::TogglePlay,
             Self::StepForward => Command::StepForward,
             Self::StepBack => Command::StepBack,
-            Self::ToStart => Command::Seek(kvs_process::time::Time::ZERO),
+            Self::ToStart => Command::Seek(Time::ZERO),
             Self::Undo => Command::Undo,
             Self::Redo => Command::Redo,
             _ => return None,
@@ -104,7 +106,7 @@ mod tests {
 
     #[test]
     fn no_key_has_two_bindings() {
-        let mut keys: Vec<&str> = BINDINGS.iter().flat_map(|binding| binding.matches).map(|(key, _)| *key).collect();
+        let mut keys: Vec<&str> = BINDINGS.iter().flat_map(|binding| binding.actions).map(|(key, _)| *key).collect();
         let before = keys.len();
         keys.sort_unstable();
         keys.dedup();

@@ -1,11 +1,12 @@
-//! The part of the page that needs no browser: it judges runs, and reads links and scenes.
+//! The playground's logic: everything that needs no browser.
 //!
 //! It compiles without the feature `ui`, so it can't use Yew or a web API, and is tested natively.
 //!
-//! - `guide` has the run that components share, with the reader's place in its scene.
-//! - `zoo` has the menus of a store's type, and keeps the story when one of its parts changes.
-//! - `work` is the long work of web workers: judging, explanations, load curves, and the jobs of lessons.
-//! - `route` and `embed` read addresses, and the attributes of `<kvs-zoo>`.
+//! - [`route`] and [`embed`] parse URLs and the attributes of `<kvs-zoo>` into the [`start`] of a run.
+//! - [`guide`] has the run that all panels share, with the reader's progress through its scene.
+//! - [`front`], [`zoo`] and [`compare`] back the front page, the page for composing a store, and the comparison.
+//! - [`work`] has the jobs that run in web workers: checking guarantees, explaining anomalies, and measuring load.
+//! - Most other modules compute the contents of one panel, such as [`inspect`] or [`transcript`].
 //!
 //! Scenes, puzzles, the workbench and the Workshop are in `kvs-lesson`.
 
@@ -24,6 +25,7 @@ pub mod keymap;
 pub mod problem_report;
 pub mod route;
 pub mod snippet;
+pub mod start;
 pub mod transcript;
 pub mod work;
 pub mod zoo;

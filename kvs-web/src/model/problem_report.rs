@@ -9,7 +9,7 @@ use kvs_sim::schedule::Schedule;
 
 use super::guide::GuidedPlayer;
 
-/// The texts that fill in the owner's address.
+/// The subject and body with which the issue form or email is prefilled.
 #[derive(Debug)]
 pub struct ProblemReport {
     /// The subject, with the scene's title.
@@ -19,36 +19,45 @@ pub struct ProblemReport {
 }
 
 impl ProblemReport {
-    /// Describes the current state of a scene. None if the run has no scene.
+    /// Describes the current state of a scene. `None` if the run has no scene.
     ///
-    /// `scene_address` leads to the scene, and carries the reader's code if it has a hole. `playground` is the address
-    /// of the playground's own page, or empty if the site has none.
+    /// `scene_address` is the scene's URL, including any code that the reader has typed. `playground` is the URL of the
+    /// standalone playground, or empty if the site has none.
     pub fn new(run: &GuidedPlayer, scene_address: &str, playground: &str) -> Option<Self> {
-        let reading = run.reading.as_ref()?;
-        let front = &reading.scene().header;
-        let title = format!("Problem with the scene “{}”", front.title.as_deref().unwrap_or("Untitled"));
+        let playthrough = run.playthrough.as_ref()?;
+        let header = &playthrough.scene().header;
+        let title = format!("Problem with the scene “{}”", header.title.as_deref().unwrap_or("Untitled"));
         let mut body = format!("What went wrong?\n\n\nScene: {scene_address}\n");
-        // A lattice has no cluster. Testing its code gives the same run again.
-        if front.lattice.is_none() {
-            body += &describe_run(run, reading, playground);
+        // A scene about a lattice has no cluster run to attach. The reader's code is enough to reproduce it.
+        if header.lattice.is_none() {
+            body += &describe_run(run, playthrough, playground);
         }
         Some(Self { title, body })
     }
 }
 
 /// Returns a link to the run, or its schedule if no playground could open that link.
-fn describe_run(run: &GuidedPlayer, reading: &Playthrough, playground: &str) -> String {
-    let scene = reading.scene();
+fn describe_run(run: &GuidedPlayer, playthrough: &Playthrough, playground: &str) -> String {
+    // In a puzzle, the reader's moves are recorded by the diagram, while the player keeps the author's run.
+    let puzzle = playthrough.sheet().and_then(RunDiagram::attempt).map(|attempt| attempt.play().runner());
+
+    // A link can't refer to a store that was loaded from an author's file.
+    let scene = playthrough.scene();
     let is_authors_file = scene.library.file(scene.config().name()).is_some();
-    // In a puzzle, the player stays at the end of the author's run, and the reader's moves are on the sheet.
-    let puzzle = reading.sheet().and_then(RunDiagram::attempt).map(|attempt| attempt.play().runner());
-    if is_authors_file || playground.is_empty() {
-        let schedule = puzzle.map_or_else(|| run.schedule(None), |moves| Schedule::from_recording(moves.recording()));
-        // The catalog knows a file under an internal name, which `kvs run` couldn't open.
-        let store = format!("zoo \"{}\"", scene.library.written_name(scene.config()));
-        let schedule = schedule.to_string().replacen(&format!("zoo {}", scene.config().name()), &store, 1);
-        return format!("Run:\n\n```\n{schedule}```\n");
+    if !is_authors_file && !playground.is_empty() {
+        let link = match puzzle {
+            Some(moves) => share::encode(moves.recording(), moves.now()),
+            None => run.link(),
+        };
+        return format!("Run: {playground}#{link}\n");
     }
-    let link = puzzle.map_or_else(|| run.link(), |moves| share::encode(moves.recording(), moves.now()));
-    format!("Run: {playground}#{link}\n")
+
+    let schedule = match puzzle {
+        Some(moves) => Schedule::from_recording(moves.recording()),
+        None => run.schedule(None),
+    };
+    // Replace the store's internal name with the one that its author wrote, so that `kvs run` can open it.
+    let store = format!("zoo \"{}\"", scene.library.written_name(scene.config()));
+    let schedule = schedule.to_string().replacen(&format!("zoo {}", scene.config().name()), &store, 1);
+    format!("Run:\n\n```\n{schedule}```\n")
 }

@@ -1,4 +1,4 @@
-//! Parses the address fragment into a [`Route`].
+//! Parses the address fragment into a [`PageRoute`].
 //!
 //! | fragment | page |
 //! |---|---|
@@ -6,22 +6,21 @@
 //! | `zoo` | the default store, with its [`Opening`] |
 //! | `schedule/…` | a scene, as encoded by [`share::encode_schedule`] |
 //! | `compare`, `compare?store=raft&…` | several stores side by side, as encoded by [`ComparisonLink`] |
-//! | `workshop`, `workshop/raft` | the Workshop, with [that file](kvs_lesson::workshop::Shelf::open) |
+//! | `workshop`, `workshop/raft` | the Workshop, with [that file](kvs_lesson::workshop::SavedFiles::open) |
 //! | `search/raft` | a store with its options and the search for a counterexample |
 //! | `replicated` | a store, with its [`Opening`] |
 //! | `replicated?seed=42&…` | a run of a store, as encoded by [`share`] |
 //!
-//! To add a page, add a variant to [`Route`], a line to [`Route::parse`] and an arm to `ui::root::Root`.
+//! To add a page, add a variant to [`PageRoute`], a line to [`PageRoute::parse`] and an arm to `ui::root::Root`.
 
 use std::rc::Rc;
 
 use kvs_lesson::library::Library;
-use kvs_lesson::share;
-use kvs_lesson::share::ShareError;
+use kvs_lesson::share::{self, ShareError};
 
 use crate::model::compare::{ComparisonError, ComparisonLink};
-use crate::model::embed::Start;
 use crate::model::front;
+use crate::model::start::Start;
 use crate::model::zoo::opening::Opening;
 
 /// A page of the playground.
@@ -54,47 +53,50 @@ pub enum RouteError {
 impl Route {
     /// Parses an address fragment, without `#`. The input is untrusted.
     pub fn parse(fragment: &str, library: &Library) -> Result<Self, RouteError> {
-        // Programs that turn addresses in a text into links often add the end of the sentence.
+        // Programs that detect URLs in a text often include the punctuation that follows them.
         let fragment = fragment.trim_end_matches(['.', ',', ';', ')', '>']);
         if fragment.is_empty() {
-            return Ok(if front::has_dare(library.catalog()) { Self::Front } else { Self::default_run(library) });
+            return Ok(if front::has_puzzle(library.catalog()) { Self::Front } else { Self::default_run(library) });
         }
         if let ("workshop", file) = fragment.split_once('/').unwrap_or((fragment, "")) {
             return Ok(Self::Workshop(file.into()));
         }
-        if ComparisonLink::is_one(fragment) {
+        if ComparisonLink::is_comparison(fragment) {
             return Ok(Self::Comparison(Rc::new(ComparisonLink::decode(fragment, library.catalog())?)));
         }
+
         let fragment = if fragment == "zoo" { library.catalog().default_store().name } else { fragment };
-        Ok(Self::Run(Rc::new(Self::start(fragment, library)?)))
+        Ok(Self::Run(Rc::new(Self::parse_start(fragment, library)?)))
     }
 
-    fn start(fragment: &str, library: &Library) -> Result<Start, RouteError> {
-        let scene = |text: &str| {
-            Start::parse([("schedule", text)], library).map_err(|error| RouteError::Scene(error.to_string()))
-        };
+    /// Parses a fragment that names a scene, a store or a run.
+    fn parse_start(fragment: &str, library: &Library) -> Result<Start, RouteError> {
         match fragment.split_once('/') {
-            Some(("schedule", code)) => scene(&share::decode_schedule(code)?),
-            Some(("search", link)) => Ok(Start { searches: true, ..Start::link(link, library.catalog())? }),
+            Some(("schedule", encoded)) => {
+                let text = share::decode_schedule(encoded)?;
+                Start::parse([("schedule", text.as_str())], library)
+                    .map_err(|error| RouteError::Scene(error.to_string()))
+            }
+            Some(("search", link)) => Ok(Start { searches: true, ..Start::from_link(link, library.catalog())? }),
             None if let Some(store) = library.catalog().find(fragment)
-                && let Some(opening) = Opening::of(&store, library.catalog()) =>
+                && let Some(opening) = Opening::new(&store, library.catalog()) =>
             {
                 Ok(opening.into_start())
             }
-            _ => Ok(Start::link(fragment, library.catalog())?),
+            _ => Ok(Start::from_link(fragment, library.catalog())?),
         }
     }
 
     /// The page shown instead of an invalid address.
     pub fn fallback(error: &RouteError, library: &Library) -> Self {
         match error {
-            RouteError::Comparison(_) => Self::Comparison(Rc::new(ComparisonLink::usual(library.catalog()))),
+            RouteError::Comparison(_) => Self::Comparison(Rc::new(ComparisonLink::with_defaults(library.catalog()))),
             RouteError::Run(_) | RouteError::Scene(_) => Self::default_run(library),
         }
     }
 
     fn default_run(library: &Library) -> Self {
-        Self::Run(Rc::new(Start::of_default_store(library.catalog())))
+        Self::Run(Rc::new(Start::with_default_store(library.catalog())))
     }
 }
 
@@ -157,7 +159,7 @@ mod tests {
 
     #[test]
     fn an_invalid_comparison_falls_back_to_the_default_one() {
-        let expected = Route::Comparison(Rc::new(ComparisonLink::usual(test_library().catalog())));
+        let expected = Route::Comparison(Rc::new(ComparisonLink::with_defaults(test_library().catalog())));
         assert_eq!(Route::parse("compare", test_library()).as_ref(), Ok(&expected));
         let error = Route::parse("compare?scenario=hail", test_library()).expect_err("there is no such scenario");
         assert!(error.to_string().contains("(hail)"), "{error}");

@@ -6,33 +6,33 @@ const SCRIPT: &str = r#"<script type="module" src="kvs/kvs-zoo.js"></script>"#;
 
 /// Returns an element that plays a schedule as a scene.
 pub fn scene(schedule: &str) -> String {
-    // In Markdown, the HTML that begins with `<div>` goes on up to the next empty line.
+    // An empty line would end the HTML block if the snippet is pasted into Markdown.
     let lines: Vec<&str> = schedule.lines().filter(|line| !line.trim().is_empty()).collect();
-    let schedule = escaped(&lines.join("\n")).replace('\'', "&#39;");
+    let schedule = escape_html(&lines.join("\n")).replace('\'', "&#39;");
     format!("{SCRIPT}\n<div><kvs-zoo schedule='\n{schedule}\n'>Write a caption here.</kvs-zoo></div>")
 }
 
-/// Returns an element with the whole zoo. It opens with the story of a store, or else with the run of an address
-/// fragment.
+/// Returns an element with the menus for composing a store. It opens with `run`, a URL fragment, if that is given, and
+/// otherwise with the opening of `store`.
 pub fn zoo(store: &str, run: Option<&str>) -> String {
-    let run = run.map(|run| format!(" run=\"{}\"", in_attribute(run))).unwrap_or_default();
-    format!("{SCRIPT}\n<kvs-zoo preset=\"{}\"{run}></kvs-zoo>", in_attribute(store))
+    let run = run.map(|run| format!(" run=\"{}\"", escape_attribute(run))).unwrap_or_default();
+    format!("{SCRIPT}\n<kvs-zoo preset=\"{}\"{run}></kvs-zoo>", escape_attribute(store))
 }
 
-/// Returns an `<iframe>` with the run or scene of an address fragment. It is for sites that can't host files, so it
-/// names the playground whose address is `page`.
+/// Returns an `<iframe>` that shows the run or scene of a URL fragment. This is for sites that can't host the
+/// playground's files, so the frame loads them from the playground at the URL `page`.
 pub fn frame(page: &str, fragment: &str) -> String {
     let page = page.split('?').next().unwrap_or_default();
     let folder = page.rsplit_once('/').map_or(page, |(folder, _)| folder);
-    let address = in_attribute(&format!("{folder}/embed.html#{fragment}"));
+    let address = escape_attribute(&format!("{folder}/embed.html#{fragment}"));
     format!(r#"<iframe src="{address}" title="KVS Zoo" loading="lazy" width="100%" height="640"></iframe>"#)
 }
 
-fn in_attribute(text: &str) -> String {
-    escaped(text).replace('"', "&quot;")
+fn escape_attribute(text: &str) -> String {
+    escape_html(text).replace('"', "&quot;")
 }
 
-fn escaped(text: &str) -> String {
+fn escape_html(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;")
 }
 

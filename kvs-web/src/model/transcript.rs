@@ -1,4 +1,7 @@
-//! Selects the entries of the trace for the log panel, for text export, and for screen readers.
+//! Turns the trace of a run into sentences.
+//!
+//! The log panel and the text export show all entries that pass a [`Filter`]. The [`Announcer`] gives screen readers
+//! only the latest key events, at a pace that can be spoken.
 
 use kvs_draw::player::Player;
 use kvs_lesson::words::sentence;
@@ -10,7 +13,7 @@ use kvs_sim::{TraceEntry, TraceEvent, describe};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Filter {
     /// The [key events](TraceEntry::is_key_event).
-    Story,
+    KeyEvents,
     /// All entries.
     All,
     /// Client calls and replies.
@@ -21,25 +24,25 @@ pub enum Filter {
 
 /// All filters, with their labels.
 pub const FILTERS: [(Filter, &str); 4] = [
-    (Filter::Story, "Key events"),
+    (Filter::KeyEvents, "Key events"),
     (Filter::All, "Every message"),
     (Filter::Clients, "Client operations"),
     (Filter::Faults, "Faults"),
 ];
 
 impl Filter {
-    /// Returns the filter with this label; [`Filter::Story`] if there is none.
-    pub fn named(name: &str) -> Self {
-        FILTERS.iter().find(|(_, known)| *known == name).map_or(Self::Story, |(filter, _)| *filter)
+    /// Returns the filter with this label; [`Filter::KeyEvents`] if there is none.
+    pub fn from_label(name: &str) -> Self {
+        FILTERS.iter().find(|(_, known)| *known == name).map_or(Self::KeyEvents, |(filter, _)| *filter)
     }
 
     fn admits(self, entry: &TraceEntry) -> bool {
-        let is_told = matches!(entry.what, TraceEvent::Told { .. });
+        let is_client_event = matches!(entry.what, TraceEvent::Told { .. });
         match self {
             Self::All => true,
-            Self::Story => entry.is_key_event(),
-            Self::Clients => is_told,
-            Self::Faults => (entry.is_key_event() && !is_told) || matches!(entry.what, TraceEvent::Lost { .. }),
+            Self::KeyEvents => entry.is_key_event(),
+            Self::Clients => is_client_event,
+            Self::Faults => (entry.is_key_event() && !is_client_event) || matches!(entry.what, TraceEvent::Lost { .. }),
         }
     }
 }
@@ -50,9 +53,9 @@ pub enum LineKind {
     /// A node crashed, or a message was lost.
     Fault,
     /// The user made an input.
-    Did,
+    Input,
     /// A client made a call or got a reply.
-    Told,
+    Client,
     /// A node marked a notable change of its state.
     Mark,
     /// Any other entry.
@@ -70,11 +73,10 @@ pub struct LogLine {
     pub kind: LineKind,
 }
 
-/// The lines up to the present, newest first.
-pub fn backwards(player: &Player, filter: Filter) -> impl Iterator<Item = LogLine> {
+/// Returns the lines up to the current moment, newest first.
+pub fn newest_first(player: &Player, filter: Filter) -> impl Iterator<Item = LogLine> {
     let names = player.names();
-    let admitted = player.trace().iter().rev().filter(move |entry| filter.admits(entry));
-    admitted.filter_map(|entry| {
+    player.trace().iter().rev().filter(move |entry| filter.admits(entry)).filter_map(|entry| {
         let words = sentence(&describe(entry, names)?);
         Some(LogLine { time: entry.time, words, kind: kind(entry) })
     })
@@ -83,8 +85,8 @@ pub fn backwards(player: &Player, filter: Filter) -> impl Iterator<Item = LogLin
 fn kind(entry: &TraceEntry) -> LineKind {
     match entry.what {
         TraceEvent::Lost { .. } | TraceEvent::Crashed { .. } => LineKind::Fault,
-        TraceEvent::Did(_) => LineKind::Did,
-        TraceEvent::Told { .. } => LineKind::Told,
+        TraceEvent::Did(_) => LineKind::Input,
+        TraceEvent::Told { .. } => LineKind::Client,
         TraceEvent::Marked { .. } => LineKind::Mark,
         _ => LineKind::Other,
     }
@@ -93,23 +95,26 @@ fn kind(entry: &TraceEntry) -> LineKind {
 /// All lines as text, oldest first.
 pub fn text(player: &Player, filter: Filter) -> String {
     let mut lines: Vec<String> =
-        backwards(player, filter).map(|line| format!("{}  {}\n", line.time, line.words)).collect();
+        newest_first(player, filter).map(|line| format!("{}  {}\n", line.time, line.words)).collect();
     lines.reverse();
     lines.concat()
 }
 
 /// The most sentences announced at once.
-const SAID_AT_ONCE: usize = 3;
+const SENTENCES_MAX: usize = 3;
 /// The least time between two announcements while the run is playing.
-const BREATH_MS: f64 = 2_500.0;
+const PAUSE_MIN_MS: f64 = 2_500.0;
 
 /// Announces new entries to screen readers: a few sentences at a time, with pauses between them.
 #[derive(Clone, Debug, Default)]
 pub struct Announcer {
+    /// The length of the trace when it was last checked for new entries.
     announced: usize,
-    said_ms: Option<f64>,
+    /// The real time of the last announcement.
+    announced_at_ms: Option<f64>,
+    /// The text of the last announcement.
     words: String,
-    /// The store that the words are about.
+    /// The store of the run, kept to detect a switch to another store.
     config: Option<ClusterConfig>,
 }
 
@@ -118,33 +123,38 @@ impl Announcer {
     /// too soon, or if nothing is new.
     pub fn say(&mut self, player: &Player, now_ms: f64) -> &str {
         if self.config.as_ref() != Some(player.config()) {
+            // A switch of stores replays the run, and that replay shouldn't be read out.
             let announced = if self.config.is_some() { player.entries() } else { 0 };
             *self = Self { announced, config: Some(player.config().clone()), ..Self::default() };
         }
-        let is_soon = self.said_ms.is_some_and(|said_ms| now_ms - said_ms < BREATH_MS);
-        let happened = player.entries();
-        if player.is_playing() && is_soon || happened == self.announced {
+
+        let is_too_soon = player.is_playing()
+            && self.announced_at_ms.is_some_and(|announced_at_ms| now_ms - announced_at_ms < PAUSE_MIN_MS);
+        let entry_count = player.entries();
+        if is_too_soon || entry_count == self.announced {
             return &self.words;
         }
+
         // After a step back, there are fewer entries than announced, so nothing counts as new.
-        let new = player.entries_from(self.announced);
-        let is_new = |entry: &&TraceEntry| Filter::Story.admits(entry);
-        let mut sentences: Vec<String> = new
+        let mut sentences: Vec<String> = player
+            .entries_from(self.announced)
             .iter()
-            .filter(is_new)
+            .filter(|entry| entry.is_key_event())
             .filter_map(|entry| describe(entry, player.names()))
             .map(|words| sentence(&words))
             .collect();
-        self.announced = happened;
+        self.announced = entry_count;
         if sentences.is_empty() {
             return &self.words;
         }
-        let left_out = sentences.len().saturating_sub(SAID_AT_ONCE);
+
+        let left_out = sentences.len().saturating_sub(SENTENCES_MAX);
         if left_out > 0 {
             sentences.drain(..left_out);
             sentences.insert(0, format!("{left_out} earlier entries."));
         }
-        (self.words, self.said_ms) = (sentences.join(" "), Some(now_ms));
+        self.words = sentences.join(" ");
+        self.announced_at_ms = Some(now_ms);
         &self.words
     }
 }
@@ -166,15 +176,15 @@ mod tests {
         Player::new(Recording::clone(&outcome.recording))
     }
 
-    fn at(player: &mut Player, ms: u64) {
+    fn seek_ms(player: &mut Player, ms: u64) {
         let _changes = player.apply(Command::Seek(Time::from_us(ms * 1_000))).expect("time can be reached");
     }
 
     #[test]
     fn key_events_omit_delivered_messages() {
         let mut player = player();
-        at(&mut player, 2_000);
-        let story = text(&player, Filter::Story);
+        seek_ms(&mut player, 2_000);
+        let story = text(&player, Filter::KeyEvents);
         for words in ["The links between {R1} and {R2, R3} are cut.", "C1 calls put x=1.", "R2 crashes.", "C2 reads"] {
             assert!(story.contains(words), "{words} is missing in:\n{story}");
         }
@@ -187,19 +197,20 @@ mod tests {
 
     #[test]
     fn new_entries_are_announced_a_few_at_a_time() {
-        let (mut player, mut announcer) = (player(), Announcer::default());
-        at(&mut player, 400);
+        let mut player = player();
+        let mut announcer = Announcer::default();
+        seek_ms(&mut player, 400);
         let first = announcer.say(&player, 0.0).to_owned();
         assert!(first.contains("put x=1"), "{first}");
-        at(&mut player, 600);
+        seek_ms(&mut player, 600);
         let second = announcer.say(&player, 100.0).to_owned();
         assert!(second.ends_with("R2 crashes.") && !second.contains("put x=1"), "{second}");
-        at(&mut player, 2_000);
+        seek_ms(&mut player, 2_000);
         let _changes = player.apply(Command::Play).expect("it plays");
         assert_eq!(announcer.say(&player, 200.0), second, "too soon");
-        let later = announcer.say(&player, 200.0 + BREATH_MS).to_owned();
+        let later = announcer.say(&player, 200.0 + PAUSE_MIN_MS).to_owned();
         assert!(later.contains("C2 reads"), "{later}");
-        at(&mut player, 300);
+        seek_ms(&mut player, 300);
         assert_eq!(announcer.say(&player, 99_999.0), later, "what is there after a step back is not new");
     }
 }

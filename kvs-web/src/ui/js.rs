@@ -24,9 +24,10 @@ use wasm_bindgen::prelude::*;
 use web_sys::Element;
 use yew::Callback;
 
-use crate::model::embed::{ATTRIBUTES, Start, with_options};
+use crate::model::embed::{ATTRIBUTES, with_options};
 use crate::model::first_picture::first_picture;
 use crate::model::guide::GuidedPlayer;
+use crate::model::start::Start;
 use crate::ui::app::{Embedded, Msg};
 use crate::ui::element::Mounted;
 use crate::ui::frame::prefers_reduced_motion;
@@ -106,7 +107,7 @@ impl Run {
     pub fn set_options(&self, options: &str) -> Result<(), JsError> {
         let changed = |player: &Player| with_options(player.config().clone(), options);
         let store = self.inner.read(changed).map_err(|error| wrong(&error.to_string()))?;
-        self.change(|run| match &mut run.reading {
+        self.change(|run| match &mut run.playthrough {
             Some(scene) => scene.skip_to_end(&mut run.player),
             None => Ok(Changes::default()),
         })?;
@@ -231,16 +232,16 @@ impl Run {
     /// drawn with its solution.
     pub fn svg(&self, width: f64, height: f64) -> Result<String, JsError> {
         check_size(width, height)?;
-        Ok(self.inner.store.borrow().guided(|run| match run.figure.filter(|_| run.reading.is_none()) {
+        Ok(self.inner.store.borrow().guided(|run| match run.figure.filter(|_| run.playthrough.is_none()) {
             Some(figure) => to_svg(
                 figure,
                 &run.player,
                 &FigureOptions { hidden: run.hidden(), ..FigureOptions::new(width, height) },
             ),
-            None if let Some(puzzle) = run.reading.as_ref().and_then(|reading| reading.scene().puzzle.clone()) => {
+            None if let Some(puzzle) = run.playthrough.as_ref().and_then(|reading| reading.scene().puzzle.clone()) => {
                 Attempt::solved(puzzle).board().draw_still(width, height).into_svg()
             }
-            None => stage::to_svg(&run.player, &run.direction(), width, height),
+            None => stage::to_svg(&run.player, &run.stage_options(), width, height),
         }))
     }
 
@@ -249,11 +250,11 @@ impl Run {
     pub fn figure_svg(&self, width: f64, height: f64) -> Result<Option<String>, JsError> {
         check_size(width, height)?;
         Ok(self.inner.store.borrow().guided(|run| {
-            let card = &run.reading.as_ref()?.scene().header.card;
+            let card = &run.playthrough.as_ref()?.scene().header.card;
             let view = FigureOptions { hidden: run.hidden(), card, ..FigureOptions::new(width, height) };
-            match run.reading.as_ref()?.scene().solved_game(width) {
+            match run.playthrough.as_ref()?.scene().solved_game(width) {
                 Some(game) => Some(game.into_svg()),
-                None if run.reading.as_ref()?.scene().puzzle.is_some() => None,
+                None if run.playthrough.as_ref()?.scene().puzzle.is_some() => None,
                 None => run.figure.map(|figure| to_svg(figure, &run.player, &view)),
             }
         }))
@@ -263,7 +264,7 @@ impl Run {
     #[wasm_bindgen(js_name = firstSvg)]
     pub fn first_svg(&self, width: u32, height: u32) -> Result<Option<String>, JsError> {
         check_size(width.into(), height.into())?;
-        Ok(self.inner.store.borrow().guided(|run| first_picture(run.reading.as_ref()?.scene(), width, height)))
+        Ok(self.inner.store.borrow().guided(|run| first_picture(run.playthrough.as_ref()?.scene(), width, height)))
     }
 
     /// The author's story as an SVG file of this width, as `kvs draw` writes it. With `moments`, it shows each step, or
@@ -282,7 +283,7 @@ impl Run {
             Some(_) => return Err(wrong("the moments of a story are `steps` or `end`")),
         };
         Ok(self.inner.store.borrow().guided(|run| {
-            let scene = run.reading.as_ref()?.scene();
+            let scene = run.playthrough.as_ref()?.scene();
             let pictures = if moments == Moments::End { scene.pictures() } else { vec![scene.main_picture()] };
             Some(Still { width, ..Still::new(&pictures) }.of_scene(scene, &scene.parts[0], moments))
         }))
@@ -344,13 +345,13 @@ impl Run {
     fn begin(&self, start: Start) -> Result<(), JsError> {
         if start.is_zoo {
             return self.change(|run| {
-                run.is_still = prefers_reduced_motion();
+                run.reduces_motion = prefers_reduced_motion();
                 let changes = run.visit(&start)?;
                 run.player.finish_seek();
                 Ok(changes)
             });
         }
-        self.inner.store.borrow().guided_mut(|run| run.direct(&start));
+        self.inner.store.borrow().guided_mut(|run| run.configure(&start));
         let Start { recording, at, steps_back, scene, speed, autoplay, .. } = start;
         self.apply(Command::Load(Box::new(recording), at))?;
         self.apply(Command::StepsBack(steps_back))?;
@@ -372,7 +373,7 @@ impl Run {
             let changes = run.player.apply(command)?;
             // Scripts expect `seek` to be finished when it returns.
             run.player.finish_seek();
-            if let Some(reading) = &mut run.reading {
+            if let Some(reading) = &mut run.playthrough {
                 reading.follow(changes, &run.player);
             }
             Ok(changes)

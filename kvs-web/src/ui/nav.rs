@@ -2,11 +2,11 @@
 
 use yew::prelude::*;
 
-use crate::model::front::LINKS;
+use crate::model::front::{LINKS, NavLink};
 
 /// Returns the bar. `current` is the title of the link to this part of the site.
 pub(crate) fn nav(current: &str) -> Html {
-    let link = |(title, href, testid): (&'static str, &'static str, &'static str)| {
+    let link = |NavLink { title, href, testid }| {
         let current = (title == current).then_some("page");
         html! { <a {href} aria-current={current} data-testid={testid}>{ title }</a> }
     };

@@ -1,13 +1,20 @@
-//! The numbers, words and shapes of the charts that show a measure over time.
+//! Computes the bar charts that show a measure, such as latency, over time.
+//!
+//! A chart has one horizontal *strip* for each run of a comparison. Time is divided into equal intervals, and a strip
+//! has a bar for each interval in which something was measured.
 
 use kvs_process::time::{Span, Time};
 use kvs_sim::explore::{Measure, Sample};
 
-use super::figures::span_words;
 use super::lanes::{Comparison, Lane};
+use super::summary::format_span;
 
 /// Height of a strip in SVG units.
 pub const HEIGHT: f64 = 100.0;
+/// The space above the tallest bar, in SVG units.
+const TOP_MARGIN: f64 = 4.0;
+/// The least height of a bar whose value is not zero, in SVG units. This keeps small values visible.
+const BAR_HEIGHT_MIN: f64 = 3.0;
 
 /// Returns the title of a chart.
 pub fn title(measure: Measure) -> &'static str {
@@ -29,22 +36,26 @@ pub fn name(measure: Measure) -> &'static str {
     }
 }
 
-/// Formats a value.
-pub fn words(measure: Measure, point: Option<Sample>) -> String {
+/// Formats a sample with the unit of its measure.
+pub fn format_sample(measure: Measure, point: Option<Sample>) -> String {
     match (measure, point) {
         (_, None) => "nothing".into(),
         (Measure::Availability, Some(point)) => format!("{}%", point.value),
         (Measure::Staleness, Some(Sample { value: 0, .. })) => "fresh".into(),
-        (Measure::Latency | Measure::Staleness, Some(point)) => span_words(Span::from_us(point.value)),
+        (Measure::Latency | Measure::Staleness, Some(point)) => format_span(Span::from_us(point.value)),
         (Measure::Convergence, Some(point)) => point.value.to_string(),
     }
 }
 
 /// Returns the value that fills a strip. It is the same for all runs, so that their strips can be compared.
 pub fn scale(measure: Measure, lanes: &[Lane]) -> u64 {
-    let figures = lanes.iter().filter_map(Lane::figures);
-    let points = figures.flat_map(|figures| figures.series(measure).iter().flatten());
-    let greatest = points.map(|point| point.value).max().unwrap_or(0);
+    let greatest = lanes
+        .iter()
+        .filter_map(Lane::measurements)
+        .flat_map(|measurements| measurements.series(measure).iter().flatten())
+        .map(|point| point.value)
+        .max()
+        .unwrap_or(0);
     match measure {
         Measure::Availability => 100,
         Measure::Latency | Measure::Staleness => greatest.max(1),
@@ -52,10 +63,14 @@ pub fn scale(measure: Measure, lanes: &[Lane]) -> u64 {
     }
 }
 
-/// Returns which part of its strip a value fills. For convergence, one state is ideal and fills nothing.
-fn filled(measure: Measure, value: u64, scale: u64) -> f64 {
-    let nothing = u64::from(measure == Measure::Convergence);
-    value.saturating_sub(nothing) as f64 / scale.saturating_sub(nothing).max(1) as f64
+/// Returns the fraction of a strip's height that a value fills.
+fn filled_fraction(measure: Measure, value: u64, scale: u64) -> f64 {
+    let baseline = match measure {
+        // Replicas that agree have one state, so only the additional states count.
+        Measure::Convergence => 1,
+        Measure::Availability | Measure::Latency | Measure::Staleness => 0,
+    };
+    value.saturating_sub(baseline) as f64 / scale.saturating_sub(baseline).max(1) as f64
 }
 
 /// Returns a series as an SVG path. Each interval is one unit wide. Intervals without a value are gaps.
@@ -63,24 +78,27 @@ pub fn outline(measure: Measure, points: &[Option<Sample>], scale: u64) -> Strin
     let mut path = String::new();
     for (index, point) in points.iter().enumerate() {
         let Some(point) = point else { continue };
-        // Keeps small values visible.
-        let height =
-            (filled(measure, point.value, scale) * (HEIGHT - 4.0)).max(if point.value > 0 { 3.0 } else { 0.0 });
+        let mut height = filled_fraction(measure, point.value, scale) * (HEIGHT - TOP_MARGIN);
+        if point.value > 0 {
+            height = height.max(BAR_HEIGHT_MIN);
+        }
         path.push_str(&format!("M{index} {HEIGHT}V{:.1}H{}V{HEIGHT}Z", HEIGHT - height, index + 1));
     }
     path
 }
 
-/// Returns the interval that contains a time.
-pub fn stretch(comparison: &Comparison, time: Time) -> usize {
-    let every = comparison.every().as_us();
-    let last = comparison.horizon().as_us().div_ceil(every.max(1)).saturating_sub(1);
-    usize::try_from((time.as_us() / every.max(1)).min(last)).unwrap_or(0)
+/// Returns the index of the interval that contains `time`.
+pub fn interval_at(comparison: &Comparison, time: Time) -> usize {
+    let interval_us = comparison.interval().as_us().max(1);
+    let last = comparison.horizon().as_us().div_ceil(interval_us).saturating_sub(1);
+    usize::try_from((time.as_us() / interval_us).min(last)).unwrap_or(0)
 }
 
-/// Returns where a click on an interval leads: to the event behind its value. Without a value, to the interval's start.
-pub fn target(comparison: &Comparison, lane: usize, measure: Measure, stretch: usize) -> Time {
-    let figures = comparison.lanes().get(lane).and_then(Lane::figures);
-    let point = figures.and_then(|figures| *figures.series(measure).get(stretch)?);
-    point.map_or_else(|| Time::ZERO + comparison.every().saturating_mul(stretch as u64), |point| point.at)
+/// Returns the time that a click on an interval seeks to: the measured event, or the start of an empty interval.
+pub fn seek_target(comparison: &Comparison, lane: usize, measure: Measure, interval: usize) -> Time {
+    let measurements = comparison.lanes().get(lane).and_then(Lane::measurements);
+    match measurements.and_then(|measurements| *measurements.series(measure).get(interval)?) {
+        Some(point) => point.at,
+        None => Time::ZERO + comparison.interval().saturating_mul(interval as u64),
+    }
 }

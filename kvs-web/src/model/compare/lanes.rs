@@ -1,4 +1,7 @@
-//! Several runs that share one clock.
+//! Plays several runs side by side on one clock.
+//!
+//! Each run has a [`Lane`] with its own player. The players never play by themselves: the [`Comparison`] keeps the
+//! time, and seeks all of them to it, so that they can't drift apart.
 
 use kvs_draw::command::{Command, Speed};
 use kvs_draw::player::Player;
@@ -7,26 +10,26 @@ use kvs_sim::Recording;
 use kvs_sim::explore::Measurements;
 
 /// Number of intervals in a chart.
-const STRETCHES: u64 = 40;
+const CHART_INTERVALS: u64 = 40;
 
 /// Separates the store's name from its options in a title.
-pub(super) const ASIDE: &str = " · ";
+pub(super) const TITLE_SEPARATOR: &str = " · ";
 
 /// One run of a comparison.
 pub struct Lane {
     title: String,
     name: String,
     player: Player,
-    figures: Option<Measurements>,
+    measurements: Option<Measurements>,
 }
 
 impl Lane {
-    /// The title.
+    /// The full title, such as the store's name and options.
     pub fn title(&self) -> &str {
         &self.title
     }
 
-    /// A short title. If all runs are of the same store, its name is left out.
+    /// The title without the store's name if all lanes have the same store, and otherwise the full title.
     pub fn name(&self) -> &str {
         &self.name
     }
@@ -36,17 +39,17 @@ impl Lane {
         &self.player
     }
 
-    /// The run's figures. None until it has been computed to its end.
-    pub fn figures(&self) -> Option<&Measurements> {
-        self.figures.as_ref()
+    /// The measurements of the whole run. `None` until [`Comparison::compute_next`] has reached this lane.
+    pub fn measurements(&self) -> Option<&Measurements> {
+        self.measurements.as_ref()
     }
 }
 
 /// Returns the store's name, with separator, if all titles begin with it. Otherwise returns an empty string.
-fn shared(runs: &[(String, Recording)]) -> &str {
-    let Some((first, rest)) = runs.split_first() else { return "" };
-    let Some(end) = first.0.find(ASIDE) else { return "" };
-    let store = &first.0[..end + ASIDE.len()];
+fn common_prefix(runs: &[(String, Recording)]) -> &str {
+    let Some(((first_title, _), rest)) = runs.split_first() else { return "" };
+    let Some(end) = first_title.find(TITLE_SEPARATOR) else { return "" };
+    let store = &first_title[..end + TITLE_SEPARATOR.len()];
     if rest.iter().all(|(title, _)| title.starts_with(store)) { store } else { "" }
 }
 
@@ -63,15 +66,15 @@ impl Comparison {
     /// Creates a comparison of runs with their titles, at the time `now`. All runs end at `horizon`.
     pub fn new(runs: impl IntoIterator<Item = (String, Recording)>, now: Time, horizon: Time) -> Self {
         let runs: Vec<(String, Recording)> = runs.into_iter().collect();
-        let shared = shared(&runs).len();
-        let lane = |(title, recording): (String, Recording)| {
-            let name = title.get(shared..).unwrap_or(&title).to_owned();
-            Lane { title, name, player: Player::new(recording), figures: None }
-        };
-        let mut lanes: Vec<Lane> = runs.into_iter().map(lane).collect();
+        let prefix_len = common_prefix(&runs).len();
         let now = now.min(horizon);
-        for lane in &mut lanes {
-            go(&mut lane.player, Command::Seek(now));
+
+        let mut lanes = Vec::new();
+        for (title, recording) in runs {
+            let name = title.get(prefix_len..).unwrap_or(&title).to_owned();
+            let mut player = Player::new(recording);
+            apply(&mut player, Command::Seek(now));
+            lanes.push(Lane { title, name, player, measurements: None });
         }
         Self { lanes, now, horizon, is_playing: false, speed: Speed::default() }
     }
@@ -92,33 +95,33 @@ impl Comparison {
     }
 
     /// The length of one interval in a chart.
-    pub fn every(&self) -> Span {
-        Span::from_us(self.horizon.as_us().div_ceil(STRETCHES).max(1))
+    pub fn interval(&self) -> Span {
+        Span::from_us(self.horizon.as_us().div_ceil(CHART_INTERVALS).max(1))
     }
 
-    /// Whether the runs play.
+    /// Whether the clock is running.
     pub fn is_playing(&self) -> bool {
         self.is_playing
     }
 
-    /// The speed.
+    /// The playback speed.
     pub fn speed(&self) -> Speed {
         self.speed
     }
 
     /// Whether all runs have been computed to their end.
     pub fn is_ready(&self) -> bool {
-        self.lanes.iter().all(|lane| lane.figures.is_some())
+        self.lanes.iter().all(|lane| lane.measurements.is_some())
     }
 
-    /// Computes the next run to its end, with its figures. Returns false if none is left. Computes one run per call, so
-    /// that the page can render in between.
+    /// Simulates and measures the next run. Returns false if none is left. Each call handles only one run, so that the
+    /// browser can render in between.
     pub fn compute_next(&mut self) -> bool {
-        let (now, horizon, every) = (self.now, self.horizon, self.every());
-        let Some(lane) = self.lanes.iter_mut().find(|lane| lane.figures.is_none()) else { return false };
-        go(&mut lane.player, Command::Seek(horizon));
-        go(&mut lane.player, Command::Seek(now));
-        lane.figures = Some(Measurements::of(lane.player.recording(), horizon, every));
+        let interval = self.interval();
+        let Some(lane) = self.lanes.iter_mut().find(|lane| lane.measurements.is_none()) else { return false };
+        apply(&mut lane.player, Command::Seek(self.horizon));
+        apply(&mut lane.player, Command::Seek(self.now));
+        lane.measurements = Some(Measurements::of(lane.player.recording(), self.horizon, interval));
         true
     }
 
@@ -126,28 +129,30 @@ impl Comparison {
     pub fn seek(&mut self, time: Time) {
         self.now = time.min(self.horizon);
         for lane in &mut self.lanes {
-            go(&mut lane.player, Command::Seek(self.now));
+            apply(&mut lane.player, Command::Seek(self.now));
         }
     }
 
-    /// Pauses all runs, and seeks to the next event in any of them, or back to the last one.
-    pub fn step(&mut self, is_forward: bool) {
+    /// Pauses, and seeks to the next event in any run.
+    pub fn step_forward(&mut self) {
         self.is_playing = false;
-        let now = self.now;
-        let next = self.lanes.iter_mut().filter_map(|lane| {
-            if is_forward {
-                return lane.player.next_instant();
-            }
+        let next = self.lanes.iter_mut().filter_map(|lane| lane.player.next_instant()).min();
+        self.seek(next.unwrap_or(self.horizon));
+    }
+
+    /// Pauses, and seeks to the previous event in any run.
+    pub fn step_back(&mut self) {
+        self.is_playing = false;
+        let previous_events = self.lanes.iter().filter_map(|lane| {
             let trace = lane.player.trace();
-            let before = trace.partition_point(|entry| entry.time < now);
-            before.checked_sub(1).map(|index| trace[index].time)
+            let earlier = trace.partition_point(|entry| entry.time < self.now);
+            trace[..earlier].last().map(|entry| entry.time)
         });
-        let next = if is_forward { next.min().unwrap_or(self.horizon) } else { next.max().unwrap_or(Time::ZERO) };
-        self.seek(next);
+        self.seek(previous_events.max().unwrap_or(Time::ZERO));
     }
 
     /// Plays or pauses. At the end, plays again from the beginning.
-    pub fn toggle(&mut self) {
+    pub fn toggle_play(&mut self) {
         self.is_playing = !self.is_playing;
         if self.is_playing && self.now >= self.horizon {
             self.seek(Time::ZERO);
@@ -158,7 +163,7 @@ impl Comparison {
     pub fn set_speed(&mut self, speed: Speed) {
         self.speed = speed;
         for lane in &mut self.lanes {
-            go(&mut lane.player, Command::SetSpeed(speed));
+            apply(&mut lane.player, Command::SetSpeed(speed));
         }
     }
 
@@ -176,6 +181,6 @@ impl Comparison {
 }
 
 /// Applies a seek or a change of speed. The player never refuses these.
-fn go(player: &mut Player, command: Command) {
+fn apply(player: &mut Player, command: Command) {
     let _never_refused = player.apply(command);
 }

@@ -1,8 +1,8 @@
 //! Links to a comparison of stores under a fault scenario.
 //!
-//! `compare?scenario=partition&seed=3&store=replicated&replicas=5&store=raft&at=4.2s`.
-//!
-//! Options belong to the `store` before them.
+//! An example is `compare?scenario=partition&seed=3&store=replicated&replicas=5&store=raft&at=4.2s`. The parameters
+//! `scenario`, `seed` and `at` apply to the whole comparison. Each `store` adds a store, and any other parameter is an
+//! option of the store before it.
 
 use std::fmt::Write;
 
@@ -13,10 +13,14 @@ use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::explore::{FaultScenario, ScenarioInputs};
 
-use super::lanes::ASIDE;
+use super::lanes::TITLE_SEPARATOR;
 
-/// The beginning of these links.
+/// The part of a link before the `?`.
 const NAME: &str = "compare";
+/// The stores that are compared if a link names none.
+const DEFAULT_STORES: [&str; 3] = ["replicated", "primary-backup", "raft"];
+/// The most characters of an invalid parameter that an error message quotes.
+const QUOTED_CHARS_MAX: usize = 30;
 /// Maximum number of servers per store. A small picture has no room for more.
 const SERVERS_MAX: u32 = 24;
 
@@ -69,9 +73,10 @@ impl ComparisonLink {
     pub const STORES_MAX: usize = 6;
 
     /// Returns a comparison of three well-known stores under the default scenario.
-    pub fn usual(catalog: &Catalog) -> Self {
-        let usual = ["replicated", "primary-backup", "raft"].into_iter().filter_map(|name| catalog.find(name));
-        let mut stores: Vec<_> = usual.map(|store| store.page_config()).collect();
+    pub fn with_defaults(catalog: &Catalog) -> Self {
+        let mut stores: Vec<_> =
+            DEFAULT_STORES.into_iter().filter_map(|name| catalog.find(name)).map(|store| store.page_config()).collect();
+        // A custom catalog may lack the default stores, or even have just one store.
         if stores.len() < Self::STORES_MIN {
             stores = catalog.stores().iter().cycle().take(Self::STORES_MIN).map(Store::page_config).collect();
         }
@@ -80,18 +85,18 @@ impl ComparisonLink {
 
     /// Returns a comparison of a store with two others under the default scenario. If the store has too many servers,
     /// returns the default comparison without it.
-    pub fn with(config: &ClusterConfig, catalog: &Catalog) -> Self {
-        let mut link = Self::usual(catalog);
+    pub fn with_store(config: &ClusterConfig, catalog: &Catalog) -> Self {
+        let mut link = Self::with_defaults(catalog);
         if config.servers <= SERVERS_MAX {
             link.stores.retain(|other| other.name() != config.name());
             link.stores.insert(0, config.clone());
-            link.stores.truncate(3);
+            link.stores.truncate(DEFAULT_STORES.len());
         }
         link
     }
 
     /// Whether an address fragment is a link to a comparison.
-    pub fn is_one(fragment: &str) -> bool {
+    pub fn is_comparison(fragment: &str) -> bool {
         fragment.split('?').next() == Some(NAME)
     }
 
@@ -114,54 +119,75 @@ impl ComparisonLink {
         text
     }
 
-    /// Parses an address fragment, which may come from anywhere. Missing parts are as in [`ComparisonLink::usual`].
+    /// Parses an untrusted address fragment. Missing parameters are taken from [`Self::with_defaults`].
     pub fn decode(fragment: &str, catalog: &Catalog) -> Result<Self, ComparisonError> {
         if fragment.len() > share::LENGTH_MAX {
             return Err(ComparisonError::TooLong);
         }
-        let short = |text: &str| text.chars().take(30).collect::<String>();
-        let mut link = Self { stores: Vec::new(), ..Self::usual(catalog) };
-        // Each store has options of its own.
-        let (mut of_link, mut of_stores) = (DistinctOptions::default(), Vec::new());
-        let rest = fragment.split_once('?').map_or("", |(_, rest)| rest);
-        for part in rest.split('&').filter(|part| !part.is_empty()) {
-            let bad = || ComparisonError::BadPart(short(part));
-            let (name, value) = part.split_once('=').ok_or_else(bad)?;
+
+        let query = fragment.split_once('?').map_or("", |(_, query)| query);
+        let mut link = Self::parse_query(query, catalog)?;
+        if link.stores.is_empty() {
+            link.stores = Self::with_defaults(catalog).stores;
+        }
+        link.validate_stores()?;
+        link.at = link.at.min(Self::horizon());
+        Ok(link)
+    }
+
+    fn parse_query(query: &str, catalog: &Catalog) -> Result<Self, ComparisonError> {
+        let mut link = Self { stores: Vec::new(), ..Self::with_defaults(catalog) };
+        // A parameter may not be repeated, but different stores may set the same option.
+        let mut link_parameters = DistinctOptions::default();
+        let mut store_options = Vec::new();
+
+        for part in query.split('&').filter(|part| !part.is_empty()) {
+            let bad_part = || ComparisonError::BadPart(shorten(part));
+            let (name, value) = part.split_once('=').ok_or_else(bad_part)?;
             let value = value.replace("%25", "%");
             match name {
-                "store" => of_stores.push(DistinctOptions::default()),
-                "scenario" | "seed" | "at" => of_link.take(name, &value)?,
-                option => of_stores.last_mut().ok_or_else(bad)?.take(option, &value)?,
-            }
-            match name {
                 "scenario" => {
-                    link.scenario =
-                        FaultScenario::named(&value).ok_or_else(|| ComparisonError::UnknownScenario(short(&value)))?;
+                    link_parameters.take(name, &value)?;
+                    link.scenario = FaultScenario::named(&value)
+                        .ok_or_else(|| ComparisonError::UnknownScenario(shorten(&value)))?;
                 }
-                "seed" => link.seed = value.parse().map_err(|_| bad())?,
-                "at" => link.at = parse_span(&value).map(|span| Time::ZERO + span).ok_or_else(bad)?,
+                "seed" => {
+                    link_parameters.take(name, &value)?;
+                    link.seed = value.parse().map_err(|_| bad_part())?;
+                }
+                "at" => {
+                    link_parameters.take(name, &value)?;
+                    link.at = Time::ZERO + parse_span(&value).ok_or_else(bad_part)?;
+                }
                 "store" => {
-                    let info = catalog.find(&value).ok_or_else(|| ComparisonError::UnknownStore(short(&value)))?;
-                    link.stores.push(info.page_config());
+                    let store = catalog.find(&value).ok_or_else(|| ComparisonError::UnknownStore(shorten(&value)))?;
+                    link.stores.push(store.page_config());
+                    store_options.push(DistinctOptions::default());
                 }
-                option => link.stores.last_mut().ok_or_else(bad)?.set(option, &value)?,
+                option => {
+                    store_options.last_mut().ok_or_else(bad_part)?.take(option, &value)?;
+                    link.stores.last_mut().ok_or_else(bad_part)?.set(option, &value)?;
+                }
             }
         }
-        of_stores.iter().zip(&link.stores).try_for_each(|(given, store)| given.check_effects(store))?;
-        if link.stores.is_empty() {
-            link.stores = Self::usual(catalog).stores;
+
+        for (options, store) in store_options.iter().zip(&link.stores) {
+            options.check_effects(store)?;
         }
-        if !(Self::STORES_MIN..=Self::STORES_MAX).contains(&link.stores.len()) {
-            return Err(ComparisonError::Stores(link.stores.len()));
+        Ok(link)
+    }
+
+    fn validate_stores(&self) -> Result<(), ComparisonError> {
+        if !(Self::STORES_MIN..=Self::STORES_MAX).contains(&self.stores.len()) {
+            return Err(ComparisonError::Stores(self.stores.len()));
         }
-        for store in &link.stores {
+        for store in &self.stores {
             store.validate()?;
             if store.servers > SERVERS_MAX {
                 return Err(ComparisonError::TooLarge(store.servers));
             }
         }
-        link.at = link.at.min(Self::horizon());
-        Ok(link)
+        Ok(())
     }
 
     /// The time at which all runs end.
@@ -169,39 +195,46 @@ impl ComparisonLink {
         Time::ZERO + ScenarioInputs::LENGTH
     }
 
-    /// Returns the fault scenario.
-    pub fn scenario_run(&self) -> ScenarioInputs {
+    /// Returns the requests and faults that every store gets.
+    pub fn scenario_inputs(&self) -> ScenarioInputs {
         ScenarioInputs::new(self.scenario, self.seed)
     }
 
     /// Returns a title and a run for each store.
     pub fn runs(&self) -> Vec<(String, Recording)> {
-        let run = self.scenario_run();
-        let titles = self.stores.iter().map(|store| title(store, &self.stores));
-        titles.zip(&self.stores).map(|(title, store)| (title, run.recording(store))).collect()
+        let inputs = self.scenario_inputs();
+        self.stores.iter().map(|store| (title(store, &self.stores), inputs.recording(store))).collect()
     }
 }
 
-/// Returns the title of a store in a comparison. It names the options that tell the store from others of its kind. If
-/// there are no others, it names the options that differ from the defaults.
+/// Shortens a value for an error message.
+fn shorten(text: &str) -> String {
+    text.chars().take(QUOTED_CHARS_MAX).collect()
+}
+
+/// Returns the title of a store in a comparison. If `all` has other configurations of the same store, the title names
+/// the options that set this one apart. Otherwise it names the options that differ from the defaults.
 pub(crate) fn title(config: &ClusterConfig, all: &[ClusterConfig]) -> String {
     let others: Vec<&ClusterConfig> =
         all.iter().filter(|other| other.name() == config.name() && *other != config).collect();
     let differs = |option: &OptionSpec, value| {
-        others.iter().any(|other| other.option(option.name).is_some_and(|of_other| of_other != value))
+        others.iter().any(|other| other.option(option.name).is_some_and(|other_value| other_value != value))
     };
-    let what: Vec<(&OptionSpec, OptionValue)> = if others.is_empty() {
+    let options: Vec<(&OptionSpec, OptionValue)> = if others.is_empty() {
         config.changes_since(&config.with_page_options()).collect()
     } else {
         config.options().filter(|(option, value)| differs(option, *value)).collect()
     };
-    let words = match what.as_slice() {
+
+    let details = match options.as_slice() {
         // If the stores differ only in this choice, its label is enough.
         [(OptionSpec { kind: OptionKind::Choice(labels), .. }, OptionValue::Choice(name))] if !others.is_empty() => {
             labels.iter().find(|(known, _)| known == name).map_or(*name, |(_, label)| *label).to_owned()
         }
-        what => what.iter().map(|(option, value)| format!("{}={value}", option.name)).collect::<Vec<_>>().join(", "),
+        options => {
+            options.iter().map(|(option, value)| format!("{}={value}", option.name)).collect::<Vec<_>>().join(", ")
+        }
     };
-    let info = config.info().title;
-    if words.is_empty() { info.into() } else { format!("{info}{ASIDE}{words}") }
+    let store = config.info().title;
+    if details.is_empty() { store.into() } else { format!("{store}{TITLE_SEPARATOR}{details}") }
 }

@@ -1,8 +1,8 @@
-//! Places each store in the chart: by its guarantee, and by the clients that it serves during a partition.
+//! Places each store in the front page's chart: in a row for its consistency, and a column for its availability.
 
 use kvs_process::store::{Guarantee, Store};
 
-/// The rows. A store is in the first one that has a guarantee that it claims.
+/// The title and the guarantees of each row. A store goes into the first row with a guarantee that the store claims.
 pub const ROWS: [(&str, &[Guarantee]); 4] = [
     ("Transactions", &[Guarantee::SnapshotIsolation]),
     ("Linearizable", &[Guarantee::Linearizability]),
@@ -10,14 +10,23 @@ pub const ROWS: [(&str, &[Guarantee]); 4] = [
     ("Eventual", &[Guarantee::Convergence, Guarantee::ReadYourWrites]),
 ];
 
-/// The built-in stores that serve the clients on both sides of a partition. A test measures this.
+/// The built-in stores that serve the clients on both sides of a partition. The test below verifies this list.
 const ALWAYS_AVAILABLE: [&str; 3] = ["replicated", "sharded-replicated", "sharded-causal"];
 
-/// Returns the row of a built-in store, and whether it serves both sides of a partition.
-pub fn cell_of(store: &Store) -> Option<(&'static str, bool)> {
+/// The position of a store in the chart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ChartCell {
+    /// The title of one of the [`ROWS`].
+    pub row: &'static str,
+    /// Whether the store serves the clients on both sides of a partition.
+    pub serves_both_sides: bool,
+}
+
+/// Returns the cell of a built-in store, or `None` if the store claims none of the chart's guarantees.
+pub fn cell_of(store: &Store) -> Option<ChartCell> {
     let claims = store.config().claims();
     let (row, _) = ROWS.iter().find(|(_, row)| claims.iter().any(|claim| row.contains(&claim.guarantee)))?;
-    Some((row, ALWAYS_AVAILABLE.contains(&store.name)))
+    Some(ChartCell { row, serves_both_sides: ALWAYS_AVAILABLE.contains(&store.name) })
 }
 
 #[cfg(test)]
@@ -30,7 +39,8 @@ mod tests {
     #[test]
     fn every_store_is_in_the_column_that_a_run_with_a_partition_shows() {
         for store in kvs_core::catalog::built_in().stores() {
-            let (row, serves_both_sides) = cell_of(store).unwrap_or_else(|| panic!("{} has no cell", store.name));
+            let ChartCell { row, serves_both_sides } =
+                cell_of(store).unwrap_or_else(|| panic!("{} has no cell", store.name));
             let sides = trial(&store.page_config(), FaultScenario::Cut, 1).served;
             let was_served = sides.iter().all(|side| side.per_mille() >= Some(900));
             assert_eq!(serves_both_sides, was_served, "{}: {sides:?}", store.name);

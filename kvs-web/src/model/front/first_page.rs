@@ -1,24 +1,29 @@
-//! What the page shows until the program is loaded: the front page's heading, the still picture of the dare, and the
-//! chapters of the book.
+//! Checks that `embed/first.html` is up to date. That file is the static front page that visitors see while the program
+//! loads: the heading, a still picture of the puzzle, and the chapters of the book.
 //!
-//! `KVS_BLESS=1 cargo test -p kvs-web first_page` writes it into a file. Trunk copies that into `index.html`.
+//! `KVS_BLESS=1 cargo test -p kvs-web first_page` regenerates the file. Trunk copies it into `index.html`.
 
 use std::fs;
 use std::path::Path;
 
 use kvs_draw::stage::to_bare_svg;
 
-use super::{CHAPTERS, HEADLINE, LINKS, dare};
+use super::{CHAPTERS, HEADLINE, LINKS, puzzle};
 use crate::model::guide::GuidedPlayer;
 use crate::model::test_library;
 
+/// The size of the still picture, in pixels.
+const PICTURE_WIDTH: f64 = 780.0;
+const PICTURE_HEIGHT: f64 = 348.0;
+
 fn first_page() -> String {
-    let mut run = GuidedPlayer::of(&dare(test_library()), test_library().catalog());
+    let mut run = GuidedPlayer::of(&puzzle(test_library()), test_library().catalog());
     let _changes = run.arrive([]).expect("it begins");
-    let caption = run.reading.as_ref().and_then(|reading| reading.head().caption).expect("a caption");
-    let picture = to_bare_svg(&run.player, &run.direction(), 780.0, 348.0).replace("><", ">\n<");
-    let links = LINKS.map(|(title, href, _)| format!("<a href=\"{}\">{title}</a>", href.replace('&', "&amp;")));
-    let links = links.join("\n");
+    let caption = run.playthrough.as_ref().and_then(|playthrough| playthrough.head().caption).expect("a caption");
+    let picture = to_bare_svg(&run.player, &run.stage_options(), PICTURE_WIDTH, PICTURE_HEIGHT).replace("><", ">\n<");
+    let links =
+        LINKS.map(|link| format!("<a href=\"{}\">{}</a>", link.href.replace('&', "&amp;"), link.title)).join("\n");
+
     format!(
         r##"<div class="page front">
 <header class="top"><h1><a href="#">KVS Zoo</a></h1><nav aria-label="Site">

@@ -1,4 +1,7 @@
 //! The contents of the front page and of the navigation bar.
+//!
+//! The front page has a puzzle that challenges the visitor to break a store, the chapters of the book, and a [`chart`]
+//! of the built-in stores.
 
 pub mod chart;
 #[cfg(test)]
@@ -7,36 +10,47 @@ mod first_page;
 use kvs_lesson::library::Library;
 use kvs_process::store::Catalog;
 
-use crate::model::embed::Start;
+use crate::model::start::Start;
 
-/// The method of the book, and a card for each chapter. The page has the same HTML before the program is loaded.
+/// HTML that introduces the book, with a card for each chapter. The static front page includes it, too.
 pub const CHAPTERS: &str = include_str!("chapters.html");
 
-/// The links of the navigation bar: title, address, and the name in tests.
-pub const LINKS: [(&str, &str, &str); 4] = [
-    ("Book", "book/index.html", "to-book"),
-    ("Zoo", "#zoo", "to-zoo"),
-    ("Compare", "#compare", "to-comparison"),
-    ("Workshop", "#workshop", "to-workshop"),
+/// A link in the navigation bar.
+#[derive(Clone, Copy, Debug)]
+pub struct NavLink {
+    /// The visible text.
+    pub title: &'static str,
+    /// The URL, relative to the front page.
+    pub href: &'static str,
+    /// The `data-testid` by which browser tests find the link.
+    pub testid: &'static str,
+}
+
+/// The links of the navigation bar, in order.
+pub const LINKS: [NavLink; 4] = [
+    NavLink { title: "Book", href: "book/index.html", testid: "to-book" },
+    NavLink { title: "Zoo", href: "#zoo", testid: "to-zoo" },
+    NavLink { title: "Compare", href: "#compare", testid: "to-comparison" },
+    NavLink { title: "Workshop", href: "#workshop", testid: "to-workshop" },
 ];
 
-/// What the page is, in a sentence.
+/// The heading of the front page.
 pub const HEADLINE: &str = "Break a distributed database, and see why it broke.";
-/// The schedule of the dare, which is the scene of the front page.
-pub const DARE: &str = include_str!("../../../../book/src/scenes/dare.kvs");
-/// The address to which the end of the dare leads.
+/// The schedule of the front-page puzzle.
+pub const PUZZLE: &str = include_str!("../../../../book/src/scenes/dare.kvs");
+/// The URL that the visitor is offered after finishing the puzzle.
 pub const FIRST_CHAPTER: &str = "book/one-server.html";
 
-/// Whether the catalog has the store of the dare.
-pub fn has_dare(catalog: &Catalog) -> bool {
+/// Whether the catalog has the store that the front-page puzzle needs.
+pub fn has_puzzle(catalog: &Catalog) -> bool {
     catalog.find("replicated").is_some()
 }
 
-/// Returns the start of the dare.
-pub fn dare(library: &Library) -> Start {
-    let start = Start::parse([("schedule", DARE)], library);
+/// Returns the start of the front-page puzzle.
+pub fn puzzle(library: &Library) -> Start {
+    let start = Start::parse([("schedule", PUZZLE)], library);
     debug_assert!(start.is_ok(), "{start:?}");
-    start.unwrap_or_else(|_| Start::of_default_store(library.catalog()))
+    start.unwrap_or_else(|_| Start::with_default_store(library.catalog()))
 }
 
 #[cfg(test)]

@@ -1,9 +1,12 @@
-//! Judges the guarantees of a run repeatedly while the user plays it.
+//! Checks the guarantees of a run again and again while the user plays it.
+//!
+//! A short run is checked on the main thread. A longer one goes to a worker as a [`CheckJob`], where an
+//! [`IncrementalChecker`] continues from the previous job. The user may rewind or change the run in the meantime, so
+//! [`Verdicts`] records which run and moment the results belong to.
 
 use kvs_check::{Budget, Undecided, Verdict};
 use kvs_draw::player::Player;
-use kvs_lesson::share;
-use kvs_lesson::share::ShareError;
+use kvs_lesson::share::{self, ShareError};
 use kvs_process::data::SortedSet;
 use kvs_process::store::{Catalog, Claim, Fault, Guarantee};
 use kvs_process::time::Time;
@@ -14,55 +17,58 @@ use serde::{Deserialize, Serialize};
 
 use super::WorkerReport;
 
-/// The most operations judged; later ones are ignored. With more, judging takes seconds.
-pub const OPERATIONS_MAX: usize = 2_000;
+/// Only this many operations of a run are checked, because more would take seconds.
+const OPERATIONS_MAX: usize = 2_000;
 
-/// Up to this many operations are judged on the main thread: that takes a few milliseconds.
-pub const AT_ONCE_MAX: usize = 12;
+/// Runs with up to this many operations are checked on the main thread, which takes a few milliseconds.
+const MAIN_THREAD_OPERATIONS_MAX: usize = 12;
 
-/// A job: judge a run up to one of its moments.
+/// How often retries can double the checker's budget of steps.
+const BUDGET_DOUBLINGS_MAX: u32 = 8;
+
+/// Asks a worker to check a run up to a given moment.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Check {
-    /// The run, as a link to the instant.
+pub struct CheckJob {
+    /// The run and the instant up to which it is checked, encoded as a link.
     pub run: String,
-    /// The number of events at exactly that instant that have happened.
+    /// How many of the events at that very instant to include.
     pub events: u32,
-    /// How often this run was judged before at this moment. Each time doubles the budget.
-    pub looks: u32,
+    /// How often this moment was checked before without a decision. Each retry doubles the budget.
+    pub retries: u32,
 }
 
 /// The result of a check.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Checked {
+pub struct CheckResults {
     /// The guarantees that apply to the store, stronger ones first.
     pub guarantees: Vec<GuaranteeResult>,
-    /// The judged part, if the run was too long to judge all of it.
-    pub only: Option<Beginning>,
+    /// The part that was checked, if the run was too long to check all of it.
+    pub prefix: Option<CheckedPrefix>,
 }
 
-/// The judged part of a long run.
+/// The beginning of a run that is too long to check in full.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Beginning {
+pub struct CheckedPrefix {
     /// The number of operations in it.
     pub operations: u32,
     /// Its length, in simulated seconds.
     pub seconds: u32,
 }
 
-impl Checked {
-    /// Judges a player's run immediately. None if it has more than [`AT_ONCE_MAX`] operations.
-    pub fn at_once(player: &Player, judge: &mut Judge) -> Option<Self> {
-        let run = player.run().filter(|run| run.operations().len() <= AT_ONCE_MAX)?;
+impl CheckResults {
+    /// Checks a player's run right away, if it is short enough for the main thread.
+    pub fn check_if_short(player: &Player, judge: &mut Judge) -> Option<Self> {
+        let run = player.run().filter(|run| run.operations().len() <= MAIN_THREAD_OPERATIONS_MAX)?;
         Some(Self::new(judge.judge(&run, Budget::GLANCE), None))
     }
 
-    fn new(judgements: Vec<check::Judgment>, only: Option<Beginning>) -> Self {
-        Self { guarantees: judgements.into_iter().map(GuaranteeResult::from).collect(), only }
+    fn new(judgments: Vec<check::Judgment>, prefix: Option<CheckedPrefix>) -> Self {
+        Self { guarantees: judgments.into_iter().map(GuaranteeResult::from).collect(), prefix }
     }
 
-    /// Returns the result for a guarantee; None if it doesn't apply to the store.
-    pub fn of(&self, guarantee: Guarantee) -> Option<&GuaranteeResult> {
-        self.guarantees.iter().find(|standing| standing.guarantee == guarantee)
+    /// Returns the result for a guarantee; `None` if it doesn't apply to the store.
+    pub fn get(&self, guarantee: Guarantee) -> Option<&GuaranteeResult> {
+        self.guarantees.iter().find(|result| result.guarantee == guarantee)
     }
 }
 
@@ -71,18 +77,18 @@ impl Checked {
 pub struct GuaranteeResult {
     /// The guarantee.
     pub guarantee: Guarantee,
-    /// The title: that of the store's claim, if it makes one.
+    /// The guarantee's title, worded as in the store's claim if there is one.
     pub title: String,
-    /// Whether the store claims it.
+    /// Whether the store claims the guarantee.
     pub is_claimed: bool,
-    /// The faults in this run after which the store no longer claims it.
+    /// The faults in this run that void the store's claim.
     pub ended_by: SortedSet<Fault>,
-    /// Whether it holds; None if undecided.
+    /// Whether the guarantee holds, or `None` if the checker couldn't decide.
     pub holds: Option<bool>,
-    /// Why it is broken or undecided.
+    /// Why the guarantee is broken or undecided.
     pub why: Option<String>,
-    /// Whether it is undecided only because the budget ran out.
-    pub is_open: bool,
+    /// Whether the result is undecided only because the checker's budget ran out.
+    pub is_out_of_budget: bool,
     /// The numbers of the operations that prove the violation.
     pub operations: Vec<u32>,
 }
@@ -95,9 +101,9 @@ impl GuaranteeResult {
 }
 
 impl From<check::Judgment> for GuaranteeResult {
-    fn from(judgement: check::Judgment) -> Self {
-        let check::Judgment { guarantee, claim, ended_by, verdict } = judgement;
-        let is_open = matches!(verdict, Verdict::Undecided(Undecided::OutOfSteps | Undecided::OutOfMemory));
+    fn from(judgment: check::Judgment) -> Self {
+        let check::Judgment { guarantee, claim, ended_by, verdict } = judgment;
+        let is_out_of_budget = matches!(verdict, Verdict::Undecided(Undecided::OutOfSteps | Undecided::OutOfMemory));
         let (holds, why, operations) = match verdict {
             Verdict::Holds => (Some(true), None, Vec::new()),
             Verdict::Broken(proof) => (Some(false), Some(proof.what), proof.operations),
@@ -105,44 +111,44 @@ impl From<check::Judgment> for GuaranteeResult {
         };
         let operations = operations.into_iter().map(|number| u32::try_from(number).unwrap_or(u32::MAX)).collect();
         let title = claim.as_ref().map_or_else(|| guarantee.title().into(), Claim::title);
-        Self { guarantee, title, is_claimed: claim.is_some(), ended_by, holds, why, is_open, operations }
+        Self { guarantee, title, is_claimed: claim.is_some(), ended_by, holds, why, is_out_of_budget, operations }
     }
 }
 
 /// The results for a run up to one of its moments.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Verdicts {
-    /// The store, the seed, and the inputs up to that moment.
+    /// The store, the seed, and the inputs up to the checked moment.
     recording: Recording,
+    /// The number of events and inputs up to the checked moment.
     progress: u64,
-    /// The time of that moment.
+    /// The time of the checked moment.
     pub at: Time,
     /// The results.
-    pub checked: Checked,
+    pub results: CheckResults,
 }
 
 impl Verdicts {
-    /// Stores the results for a player's run up to its present.
-    pub fn new(player: &Player, checked: Checked) -> Self {
+    /// Ties results to the player's run and its current moment.
+    pub fn new(player: &Player, results: CheckResults) -> Self {
         let mut recording = player.recording().clone();
         recording.swap_tail(player.inputs_done(), Vec::new());
-        Self { recording, progress: player.progress(), at: player.now(), checked }
+        Self { recording, progress: player.progress(), at: player.now(), results }
     }
 
-    /// Whether the results apply to the player's run: they are for a moment of the same run that is not after its
-    /// present.
-    pub fn is_about(&self, player: &Player) -> bool {
-        let (mine, others) = (&self.recording, player.recording());
+    /// Whether the results are for the player's run, at its current moment or an earlier one.
+    pub fn applies_to(&self, player: &Player) -> bool {
+        let current = player.recording();
         self.progress <= player.progress()
-            && mine.seed == others.seed
-            && others.inputs()[..player.inputs_done()].starts_with(mine.inputs())
-            && mine.config == others.config
+            && self.recording.seed == current.seed
+            && current.inputs()[..player.inputs_done()].starts_with(self.recording.inputs())
+            && self.recording.config == current.config
     }
 
     /// Replaces the results.
     #[must_use]
-    pub fn with(self, checked: Checked) -> Self {
-        Self { checked, ..self }
+    pub fn with_results(self, results: CheckResults) -> Self {
+        Self { results, ..self }
     }
 
     /// The judged run, without later inputs.
@@ -150,67 +156,82 @@ impl Verdicts {
         &self.recording
     }
 
-    /// Whether the results are for exactly the player's present.
-    pub fn is_all(&self, player: &Player) -> bool {
-        self.is_about(player)
-            && (self.progress, self.recording.inputs().len()) == (player.progress(), player.inputs_done())
+    /// Whether the results are for exactly the player's current moment.
+    pub fn is_up_to_date(&self, player: &Player) -> bool {
+        self.applies_to(player)
+            && self.progress == player.progress()
+            && self.recording.inputs().len() == player.inputs_done()
             && self.at == player.now()
     }
 }
 
 /// Judges a growing run. Keeps the replay and the judge, so that a later check processes only new events.
-pub struct Checker {
+pub struct IncrementalChecker {
     runner: Runner,
     judge: Judge,
     /// The final result, once the run has reached [`OPERATIONS_MAX`].
-    last: Option<Checked>,
+    final_results: Option<CheckResults>,
 }
 
-impl Checker {
+impl IncrementalChecker {
     fn new(recording: Recording) -> Self {
-        Self { judge: Judge::new(&recording.config), runner: Runner::new(recording, &mut ()), last: None }
+        Self { judge: Judge::new(&recording.config), runner: Runner::new(recording, &mut ()), final_results: None }
     }
 
-    /// Executes a job. `last` is the checker of the previous job; it is reused if the run continues.
-    pub fn check(last: &mut Option<Self>, order: &Check, catalog: &Catalog) -> WorkerReport {
-        match Self::checked(last, order, catalog) {
-            Ok(checked) => WorkerReport::Checked(checked),
+    /// Executes a job. `cached` holds the checker between jobs, and is reused if this job continues the same run.
+    pub fn check(cached: &mut Option<Self>, job: &CheckJob, catalog: &Catalog) -> WorkerReport {
+        match Self::try_check(cached, job, catalog) {
+            Ok(results) => WorkerReport::Checked(results),
             Err(error) => WorkerReport::Refused(error.to_string()),
         }
     }
 
-    fn checked(last: &mut Option<Self>, order: &Check, catalog: &Catalog) -> Result<Checked, ShareError> {
-        let (recording, time) = share::decode(&order.run, catalog)?;
-        let until = Moment { time, events: order.events };
-        let goes_on =
-            |checker: &mut Self| checker.runner.world().moment() <= until && checker.runner.follow(&recording);
-        let mut checker = last.take_if(goes_on).unwrap_or_else(|| Self::new(recording));
-        let checked = checker.continue_to(until, order.looks);
-        *last = Some(checker);
-        Ok(checked)
+    fn try_check(cached: &mut Option<Self>, job: &CheckJob, catalog: &Catalog) -> Result<CheckResults, ShareError> {
+        let (recording, time) = share::decode(&job.run, catalog)?;
+        let until = Moment { time, events: job.events };
+        let mut checker =
+            cached.take_if(|checker| checker.try_extend(&recording, until)).unwrap_or_else(|| Self::new(recording));
+
+        let results = checker.continue_to(until, job.retries);
+        *cached = Some(checker);
+        Ok(results)
     }
 
-    fn continue_to(&mut self, until: Moment, looks: u32) -> Checked {
-        let Self { runner, judge, last } = self;
-        if let Some(last) = last {
-            return last.clone();
+    /// Switches the replay to `recording`. Returns false if its past differs, or if the replay is beyond `until`.
+    fn try_extend(&mut self, recording: &Recording, until: Moment) -> bool {
+        self.runner.world().moment() <= until && self.runner.follow(recording)
+    }
+
+    fn continue_to(&mut self, until: Moment, retries: u32) -> CheckResults {
+        if let Some(results) = &self.final_results {
+            return results.clone();
         }
+
+        let prefix = self.replay_to(until);
+        let run = CheckedRun::so_far(&self.runner);
+        let budget = Budget { steps: Budget::LIVE.steps << retries.min(BUDGET_DOUBLINGS_MAX), ..Budget::LIVE };
+        let results = CheckResults::new(self.judge.judge(&run, budget), prefix);
+        if prefix.is_some() {
+            self.final_results = Some(results.clone());
+        }
+        results
+    }
+
+    /// Advances the replay to `until`. If it has to stop at [`OPERATIONS_MAX`] instead, returns how far it got.
+    fn replay_to(&mut self, until: Moment) -> Option<CheckedPrefix> {
+        let runner = &mut self.runner;
         let is_full = |history: &History| history.operations().len() >= OPERATIONS_MAX;
         while !is_full(runner.history()) && runner.has_step_by(until) {
             runner.step(&mut ());
         }
-        let number = |count: u64| u32::try_from(count).unwrap_or(u32::MAX);
-        let only = is_full(runner.history()).then(|| Beginning {
-            operations: number(runner.history().operations().len() as u64),
-            seconds: number(runner.now().as_us() / 1_000_000),
-        });
-        if only.is_none() {
-            runner.advance_to(until, &mut ());
+
+        if is_full(runner.history()) {
+            return Some(CheckedPrefix {
+                operations: u32::try_from(runner.history().operations().len()).unwrap_or(u32::MAX),
+                seconds: u32::try_from(runner.now().as_us() / 1_000_000).unwrap_or(u32::MAX),
+            });
         }
-        let run = CheckedRun::so_far(runner);
-        let budget = Budget { steps: Budget::LIVE.steps << looks.min(8), ..Budget::LIVE };
-        let checked = Checked::new(judge.judge(&run, budget), only);
-        *last = only.is_some().then(|| checked.clone());
-        checked
+        runner.advance_to(until, &mut ());
+        None
     }
 }

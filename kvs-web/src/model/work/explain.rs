@@ -1,4 +1,4 @@
-//! Explains an anomaly: finds its causes, and what prevents it.
+//! The job that finds the causes of an anomaly, and a fix. This takes many replays, so it runs in a worker.
 
 use kvs_draw::player::Player;
 use kvs_lesson::share;
@@ -7,30 +7,30 @@ use kvs_sim::check::Anomaly;
 use serde::{Deserialize, Serialize};
 
 use super::WorkerReport;
-use crate::model::anomaly::Explained;
+use crate::model::anomaly::AnomalyExplanation;
 
-/// A job: explain an anomaly of a run.
+/// Asks a worker to explain an anomaly of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Explain {
+pub struct ExplainJob {
     /// The run, as a link to the instant of the anomaly.
     pub run: String,
     /// The anomaly.
     pub anomaly: Anomaly,
 }
 
-impl Explain {
+impl ExplainJob {
     /// Asks for the explanation of an anomaly in a player's run.
     pub fn new(player: &Player, anomaly: &Anomaly) -> Self {
         Self { run: share::encode(player.recording(), anomaly.at), anomaly: anomaly.clone() }
     }
 
-    /// Executes the job.
+    /// Replays the run up to the anomaly, and explains it. Refuses the job if the link can't be decoded.
     pub fn execute(&self, catalog: &Catalog) -> WorkerReport {
         match share::decode(&self.run, catalog) {
             Ok((recording, at)) => {
                 let mut player = Player::at(recording, at);
                 player.finish_seek();
-                WorkerReport::Explained(Box::new(Explained::new(&player, &self.anomaly)))
+                WorkerReport::Explained(Box::new(AnomalyExplanation::new(&player, &self.anomaly)))
             }
             Err(error) => WorkerReport::Refused(error.to_string()),
         }

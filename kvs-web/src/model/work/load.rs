@@ -1,4 +1,6 @@
-//! The job that measures load curves: how long replies of a store take at rising rates of requests.
+//! The job that measures load curves: how a store's latency grows with the rate of requests.
+//!
+//! The job first determines the store's capacity, and then simulates one run at each of several percentages of it.
 
 use kvs_lesson::share;
 use kvs_process::store::Catalog;
@@ -8,16 +10,19 @@ use serde::{Deserialize, Serialize};
 
 use super::WorkerReport;
 
-/// Says how the limits are measured.
-pub const MEANING: &str = "The highest request rate that the servers can handle, and which server is the bottleneck. \
-    A server needs 5 ms for a request and 1 ms for any other message.";
+/// A store counts as overloaded if it answers less than this percentage of the requests.
+const ANSWERED_PERCENT_MIN: u64 = 80;
+
+/// Explains to the reader what a store's limit means.
+pub const LIMIT_HELP: &str = "The highest request rate that the servers can handle, and which server is the \
+    bottleneck. A server needs 5 ms for a request and 1 ms for any other message.";
 
 /// The load curve of a store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LoadCurve {
     /// The index of the store in the job.
     pub store: u32,
-    /// The highest rate that its servers can take, in requests a second.
+    /// The highest rate that the store's servers can handle, in requests per second.
     pub limit: u32,
     /// The servers that are busy all the time at this rate, such as `the leader`.
     pub limited_by: String,
@@ -28,14 +33,23 @@ pub struct LoadCurve {
 /// The replies of a store at one rate.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CurvePoint {
-    /// Requests a second.
+    /// Requests per second.
     pub rate: u32,
-    /// Replies a second.
+    /// Replies per second.
     pub answered: u32,
-    /// The median and the 99th percentile of the time to a reply, in milliseconds. None if there was no reply.
-    pub latency_ms: Option<(u32, u32)>,
+    /// The time to a reply, or `None` if there was no reply.
+    pub latency_ms: Option<LatencyMs>,
     /// The run, as a link.
     pub run: String,
+}
+
+/// Percentiles of the time to a reply, in milliseconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LatencyMs {
+    /// The median.
+    pub p50: u32,
+    /// The 99th percentile.
+    pub p99: u32,
 }
 
 impl From<LoadPoint> for CurvePoint {
@@ -44,16 +58,16 @@ impl From<LoadPoint> for CurvePoint {
         Self {
             rate: point.rate,
             answered: point.answered,
-            latency_ms: point.latency.map(|latency| (ms(latency.p50), ms(latency.p99))),
+            latency_ms: point.latency.map(|latency| LatencyMs { p50: ms(latency.p50), p99: ms(latency.p99) }),
             run: share::encode(&point.recording, point.until),
         }
     }
 }
 
 impl CurvePoint {
-    /// Whether the store answers too few requests in time: it has collapsed.
+    /// Whether the store's replies fall well behind the requests at this rate.
     pub fn is_overloaded(&self) -> bool {
-        u64::from(self.answered) * 10 < u64::from(self.rate) * 8
+        u64::from(self.answered) * 100 < u64::from(self.rate) * ANSWERED_PERCENT_MIN
     }
 }
 
@@ -69,6 +83,7 @@ pub fn load_curves(stores: &[String], catalog: &Catalog, report: &mut impl FnMut
                 "clients of this store send one request at a time, so they can't overload it".into(),
             ));
         };
+
         let points = PERCENT.map(|percent| measure(&config, (rate * percent / 100).max(1)).into());
         report(WorkerReport::Load(LoadCurve { store: index, limit: rate, limited_by: limit, points: points.into() }));
     }

@@ -1,21 +1,22 @@
-//! Long computations run in a web worker. This module defines the jobs that the page sends, and the worker's reports.
+//! The messages between the main thread and its web workers, which do all long computations.
 //!
-//! Runs are sent in the format of links.
+//! The main thread posts a [`WorkerJob`], and the worker answers with [`WorkerReport`]s. Both sides encode runs in the
+//! same format as shared links (see [`kvs_lesson::share`]).
 
 pub mod check;
 pub mod explain;
 pub mod load;
 
-pub use check::{Beginning, Check, Checked, Checker, GuaranteeResult, Verdicts};
-pub use explain::Explain;
 use kvs_lesson::library::Library;
 use kvs_lesson::work::{Job, JobReport};
-pub use load::LoadCurve;
 use serde::{Deserialize, Serialize};
 
-use crate::model::anomaly::Explained;
+pub use self::check::{CheckJob, CheckResults, CheckedPrefix, GuaranteeResult, IncrementalChecker, Verdicts};
+pub use self::explain::ExplainJob;
+pub use self::load::LoadCurve;
+use crate::model::anomaly::AnomalyExplanation;
 
-/// A message from the page to a worker.
+/// A message from the main thread to a worker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[expect(clippy::large_enum_variant, reason = "a job is encoded and posted as soon as it is made")]
 pub enum WorkerJob {
@@ -23,38 +24,43 @@ pub enum WorkerJob {
     Lesson(Job),
     /// Judge the guarantees of a run up to a moment. The worker keeps its state, because another check of the same run
     /// may follow.
-    Check(Check),
+    Check(CheckJob),
     /// Explain an anomaly of a run.
-    Explain(Explain),
+    Explain(ExplainJob),
     /// Measure the load curves of the stores of these runs, given as links.
     Load(Vec<String>),
 }
 
 impl WorkerJob {
     /// Executes the job. Calls `report` with the progress and the result. `checker` is the worker's state.
-    pub fn execute(self, library: &Library, checker: &mut Option<Checker>, report: &mut impl FnMut(WorkerReport)) {
+    pub fn execute(
+        self,
+        library: &Library,
+        checker: &mut Option<IncrementalChecker>,
+        report: &mut impl FnMut(WorkerReport),
+    ) {
         match self {
-            Self::Lesson(job) => job.execute(library, &mut |said| report(WorkerReport::Lesson(said))),
+            Self::Lesson(job) => job.execute(library, &mut |update| report(WorkerReport::Lesson(update))),
             Self::Load(stores) => load::load_curves(&stores, library.catalog(), report),
-            Self::Check(order) => report(Checker::check(checker, &order, library.catalog())),
-            Self::Explain(order) => report(order.execute(library.catalog())),
+            Self::Check(job) => report(IncrementalChecker::check(checker, &job, library.catalog())),
+            Self::Explain(job) => report(job.execute(library.catalog())),
         }
     }
 }
 
-/// A message from a worker to the page.
+/// A message from a worker to the main thread.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum WorkerReport {
-    /// News about a search, or about a reader's code.
+    /// The progress or result of a search, or of work on a reader's code.
     Lesson(JobReport),
     /// The worker is ready for a job.
     Ready,
     /// The guarantees of a run have been judged.
-    Checked(Checked),
+    Checked(CheckResults),
     /// An anomaly has been explained.
-    Explained(Box<Explained>),
+    Explained(Box<AnomalyExplanation>),
     /// The load curve of a store.
     Load(LoadCurve),
-    /// The job is invalid or failed; the reason.
+    /// The job is invalid or has failed, for the given reason.
     Refused(String),
 }

@@ -1,4 +1,7 @@
-//! The guarantees that a store gives, those that it lacks, and the run that shows a lack.
+//! Lists the guarantees that a store gives, and those that it lacks.
+//!
+//! Each missing guarantee has a "Show me" button, which plays an [`Example`] of a violation. If none of the
+//! [handwritten examples](super::examples) fits the store, [`search_against`] looks for one among random runs.
 
 use kvs_lesson::share::{self, ShareError};
 use kvs_lesson::words::sentence;
@@ -9,10 +12,10 @@ use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::explore::RandomRuns;
 
-/// How many random runs "Show me" tries.
-const RUNS: u32 = 2_000;
+/// How many random runs the search for an example tries.
+const SEARCH_RUNS: u32 = 2_000;
 
-/// The guarantees whose lack the page points out, the strongest first. The others are variants of these.
+/// The guarantees that are listed if a store lacks them, the strongest first. All others are variants of these.
 const WELL_KNOWN: [Guarantee; 7] = [
     Guarantee::StrictSerializability,
     Guarantee::SnapshotIsolation,
@@ -37,25 +40,39 @@ pub fn given(config: &ClusterConfig) -> Vec<Claim> {
 /// Returns the well-known guarantees that a store doesn't give, and that a search can check.
 pub fn lacking(config: &ClusterConfig) -> Vec<Guarantee> {
     let claims = given(config);
-    let is_given = |goal| claims.iter().any(|it| it.guarantee == goal || it.guarantee.implied().contains(&goal));
+    let is_given =
+        |goal| claims.iter().any(|claim| claim.guarantee == goal || claim.guarantee.implied().contains(&goal));
     RandomRuns::goals(config).filter(|goal| WELL_KNOWN.contains(goal) && !is_given(*goal)).collect()
 }
 
-/// Says in a few words who is answered while servers are cut off, and then in full. The search demands this.
-pub fn availability(config: &ClusterConfig) -> Option<(&'static str, &'static str)> {
-    match config.protocol.survives(config)? {
-        _ if config.sites() == 1 => None,
-        Survives::AllBut(1) => {
-            Some(("Each replica answers alone", "A client is served by any replica that it reaches."))
-        }
-        Survives::AllButOwnSite => Some((
-            "Each site answers alone",
-            "A client that stays at its site is served, even while the site is cut off. This guarantee holds if no \
-             server of that site crashes, and no shard moves.",
-        )),
-        Survives::AnyMinority => {
-            Some(("A majority answers", "It works while a majority of each shard's replicas can reach each other."))
-        }
+/// Describes which clients a store serves during a partition.
+pub struct AvailabilityClaim {
+    /// The claim in a few words.
+    pub title: &'static str,
+    /// The claim in full, with its conditions.
+    pub meaning: &'static str,
+}
+
+/// Describes the availability that a store claims. Returns `None` if there is no such claim worth listing.
+pub fn availability(config: &ClusterConfig) -> Option<AvailabilityClaim> {
+    let survives = config.protocol.survives(config)?;
+    if config.sites() == 1 {
+        return None;
+    }
+    match survives {
+        Survives::AllBut(1) => Some(AvailabilityClaim {
+            title: "Each replica answers alone",
+            meaning: "A client is served by any replica that it reaches.",
+        }),
+        Survives::AllButOwnSite => Some(AvailabilityClaim {
+            title: "Each site answers alone",
+            meaning: "A client that stays at its site is served, even while the site is cut off. This guarantee holds \
+                      if no server of that site crashes, and no shard moves.",
+        }),
+        Survives::AnyMinority => Some(AvailabilityClaim {
+            title: "A majority answers",
+            meaning: "It works while a majority of each shard's replicas can reach each other.",
+        }),
         Survives::AllBut(_) | Survives::TransientFaults => None,
     }
 }
@@ -67,19 +84,27 @@ pub fn fine_print(claim: &Claim) -> String {
     if conditions.is_empty() { meaning.into() } else { format!("{meaning} It holds if {}.", conditions.join(", and ")) }
 }
 
-/// Returns the search for a run that shows that a store lacks a guarantee.
+/// Returns a job that searches for a run in which the store violates `guarantee`.
 pub fn search_against(guarantee: Guarantee, config: &ClusterConfig) -> SearchJob {
-    // A crash that erases a write breaks all guarantees alike, and shows nothing about this one. So can keys that move.
-    let mut without = vec![Fault::Crash, Fault::Resharding];
-    let claims = config.claims();
-    without.retain(|fault| guarantee != Guarantee::Durability && claims.iter().any(|it| it.ended_by.contains(fault)));
-    // Clients go where the router in the type sends them.
+    // If a crash or resharding can erase a write in this store, it breaks all guarantees alike. Such a run would teach
+    // nothing about this guarantee, unless the guarantee is durability.
+    let mut without = Vec::new();
+    if guarantee != Guarantee::Durability {
+        let claims = config.claims();
+        for fault in [Fault::Crash, Fault::Resharding] {
+            if claims.iter().any(|claim| claim.ended_by.contains(&fault)) {
+                without.push(fault);
+            }
+        }
+    }
+    // Clients must stick to the router that the reader has chosen.
     without.push(Fault::Roaming);
+
     let run = share::encode(&Recording::new(config.clone(), 1), Time::ZERO);
     SearchJob {
         run,
         seed: 1,
-        runs: RUNS,
+        runs: SEARCH_RUNS,
         goal: Some(guarantee),
         watches_inside: false,
         without,
@@ -89,7 +114,7 @@ pub fn search_against(guarantee: Guarantee, config: &ClusterConfig) -> SearchJob
     }
 }
 
-/// A run that shows the lack of a guarantee, which the page plays with its steps as captions.
+/// A run that violates a guarantee. The playground plays it with a caption for each step.
 pub struct Example {
     found: FoundRun,
     /// The run.
@@ -105,7 +130,7 @@ impl Example {
         Ok(Self { found, recording, end })
     }
 
-    /// Whether a search has found the run. Otherwise, it is a written one.
+    /// Whether the run was found by a search, rather than written by hand.
     pub fn is_from_search(&self) -> bool {
         self.found.runs > 0
     }
@@ -121,16 +146,21 @@ impl Example {
         self.found.steps.iter().take(ended + 1).map(|step| step.text.as_str())
     }
 
-    /// Tells the step that is going on, or at the end what is wrong.
+    /// Describes the current step or, once the run has ended, the violation.
     pub fn caption(&self, now: Time) -> String {
         match self.steps(now).last() {
             Some(step) if now < self.end => step.into(),
-            _ => format!("**“{}” doesn't hold.** {}{}", self.found.name, sentence(&self.found.outcome), self.reason()),
+            _ => format!(
+                "**“{}” doesn't hold.** {}{}",
+                self.found.name,
+                sentence(&self.found.outcome),
+                self.siblings_note()
+            ),
         }
     }
 
-    /// Siblings have vector clocks, so readers expect them to be causal.
-    fn reason(&self) -> &'static str {
+    /// Explains why a store that keeps siblings is not causal, although its vector clocks suggest so. Empty otherwise.
+    fn siblings_note(&self) -> &'static str {
         let config = &self.recording.config;
         let stays_with_siblings =
             config.causality_tracking() == Some(CausalityTracking::Dots) && config.routing == RoutingOptions::Sticky;

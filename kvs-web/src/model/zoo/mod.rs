@@ -1,20 +1,20 @@
-//! The zoo's page, on which the type `KVSServer<V, Storage, Router>` is the control above a running cluster.
+//! The zoo, where the reader composes a running store by choosing the parts of `KVSServer<V, Storage, Router>`.
 //!
-//! - `parts` offers other parts for the type of a store, and `program` writes it as Rust.
-//! - `opening` has the run with which a store opens, and `retell` repeats a run in another store.
-//! - `guarantees` lists what a store gives and lacks, and `examples` has runs that show a lack.
-//! - `numbers` counts the requests of a run, `cost` the messages of one request, and `swap` compares both with the
-//!   store before.
+//! - [`parts`] has the menu for each part, and `program` writes the chosen store as Rust.
+//! - [`opening`] has the run with which a store opens, and [`translate`] carries a run over to another store.
+//! - [`guarantees`] lists what a store gives and lacks, and [`examples`] has runs that violate a missing guarantee.
+//! - [`stats`] counts the requests of a run, and [`cost`] the messages of one request. [`swap`] compares both with the
+//!   previous store.
 
 pub mod cost;
 pub mod examples;
 pub mod guarantees;
-pub mod numbers;
 pub mod opening;
 pub mod parts;
 mod program;
-pub mod retell;
+pub mod stats;
 pub mod swap;
+pub mod translate;
 
 use kvs_draw::keyspace::{Keyspace, holders};
 use kvs_draw::player::Player;
@@ -22,7 +22,7 @@ use kvs_process::model::{ObjectType, Value};
 use kvs_sim::Input;
 use kvs_sim::words::{counted, list};
 
-/// The five stores of the KVS Zoo that this project is named after: their names here, and their titles there.
+/// The five stores of the original KVS Zoo, after which this project is named: each one's catalog name and title.
 pub const PRESETS: [(&str, &str); 5] = [
     ("local", "Local"),
     ("replicated", "Replicated"),
@@ -31,20 +31,25 @@ pub const PRESETS: [(&str, &str); 5] = [
     ("linearizable", "Linearizable"),
 ];
 
-/// Says whether the running replicas agree on the key of the latest request. None unless they merge values, and one
-/// of them has a value.
+/// Says whether the running replicas agree on the key of the latest request. Returns `None` if the store doesn't merge
+/// values, if fewer than two replicas are running, or if none of them has a value.
 pub fn agreement(player: &Player) -> Option<String> {
     player.config().values.merging()?;
     let object = player.config().workload().object();
     let latest = player.history().latest(player.now()).next()?;
     let key = latest.op().key().cloned().or_else(|| object.map(ObjectType::key))?;
+
     let world = player.world();
-    let running = holders(player, &key).into_iter().filter(|server| world.is_up(*server));
-    let reads: Vec<_> = running.filter_map(|server| Some(world.node(server).as_server()?.read(&key))).collect();
+    let reads: Vec<_> = holders(player, &key)
+        .into_iter()
+        .filter(|server| world.is_up(*server))
+        .filter_map(|server| Some(world.node(server).as_server()?.read(&key)))
+        .collect();
     let [first, _, ..] = &reads[..] else { return None };
     if reads.iter().any(|read| read != first) {
         return Some(format!("The replicas differ on `{key}`."));
     }
+
     let held: Vec<&str> = first.values()?.iter().map(Value::as_str).collect();
     let agreed = format!("The replicas agree that `{key}` is {}.", held.join(" and "));
     match held.len() {
@@ -54,11 +59,16 @@ pub fn agreement(player: &Player) -> Option<String> {
     }
 }
 
-/// Says which keys have other owners, if the reader's last input has changed the shards.
+/// Says which keys have moved to another shard, if the reader's last input changed the shards.
 pub fn moved_keys(player: &Player) -> Option<String> {
-    /// With more keys than this, they are only counted.
+    /// If more keys than this have moved, the sentence gives only their number.
     const NAMED_MAX: usize = 4;
-    let (_, Input::View { .. }) = player.recording().inputs()[..player.inputs_done()].last()? else { return None };
+
+    let (_, last_input) = player.recording().inputs()[..player.inputs_done()].last()?;
+    if !matches!(last_input, Input::View { .. }) {
+        return None;
+    }
+
     let keys = Keyspace::new(player)?;
     let moved: Vec<String> = keys.dots.iter().filter(|dot| dot.has_moved).map(|dot| format!("`{}`", dot.key)).collect();
     let share = format!("**{} of {}**", moved.len(), counted(keys.dots.len(), "key"));

@@ -1,7 +1,8 @@
-//! The run with which the page of a store opens, so that it shows what the store is about.
+//! The prepared run with which a store opens, to show what is special about that store.
 //!
-//! It is the store's [`opening`](kvs_process::store::StoreInfo::opening), up to its captions. From there on, the run is
-//! the reader's.
+//! A store's [`opening`](kvs_process::store::StoreInfo::opening) is a schedule. It is played up to its first caption,
+//! which typically invites the reader to do something, such as healing a partition. From there on, the reader is in
+//! control. The schedule also defines the buttons for requests and experiments.
 
 use kvs_draw::player::Player;
 use kvs_draw::stage::{RequestButton, StageOptions};
@@ -9,39 +10,50 @@ use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, ObjectType, Value};
 use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, Names, Store};
+use kvs_process::time::Time;
 use kvs_sim::check::play_within;
 use kvs_sim::schedule::{RunLimits, SceneHeader, Schedule, Statement};
 use kvs_sim::{Input, Recording};
 
-use super::retell::request;
-use crate::model::embed::Start;
+use super::translate::translate_request;
+use crate::model::start::{DEFAULT_SEED, Start};
 
-/// A button that puts one of these offers the next one after each press, so that each put changes the cart.
+/// A button that puts the first item of a list cycles through that list, so that every press changes the value.
 const GROCERIES: [[&str; 4]; 2] = [["milk", "tea", "jam", "oats"], ["eggs", "rice", "figs", "nuts"]];
 
-/// The opening of a store's page.
+/// Returns the run with which the zoo opens a store: its opening, or a new run if it has none.
+pub fn preset_start(store: &Store, catalog: &Catalog) -> Start {
+    let start = match Opening::new(store, catalog) {
+        Some(opening) => opening.into_start(),
+        None => Start::new(Recording::new(store.page_config(), DEFAULT_SEED), Time::ZERO),
+    };
+    Start { is_zoo: true, ..start }
+}
+
+/// A store's opening, played up to the point where the reader takes over.
 pub struct Opening {
     start: Start,
-    front: SceneHeader,
+    header: SceneHeader,
     caption: String,
-    /// The inputs after the captions. They do what the captions ask for.
+    /// The schedule's remaining inputs, which do what the caption asks the reader to do.
     solution: Vec<Input>,
 }
 
-/// A button of an opening that is no single request.
+/// A button of an opening that plays something other than a single request, such as a fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Experiment {
-    /// Its text.
+pub struct ExperimentButton {
+    /// The text on the button.
     pub label: String,
-    /// Its statements, one in each line.
+    /// The schedule statements to play, one per line.
     pub statements: String,
 }
 
 impl Opening {
-    /// Plays the opening of a store up to its caption. None if the store has none.
-    pub fn of(store: &Store, catalog: &Catalog) -> Option<Self> {
+    /// Plays the opening of a store up to its caption. `None` if the store has none.
+    pub fn new(store: &Store, catalog: &Catalog) -> Option<Self> {
         let mut schedule = Schedule::parse(store.opening, catalog).ok()?;
         let first = schedule.lines.iter().position(|line| matches!(line.statement, Statement::Say(_)))?;
+
         let mut captions = Vec::new();
         let mut solution = Vec::new();
         for line in schedule.lines.split_off(first) {
@@ -52,6 +64,7 @@ impl Opening {
                 _ => {}
             }
         }
+
         schedule.config.name_by_site();
         let outcome = play_within(RunLimits::PAGE, &schedule, &mut ());
         if outcome.failure.is_some() {
@@ -59,34 +72,41 @@ impl Opening {
         }
         let start =
             Start { figure: schedule.header.figure, autoplay: true, ..Start::new(outcome.recording, outcome.end) };
-        Some(Self { start, front: schedule.header, caption: captions.join(" "), solution })
+        Some(Self { start, header: schedule.header, caption: captions.join(" "), solution })
     }
 
-    /// Returns the opening whose story a run tells: that of its store or of the default store, if the run has its first
-    /// write. So a run keeps its buttons after a reload and in a link, also with other parts and options.
-    pub fn told_by(run: &Recording, catalog: &Catalog) -> Option<Self> {
+    /// Finds the opening that a run began with: that of its own store, or that of the default store.
+    ///
+    /// An opening is recognized by its first write. This way, a run keeps its buttons after a reload or in a shared
+    /// link, even if the reader has changed the store's parts or options.
+    pub fn recognize(run: &Recording, catalog: &Catalog) -> Option<Self> {
+        // A run without writes matches no opening, so don't simulate any.
         writes(run).next()?;
+
         let stores = run.config.store.clone().into_iter().chain([catalog.default_store()]);
-        stores.filter_map(|store| Self::of(&store, catalog)).find(|opening| {
-            let own = &opening.start.recording;
-            let first = writes(own).next().map(|(client, op)| request(op, client, &own.config, &run.config));
+        stores.filter_map(|store| Self::new(&store, catalog)).find(|opening| {
+            let original = &opening.start.recording;
+            let first = writes(original)
+                .next()
+                .map(|(client, op)| translate_request(op, client, &original.config, &run.config));
             writes(run).any(|(_, op)| Some(op) == first.as_ref())
         })
     }
 
-    /// Returns the run at the moment at which the page opens.
+    /// Returns the run at the moment at which the reader takes over.
     pub fn into_start(self) -> Start {
         self.start
     }
 
-    /// Returns the caption, unless the reader has changed the run. If it asks for several faults, it stays while she is
-    /// halfway through them.
+    /// Returns the caption, unless the reader has changed the run. A caption that asks for several faults stays until
+    /// the reader has injected all of them.
     pub fn caption(&self, run: &Recording) -> Option<&str> {
-        let own = &self.start.recording;
-        if run.config != own.config || run.seed != own.seed {
+        let original = &self.start.recording;
+        if run.config != original.config || run.seed != original.seed {
             return None;
         }
-        let added = run.inputs().strip_prefix(own.inputs())?;
+
+        let added = run.inputs().strip_prefix(original.inputs())?;
         let is_asked_for = added
             .iter()
             .zip(&self.solution)
@@ -100,54 +120,64 @@ impl Opening {
         *run == self.start.recording
     }
 
-    /// Returns the experiments. A run of another store has none, because they need what this one can do.
-    pub fn experiments(&self, run: &Recording) -> Vec<Experiment> {
-        let own = &self.start.recording.config;
-        if own.name() != run.config.name() {
+    /// Returns the buttons for experiments. They rely on this store's features, so a run of another store gets none.
+    pub fn experiments(&self, run: &Recording) -> Vec<ExperimentButton> {
+        let original = &self.start.recording.config;
+        if original.name() != run.config.name() {
             return Vec::new();
         }
-        let names = Names::new(own);
+
+        let names = Names::new(original);
         let mut experiments = Vec::new();
-        for button in &self.front.buttons {
+        for button in &self.header.buttons {
             if let Some(label) = button.label.clone()
                 && !matches!(button.statements[..], [Statement::Call { .. }])
             {
                 let lines: Vec<String> = button.statements.iter().map(|statement| statement.text(&names)).collect();
-                experiments.push(Experiment { label, statements: lines.join("\n") });
+                experiments.push(ExperimentButton { label, statements: lines.join("\n") });
             }
         }
         experiments
     }
 
-    /// Returns the direction of the stage, with the buttons translated to the values of the player's store.
-    pub fn direction(&self, player: &Player) -> StageOptions {
-        let own = &self.start.recording.config;
-        let config = player.config();
-        let mut buttons = Vec::new();
-        for button in &self.front.buttons {
-            let [Statement::Call { client: own_client, call, .. }] = &button.statements[..] else { continue };
-            // Clients are numbered after the servers, whose number the reader can change.
-            let client = NodeId(own_client.0 - own.servers + config.servers);
-            let (own_op, own_label) = match next_grocery(&call.op, client, player) {
-                Some((op, grocery)) => (op, Some(format!("put {grocery}"))),
-                None => (call.op.clone(), button.label.clone()),
-            };
-            let op = request(&own_op, *own_client, own, config);
-            let label = if op == own_op { own_label } else { None };
-            buttons.push(RequestButton { client, call: Call { op, to: None }.into(), label });
-        }
+    /// Returns the options of the stage, with the request buttons translated for the player's current store.
+    pub fn stage_options(&self, player: &Player) -> StageOptions {
+        let buttons = self.request_buttons(player);
+
+        // If all buttons use the same key, the stage shows values without repeating that key.
         let mut keys: Vec<_> = buttons.iter().map(|button| button.call.op.key()).collect();
         keys.dedup();
         let key = match &keys[..] {
-            [None] => config.workload().object().map(ObjectType::key),
+            [None] => player.config().workload().object().map(ObjectType::key),
             [only] => only.cloned(),
             _ => None,
         };
-        StageOptions { buttons, key, shows_quorums: self.front.shows_quorums, ..StageOptions::default() }
+        StageOptions { buttons, key, shows_quorums: self.header.shows_quorums, ..StageOptions::default() }
+    }
+
+    fn request_buttons(&self, player: &Player) -> Vec<RequestButton> {
+        let original = &self.start.recording.config;
+        let config = player.config();
+        let mut buttons = Vec::new();
+        for button in &self.header.buttons {
+            let [Statement::Call { client: original_client, call, .. }] = &button.statements[..] else { continue };
+            // Client IDs follow the server IDs, so they shift when the reader changes the number of servers.
+            let client = NodeId(original_client.0 - original.servers + config.servers);
+            let (original_op, original_label) = match next_grocery(&call.op, client, player) {
+                Some((op, grocery)) => (op, Some(format!("put {grocery}"))),
+                None => (call.op.clone(), button.label.clone()),
+            };
+
+            let op = translate_request(&original_op, *original_client, original, config);
+            // A label such as "put milk" would be wrong for a request that now increments a counter.
+            let label = if op == original_op { original_label } else { None };
+            buttons.push(RequestButton { client, call: Call { op, to: None }.into(), label });
+        }
+        buttons
     }
 }
 
-/// If a request puts a grocery, returns the one that its client puts next, with the request for that.
+/// If `op` puts the first item of a list in [`GROCERIES`], returns the client's next put from that list, and its item.
 fn next_grocery(op: &KVSOperation, client: NodeId, player: &Player) -> Option<(KVSOperation, &'static str)> {
     let KVSOperation::Put(key, value) = op else { return None };
     let list = GROCERIES.iter().find(|list| list[0] == value.as_str())?;
@@ -159,7 +189,8 @@ fn next_grocery(op: &KVSOperation, client: NodeId, player: &Player) -> Option<(K
         }
         _ => false,
     };
-    let grocery = list[done.iter().filter(|(_, input)| is_own_put(input)).count() % list.len()];
+    let puts_done = done.iter().filter(|(_, input)| is_own_put(input)).count();
+    let grocery = list[puts_done % list.len()];
     Some((KVSOperation::Put(key.clone(), Value::abridged(grocery)), grocery))
 }
 

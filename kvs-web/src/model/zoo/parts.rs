@@ -1,18 +1,24 @@
-//! The menus for the type of a store: the other choices for each of its parts, and why a choice doesn't fit.
+//! The menus with which the reader changes the parts of a `KVSServer<V, Storage, Router>`.
 //!
-//! The parts are those that `KVSServer` has. A link has to name the store, so each choice leads to a store of the
-//! catalog with some options.
+//! Each menu lists all choices for one part. A choice either comes with the configuration that it leads to, or says
+//! why it doesn't fit the other parts. That configuration is always a store from the catalog plus options, because
+//! shared links refer to stores by name.
 
 use kvs_core::catalog::parts::{BackendKind, Composition, ValueKind};
 use kvs_lesson::words::sentence;
 use kvs_process::options::{OptionKind, OptionValue, Setting as _};
 use kvs_process::routing::RoutingOptions;
-use kvs_process::store::{Catalog, ClusterConfig, MenuEntry};
+use kvs_process::store::{Catalog, ClusterConfig, MenuEntry, OptionError};
 
-/// A place in the type.
+/// The numbers of shards in the menu. `None` is a store without sharding.
+const SHARD_COUNTS: [Option<u32>; 4] = [None, Some(2), Some(3), Some(4)];
+/// The values of the `replicas` option in the menu.
+const REPLICA_COUNTS: [&str; 4] = ["2", "3", "4", "5"];
+
+/// A part of the store's type that the reader can change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Slot {
-    /// The values.
+    /// The type of the stored values.
     Values,
     /// `Sharded` around the backend, or nothing.
     Shards,
@@ -24,16 +30,54 @@ pub enum Slot {
     Router,
 }
 
-/// A part that a slot offers.
-pub struct Choice {
-    /// Its name in Rust, or a number.
+/// An entry in the menu of a slot.
+pub struct PartChoice {
+    /// The part's name in Rust, or a number of shards or replicas.
     pub name: String,
-    /// A sentence about it. Empty for a number.
+    /// A sentence that describes the part. Empty for a number.
     pub about: String,
-    /// Whether the store has it now.
+    /// Whether this is the store's current part.
     pub is_chosen: bool,
     /// The store with this part, or why it doesn't fit.
-    pub store: Result<ClusterConfig, String>,
+    pub store: Result<ClusterConfig, PartError>,
+}
+
+/// Why a part doesn't fit the other parts of a store. The menu shows the message below the part's name.
+#[derive(Debug, thiserror::Error)]
+pub enum PartError {
+    /// The values are CRDTs, but the backend doesn't merge.
+    #[error("Needs Gossip: only its replicas merge values.")]
+    NeedsGossip,
+    /// The backend merges, but the values are not CRDTs.
+    #[error("Gossip needs values that merge.")]
+    NeedsCrdt,
+    /// The values are versioned, but the backend is not a storage engine.
+    #[error("Needs InMemory, FlatFile or EmbeddedDb.")]
+    NeedsEngine,
+    /// The backend is a storage engine, but the values have no versions.
+    #[error("This engine stores versions.")]
+    NeedsVersions,
+    /// The values need a backend that orders requests.
+    #[error("Needs servers that agree on an order.")]
+    NeedsOrder,
+    /// The router chooses among replicas, but there is only one.
+    #[error("Needs replicas: only one server has each key.")]
+    NeedsReplicas,
+    /// The router looks for a leader, but the named backend has none.
+    #[error("{0} has no leader.")]
+    NeedsLeader(&'static str),
+    /// The router is a proxy, but the store is not sharded.
+    #[error("Needs shards: this router finds the shard of each key.")]
+    NeedsShards,
+    /// The router is a proxy, which doesn't support shards that order their requests.
+    #[error("Needs shards of Local or Gossip.")]
+    NeedsUnorderedShards,
+    /// No store in the catalog has these parts.
+    #[error("This playground doesn't include that store.")]
+    NotInCatalog,
+    /// The resulting options are invalid.
+    #[error("{}", sentence(&.0.to_string()))]
+    Option(#[from] OptionError),
 }
 
 /// A store as `KVSServer<V, Storage, Router>`.
@@ -46,14 +90,14 @@ pub struct StoreType<'a> {
 }
 
 impl<'a> StoreType<'a> {
-    /// Returns the type of a store. None if it is not composed of the built-in parts.
+    /// Returns the type of a store. `None` if it is not composed of the built-in parts.
     pub fn of(config: &'a ClusterConfig, catalog: &'a Catalog) -> Option<Self> {
         Some(Self { config, catalog, parts: Composition::of(config)? })
     }
 
     /// Returns how many servers have a copy of each key.
     pub fn replicas(&self) -> u32 {
-        count(self.config, "replicas").unwrap_or(1)
+        self.config.option("replicas").and_then(u32::from_value).unwrap_or(1)
     }
 
     /// Returns the name of the part in a slot.
@@ -67,14 +111,15 @@ impl<'a> StoreType<'a> {
         }
     }
 
-    /// Returns all parts for a slot, also those that don't fit the other parts.
-    pub fn choices(&self, slot: Slot) -> Vec<Choice> {
+    /// Returns all choices for a slot, including those that don't fit the other parts.
+    pub fn choices(&self, slot: Slot) -> Vec<PartChoice> {
         let mut choices = Vec::new();
         let mut offer = |name: &str, about: &str, store| {
             let is_chosen = name == self.name(slot);
             let store = if is_chosen { Ok(self.config.clone()) } else { store };
-            choices.push(Choice { name: name.into(), about: about.into(), is_chosen, store });
+            choices.push(PartChoice { name: name.into(), about: about.into(), is_chosen, store });
         };
+
         match slot {
             Slot::Values => {
                 for values in ValueKind::in_menu() {
@@ -83,7 +128,7 @@ impl<'a> StoreType<'a> {
                 }
             }
             Slot::Shards => {
-                for shards in [None, Some(2), Some(3), Some(4)] {
+                for shards in SHARD_COUNTS {
                     offer(&shards_name(shards), "", self.build(Composition { shards, ..self.parts }));
                 }
             }
@@ -94,15 +139,14 @@ impl<'a> StoreType<'a> {
             }
             Slot::Replicas if self.config.option("replicas").is_none() => {}
             Slot::Replicas => {
-                for replicas in ["2", "3", "4", "5"] {
+                for replicas in REPLICA_COUNTS {
                     offer(replicas, "", self.with_option("replicas", replicas));
                 }
             }
             Slot::Router => {
                 let OptionKind::Choice(routers) = RoutingOptions::KIND else { return choices };
-                for router in
-                    routers.iter().filter_map(|(name, _)| RoutingOptions::from_value(OptionValue::Choice(name)))
-                {
+                for (name, _) in routers {
+                    let Some(router) = RoutingOptions::from_value(OptionValue::Choice(name)) else { continue };
                     offer(&format!("{router:?}"), about_router(router), self.with_router(router));
                 }
             }
@@ -110,7 +154,7 @@ impl<'a> StoreType<'a> {
         choices
     }
 
-    /// Names what this store has in place of another one: the part that matters most among those that differ.
+    /// Returns the name of this store's most important part that differs from `other`, if any does.
     pub fn difference_from(&self, other: &Self) -> Option<String> {
         let slots = [Slot::Storage, Slot::Shards, Slot::Values, Slot::Router, Slot::Replicas];
         match slots.into_iter().find(|slot| self.name(*slot) != other.name(*slot))? {
@@ -122,72 +166,74 @@ impl<'a> StoreType<'a> {
         }
     }
 
-    fn with_values(&self, values: ValueKind) -> Result<ClusterConfig, String> {
+    fn with_values(&self, values: ValueKind) -> Result<ClusterConfig, PartError> {
         if self.parts.backend.takes(values) {
             return self.build(Composition { values, ..self.parts });
         }
-        let reason = match (values, self.parts.values) {
-            (ValueKind::Crdt(_), _) => "Needs Gossip: only its replicas merge values.",
-            (_, ValueKind::Crdt(_)) => "Gossip needs values that merge.",
-            (ValueKind::Versioned, _) => "Needs InMemory, FlatFile or EmbeddedDb.",
-            (_, ValueKind::Versioned) => "This engine stores versions.",
-            _ => "Needs servers that agree on an order.",
-        };
-        Err(reason.into())
+        Err(match (values, self.parts.values) {
+            (ValueKind::Crdt(_), _) => PartError::NeedsGossip,
+            (_, ValueKind::Crdt(_)) => PartError::NeedsCrdt,
+            (ValueKind::Versioned, _) => PartError::NeedsEngine,
+            (_, ValueKind::Versioned) => PartError::NeedsVersions,
+            _ => PartError::NeedsOrder,
+        })
     }
 
-    /// A backend that can't keep the values brings the first ones that it takes.
-    fn with_backend(&self, backend: BackendKind) -> Result<ClusterConfig, String> {
+    /// Switches the backend. If it can't store the current values, also switches to the first kind that it can.
+    fn with_backend(&self, backend: BackendKind) -> Result<ClusterConfig, PartError> {
         let mut candidates = [self.parts.values].into_iter().chain(ValueKind::in_menu());
         let values = candidates.find(|values| backend.takes(*values)).unwrap_or(self.parts.values);
         self.build(Composition { values, backend, ..self.parts })
     }
 
-    fn with_router(&self, router: RoutingOptions) -> Result<ClusterConfig, String> {
+    fn with_router(&self, router: RoutingOptions) -> Result<ClusterConfig, PartError> {
         match router {
             RoutingOptions::RoundRobin | RoutingOptions::Leader if self.replicas() == 1 => {
-                Err("Needs replicas: only one server has each key.".into())
+                Err(PartError::NeedsReplicas)
             }
             RoutingOptions::Leader if !self.config.replication().may_have_leader() => {
-                Err(format!("{} has no leader.", self.parts.backend.menu.type_name))
+                Err(PartError::NeedsLeader(self.parts.backend.menu.type_name))
             }
-            RoutingOptions::Proxy if self.parts.shards.is_none() => {
-                Err("Needs shards: this router finds the shard of each key.".into())
-            }
-            RoutingOptions::Proxy if self.config.is_ordered() => Err("Needs shards of Local or Gossip.".into()),
+            RoutingOptions::Proxy if self.parts.shards.is_none() => Err(PartError::NeedsShards),
+            RoutingOptions::Proxy if self.config.is_ordered() => Err(PartError::NeedsUnorderedShards),
             _ => self.with_option("routing", &router.to_value().to_string()),
         }
     }
 
-    fn with_option(&self, option: &str, value: &str) -> Result<ClusterConfig, String> {
+    fn with_option(&self, option: &str, value: &str) -> Result<ClusterConfig, PartError> {
         let mut store = self.config.clone();
-        set(&mut store, option, value)?;
-        validated(store)
+        store.set(option, value)?;
+        store.validate()?;
+        Ok(store)
     }
 
     /// Builds the store that has these parts.
-    fn build(&self, parts: Composition) -> Result<ClusterConfig, String> {
-        validated(parts.config())?;
-        let mut config = parts.find_in(self.catalog).ok_or("This playground doesn't include that store.")?;
+    fn build(&self, parts: Composition) -> Result<ClusterConfig, PartError> {
+        parts.config().validate()?;
+        let mut config = parts.find_in(self.catalog).ok_or(PartError::NotInCatalog)?;
+
+        // If the parts lead to the same catalog entry, keep the options that the reader has set.
         let is_same_store = config.name() == self.config.name();
-        // The same store keeps the reader's options.
         if is_same_store && let Some(changed) = parts.select_in(self.config.clone()) {
             config = changed;
         }
         if !is_same_store || config.protocol.part() != self.config.protocol.part() {
             self.carry_over(&mut config);
         }
-        validated(config)
+
+        config.validate()?;
+        Ok(config)
     }
 
     /// Gives another store the clients, the network, the size and the router of this one, as far as they fit.
     fn carry_over(&self, other: &mut ClusterConfig) {
         other.clients = self.config.clients;
         other.links.clone_from(&self.config.links);
-        // The picture has only the shards that the type names.
+
+        // Without spare servers, the picture shows exactly the shards that the type names.
         let mut wanted = vec![("spares", "0".into())];
         if other.sharding.is_some() {
-            // With a server for each role of Paxos in each shard, it would be too crowded.
+            // A separate server for each Paxos role in each shard would crowd the picture.
             wanted.push(("roles", "together".into()));
         }
         if self.replicas() > 1 {
@@ -197,6 +243,8 @@ impl<'a> StoreType<'a> {
         if has_choice && self.config.routing != self.config.with_defaults().routing {
             wanted.push(("routing", self.config.routing.to_value().to_string()));
         }
+
+        // Skip any option that the other store rejects.
         for (option, value) in wanted {
             if let Ok(changed) = (StoreType { config: other, ..*self }).with_option(option, &value) {
                 *other = changed;
@@ -220,17 +268,4 @@ fn shards_name(shards: Option<u32>) -> String {
         Some(1) => "1 shard".into(),
         Some(count) => format!("{count} shards"),
     }
-}
-
-fn count(config: &ClusterConfig, option: &str) -> Option<u32> {
-    u32::from_value(config.option(option)?)
-}
-
-fn set(config: &mut ClusterConfig, option: &str, value: &str) -> Result<(), String> {
-    config.set(option, value).map_err(|error| sentence(&error.to_string()))
-}
-
-fn validated(config: ClusterConfig) -> Result<ClusterConfig, String> {
-    config.validate().map_err(|error| sentence(&error.to_string()))?;
-    Ok(config)
 }

@@ -1,4 +1,6 @@
-//! Writes a store as a Rust program. `book/code/tests/zoo.rs` compiles these, and compares them with the page.
+//! Writes the store that the reader has composed as a Rust program, for "Copy as Rust".
+//!
+//! `book/code/tests/zoo.rs` compiles such programs, and checks that they build the same stores as the playground.
 
 use kvs_core::catalog::parts::{Composition, ValueKind};
 use kvs_core::crdt::CRDTS;
@@ -10,32 +12,36 @@ impl StoreType<'_> {
     /// Returns a program that builds the store, and searches it for a run that breaks one of its guarantees.
     pub fn program(&self) -> String {
         let values = match self.parts.values {
-            // Only an option selects a broken merge, in Rust as on the page.
+            // A CRDT with a deliberately broken merge is selected by an option, so start from the first regular CRDT.
             ValueKind::Crdt(crdt) if !crdt.is_lattice => ValueKind::Crdt(CRDTS[0]),
             values => values,
         };
-        let mut storage = self.name(Slot::Storage);
-        let mut backend =
-            if matches!(values, ValueKind::Crdt(_)) { format!("{storage}::default()") } else { storage.clone() };
-        let mut backends = storage.clone();
+
+        // The backend appears three times in the program: as an import, as a type, and as a value.
+        let name = self.name(Slot::Storage);
+        let mut backend_imports = name.clone();
+        let mut backend_type = name.clone();
+        let mut backend_value =
+            if matches!(values, ValueKind::Crdt(_)) { format!("{name}::default()") } else { name.clone() };
         if let Some(shards) = self.parts.shards {
-            backends = format!("{{{storage}, Sharded}}");
-            storage = format!("Sharded<{storage}>");
-            backend = format!("Sharded::new({shards}, {backend})");
+            backend_imports = format!("{{{name}, Sharded}}");
+            backend_type = format!("Sharded<{name}>");
+            backend_value = format!("Sharded::new({shards}, {backend_value})");
         }
+
         let options = option_calls(self.without_options(values), self.config);
         let module = if let ValueKind::Crdt(crdt) = values { crdt.module } else { "values" };
         let values = values.menu().type_name;
         let without_parameters = values.split_once('<').map_or(values, |(name, _)| name);
         let router = self.name(Slot::Router);
         format!(
-            r#"use kvs_zoo::backend::{backends};
+            r#"use kvs_zoo::backend::{backend_imports};
 use kvs_zoo::prelude::*;
 use kvs_zoo::routing::{router};
 use kvs_zoo::{module}::{without_parameters};
 
-pub fn store() -> KVSServer<{values}, {storage}, {router}> {{
-    KVSServer::new({backend}, {router}){options}
+pub fn store() -> KVSServer<{values}, {backend_type}, {router}> {{
+    KVSServer::new({backend_value}, {router}){options}
 }}
 
 fn main() -> Result<(), Error> {{
@@ -49,7 +55,7 @@ fn main() -> Result<(), Error> {{
     /// Returns the store that `KVSServer::new` builds from these parts.
     fn without_options(&self, values: ValueKind) -> ClusterConfig {
         let config = Composition { values, ..self.parts }.config().routed(self.config.routing);
-        // A search or a cluster brings its own clients.
+        // A search or a cluster chooses its own number of clients, so the program needs no option for that.
         ClusterConfig { clients: self.config.clients, ..config }
     }
 }
@@ -57,9 +63,12 @@ fn main() -> Result<(), Error> {{
 /// Returns the calls of `option` that turn one store into another, each on a new line.
 fn option_calls(mut config: ClusterConfig, wanted: &ClusterConfig) -> String {
     let mut calls = Vec::new();
-    // Twice, because an option can bring others.
+    // Make two passes, because setting one option can make others available.
     for (option, value) in wanted.options().chain(wanted.options()) {
-        if config.option(option.name) != Some(value) && config.set(option.name, &value.to_string()).is_ok() {
+        if config.option(option.name) == Some(value) {
+            continue;
+        }
+        if config.set(option.name, &value.to_string()).is_ok() {
             calls.push(format!("\n        .option(\"{}\", \"{value}\")", option.name));
         }
     }

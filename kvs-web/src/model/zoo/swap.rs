@@ -1,4 +1,7 @@
-//! Compares the reader's run with the same story in the store that she has swapped out.
+//! Shows what difference it made that the reader swapped a part of the store.
+//!
+//! The [`PreviousStore`] keeps running out of sight, and gets the same requests and faults as the current store.
+//! Comparing the two runs reveals writes that are now lost, replies that have changed, and the new cost of a put.
 
 use kvs_draw::player::Player;
 use kvs_process::model::{KVSOperation, Key, Outcome, Value};
@@ -8,18 +11,19 @@ use kvs_sim::words::{counted, list};
 use kvs_sim::world::World;
 use kvs_sim::{Operation, Recording, Runner};
 
-use super::cost::{Cost, RequestKind};
-use super::numbers::{Numbers, REQUESTS_MAX};
+use super::cost::{RequestCost, RequestKind};
 use super::parts::StoreType;
-use super::retell::retold;
+use super::stats::{REQUESTS_MAX, RequestStats};
+use super::translate::translate_run;
 
-/// The most steps of the other store's run that one call simulates, so that the page stays responsive.
+/// The most steps that the previous store simulates in one call, so that the playground stays responsive.
 const STEPS_MAX: u32 = 10_000;
 
-/// The reader's story in the store that the page showed before. It follows each further request and fault.
-pub struct Before {
-    /// The reader's run, as it was last retold.
-    story: Recording,
+/// The store that the reader has switched away from. It also gets every request and fault that comes after the swap.
+pub struct PreviousStore {
+    /// The reader's run at the time it was last translated, kept to detect changes.
+    recording: Recording,
+    /// Simulates the translated run in the previous store.
     runner: Runner,
     /// The number of inputs at the time of the swap.
     inputs_at_swap: usize,
@@ -29,28 +33,22 @@ pub struct Before {
     cost: Option<String>,
 }
 
-impl Before {
+impl PreviousStore {
     /// Repeats a run in the store that was shown before.
-    pub fn new(story: &Recording, old: &ClusterConfig, catalog: &Catalog) -> Self {
-        let types = StoreType::of(old, catalog).zip(StoreType::of(&story.config, catalog));
+    pub fn new(recording: &Recording, old: &ClusterConfig, catalog: &Catalog) -> Self {
+        let types = StoreType::of(old, catalog).zip(StoreType::of(&recording.config, catalog));
         let part = types.and_then(|(old, new)| old.difference_from(&new));
         let name = part.map_or_else(|| "the old options".into(), |part| format!("`{part}`"));
-        let messages = |config| Some(Cost::of(RequestKind::Put, config, catalog)?.messages);
-        let cost = messages(old).zip(messages(&story.config)).map(|(before, now)| {
-            if before == now {
-                format!("In a new cluster, a put still waits for {}.", counted(now, "message"))
-            } else {
-                format!(
-                    "In a new cluster, a put now waits for **{}**. With {name}, it waited for {before}.",
-                    counted(now, "message")
-                )
-            }
-        });
-        let runner = Runner::new(retold(story, old), &mut ());
-        Self { story: story.clone(), runner, inputs_at_swap: story.inputs().len(), name, cost }
+
+        let messages = |config| Some(RequestCost::measure(RequestKind::Put, config, catalog)?.messages);
+        let cost =
+            messages(old).zip(messages(&recording.config)).map(|(before, now)| describe_cost(before, now, &name));
+
+        let runner = Runner::new(translate_run(recording, old), &mut ());
+        Self { recording: recording.clone(), runner, inputs_at_swap: recording.inputs().len(), name, cost }
     }
 
-    /// The store.
+    /// The configuration of the previous store.
     pub fn config(&self) -> &ClusterConfig {
         self.runner.config()
     }
@@ -60,9 +58,12 @@ impl Before {
         player.recording().inputs().len() == self.inputs_at_swap
     }
 
-    /// Returns the numbers at the player's present. None if it takes further calls to get there.
-    pub fn numbers(&mut self, player: &Player) -> Option<Numbers> {
-        self.catch_up(player).then(|| Numbers::count(self.runner.history().operations(), player.now()))
+    /// Returns the previous store's statistics at the player's time, or `None` if it needs more calls to catch up.
+    pub fn stats(&mut self, player: &Player) -> Option<RequestStats> {
+        if !self.catch_up(player) {
+            return None;
+        }
+        Some(RequestStats::count(self.runner.history().operations(), player.now()))
     }
 
     /// Says what has come out differently, and what a put costs now.
@@ -70,50 +71,66 @@ impl Before {
         if !self.catch_up(player) {
             return self.cost.clone();
         }
-        let sentences = [self.lost_write(player).or_else(|| self.other_reply(player)), self.cost.clone()];
-        sentences.into_iter().flatten().reduce(|first, second| format!("{first} {second}"))
-    }
-
-    /// Says which confirmed write no server has any more, although the store before still has it.
-    pub fn lost_write(&mut self, player: &Player) -> Option<String> {
-        let is_at_present = self.catch_up(player) && !self.runner.has_step_by(player.now());
-        // A server that is down may have the write on its disk.
-        let are_all_up = player.config().server_ids().all(|server| player.world().is_up(server));
-        if !is_at_present || !are_all_up || self.runner.now() > player.now() {
-            return None;
-        }
-        let operations = requests(player)?;
-        let writer_of = |key: &Key, value: &Value| {
-            let write = operations.iter().rfind(|operation| operation.op().puts().contains(&(key, value)))?;
-            Some(format!("{}'s {value}", player.names().name(write.client())))
+        let Some(difference) = self.lost_write(player).or_else(|| self.changed_reply(player)) else {
+            return self.cost.clone();
         };
-        operations.iter().rev().find_map(|operation| {
-            let KVSOperation::Put(key, value) = operation.op() else { return None };
-            let is_confirmed = operation.is_answered() && outcome_by(operation, player.now()).is_some();
-            let kept = values(player.world(), key);
-            let kept_before = values(self.runner.world(), key);
-            // If the store before lacks the winner, that is an ordinary later write, which only this store has taken.
-            let has_kept_all = kept_before.contains(value) && kept.iter().all(|winner| kept_before.contains(winner));
-            if !is_confirmed || kept.contains(value) || !has_kept_all {
-                return None;
-            }
-            let winners: Vec<String> = kept.iter().filter_map(|winner| writer_of(key, winner)).collect();
-            let fate = if winners.is_empty() { "is gone".into() } else { format!("lost to {}", list(winners)) };
-            let writer = player.names().name(operation.client());
-            Some(format!("**{writer}'s confirmed {value} {fate}.** With {}, it was kept.", self.name))
+        Some(match &self.cost {
+            Some(cost) => format!("{difference} {cost}"),
+            None => difference,
         })
     }
 
-    /// Tells the latest request whose reply differs. None if the stores have other kinds of requests.
-    fn other_reply(&self, player: &Player) -> Option<String> {
+    /// Describes the latest confirmed write that the current store has lost, but the previous store still has.
+    pub fn lost_write(&mut self, player: &Player) -> Option<String> {
+        let has_caught_up = self.catch_up(player);
+        let is_in_sync = has_caught_up && !self.runner.has_step_by(player.now()) && self.runner.now() <= player.now();
+        // A write can't be called lost while a server is down, because it may be on that server's disk.
+        let are_all_up = player.config().server_ids().all(|server| player.world().is_up(server));
+        if !is_in_sync || !are_all_up {
+            return None;
+        }
+
+        let operations = requests(player)?;
+        operations.iter().rev().find_map(|operation| self.describe_if_lost(operation, operations, player))
+    }
+
+    /// Describes the fate of `operation`, if it is a confirmed put that only the previous store has kept.
+    fn describe_if_lost(&self, operation: &Operation, operations: &[Operation], player: &Player) -> Option<String> {
+        let KVSOperation::Put(key, value) = operation.op() else { return None };
+        let is_confirmed = operation.is_answered() && outcome_by(operation, player.now()).is_some();
+        let kept = values(player.world(), key);
+        let kept_before = values(self.runner.world(), key);
+        // If the previous store lacks the value that won, that value is just a later write that it didn't accept.
+        let has_kept_all = kept_before.contains(value) && kept.iter().all(|winner| kept_before.contains(winner));
+        if !is_confirmed || kept.contains(value) || !has_kept_all {
+            return None;
+        }
+
+        let winners: Vec<String> = kept
+            .iter()
+            .filter_map(|winner| {
+                let write = operations.iter().rfind(|other| other.op().puts().contains(&(key, winner)))?;
+                Some(format!("{}'s {winner}", player.names().name(write.client())))
+            })
+            .collect();
+        let fate = if winners.is_empty() { "is gone".into() } else { format!("lost to {}", list(winners)) };
+        let writer = player.names().name(operation.client());
+        Some(format!("**{writer}'s confirmed {value} {fate}.** With {}, it was kept.", self.name))
+    }
+
+    /// Describes the latest request that both stores got in the same form, but answered differently.
+    fn changed_reply(&self, player: &Player) -> Option<String> {
         let now = player.now();
-        let person = |operation: &Operation, config: &ClusterConfig| operation.client().0 - config.servers;
+        // Client IDs follow the server IDs, so the same client can have a different ID in each store.
+        let client_index = |operation: &Operation, config: &ClusterConfig| operation.client().0 - config.servers;
         requests(player)?.iter().rev().find_map(|operation| {
             let old = self.runner.history().operations().iter().find(|old| {
-                let is_same_person = person(old, self.config()) == person(operation, player.config());
-                is_same_person && old.called == operation.called && old.op() == operation.op()
+                let is_same_client = client_index(old, self.config()) == client_index(operation, player.config());
+                is_same_client && old.called == operation.called && old.op() == operation.op()
             })?;
-            let [reply, old_reply] = [operation, old].map(|operation| reply_words(outcome_by(operation, now)));
+
+            let reply = describe_reply(outcome_by(operation, now));
+            let old_reply = describe_reply(outcome_by(old, now));
             let client = player.names().name(operation.client());
             (reply != old_reply).then(|| {
                 format!("{client}'s `{}` now gets {reply}. With {}, it got {old_reply}.", operation.op(), self.name)
@@ -121,15 +138,17 @@ impl Before {
         })
     }
 
-    /// Simulates towards the player's present. Returns whether all requests that count are there.
+    /// Simulates the previous store toward the player's time. Returns true once it is there, or once the first
+    /// [`REQUESTS_MAX`] requests have ended, since later ones are not counted.
     fn catch_up(&mut self, player: &Player) -> bool {
-        if self.story != *player.recording() {
-            self.story = player.recording().clone();
-            let run = retold(&self.story, self.config());
+        if self.recording != *player.recording() {
+            self.recording = player.recording().clone();
+            let run = translate_run(&self.recording, self.config());
             if !self.runner.follow(&run) {
                 self.runner = Runner::new(run, &mut ());
             }
         }
+
         for _ in 0..STEPS_MAX {
             let counted = self.runner.history().operations().get(..REQUESTS_MAX);
             let is_final = counted.is_some_and(|counted| counted.iter().all(|operation| operation.ended.is_some()));
@@ -142,7 +161,17 @@ impl Before {
     }
 }
 
-/// Returns the first requests of a run that were called up to its present.
+/// Compares how many messages a put waits for before and after the part `name` was swapped out.
+fn describe_cost(before: usize, now: usize, name: &str) -> String {
+    let messages = counted(now, "message");
+    if before == now {
+        format!("In a new cluster, a put still waits for {messages}.")
+    } else {
+        format!("In a new cluster, a put now waits for **{messages}**. With {name}, it waited for {before}.")
+    }
+}
+
+/// Returns the requests that have been called so far, up to [`REQUESTS_MAX`].
 fn requests(player: &Player) -> Option<&[Operation]> {
     let operations = player.history().whole()?.operations();
     let called = operations.partition_point(|operation| operation.called <= player.now());
@@ -153,7 +182,7 @@ fn outcome_by(operation: &Operation, now: Time) -> Option<&Outcome> {
     operation.ended.as_ref().filter(|ended| ended.at <= now).map(|ended| &ended.outcome)
 }
 
-fn reply_words(outcome: Option<&Outcome>) -> String {
+fn describe_reply(outcome: Option<&Outcome>) -> String {
     match outcome {
         Some(Outcome::Ok(response)) => format!("the reply `{response}`"),
         _ => "no reply".into(),

@@ -5,8 +5,8 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 use super::{App, Drawer, Place};
-use crate::model::embed::Start;
 use crate::model::guide::GuidedPlayer;
+use crate::model::start::Start;
 use crate::ui::library;
 use crate::ui::root::update_address;
 
@@ -30,7 +30,7 @@ impl PartialEq for Arrival {
 /// A visit through an empty address.
 impl Default for Arrival {
     fn default() -> Self {
-        Self { number: 0, start: Rc::new(Start::of_default_store(library().catalog())), trouble: None }
+        Self { number: 0, start: Rc::new(Start::with_default_store(library().catalog())), trouble: None }
     }
 }
 
@@ -57,7 +57,7 @@ impl App {
     pub(super) fn name_page(&self) {
         name_page(&self.store.guided(|run| {
             let store = || run.player.config().info().title.into();
-            run.reading.as_ref().and_then(|reading| reading.scene().header.title.clone()).unwrap_or_else(store)
+            run.playthrough.as_ref().and_then(|reading| reading.scene().header.title.clone()).unwrap_or_else(store)
         }));
     }
 

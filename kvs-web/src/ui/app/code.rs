@@ -29,7 +29,7 @@ impl App {
         let is_open = self.drawers.contains(&Drawer::Code);
         let follows = is_open || self.store.guided(|run| run.shows_code);
         let selected = match self.selection {
-            Selection::Message(id) if follows || is_on_page => self.store.read(|player| code::of_message(player, id)),
+            Selection::Message(id) if follows || is_on_page => self.store.read(|player| code::sending_line(player, id)),
             _ => None,
         };
         if !follows && selected.is_none() {

@@ -48,7 +48,7 @@ impl FigureCanvas {
     pub(super) fn prepare(&mut self, run: &GuidedPlayer, pointed: &Evidence) {
         self.canvas.prepare(|width, height| {
             let mut pointer = self.pointer.borrow_mut();
-            let direction = run.direction();
+            let direction = run.stage_options();
             let spare = (!direction.is_locked).then(|| pointer.spare.map(|(_, way)| way).unwrap_or_default());
             let view = FigureOptions {
                 hidden: run.hidden(),

@@ -157,11 +157,11 @@ impl Component for App {
             Place::Page(arrival) => {
                 SharedPlayer::new(GuidedPlayer::new(Player::new(arrival.start.recording.clone()), library().catalog()))
             }
-            Place::Front => SharedPlayer::new(GuidedPlayer::of(&front::dare(library()), library().catalog())),
+            Place::Front => SharedPlayer::new(GuidedPlayer::of(&front::puzzle(library()), library().catalog())),
         };
         store.guided_mut(|run| {
-            run.is_still = prefers_reduced_motion();
-            run.stops = recall_stops();
+            run.reduces_motion = prefers_reduced_motion();
+            run.stops_at_anomalies = recall_stops();
             // A new player refuses no run.
             let _changes = match place {
                 Place::Chapter(_) | Place::Front => run.arrive([]),
@@ -258,7 +258,7 @@ impl Component for App {
 
 impl App {
     fn has_scene(&self) -> bool {
-        self.store.guided(|run| run.reading.is_some())
+        self.store.guided(|run| run.playthrough.is_some())
     }
 
     fn render_all(&mut self) {
@@ -272,7 +272,7 @@ impl App {
             Msg::Command(command) => self.command(ctx, command),
             Msg::Step(step) => {
                 match step {
-                    GuideStep::Show(_) | GuideStep::Try(_) => self.bring_into_view(".stage"),
+                    GuideStep::ShowExample(_) | GuideStep::RunExperiment(_) => self.bring_into_view(".stage"),
                     GuideStep::Searched(JobReport::Found(_)) => self.pane = None,
                     _ => {}
                 }
@@ -289,7 +289,7 @@ impl App {
             Msg::Pane(pane) => self.pane.replace(pane) != Some(pane),
             Msg::Redraw => true,
             Msg::Changed(changes) => {
-                self.store.guided_mut(|run| run.changed(changes));
+                self.store.guided_mut(|run| run.on_external_change(changes));
                 self.notice = None;
                 self.follow(ctx, changes);
                 true
@@ -346,7 +346,7 @@ impl App {
                 false
             }
             Msg::Resized => {
-                self.store.guided_mut(|run| run.is_still = prefers_reduced_motion());
+                self.store.guided_mut(|run| run.reduces_motion = prefers_reduced_motion());
                 true
             }
             Msg::Hidden => {

@@ -51,7 +51,7 @@ impl App {
     /// Returns the line that says whether the run keeps its guarantees.
     pub(super) fn verdict(&self, ctx: &Context<Self>) -> Html {
         self.turns.show(PanelGroup::Verdict, || {
-            let on_why = ctx.link().callback(|_: MouseEvent| Msg::Step(GuideStep::Why));
+            let on_why = ctx.link().callback(|_: MouseEvent| Msg::Step(GuideStep::ReturnToAnomaly));
             html! { <Verdict store={self.store.clone()} on_judged={ctx.link().callback(Msg::Judged)} {on_why} /> }
         })
     }
@@ -59,9 +59,9 @@ impl App {
     /// Returns the switch "Stop when a guarantee breaks" for the panel of guarantees. Empty while the explanation is
     /// shown, which has the same one.
     pub(super) fn stops_switch(&self, ctx: &Context<Self>) -> Html {
-        self.store.guided(|run| match run.explained.as_ref() {
+        self.store.guided(|run| match run.explanation.as_ref() {
             Some(_) => Html::default(),
-            None => anomaly::switch(run.stops, &ctx.link().callback(Msg::Step)),
+            None => anomaly::switch(run.stops_at_anomalies, &ctx.link().callback(Msg::Step)),
         })
     }
 }

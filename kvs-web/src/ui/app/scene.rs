@@ -24,7 +24,7 @@ impl App {
     /// Returns the frame of the scene. Empty if the run has none.
     pub(super) fn scene(&self, ctx: &Context<Self>) -> Html {
         self.store
-            .guided(|run| run.reading.as_ref().map(|reading| self.scene_frame(ctx, run, reading)))
+            .guided(|run| run.playthrough.as_ref().map(|reading| self.scene_frame(ctx, run, reading)))
             .unwrap_or_default()
     }
 
@@ -227,7 +227,7 @@ fn verbs(ctx: &Context<App>, run: &GuidedPlayer, reading: &Playthrough, on_step:
 }
 
 fn pause(ctx: &Context<App>, run: &GuidedPlayer, reading: &Playthrough) -> Html {
-    let label = match (run.is_still, run.player.is_playing()) {
+    let label = match (run.reduces_motion, run.player.is_playing()) {
         (true, _) => "Step",
         (false, true) => "Pause",
         (false, false) => "Play",

@@ -12,7 +12,7 @@ const EVENT: &str = "kvs-zoo:solved";
 impl App {
     /// Reports on the scene, unless its workbench does.
     pub(super) fn report_scene(&mut self, ctx: &Context<Self>) {
-        let report = self.store.guided(|run| match &run.reading {
+        let report = self.store.guided(|run| match &run.playthrough {
             Some(reading) if !reading.scene().header.has_workbench() => Some(reading.solved_by()),
             _ => None,
         });

@@ -80,11 +80,11 @@ impl StageState {
     /// Looks at the stage in its present size. None while it isn't shown.
     fn look<T>(&self, run: &GuidedPlayer, look: impl FnOnce(&Stage<'_>) -> T) -> Option<T> {
         let (width, height) = self.canvas.size()?;
-        Some(look(&Stage::new(&run.player, &run.direction(), width, height)))
+        Some(look(&Stage::new(&run.player, &run.stage_options(), width, height)))
     }
 
     fn paint(&mut self, run: &GuidedPlayer, selection: Selection, inspects: bool) -> Result<(), JsValue> {
-        let of_author = run.reading.as_ref().and_then(|reading| reading.highlight(run.player.now()));
+        let of_author = run.playthrough.as_ref().and_then(|reading| reading.highlight(run.player.now()));
         let interaction = Interaction {
             selection,
             lit: of_author.filter(|_| self.lit == Highlight::Nothing).unwrap_or(&self.lit).clone(),
@@ -92,9 +92,10 @@ impl StageState {
             link_stop: self.link_stop,
             inspects,
             stroke: self.stroke(),
-            spotlight: run.explained.as_ref().and_then(|explained| explained.spotlight.clone()),
+            spotlight: run.explanation.as_ref().and_then(|explained| explained.highlight.clone()),
         };
-        self.canvas.paint(|width, height| Stage::new(&run.player, &run.direction(), width, height).draw(&interaction))
+        self.canvas
+            .paint(|width, height| Stage::new(&run.player, &run.stage_options(), width, height).draw(&interaction))
     }
 }
 
@@ -183,7 +184,7 @@ impl App {
     }
 
     fn takes_clicks(&self) -> bool {
-        !self.store.guided(GuidedPlayer::direction).is_locked
+        !self.store.guided(GuidedPlayer::stage_options).is_locked
     }
 
     fn pointer_moved(&mut self, ctx: &Context<Self>, part: StagePart, to: Point) -> bool {
@@ -219,7 +220,7 @@ impl App {
             self.bring_into_view(".stage");
         }
         if selection == Selection::Nothing {
-            let input = self.store.guided(|run| part.input(&run.player, &run.direction()));
+            let input = self.store.guided(|run| part.input(&run.player, &run.stage_options()));
             return self.act(ctx, input);
         }
         self.next_focus = (by == InputDevice::Key).then_some(".popover :is(.actions button:enabled, input)");

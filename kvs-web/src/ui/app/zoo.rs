@@ -48,13 +48,13 @@ impl App {
 
     /// Returns the class that takes the red out of an explanation, if the store allows its anomaly.
     pub(super) fn allowed_class(&self) -> Option<&'static str> {
-        self.store.guided(|run| run.explained.is_some() && run.player.anomaly().is_none()).then_some("allowed")
+        self.store.guided(|run| run.explanation.is_some() && run.player.anomaly().is_none()).then_some("allowed")
     }
 
     pub(super) fn type_bar(&self, ctx: &Context<Self>) -> Html {
         let config = self.store.read(|player| player.config().clone());
         // The address of a chapter isn't ours to change.
-        let on_open = ctx.props().embedded().map(|_| ctx.link().callback(|name| Msg::Step(GuideStep::Open(name))));
+        let on_open = ctx.props().embedded().map(|_| ctx.link().callback(|name| Msg::Step(GuideStep::OpenStore(name))));
         html! { <TypeBar {config} send={ctx.link().callback(Msg::Command)} {on_open} /> }
     }
 
@@ -98,7 +98,8 @@ impl App {
         }
         for experiment in self.store.guided(GuidedPlayer::experiments) {
             let label = experiment.label.clone();
-            let onclick = ctx.link().callback(move |_: MouseEvent| Msg::Step(GuideStep::Try(experiment.clone())));
+            let onclick =
+                ctx.link().callback(move |_: MouseEvent| Msg::Step(GuideStep::RunExperiment(experiment.clone())));
             buttons.push(html! { <button data-testid="experiment" {onclick}>{ label }</button> });
         }
         if let Some(server) = self.store.read(server_with_metrics)

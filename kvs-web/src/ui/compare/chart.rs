@@ -4,8 +4,8 @@ use kvs_process::time::{Span, Time};
 use kvs_sim::explore::Measure;
 use yew::prelude::*;
 
-use crate::model::compare::chart::{HEIGHT, name, outline, scale, stretch, target, title, words};
-use crate::model::compare::figures::span_words;
+use crate::model::compare::chart::{HEIGHT, format_sample, interval_at, name, outline, scale, seek_target, title};
+use crate::model::compare::summary::format_span;
 use crate::model::compare::{Comparison, Lane};
 
 /// The data and callbacks of the charts.
@@ -29,7 +29,7 @@ impl Chart<'_> {
             Measure::Availability => String::new(),
             Measure::Convergence => format!("up to {scale}"),
             Measure::Latency | Measure::Staleness if scale <= 1 => String::new(),
-            Measure::Latency | Measure::Staleness => format!("up to {}", span_words(Span::from_us(scale))),
+            Measure::Latency | Measure::Staleness => format!("up to {}", format_span(Span::from_us(scale))),
         };
         html! {
             <section class={classes!("chart", name(measure))} aria-label={title(measure)} data-chart={name(measure)}>
@@ -40,7 +40,7 @@ impl Chart<'_> {
     }
 
     fn strip(&self, measure: Measure, scale: u64, index: usize, lane: &Lane) -> Html {
-        let Some(figures) = lane.figures() else {
+        let Some(figures) = lane.measurements() else {
             return html! {
                 <div class="lane-strip">
                     <span class="of">{ lane.name().to_owned() }</span><span class="hint">{ "…" }</span>
@@ -49,10 +49,10 @@ impl Chart<'_> {
         };
         let points = figures.series(measure);
         let length = points.len().max(1);
-        let shown = self.pointed.unwrap_or_else(|| stretch(self.comparison, self.comparison.now())).min(length - 1);
+        let shown = self.pointed.unwrap_or_else(|| interval_at(self.comparison, self.comparison.now())).min(length - 1);
         let point = points.get(shown).copied().flatten();
-        let says = words(measure, point);
-        let when = span_words(self.comparison.every().saturating_mul(shown as u64));
+        let says = format_sample(measure, point);
+        let when = format_span(self.comparison.interval().saturating_mul(shown as u64));
         let across = |time: Time| time.as_us() as f64 / self.comparison.horizon().as_us().max(1) as f64 * length as f64;
         let line = |class: &'static str, x: f64| {
             let x = format!("{x:.2}");
@@ -60,7 +60,7 @@ impl Chart<'_> {
         };
         let go = {
             let targets: Vec<Time> =
-                (0..length).map(|stretch| target(self.comparison, index, measure, stretch)).collect();
+                (0..length).map(|stretch| seek_target(self.comparison, index, measure, stretch)).collect();
             let on_seek = self.on_seek.clone();
             move |stretch: usize| on_seek.emit(targets.get(stretch).copied().unwrap_or_default())
         };

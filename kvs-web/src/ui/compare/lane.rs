@@ -6,7 +6,7 @@ use wasm_bindgen::JsValue;
 use yew::prelude::*;
 
 use crate::model::compare::Lane;
-use crate::model::compare::figures::{Tone, rows};
+use crate::model::compare::summary::{Rating, rows};
 use crate::ui::canvas::Canvas;
 use crate::ui::panels::term::term;
 
@@ -61,13 +61,17 @@ pub fn card(lane: &Lane, picture: &LanePicture, now: Time, actions: LaneActions)
 }
 
 fn figures(lane: &Lane) -> Html {
-    let Some(figures) = lane.figures() else {
+    let Some(figures) = lane.measurements() else {
         return html! { <p class="hint" data-testid="living">{ "Running to the end…" }</p> };
     };
     html! {
         <dl class="figures" data-testid="figures">
             { for rows(figures).into_iter().map(|row| {
-                let class = match row.tone { Tone::Plain => "", Tone::Fine => "fine", Tone::Trouble => "trouble" };
+                let class = match row.rating {
+                    Rating::Neutral => "",
+                    Rating::Good => "fine",
+                    Rating::Bad => "trouble",
+                };
                 html! {
                     <div data-figure={row.name}>
                         <dt>{ term(row.label, row.help) }</dt>

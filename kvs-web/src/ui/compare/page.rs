@@ -156,7 +156,7 @@ impl Component for ComparisonPage {
                     </div>
                 </div>
                 <Compare key={self.number} comparison={self.comparison.clone()}
-                    periods={self.link.scenario_run().periods().to_vec()} may_open=true
+                    periods={self.link.scenario_inputs().periods().to_vec()} may_open=true
                     {on_remove} on_change={ctx.link().callback(|()| Msg::Moved)} />
                 <LoadCurves stores={self.link.stores.clone()} />
                 </main>
@@ -169,7 +169,7 @@ fn compared(link: &ComparisonLink) -> SharedComparison {
     let mut comparison = Comparison::new(link.runs(), link.at, ComparisonLink::horizon());
     // A link to a moment shows that moment.
     if link.at == Time::ZERO && !prefers_reduced_motion() {
-        comparison.toggle();
+        comparison.toggle_play();
     }
     SharedComparison::new(comparison)
 }

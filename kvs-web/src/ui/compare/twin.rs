@@ -8,7 +8,7 @@ use web_sys::{HtmlDialogElement, HtmlElement};
 use yew::prelude::*;
 
 use super::view::{Compare, SharedComparison, moment};
-use crate::model::anomaly::{Explained, Twin};
+use crate::model::anomaly::{AnomalyExplanation, RunWithFix};
 use crate::model::compare::Comparison;
 use crate::ui::library;
 
@@ -21,11 +21,11 @@ const AHEAD: Span = Span::from_secs(3);
 #[derive(Clone, PartialEq, Properties)]
 pub struct TwinProps {
     /// The anomaly.
-    pub explained: Rc<Explained>,
+    pub explained: Rc<AnomalyExplanation>,
     /// Its run, as a link.
     pub actual: String,
     /// The other run.
-    pub twin: Twin,
+    pub twin: RunWithFix,
     /// Closes the dialog.
     pub on_close: Callback<()>,
     /// Whether each run can be opened on its own. In a chapter, the address belongs to the book.
@@ -55,7 +55,7 @@ pub fn TwinDialog(props: &TwinProps) -> Html {
     });
     let revision = use_state(|| 0_u32);
     let on_change = Callback::from(move |()| revision.set(revision.wrapping_add(1)));
-    let Twin { title, says, at, .. } = &props.twin;
+    let RunWithFix { title, outcome: says, at, .. } = &props.twin;
     let Some(comparison) = (*comparison).clone() else { return Html::default() };
     let back = props.on_close.reform(|_: MouseEvent| ());
     html! {

@@ -133,9 +133,9 @@ impl Component for Compare {
             Msg::Frame(now_ms) => return self.frame(ctx, now_ms),
             Msg::Time(action) => {
                 comparison.write(|comparison| match action {
-                    TimeAction::TogglePlay => comparison.toggle(),
-                    TimeAction::StepBack => comparison.step(false),
-                    TimeAction::StepForward => comparison.step(true),
+                    TimeAction::TogglePlay => comparison.toggle_play(),
+                    TimeAction::StepBack => comparison.step_back(),
+                    TimeAction::StepForward => comparison.step_forward(),
                     TimeAction::Seek(time) => comparison.seek(time),
                     TimeAction::SetSpeed(speed) => comparison.set_speed(speed),
                 });

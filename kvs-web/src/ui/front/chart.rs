@@ -2,7 +2,7 @@
 
 use yew::prelude::*;
 
-use crate::model::front::chart::{ROWS, cell_of};
+use crate::model::front::chart::{ChartCell, ROWS, cell_of};
 use crate::ui::library;
 
 #[component]
@@ -12,7 +12,7 @@ pub fn Chart() -> Html {
     let listed = built_in.stores().iter().filter_map(|store| library().catalog().find(store.name));
     let cells: Vec<_> = listed.map(|store| (cell_of(&store), store)).collect();
     let cell = |row: &'static str, serves_all: bool| {
-        let stores = cells.iter().filter(|(cell, _)| *cell == Some((row, serves_all)));
+        let stores = cells.iter().filter(|(cell, _)| *cell == Some(ChartCell { row, serves_both_sides: serves_all }));
         html! {
             <td>
                 if (row, serves_all) == ("Linearizable", true) { <i>{ "The CAP theorem rules this out." }</i> }

@@ -9,9 +9,9 @@ use web_sys::{Element, ScrollLogicalPosition};
 use yew::prelude::*;
 
 use super::emphasis::with_people;
-use crate::model::anomaly::{Evidence, Explained, ToldStep, Twin};
+use crate::model::anomaly::{AnomalyExplanation, Evidence, ExplainedStep, RunWithFix};
 use crate::model::guide::{GuideStep, GuidedPlayer};
-use crate::model::work::{Explain, WorkerJob, WorkerReport};
+use crate::model::work::{ExplainJob, WorkerJob, WorkerReport};
 use crate::ui::compare::twin::TwinDialog;
 use crate::ui::focus::{focus_near, scroll_to};
 use crate::ui::saved::{recall, remember};
@@ -41,13 +41,13 @@ pub struct AnomalyCardProps {
 /// the headline.
 #[component]
 pub fn AnomalyCard(props: &AnomalyCardProps) -> Html {
-    let explained = props.store.guided(|run| run.explained.clone());
+    let explained = props.store.guided(|run| run.explanation.clone());
     use_worker(&props.store, explained.clone(), &props.on_step);
     // In a chapter, the page doesn't scroll before the reader has done anything.
     let scrolls = !(props.is_embedded && props.store.guided(|run| run.is_explained_on_arrival));
     let card = use_view_of(explained.as_deref(), scrolls);
     // The comparison that is open, with its anomaly.
-    let compared = use_state(|| None::<(Anomaly, Twin)>);
+    let compared = use_state(|| None::<(Anomaly, RunWithFix)>);
     let open = explained.clone().zip((*compared).clone()).filter(|(explained, (of, _))| *of == explained.anomaly);
     let twin = open.map(|(explained, (anomaly, twin))| {
         let compared = compared.clone();
@@ -56,7 +56,7 @@ pub fn AnomalyCard(props: &AnomalyCardProps) -> Html {
         html! { <TwinDialog {explained} {actual} {twin} {on_close} may_open={!props.is_embedded} /> }
     });
     let anomaly = explained.as_ref().map(|explained| explained.anomaly.clone());
-    let on_compare = Callback::from(move |twin: Option<Twin>| compared.set(anomaly.clone().zip(twin)));
+    let on_compare = Callback::from(move |twin: Option<RunWithFix>| compared.set(anomaly.clone().zip(twin)));
     let explained = explained.as_deref();
     props.store.guided(|run| {
         let headline = explained.map(|explained| explained.outcome.clone());
@@ -99,13 +99,13 @@ pub fn AnomalyCard(props: &AnomalyCardProps) -> Html {
 
 /// Has a worker complete a partial explanation.
 #[hook]
-fn use_worker(store: &SharedPlayer, explained: Option<Rc<Explained>>, on_step: &Callback<GuideStep>) {
+fn use_worker(store: &SharedPlayer, explained: Option<Rc<AnomalyExplanation>>, on_step: &Callback<GuideStep>) {
     let worker = use_mut_ref(|| None::<Worker>);
     let (store, on_step) = (store.clone(), on_step.clone());
     use_effect_with(explained, move |explained| {
         // Dropping the worker of the last explanation ends it.
         *worker.borrow_mut() = explained.as_ref().filter(|explained| explained.is_partial).and_then(|explained| {
-            let order = WorkerJob::Explain(store.read(|player| Explain::new(player, &explained.anomaly)));
+            let order = WorkerJob::Explain(store.read(|player| ExplainJob::new(player, &explained.anomaly)));
             let on_report = on_step.reform(GuideStep::Explained);
             let report = on_report.clone();
             let worker = Worker::start(order, move |said| report.emit(said));
@@ -117,7 +117,7 @@ fn use_worker(store: &SharedPlayer, explained: Option<Rc<Explained>>, on_step: &
 /// Scrolls to each new explanation if `scrolls`: the picture, the headline and the buttons are then visible together.
 /// Returns the card's reference.
 #[hook]
-fn use_view_of(explained: Option<&Explained>, scrolls: bool) -> NodeRef {
+fn use_view_of(explained: Option<&AnomalyExplanation>, scrolls: bool) -> NodeRef {
     let card = use_node_ref();
     let card_ref = card.clone();
     use_effect_with(explained.map(|explained| explained.anomaly.clone()), move |anomaly| {
@@ -137,7 +137,7 @@ fn leg((number, (role, words)): (u32, &(HopRole, String))) -> Html {
 }
 
 /// Returns a step. The figures mark its evidence while it has the pointer or the focus.
-fn step(step: &ToldStep, on_point: &Callback<Evidence>) -> Html {
+fn step(step: &ExplainedStep, on_point: &Callback<Evidence>) -> Html {
     let point = |evidence: &Evidence| {
         let evidence = evidence.clone();
         on_point.reform(move |()| evidence.clone())
@@ -152,9 +152,9 @@ fn step(step: &ToldStep, on_point: &Callback<Evidence>) -> Html {
     }
 }
 
-fn remedy(explained: &Explained) -> String {
-    match &explained.remedy {
-        Some(Twin { advice, says, .. }) => format!("{advice} {says}"),
+fn remedy(explained: &AnomalyExplanation) -> String {
+    match &explained.fix {
+        Some(RunWithFix { advice, outcome: says, .. }) => format!("{advice} {says}"),
         None if explained.is_partial => "Replaying the run to find what prevents it…".into(),
         None => "We found no option or store that prevents it.".into(),
     }
@@ -162,13 +162,13 @@ fn remedy(explained: &Explained) -> String {
 
 /// Returns the buttons.
 fn verbs(
-    explained: &Explained,
+    explained: &AnomalyExplanation,
     run: &GuidedPlayer,
     props: &AnomalyCardProps,
-    on_compare: &Callback<Option<Twin>>,
+    on_compare: &Callback<Option<RunWithFix>>,
 ) -> Html {
     // While the worker looks for a fix, its button and its sentence have their places already.
-    let fix = explained.remedy.clone();
+    let fix = explained.fix.clone();
     let (has_twin, onclick) = (fix.is_some(), on_compare.reform(move |_| fix.clone()));
     let compare = html! {
         <button data-testid={has_twin.then_some("compare-twin")} disabled={!has_twin} {onclick}>
@@ -185,7 +185,7 @@ fn verbs(
                 { "Rewind to just before" }
             </button>
             { compare }
-            { switch(run.stops, &props.on_step) }
+            { switch(run.stops_at_anomalies, &props.on_step) }
         </div>
     }
 }
@@ -203,7 +203,7 @@ fn go_on(send: &Callback<Command>, command: Command) -> Callback<MouseEvent> {
 pub fn switch(stops: bool, on_step: &Callback<GuideStep>) -> Html {
     let onclick = on_step.reform(move |_: MouseEvent| {
         remember(STOPS, !stops);
-        GuideStep::Stop(!stops)
+        GuideStep::StopAtAnomalies(!stops)
     });
     html! {
         <button class="switch" role="switch" aria-checked={stops.to_string()} data-testid="stops" {onclick}>

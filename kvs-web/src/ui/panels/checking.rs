@@ -9,7 +9,7 @@ use kvs_process::store::ClusterConfig;
 use kvs_sim::check::Judge;
 use yew::prelude::*;
 
-use crate::model::work::{Check, Checked, Verdicts, WorkerJob, WorkerReport};
+use crate::model::work::{CheckJob, CheckResults, Verdicts, WorkerJob, WorkerReport};
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Worker;
 
@@ -46,7 +46,7 @@ pub fn use_judgement(store: &SharedPlayer) -> Option<Rc<Verdicts>> {
 }
 
 fn judge_at_once(player: &Player) -> Option<Verdicts> {
-    let checked = Checked::at_once(player, &mut Judge::new(player.config()))?;
+    let checked = CheckResults::check_if_short(player, &mut Judge::new(player.config()))?;
     Some(Verdicts::new(player, checked))
 }
 
@@ -55,10 +55,10 @@ fn look(player: &Player, last: &UseStateHandle<Option<Rc<Verdicts>>>, checking: 
     if state.asked.is_some() || player.is_seeking() {
         return;
     }
-    let same = last.as_ref().filter(|judged| judged.is_all(player));
+    let same = last.as_ref().filter(|judged| judged.is_up_to_date(player));
     state.looks = match same {
         None => 0,
-        Some(judged) if judged.checked.guarantees.iter().any(|standing| standing.is_open) => state.looks + 1,
+        Some(judged) if judged.results.guarantees.iter().any(|standing| standing.is_out_of_budget) => state.looks + 1,
         Some(_) => return,
     };
     if state.looks > LOOKS_MAX {
@@ -68,7 +68,7 @@ fn look(player: &Player, last: &UseStateHandle<Option<Rc<Verdicts>>>, checking: 
     if state.judge.as_ref().is_none_or(|(judged, _)| judged != config) {
         state.judge = Some((config.clone(), Judge::new(config)));
     }
-    let at_once = state.judge.as_mut().and_then(|(_, judge)| Checked::at_once(player, judge));
+    let at_once = state.judge.as_mut().and_then(|(_, judge)| CheckResults::check_if_short(player, judge));
     if let Some(checked) = at_once {
         last.set(Some(Rc::new(Verdicts::new(player, checked))));
         return;
@@ -76,13 +76,13 @@ fn look(player: &Player, last: &UseStateHandle<Option<Rc<Verdicts>>>, checking: 
     let has_just_answered =
         state.answered_ms.is_some_and(|answered| crate::ui::frame::elapsed_ms() - answered < REST_MS);
     let is_resting = player.is_playing() && has_just_answered;
-    if state.refused.as_ref().is_some_and(|refused| refused.is_about(player)) || is_resting {
+    if state.refused.as_ref().is_some_and(|refused| refused.applies_to(player)) || is_resting {
         return;
     }
-    let asked = Verdicts::new(player, Checked::default());
+    let asked = Verdicts::new(player, CheckResults::default());
     let moment = player.world().moment();
     let run = share::encode(asked.recording(), moment.time);
-    let order = WorkerJob::Check(Check { run, events: moment.events, looks: state.looks });
+    let order = WorkerJob::Check(CheckJob { run, events: moment.events, retries: state.looks });
     // A worker that refused the last order may not have started.
     let worker = state.worker.take().filter(|_| state.refused.is_none());
     let is_sent = match worker {
@@ -99,7 +99,9 @@ fn look(player: &Player, last: &UseStateHandle<Option<Rc<Verdicts>>>, checking: 
                 let mut state = checking.borrow_mut();
                 state.answered_ms = Some(crate::ui::frame::elapsed_ms());
                 match (report, state.asked.take()) {
-                    (WorkerReport::Checked(checked), Some(asked)) => last.set(Some(Rc::new(asked.with(checked)))),
+                    (WorkerReport::Checked(checked), Some(asked)) => {
+                        last.set(Some(Rc::new(asked.with_results(checked))))
+                    }
                     (_, asked) => state.refused = asked,
                 }
             });

@@ -27,7 +27,7 @@ pub fn EmbedPanel(props: &EmbedPanelProps) -> Html {
     let has_path = props.store.read(|player| player.followed().is_some());
     let store = props.store.clone();
     let save_path = move |_: MouseEvent| {
-        if let Some(svg) = store.guided(|run| Still::of_path(&run.player, &run.direction())) {
+        if let Some(svg) = store.guided(|run| Still::of_path(&run.player, &run.stage_options())) {
             download("request.svg", &svg);
         }
     };

@@ -3,7 +3,7 @@
 use kvs_draw::colors::hue;
 use yew::prelude::*;
 
-use crate::model::emphasis::{Emphasis, spans};
+use crate::model::emphasis::{InlineStyle, spans};
 
 /// Renders a text with its emphasis.
 pub fn with_terms(text: &str) -> Html {
@@ -15,10 +15,10 @@ pub fn with_people(text: &str, clients: &[String]) -> Html {
     let mut parts = Vec::new();
     for (emphasis, text) in spans(text) {
         match emphasis {
-            Emphasis::None => add_plain(text, clients, &mut parts),
-            Emphasis::Term => parts.push(html! { <b class="term">{ with_terms(text) }</b> }),
-            Emphasis::Name => parts.push(html! { <i>{ text }</i> }),
-            Emphasis::Code => parts.push(html! { <code>{ text }</code> }),
+            InlineStyle::None => add_plain(text, clients, &mut parts),
+            InlineStyle::Term => parts.push(html! { <b class="term">{ with_terms(text) }</b> }),
+            InlineStyle::Name => parts.push(html! { <i>{ text }</i> }),
+            InlineStyle::Code => parts.push(html! { <code>{ text }</code> }),
         }
     }
     parts.into_iter().collect()

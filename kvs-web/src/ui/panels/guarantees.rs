@@ -8,7 +8,7 @@ use yew::prelude::*;
 
 use super::term::term;
 use super::time_controls::clock;
-use crate::model::work::{Beginning, Checked, GuaranteeResult, Verdicts};
+use crate::model::work::{CheckResults, CheckedPrefix, GuaranteeResult, Verdicts};
 use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
@@ -30,14 +30,14 @@ pub struct GuaranteesProps {
 #[component]
 pub fn Guarantees(props: &GuaranteesProps) -> Html {
     let now = props.store.read(Player::now);
-    let current = props.judged.as_ref().filter(|judged| props.store.read(|player| judged.is_about(player)));
-    let nothing = Checked::default();
-    let checked = current.as_ref().map_or(&nothing, |judged| &judged.checked);
+    let current = props.judged.as_ref().filter(|judged| props.store.read(|player| judged.applies_to(player)));
+    let nothing = CheckResults::default();
+    let checked = current.as_ref().map_or(&nothing, |judged| &judged.results);
     let (claimed, others): (Vec<_>, Vec<_>) = checked.guarantees.iter().partition(|standing| standing.is_claimed);
     let row = |standing: &&GuaranteeResult| row(standing, &props.on_point);
-    let note = match (&current, checked.only) {
+    let note = match (&current, checked.prefix) {
         (None, _) => Some("Checking this run…".to_owned()),
-        (Some(_), Some(Beginning { operations, seconds })) => Some(format!(
+        (Some(_), Some(CheckedPrefix { operations, seconds })) => Some(format!(
             "Checked: the first {operations} operations, up to {seconds} s. After that, only wrong answers and lost \
              writes are found."
         )),

@@ -39,7 +39,7 @@ pub fn help(config: &ClusterConfig, on_close: Callback<()>) -> Html {
                   links or servers, and Enter clicks." }</p>
             <dl class="keys">
                 { for BINDINGS.iter().map(|binding| html! {
-                    <><dt><kbd>{ binding.keys }</kbd></dt><dd>{ binding.does }</dd></>
+                    <><dt><kbd>{ binding.keys }</kbd></dt><dd>{ binding.description }</dd></>
                 }) }
             </dl>
             <h3>{ "Messages" }</h3>

@@ -204,7 +204,7 @@ fn branch(tree: &Tree, before: Option<&Tree>, is_root: bool) -> Html {
     html! {
         <details class={class} open={is_root || change != FieldChange::Same}>
             <summary>{ mark }<span>{ &tree.label }</span><bdi>{ &tree.value }</bdi></summary>
-            { for tree.children.iter().map(|child| branch(child, before.and_then(|before| before.part(&child.label)),
+            { for tree.children.iter().map(|child| branch(child, before.and_then(|before| before.child(&child.label)),
                 false)) }
         </details>
     }

@@ -9,8 +9,8 @@ use yew::prelude::*;
 
 use super::term::term;
 use crate::model::compare::link::title;
-use crate::model::embed::REPLAY;
-use crate::model::work::load::{CurvePoint, LoadCurve, MEANING};
+use crate::model::start::REPLAY;
+use crate::model::work::load::{CurvePoint, LIMIT_HELP, LatencyMs, LoadCurve};
 use crate::model::work::{WorkerJob, WorkerReport};
 use crate::ui::worker::Worker;
 
@@ -105,13 +105,13 @@ fn curve_chart(curves: &[LoadCurve]) -> Html {
     let x = |point: &CurvePoint| f64::from(point.rate) / f64::from(most) * (WIDTH - 20.0);
     let height = |ms: f64| HEIGHT * (1.0 - (ms.max(SHORTEST) / SHORTEST).log10() / (LONGEST / SHORTEST).log10());
     let curve = |curve: &LoadCurve| {
-        let position = |point: &CurvePoint, pick: fn((u32, u32)) -> u32| {
+        let position = |point: &CurvePoint, pick: fn(LatencyMs) -> u32| {
             Some((x(point), height(f64::from(pick(point.latency_ms?)))))
         };
-        let line = |pick: fn((u32, u32)) -> u32| points(curve.points.iter().filter_map(|point| position(point, pick)));
+        let line = |pick: fn(LatencyMs) -> u32| points(curve.points.iter().filter_map(|point| position(point, pick)));
         let dots = curve.points.iter().filter_map(|point| {
-            let (x, y) = position(point, |(median, _)| median)?;
-            let (median, slow) = point.latency_ms?;
+            let (x, y) = position(point, |latency| latency.p50)?;
+            let LatencyMs { p50: median, p99: slow } = point.latency_ms?;
             let says =
                 format!("{}/s: {} answered, half within {median} ms, 99% within {slow} ms", point.rate, point.answered);
             let class = point.is_overloaded().then_some("failed");
@@ -122,7 +122,8 @@ fn curve_chart(curves: &[LoadCurve]) -> Html {
             })
         });
         html! { <g class={format!("f-{}", hue(curve.store.into()))}>
-            <polyline points={line(|(median, _)| median)} /><polyline class="slow" points={line(|(_, slow)| slow)} />
+            <polyline points={line(|latency| latency.p50)} />
+            <polyline class="slow" points={line(|latency| latency.p99)} />
             { for dots }
         </g> }
     };
@@ -151,7 +152,7 @@ fn legend(curve: &LoadCurve, stores: &[ClusterConfig]) -> Html {
         <li class={format!("f-{}", hue(curve.store.into()))}>
             <b>{ name }</b>
             { ": " }{ term(format!("at most {} requests a second, limited by {}", curve.limit, curve.limited_by),
-            MEANING) }
+            LIMIT_HELP) }
             if let Some(collapse) = collapse {
                 { format!(" At {}/s it answers only {}/s.", collapse.rate, collapse.answered) }
                 if collapse.rate <= curve.limit && retries { { " Its clients retry too early, and overload it." } }

@@ -26,7 +26,7 @@ const NEAR_END: i32 = 40;
 /// The event log, newest line at the bottom.
 #[component]
 pub fn Log(props: &LogProps) -> Html {
-    let filter = use_state(|| Filter::Story);
+    let filter = use_state(|| Filter::KeyEvents);
     let lines_max = use_state(|| LINES);
     let list = use_node_ref();
     // Whether the list stays at the newest line. It doesn't if the user has scrolled up.
@@ -50,7 +50,7 @@ pub fn Log(props: &LogProps) -> Html {
     let pick = {
         let filter = filter.clone();
         Callback::from(move |event: Event| {
-            filter.set(Filter::named(&value_of(&event)));
+            filter.set(Filter::from_label(&value_of(&event)));
         })
     };
     let more = {
@@ -82,7 +82,7 @@ pub fn Log(props: &LogProps) -> Html {
         })
     };
     props.store.read(|player| {
-        let mut lines_backwards = transcript::backwards(player, *filter);
+        let mut lines_backwards = transcript::newest_first(player, *filter);
         let lines_max = if player.is_playing() && *follows.borrow() { LINES_PLAYING } else { *lines_max };
         let mut lines: Vec<_> = lines_backwards.by_ref().take(lines_max).collect();
         let has_more = lines_backwards.next().is_some();
@@ -131,8 +131,8 @@ pub fn Log(props: &LogProps) -> Html {
 fn class(kind: LineKind) -> &'static str {
     match kind {
         LineKind::Fault => "fault",
-        LineKind::Did => "did",
-        LineKind::Told => "told",
+        LineKind::Input => "did",
+        LineKind::Client => "told",
         LineKind::Mark => "mark",
         LineKind::Other => "",
     }

@@ -12,8 +12,8 @@ use super::term::term;
 use crate::model::guide::{GuideStep, GuidedPlayer};
 use crate::model::work::{GuaranteeResult, Verdicts};
 use crate::model::zoo::examples::written_example;
-use crate::model::zoo::guarantees::{availability, fine_print, given, lacking, search_against};
-use crate::model::zoo::numbers::{Numbers, REQUESTS_MAX};
+use crate::model::zoo::guarantees::{AvailabilityClaim, availability, fine_print, given, lacking, search_against};
+use crate::model::zoo::stats::{REQUESTS_MAX, RequestStats};
 use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::WorkerPool;
@@ -43,8 +43,8 @@ pub fn Overview(props: &OverviewProps) -> Html {
     if let Some(steps) = props.store.guided(steps) {
         return html! { <div class="overview" data-testid="overview">{ steps }</div> };
     }
-    let judged = props.judged.as_ref().filter(|judged| props.store.read(|player| judged.is_about(player)));
-    let result = |claim: &Claim| judged.and_then(|judged| judged.checked.of(claim.guarantee));
+    let judged = props.judged.as_ref().filter(|judged| props.store.read(|player| judged.applies_to(player)));
+    let result = |claim: &Claim| judged.and_then(|judged| judged.results.get(claim.guarantee));
     let (given, lacking) = (given(&store), lacking(&store));
     html! {
         <div class="overview" data-testid="overview">
@@ -52,7 +52,7 @@ pub fn Overview(props: &OverviewProps) -> Html {
                 <h2>{ "It guarantees" }</h2>
                 <ul>
                     { for given.iter().map(|claim| given_row(claim, result(claim))) }
-                    if let Some((title, meaning)) = availability(&store) {
+                    if let Some(AvailabilityClaim { title, meaning }) = availability(&store) {
                         <li class="given"><i aria-hidden="true">{ "✓" }</i>{ term(title, meaning) }</li>
                     }
                 </ul>
@@ -83,7 +83,7 @@ fn use_search(config: &ClusterConfig, on_step: &Callback<GuideStep>) -> UseState
             let on_report = move |report| match report {
                 JobReport::Found(found) => {
                     setter.set(Showing::Idle);
-                    on_step.emit(GuideStep::Show(found));
+                    on_step.emit(GuideStep::ShowExample(found));
                 }
                 JobReport::Nothing(runs, _) => {
                     let words = format!("It held in {runs} random runs. That doesn't prove that it always holds.");
@@ -151,10 +151,10 @@ fn lacking_row(guarantee: Guarantee, showing: &UseStateHandle<Showing>) -> Html 
 type Bar = (u64, u64, String);
 
 fn numbers(run: &mut GuidedPlayer) -> Option<Html> {
-    let (now, store) = (Numbers::of(&run.player)?, run.player.config());
-    let before = run.before.as_mut().and_then(|before| before.numbers(&run.player));
-    let difference = run.before.as_ref().map(|before| before.name.replace('`', ""));
-    let row = |title: &'static str, bar_of: fn(Numbers) -> Bar| {
+    let (now, store) = (RequestStats::from_player(&run.player)?, run.player.config());
+    let before = run.previous_store.as_mut().and_then(|before| before.stats(&run.player));
+    let difference = run.previous_store.as_ref().map(|before| before.name.replace('`', ""));
+    let row = |title: &'static str, bar_of: fn(RequestStats) -> Bar| {
         let bars = [("now", Some(bar_of(now))), ("before", before.map(bar_of))];
         let full = bars.iter().filter_map(|(_, bar)| bar.as_ref()).fold(1, |most, (_, full, _)| most.max(*full));
         let bar = |(class, bar): (&'static str, Option<Bar>)| {

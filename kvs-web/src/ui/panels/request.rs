@@ -11,7 +11,7 @@ use yew::prelude::*;
 
 use super::emphasis::with_terms;
 use crate::model::guide::{GuideStep, GuidedPlayer};
-use crate::model::zoo::cost::{Cost, RequestKind};
+use crate::model::zoo::cost::{RequestCost, RequestKind};
 use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
 
@@ -22,7 +22,7 @@ const SQUARES_MAX: usize = 12;
 
 thread_local! {
     /// The costs of a put and of a get in the well-known stores. They take some simulations, and never change.
-    static COSTS: [OnceCell<Vec<(&'static str, Cost)>>; 2] = const { [OnceCell::new(), OnceCell::new()] };
+    static COSTS: [OnceCell<Vec<(&'static str, RequestCost)>>; 2] = const { [OnceCell::new(), OnceCell::new()] };
 }
 
 #[derive(Properties, PartialEq)]
@@ -49,7 +49,7 @@ pub fn RequestPanel(props: &RequestPanelProps) -> Html {
                 }
                 { comparison(followed.map(|followed| followed.path)) }
                 <button class="switch" role="switch" aria-checked={follows.to_string()} data-testid="follow"
-                    onclick={props.on_step.reform(move |_: MouseEvent| GuideStep::Follow(!follows))}>
+                    onclick={props.on_step.reform(move |_: MouseEvent| GuideStep::FollowRequests(!follows))}>
                     <i aria-hidden="true"></i>{ "Follow each request step by step" }
                 </button>
             </div>
@@ -59,7 +59,7 @@ pub fn RequestPanel(props: &RequestPanelProps) -> Html {
 
 fn steps(run: &GuidedPlayer, followed: Followed<'_>, send: &Callback<Command>) -> Html {
     let names = run.player.names();
-    let words = Stage::new(&run.player, &run.direction(), ANY_SIZE, ANY_SIZE).words_of_steps();
+    let words = Stage::new(&run.player, &run.stage_options(), ANY_SIZE, ANY_SIZE).words_of_steps();
     let before_reply = followed.path.steps_before_reply().count();
     let rows = followed.path.steps.iter().zip(words).enumerate().map(|(index, (step, words))| {
         let class = classes!(
@@ -113,9 +113,9 @@ fn comparison(path: Option<&RequestPath>) -> Html {
     let is_read = path.is_some_and(|path| !path.op.is_write());
     let (kind, title) =
         if is_read { (RequestKind::Get, "A read in each store") } else { (RequestKind::Put, "A put in each store") };
-    let measure = || Cost::of_well_known(kind, library().catalog());
+    let measure = || RequestCost::measure_well_known(kind, library().catalog());
     let costs = COSTS.with(|costs| costs[usize::from(is_read)].get_or_init(measure).clone());
-    let own = path.filter(|path| path.latency().is_some()).map(Cost::of_path);
+    let own = path.filter(|path| path.latency().is_some()).map(RequestCost::from_path);
     html! { <>
         <h2>{ title }<small>{ "message hops before the reply" }</small></h2>
         <dl class="costs" data-testid="costs">
@@ -125,7 +125,7 @@ fn comparison(path: Option<&RequestPath>) -> Html {
     </> }
 }
 
-fn cost_row(title: &'static str, cost: Cost, class: Option<&'static str>) -> Html {
+fn cost_row(title: &'static str, cost: RequestCost, class: Option<&'static str>) -> Html {
     html! {
         <div {class}>
             <dt>{ title }</dt>

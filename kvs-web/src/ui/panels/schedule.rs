@@ -11,7 +11,7 @@ use super::dialog::Dialog;
 use super::file::{FileInput, read_text};
 use super::picture_files::{address_of, picture_files};
 use super::value_of;
-use crate::model::front::DARE;
+use crate::model::front::PUZZLE;
 use crate::model::snippet;
 use crate::ui::library;
 use crate::ui::saved::use_draft;
@@ -60,7 +60,7 @@ pub fn ScheduleDialog(props: &ScheduleDialogProps) -> Html {
         let text = text.clone();
         use_effect_with((), move |()| {
             if text.is_empty() {
-                text.set(DARE.into());
+                text.set(PUZZLE.into());
             }
         });
     }

@@ -239,7 +239,7 @@ fn show(found: &FoundRun, props: &SearchProps) -> Html {
         let is_example = Guarantee::ALL.into_iter().filter(is_lacking).any(|it| it.title() == found.name);
         Callback::from(move |_: MouseEvent| {
             if is_example {
-                on_step.emit(GuideStep::Show(found.clone()));
+                on_step.emit(GuideStep::ShowExample(found.clone()));
             } else if let Ok((recording, before)) = found.replay(library().catalog()) {
                 send.emit(Command::Open(Box::new(recording), before));
                 send.emit(Command::Play);

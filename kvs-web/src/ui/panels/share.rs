@@ -43,7 +43,7 @@ pub fn SharePanel(props: &SharePanelProps) -> Html {
     let draw = Callback::from(move |()| {
         let pictures = [has_stage.then_some(StillKind::Stage), figure.map(StillKind::Figure)];
         let pictures: Vec<StillKind> = pictures.into_iter().flatten().collect();
-        store.guided(|run| Still::new(&pictures).of_player(&run.player, &run.direction()))
+        store.guided(|run| Still::new(&pictures).of_player(&run.player, &run.stage_options()))
     });
     let store = props.store.clone();
     let export = move |_: MouseEvent| download("history.edn", &store.read(jepsen));

@@ -7,7 +7,7 @@ use yew::prelude::*;
 use super::clipboard::use_copied;
 use super::menu::menu;
 use crate::model::zoo::PRESETS;
-use crate::model::zoo::parts::{Choice, Slot, StoreType};
+use crate::model::zoo::parts::{PartChoice, Slot, StoreType};
 use crate::ui::library;
 
 #[derive(Properties)]
@@ -119,12 +119,12 @@ fn signature(own: &StoreType<'_>, send: &Callback<Command>) -> Html {
 }
 
 /// Returns the button of a part. One that doesn't fit says why, and still takes the focus, so that it is read out.
-fn choice(Choice { name, about, is_chosen, store }: Choice, send: &Callback<Command>) -> Html {
+fn choice(PartChoice { name, about, is_chosen, store }: PartChoice, send: &Callback<Command>) -> Html {
     let is_refused = store.is_err();
     let (words, onclick) = match store {
         Ok(_) if is_chosen => (about, None),
         Ok(store) => (about, Some(send.reform(move |_: MouseEvent| Command::Compose(Box::new(store.clone()))))),
-        Err(why) => (why, None),
+        Err(why) => (why.to_string(), None),
     };
     html! {
         <button aria-pressed={is_chosen.to_string()} aria-disabled={is_refused.to_string()} data-part={name.clone()}

@@ -10,7 +10,7 @@ use kvs_sim::check::AnomalyKind;
 use yew::prelude::*;
 
 use super::checking::use_judgement;
-use crate::model::work::{Checked, Verdicts};
+use crate::model::work::{CheckResults, Verdicts};
 use crate::model::zoo::guarantees::{availability, given};
 use crate::ui::shared_player::SharedPlayer;
 
@@ -30,7 +30,7 @@ pub fn Verdict(props: &VerdictProps) -> Html {
     let on_judged = props.on_judged.clone();
     use_effect_with(judged.clone(), move |judged| judged.iter().cloned().for_each(|judged| on_judged.emit(judged)));
     props.store.read(|player| {
-        let checked = judged.as_ref().filter(|judged| judged.is_about(player)).map(|judged| &judged.checked);
+        let checked = judged.as_ref().filter(|judged| judged.applies_to(player)).map(|judged| &judged.results);
         let (class, sign, words) = match checked {
             None => ("", "", "Checking this run…".into()),
             Some(checked) if let Some(words) = trouble(checked, player) => ("trouble", "✕ ", sentence(&words)),
@@ -53,14 +53,14 @@ pub fn Verdict(props: &VerdictProps) -> Html {
     })
 }
 
-fn is_linearizable(checked: &Checked) -> bool {
-    checked.of(Guarantee::Linearizability).is_some_and(|result| result.is_claimed && result.holds == Some(true))
+fn is_linearizable(checked: &CheckResults) -> bool {
+    checked.get(Guarantee::Linearizability).is_some_and(|result| result.is_claimed && result.holds == Some(true))
 }
 
 /// Says that a fault has ended guarantees of the store. None if none has.
-fn ended(checked: &Checked, player: &Player) -> Option<String> {
+fn ended(checked: &CheckResults, player: &Player) -> Option<String> {
     let claims = given(player.config());
-    let faults: Vec<_> = claims.iter().filter_map(|claim| checked.of(claim.guarantee)?.ended_by.first()).collect();
+    let faults: Vec<_> = claims.iter().filter_map(|claim| checked.get(claim.guarantee)?.ended_by.first()).collect();
     let given = claims.len() + usize::from(availability(player.config()).is_some());
     let which = match faults.len() {
         ended if ended < given => "some of its guarantees",
@@ -99,7 +99,7 @@ fn remark(player: &Player) -> Option<&'static str> {
 }
 
 /// Sums up what is wrong, beginning with what matters most to clients. None if nothing is.
-fn trouble(checked: &Checked, player: &Player) -> Option<String> {
+fn trouble(checked: &CheckResults, player: &Player) -> Option<String> {
     let breaches = checked.guarantees.iter().filter(|standing| standing.is_breach()).count();
     match (player.anomaly().map(|anomaly| anomaly.kind), breaches) {
         (Some(AnomalyKind::LostWrite), _) => Some("an acknowledged write is lost".into()),

@@ -6,7 +6,7 @@ use wasm_bindgen::prelude::*;
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
 
 use super::{decode, encode};
-use crate::model::work::{Checker, WorkerJob, WorkerReport};
+use crate::model::work::{IncrementalChecker, WorkerJob, WorkerReport};
 use crate::ui::frame::elapsed_ms;
 use crate::ui::library;
 
@@ -28,7 +28,7 @@ pub fn serve(scope: &DedicatedWorkerGlobalScope) {
 }
 
 /// Executes a job.
-fn execute(scope: &DedicatedWorkerGlobalScope, event: &MessageEvent, checker: &mut Option<Checker>) {
+fn execute(scope: &DedicatedWorkerGlobalScope, event: &MessageEvent, checker: &mut Option<IncrementalChecker>) {
     let mut told_ms = elapsed_ms();
     let mut report = |report: WorkerReport| {
         let now_ms = elapsed_ms();

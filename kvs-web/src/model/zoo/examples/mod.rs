@@ -1,7 +1,7 @@
-//! Written runs that show why a store lacks a guarantee. "Show me" tries them before it searches.
+//! Handwritten runs that show why a store lacks a guarantee. The "Show me" button tries them before it searches.
 //!
-//! Each `say` tells the statements after it, and the last one says what is wrong. A run is retold in the reader's
-//! store, so its sentences name no server.
+//! In each schedule, a `say` describes the statements after it, and the last `say` states what is wrong. The run is
+//! translated for the reader's store, whose servers may differ, so the captions must not name any server.
 
 use kvs_draw::player::Player;
 use kvs_lesson::library::Library;
@@ -15,8 +15,8 @@ use kvs_sim::check::Judge;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::{Recording, Runner};
 
-use super::retell::retold;
-use crate::model::work::Checked;
+use super::translate::translate_run;
+use crate::model::work::CheckResults;
 
 /// The runs for each guarantee, in the order in which they are tried.
 const EXAMPLES: [(Guarantee, &str); 6] = [
@@ -28,34 +28,34 @@ const EXAMPLES: [(Guarantee, &str); 6] = [
     (Guarantee::Durability, include_str!("lost_in_shard.kvs")),
 ];
 
-/// Another store may take this much longer for the last reply.
+/// How much longer than the written run the reader's store may take for the last reply.
 const GRACE: Span = Span::from_secs(1);
 
-/// Returns a written run in which a store breaks a guarantee. None if no run fits this store.
+/// Returns a written run in which a store breaks a guarantee. `None` if no run fits this store.
 pub fn written_example(guarantee: Guarantee, config: &ClusterConfig, library: &Library) -> Option<FoundRun> {
-    let mut texts = EXAMPLES.iter().filter(|(shown, _)| *shown == guarantee);
-    texts.find_map(|(_, text)| retell_example(text, guarantee, config, library))
+    EXAMPLES
+        .iter()
+        .filter(|(violated, _)| *violated == guarantee)
+        .find_map(|(_, text)| adapt_example(text, guarantee, config, library))
 }
 
-/// Returns the run in a store, if its sentences are true there: it has replicas and shards if they speak of some, all
-/// inputs are possible, all requests get the same replies, and the checker agrees that the guarantee is broken.
-fn retell_example(text: &str, guarantee: Guarantee, config: &ClusterConfig, library: &Library) -> Option<FoundRun> {
+/// Translates an example for a store. Returns `None` unless all of its captions are still true there.
+fn adapt_example(text: &str, guarantee: Guarantee, config: &ClusterConfig, library: &Library) -> Option<FoundRun> {
     let scene = Scene::new(&Schedule::parse(text, library.catalog()).ok()?, library).ok()?;
-    let (own, own_end) = scene.first_run();
-    let has_same_parts = (own.config.sites() > 1) == (config.sites() > 1)
-        && (own.config.sharding.is_none() || config.sharding.is_some());
-    let run = retold(own, config);
-    if !has_same_parts || run.inputs().len() != own.inputs().len() {
+    let (original, original_end) = scene.first_run();
+
+    // The captions may mention replicas, shards, and any of the inputs.
+    let run = translate_run(original, config);
+    let replication_fits = (original.config.sites() > 1) == (config.sites() > 1);
+    let sharding_fits = original.config.sharding.is_none() || config.sharding.is_some();
+    if !replication_fits || !sharding_fits || run.inputs().len() != original.inputs().len() {
         return None;
     }
-    let (own_replies, _) = replies(own, own_end)?;
-    let (retold_replies, end) = replies(&run, own_end)?;
-    if retold_replies != own_replies {
-        return None;
-    }
-    let mut player = Player::at(run.clone(), end);
-    player.finish_seek();
-    if Checked::at_once(&player, &mut Judge::new(config))?.of(guarantee)?.holds != Some(false) {
+
+    // The captions also say what the clients read, and that this violates the guarantee.
+    let (original_replies, _) = replies(original, original_end)?;
+    let (translated_replies, end) = replies(&run, original_end)?;
+    if translated_replies != original_replies || !is_violated(guarantee, &run, end) {
         return None;
     }
 
@@ -79,12 +79,24 @@ fn retell_example(text: &str, guarantee: Guarantee, config: &ClusterConfig, libr
     })
 }
 
-/// The key of a request, with the values that it has read.
-type Reply = (Key, Vec<Value>);
+/// Whether the checker confirms that a run has violated a guarantee by the time `end`.
+fn is_violated(guarantee: Guarantee, run: &Recording, end: Time) -> bool {
+    let mut player = Player::at(run.clone(), end);
+    player.finish_seek();
+    let Some(results) = CheckResults::check_if_short(&player, &mut Judge::new(&run.config)) else { return false };
+    results.get(guarantee).is_some_and(|result| result.holds == Some(false))
+}
 
-/// Returns the replies of a run, and the time of the last one. None if a request has no reply soon after the
-/// written end.
-fn replies(run: &Recording, written_end: Time) -> Option<(Vec<Reply>, Time)> {
+/// The parts of a reply that can be compared between stores.
+#[derive(PartialEq)]
+struct ObservedReply {
+    key: Key,
+    values_read: Vec<Value>,
+}
+
+/// Returns the replies of a run, and the time of the last one. Returns `None` if a request fails, has no key, or is
+/// still pending [`GRACE`] after `written_end`.
+fn replies(run: &Recording, written_end: Time) -> Option<(Vec<ObservedReply>, Time)> {
     let runner = Runner::until(run.clone(), written_end + GRACE);
     let mut replies = Vec::new();
     let mut end = Time::ZERO;
@@ -94,7 +106,10 @@ fn replies(run: &Recording, written_end: Time) -> Option<(Vec<Reply>, Time)> {
         if operation.op().is_write() && !response.is_confirmation() {
             return None;
         }
-        replies.push((operation.op().key()?.clone(), response.values().unwrap_or_default().to_vec()));
+        replies.push(ObservedReply {
+            key: operation.op().key()?.clone(),
+            values_read: response.values().unwrap_or_default().to_vec(),
+        });
         end = end.max(ended.at);
     }
     Some((replies, end))

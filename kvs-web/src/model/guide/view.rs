@@ -1,0 +1,137 @@
+//! What the panels read from a [`GuidedPlayer`]: captions, the options of the stage, and the run in shareable forms.
+
+use kvs_draw::stage::StageOptions;
+use kvs_lesson::share::{self, Presentation};
+use kvs_process::store::Figure;
+use kvs_sim::Recording;
+use kvs_sim::schedule::{Line, Schedule, Statement};
+use kvs_sim::world::Moment;
+
+use super::GuidedPlayer;
+use crate::model::zoo::guarantees::Example;
+use crate::model::zoo::opening::ExperimentButton;
+use crate::model::zoo::{agreement, moved_keys};
+
+impl GuidedPlayer {
+    /// Returns the caption of an example or of a store's opening, until the reader changes the run.
+    pub fn caption(&self) -> Option<String> {
+        match self.example() {
+            Some(example) => Some(example.caption(self.player.now())),
+            None => self.opening.as_ref()?.caption(self.player.recording()).map(String::from),
+        }
+    }
+
+    /// Returns the line above the stage: what the picture shows, or else what the reader can do in it.
+    pub fn headline(&mut self) -> String {
+        if let Some(headline) = self.describe_last_action() {
+            return headline;
+        }
+
+        let lost = self.previous_store.as_mut().and_then(|previous| previous.lost_write(&self.player));
+        let state = lost.or_else(|| moved_keys(&self.player)).or_else(|| agreement(&self.player));
+        if self.player.world().cuts().next().is_some() {
+            return state.unwrap_or_default() + " Click a cut link, or the ✕ on a wall, to heal it.";
+        }
+        state.unwrap_or_else(|| "Draw a partition. Click a server to crash it, or a message to hold it.".into())
+    }
+
+    /// Describes what the reader last asked to see: a followed request, a prepared run, or a switch of stores.
+    fn describe_last_action(&mut self) -> Option<String> {
+        let followed = self.player.followed();
+        if let Some(followed) = followed.filter(|followed| followed.step().is_some()) {
+            return Some(followed.caption());
+        }
+        if let Some(caption) = self.caption() {
+            return Some(caption);
+        }
+        if let Some(previous) = &mut self.previous_store
+            && previous.is_fresh(&self.player)
+            && let Some(summary) = previous.summary(&self.player)
+        {
+            return Some(summary);
+        }
+        Some(followed?.caption())
+    }
+
+    /// Returns the experiments of the store's opening.
+    pub fn experiments(&self) -> Vec<ExperimentButton> {
+        match &self.opening {
+            Some(opening) => opening.experiments(self.player.recording()),
+            None => Vec::new(),
+        }
+    }
+
+    /// Whether the run is the opening of its store, without a change.
+    pub fn is_opening(&self) -> bool {
+        self.opening.as_ref().is_some_and(|opening| opening.is_unchanged(self.player.recording()))
+    }
+
+    /// Returns the example that the "Show me" button opened, unless the reader has changed or left that run.
+    pub fn example(&self) -> Option<&Example> {
+        self.example.as_ref().filter(|example| example.recording == *self.player.recording())
+    }
+
+    /// The figure that is shown: the chosen one, or else the store's own.
+    pub fn shown_figure(&self) -> Figure {
+        self.figure.unwrap_or_else(|| Figure::of(self.player.config()))
+    }
+
+    /// The nodes and kinds of messages that the pictures leave out.
+    pub fn hidden(&self) -> &[String] {
+        &self.hidden
+    }
+
+    /// Returns what the stage shows, and which request buttons it offers.
+    pub fn stage_options(&self) -> StageOptions {
+        if let Some(playthrough) = &self.playthrough {
+            return playthrough.direction(&self.player);
+        }
+
+        // A run that a search found uses its own keys and values, so the opening's buttons don't fit it.
+        let inputs = self.player.recording().inputs();
+        let continues_found_run = self
+            .example
+            .as_ref()
+            .is_some_and(|example| example.is_from_search() && inputs.starts_with(example.recording.inputs()));
+        let options = match &self.opening {
+            Some(opening) if !continues_found_run => opening.stage_options(&self.player),
+            _ => StageOptions::for_play(&self.player),
+        };
+        let shows_latency = self.is_zoo || self.player.followed().is_some();
+        StageOptions { hidden: self.hidden.clone(), shows_sites: true, shows_latency, shows_rumors: true, ..options }
+    }
+
+    /// Returns the URL fragment, without `#`, that opens the run at its current moment. In a scene, the link leaves out
+    /// the inputs that have not been played yet.
+    pub fn link(&self) -> String {
+        let player = &self.player;
+        let hidden = self.hidden.clone();
+        if self.playthrough.is_some() {
+            let presentation = Presentation { steps_back: 0, figure: self.figure, hidden };
+            return share::encode_presented(&self.recording_so_far(), player.now(), &presentation);
+        }
+        let presentation = Presentation { steps_back: player.steps_to_end_of_instant(), figure: self.figure, hidden };
+        share::encode_presented(player.recording(), player.now(), &presentation)
+    }
+
+    /// Returns a schedule that plays the run up to its current moment, and shows `figure` below the stage.
+    pub fn schedule(&self, figure: Option<Figure>) -> Schedule {
+        let mut schedule = Schedule::from_recording(&self.recording_so_far());
+        schedule.header.figure = figure;
+        schedule.header.hidden.clone_from(&self.hidden);
+
+        // The time identifies the moment, unless the player has stopped between two events of the same instant.
+        let Moment { time, events } = self.player.world().moment();
+        let events = (self.player.steps_to_end_of_instant() > 0).then_some(events);
+        let number = schedule.lines.last().map_or(1, |line| line.number + 1);
+        schedule.lines.push(Line { number, statement: Statement::At { time, events } });
+        schedule
+    }
+
+    /// Returns the recording without the inputs that are still to come.
+    fn recording_so_far(&self) -> Recording {
+        let mut recording = self.player.recording().clone();
+        recording.swap_tail(self.player.inputs_done(), Vec::new());
+        recording
+    }
+}

@@ -1,0 +1,81 @@
+//! The reader's actions in the zoo: switching to another store, and playing prepared experiments and examples.
+
+use kvs_core::catalog::parts::Composition;
+use kvs_draw::command::Command;
+use kvs_draw::player::{Changes, CommandError, statements};
+use kvs_lesson::work::FoundRun;
+use kvs_process::store::{ClusterConfig, Figure};
+use kvs_sim::Input;
+
+use super::GuidedPlayer;
+use crate::model::zoo::guarantees::Example;
+use crate::model::zoo::opening::Opening;
+use crate::model::zoo::swap::PreviousStore;
+use crate::model::zoo::translate::translate_run;
+
+impl GuidedPlayer {
+    /// Switches to another store, and repeats the reader's requests and faults in it.
+    pub(super) fn switch_store(&mut self, mut config: ClusterConfig) -> Result<Changes, CommandError> {
+        let old = self.player.config();
+        let is_same_kind = old.name() == config.name() && old.workload() == config.workload();
+        if is_same_kind && old.servers == config.servers {
+            // With the same nodes and requests, the player can repeat the run message by message.
+            return self.player.apply(Command::Compose(Box::new(config)));
+        }
+
+        config.validate()?;
+        config.name_by_site();
+        if !is_same_kind && self.figure.is_some() {
+            // The chosen figure may not suit the new store.
+            self.figure = Some(Figure::of(&config));
+        }
+
+        let run = translate_run(self.player.recording(), &config);
+        self.opening = Opening::recognize(&run, &self.catalog).or(self.opening.take());
+        self.player.apply(Command::Open(Box::new(run), self.player.now()))
+    }
+
+    /// Starts comparing the run with the `old` store, if that is the same store or both consist of built-in parts.
+    pub(super) fn compare_with(&mut self, old: &ClusterConfig) {
+        let new = self.player.config();
+        // The old store needs all clients of the current run, and renamed nodes shouldn't count as a difference.
+        let old = ClusterConfig { clients: new.clients, names: new.names.clone(), ..old.clone() };
+        let is_related =
+            old.name() == new.name() || (Composition::of(&old).is_some() && Composition::of(new).is_some());
+        self.previous_store =
+            (is_related && old != *new).then(|| PreviousStore::new(self.player.recording(), &old, &self.catalog));
+    }
+
+    /// Plays schedule statements from the current moment on. If the last one is a request, follows that request.
+    pub(super) fn run_experiment(&mut self, text: &str) -> Result<Changes, CommandError> {
+        let command = statements::command(&self.player, text).map_err(CommandError::Statements)?;
+        let Command::Continue(recording, end) = command else {
+            return Ok(Changes::default());
+        };
+
+        let ends_with_call = matches!(recording.inputs().last(), Some((_, Input::Call { .. })));
+        let changes = self.apply(Command::Continue(recording, end))?;
+        self.player.stop_following();
+        if ends_with_call {
+            self.player.follow_last_call(end);
+        }
+        Ok(changes.and(self.apply(self.resume_command())?))
+    }
+
+    /// Plays an example from its first input on. [`Command::RestoreReplaced`] returns to the reader's run.
+    pub(super) fn show_example(&mut self, found: FoundRun) -> Result<Changes, CommandError> {
+        let example =
+            Example::new(found, &self.catalog).map_err(|error| CommandError::Statements(error.to_string()))?;
+        let (at, playback) =
+            if self.reduces_motion { (example.end, Command::Pause) } else { (example.start(), Command::Play) };
+
+        // Leave an earlier example first, so that the run to return to is still the reader's own.
+        let leave = self.example().is_some().then_some(Command::RestoreReplaced);
+        let open = Command::Open(Box::new(example.recording.clone()), at);
+        let changes = self.apply_all(leave.into_iter().chain([open, playback]))?;
+
+        self.example = Some(example);
+        self.previous_store = None;
+        Ok(changes)
+    }
+}

@@ -1,0 +1,87 @@
+//! The run that the playground opens with.
+//!
+//! A [`Start`] can come from the address bar ([`route`](super::route)), from the attributes of an element
+//! ([`embed`](super::embed)), or from a store's [opening](super::zoo::opening).
+
+use std::rc::Rc;
+
+use kvs_draw::command::Speed;
+use kvs_lesson::scene::Scene;
+use kvs_lesson::share::{self, Presentation, ShareError};
+use kvs_process::store::{Catalog, Figure};
+use kvs_process::time::Time;
+use kvs_sim::Recording;
+
+/// The suffix that makes a link play its run from the beginning.
+pub const REPLAY: &str = "&replay";
+
+/// The seed of a new run, unless an attribute chooses another.
+pub(super) const DEFAULT_SEED: u64 = 1;
+
+/// A run, the moment at which it opens, and how it is presented.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Start {
+    /// The run.
+    pub recording: Recording,
+    /// The instant shown first.
+    pub at: Time,
+    /// How many events and inputs to step back from the end of `at`, since several can happen at the same instant.
+    pub steps_back: u32,
+    /// The scene to play, if any. `recording` is then the scene's first part, as its author wrote it.
+    pub scene: Option<Rc<Scene>>,
+    /// The playback speed.
+    pub speed: Speed,
+    /// Whether the run plays without a click.
+    pub autoplay: bool,
+    /// The figure below the stage of a scene. Without a scene, it is shown in place of the stage.
+    pub figure: Option<Figure>,
+    /// The nodes and kinds of messages that the pictures leave out.
+    pub hidden: Vec<String>,
+    /// Whether the code that has just run is shown below the picture.
+    pub shows_code: bool,
+    /// Whether to open the panels for the options and the search for a counterexample.
+    pub searches: bool,
+    /// Whether an element also shows the menus for choosing and composing a store.
+    pub is_zoo: bool,
+}
+
+impl Start {
+    pub(super) fn new(recording: Recording, at: Time) -> Self {
+        Self {
+            recording,
+            at,
+            steps_back: 0,
+            scene: None,
+            speed: Speed::default(),
+            autoplay: false,
+            figure: None,
+            hidden: Vec::new(),
+            shows_code: false,
+            searches: false,
+            is_zoo: false,
+        }
+    }
+
+    /// Returns a new run of the default store.
+    pub fn with_default_store(catalog: &Catalog) -> Self {
+        Self::new(Recording::new(catalog.default_store().config(), DEFAULT_SEED), Time::ZERO)
+    }
+
+    /// Parses a link made by the Share button. If it ends in [`REPLAY`], the run plays from the beginning in real time.
+    pub(crate) fn from_link(link: &str, catalog: &Catalog) -> Result<Self, ShareError> {
+        if let Some(link) = link.strip_suffix(REPLAY) {
+            let start = Self::from_link(link, catalog)?;
+            return Ok(Self { at: Time::ZERO, steps_back: 0, speed: Speed::REAL, autoplay: true, ..start });
+        }
+
+        let (recording, at) = share::decode(link, catalog)?;
+        let Presentation { steps_back, figure, hidden } = Presentation::decode(link)?;
+        Ok(Self { steps_back, figure, hidden, ..Self::new(recording, at) })
+    }
+
+    pub(super) fn from_scene(scene: Rc<Scene>) -> Self {
+        let (recording, end) = scene.first_run();
+        let start = Self::new(recording.clone(), end);
+        Self { figure: scene.header.figure, hidden: scene.header.hidden.clone(), scene: Some(scene), ..start }
+    }
+}
