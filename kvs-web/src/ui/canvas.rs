@@ -1,4 +1,4 @@
-//! An element whose contents the painter owns. Yew never changes them.
+//! Connects a [`Painter`] to a Yew component. The component renders an empty element, and the painter fills it.
 
 use kvs_draw::markup::Element;
 use wasm_bindgen::JsValue;
@@ -7,29 +7,29 @@ use yew::NodeRef;
 
 use super::painter::Painter;
 
-/// An element that shows a picture of its own size.
+/// An element that shows an SVG picture, which is drawn to fit the element's size.
 #[derive(Default)]
-pub(crate) struct Canvas {
-    /// The element. It may be missing, hidden, or replaced by another one.
+pub(crate) struct DomCanvas {
+    /// The element. Any render may remove, hide or replace it.
     pub(crate) node: NodeRef,
-    painter: Option<(Node, Painter)>,
+    painter: Option<Painter>,
     /// The picture that is drawn, but not shown yet.
     next: Option<Element>,
 }
 
-impl Canvas {
-    /// Paints what `draw` returns for the element's width and height, in pixels. Does nothing while it isn't shown.
+impl DomCanvas {
+    /// Paints what `draw` returns for the element's width and height, in pixels. A hidden element is skipped.
     pub(crate) fn paint(&mut self, draw: impl FnOnce(f64, f64) -> Element) -> Result<(), JsValue> {
         self.prepare(draw);
         self.show()
     }
 
-    /// Does the first half of [`paint`](Self::paint), which changes nothing in the document.
+    /// Draws the next picture without touching the document. [`show`](Self::show) then displays it.
     pub(crate) fn prepare(&mut self, draw: impl FnOnce(f64, f64) -> Element) {
         self.next = self.size().map(|(width, height)| draw(width, height));
     }
 
-    /// Returns the element's width and height in pixels. None while it isn't shown.
+    /// Returns the element's width and height in pixels, or `None` if it is missing or hidden.
     pub(crate) fn size(&self) -> Option<(f64, f64)> {
         let node = self.node.cast::<Node>().filter(|node| node.client_width() > 0)?;
         Some((node.client_width().into(), node.client_height().into()))
@@ -37,8 +37,11 @@ impl Canvas {
 
     /// Shows the prepared picture, if there is one.
     pub(crate) fn show(&mut self) -> Result<(), JsValue> {
-        let Some((picture, node)) = self.next.take().zip(self.node.cast::<Node>()) else { return Ok(()) };
-        self.painter.take_if(|(painted, _)| *painted != node);
-        self.painter.get_or_insert_with(|| (node.clone(), Painter::new(node))).1.paint(picture)
+        let Some(picture) = self.next.take() else { return Ok(()) };
+        let Some(node) = self.node.cast::<Node>() else { return Ok(()) };
+
+        // If Yew has replaced the element, the old picture is gone, so start over.
+        self.painter.take_if(|painter| *painter.root() != node);
+        self.painter.get_or_insert_with(|| Painter::new(node)).paint(picture)
     }
 }

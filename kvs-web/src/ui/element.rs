@@ -3,33 +3,39 @@
 use web_sys::Element;
 use yew::{AppHandle, Renderer};
 
-use crate::ui::app::{App, AppProps, Embedded, Place};
+use crate::ui::app::{App, AppLocation, AppProps, Embedding};
 use crate::ui::focus::FocusKeeper;
 
-/// A rendered app.
-pub struct Mounted {
-    /// The app.
+/// An app that is embedded in another page.
+pub struct MountedApp {
+    /// The handle for sending messages to the app.
     pub app: AppHandle<App>,
     container: Element,
     _focus: FocusKeeper,
 }
 
-impl Mounted {
-    /// Renders the app in an element of its own, inside the one that is given. Yew never frees the element in which it
-    /// renders, nor what contains that element, so [`unmount`](Self::unmount) takes it out.
-    pub fn new(embedded: Embedded) -> Self {
-        let container = embedded.root.owner_document().and_then(|document| document.create_element("div").ok());
-        let container = container
-            .filter(|container| embedded.root.append_child(container).is_ok())
-            .unwrap_or(embedded.root.clone());
+impl MountedApp {
+    /// Renders the app inside `embedding.root`.
+    pub fn new(embedding: Embedding) -> Self {
+        // Yew never releases the element that it renders into, which would keep that element's ancestors alive, too.
+        // So the app gets a container of its own, which `unmount` detaches.
+        let container = append_div(&embedding.root).unwrap_or_else(|| embedding.root.clone());
         let focus = FocusKeeper::new(&container);
-        let props = AppProps { place: Place::Chapter(embedded.into()) };
-        Self { app: Renderer::<App>::with_root_and_props(container.clone(), props).render(), container, _focus: focus }
+
+        let props = AppProps { location: AppLocation::Chapter(embedding.into()) };
+        let app = Renderer::<App>::with_root_and_props(container.clone(), props).render();
+        Self { app, container, _focus: focus }
     }
 
-    /// Removes the app.
+    /// Destroys the app, and removes it from the document.
     pub fn unmount(self) {
         self.app.destroy();
         self.container.remove();
     }
+}
+
+fn append_div(parent: &Element) -> Option<Element> {
+    let div = parent.owner_document()?.create_element("div").ok()?;
+    parent.append_child(&div).ok()?;
+    Some(div)
 }

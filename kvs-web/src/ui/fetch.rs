@@ -1,4 +1,5 @@
-//! Fetches the attacks and the scripts that lie beside the program.
+//! Downloads parts of the playground on demand: the scripts of the code viewer and the editor, and the *attacks*, which
+//! are schedules that a reader's store is tested against. These files are served from the program's own directory.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -6,7 +7,7 @@ use std::rc::Rc;
 use js_sys::{Function, Promise};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
-use web_sys::{HtmlScriptElement, Response};
+use web_sys::{HtmlScriptElement, Node, Response};
 
 #[wasm_bindgen]
 extern "C" {
@@ -22,74 +23,86 @@ extern "C" {
 thread_local! {
     /// How often loading the script of an element has failed.
     static FAILURES: Cell<u32> = const { Cell::new(0) };
+    /// The cached attacks. Empty until a download has succeeded.
     static ATTACKS: RefCell<Rc<[String]>> = RefCell::default();
 }
 
-/// A custom element `<kvs-NAME>`, whose script is the part `NAME.js` of this program.
+/// The form feed between the schedules in `attacks.txt`.
+const ATTACK_TERMINATOR: char = '\x0c';
+
+/// The script of a [`LazyElement`] could not be loaded.
+#[derive(Clone, Copy, Debug, thiserror::Error)]
+#[error("The code could not be loaded. Check your network connection.")]
+pub(crate) struct ScriptError;
+
+/// A custom element `<kvs-NAME>` whose script, `NAME.js`, is loaded only when the element is needed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct LazyElement(&'static str);
 
-/// Its script also defines `<kvs-listing>`, and has the source code of the stores.
+/// The code viewer. Its script also defines `<kvs-listing>`, and contains the source code of the stores.
 pub(crate) const CODE: LazyElement = LazyElement("code");
+/// The code editor.
 pub(crate) const EDITOR: LazyElement = LazyElement("editor");
 
-/// Returns the URL of a part of this program: `NAME_PART` belongs to `NAME.js`. The name contains a checksum of all
-/// parts, so a program never gets those of another release.
-pub(super) fn address_of(part: &str) -> String {
+/// Returns the URL of a part of this program. For example, the part `worker.js` of `NAME.js` is `NAME_worker.js`.
+/// `NAME` contains a checksum of all parts, so a program never loads a part of another release.
+pub(super) fn url_of(part: &str) -> String {
     PROGRAM.with(|program| format!("{}_{part}", program.trim_end_matches(".js")))
 }
 
-/// Fetches the schedules of the book's scenes that break a store. If that fails, there are none: a pass says how many
-/// attacks it has met.
+/// Fetches the schedules of the book's scenes that break a store. Returns an empty list if the download fails, and
+/// tries again on the next call.
 pub(super) async fn attacks() -> Rc<[String]> {
     if ATTACKS.with_borrow(|attacks| attacks.is_empty()) {
         let text = download("attacks.txt").await.unwrap_or_default();
-        ATTACKS.set(text.split_terminator('\x0c').map(String::from).collect());
+        ATTACKS.set(text.split_terminator(ATTACK_TERMINATOR).map(String::from).collect());
     }
     ATTACKS.with_borrow(Rc::clone)
 }
 
 async fn download(part: &str) -> Option<String> {
-    let address = address_of(part);
-    let answer: Response = JsFuture::from(web_sys::window()?.fetch_with_str(&address)).await.ok()?.dyn_into().ok()?;
-    if !answer.ok() {
+    let request = web_sys::window()?.fetch_with_str(&url_of(part));
+    let response: Response = JsFuture::from(request).await.ok()?.dyn_into().ok()?;
+    if !response.ok() {
         return None;
     }
-    JsFuture::from(answer.text().ok()?).await.ok()?.as_string()
+    JsFuture::from(response.text().ok()?).await.ok()?.as_string()
 }
 
-/// Whether an element is defined.
+/// Whether the script of an element has already run.
 pub(crate) fn is_defined(LazyElement(name): LazyElement) -> bool {
     !custom_element(&format!("kvs-{name}")).is_undefined()
 }
 
-/// Loads the script that defines an element. The error is a message to show to the user.
-pub(crate) async fn define(element: LazyElement) -> Result<(), &'static str> {
-    let loaded = Promise::new(&mut |done, failed| add_script(element, &done, &failed));
-    JsFuture::from(loaded).await.map(drop).map_err(|_| {
+/// Loads the script that defines an element.
+pub(crate) async fn define(element: LazyElement) -> Result<(), ScriptError> {
+    let loaded = Promise::new(&mut |resolve, reject| {
+        let script = add_script(element, &resolve, &reject);
+        if script.is_none() {
+            // Rejecting a promise doesn't throw.
+            let _undefined = reject.call0(&JsValue::NULL);
+        }
+    });
+    if JsFuture::from(loaded).await.is_err() {
         FAILURES.set(FAILURES.get() + 1);
-        "The code could not be loaded. Check your network connection."
-    })
+        return Err(ScriptError);
+    }
+    Ok(())
 }
 
-/// Adds the script of an element to the page. Calls `done` when it has run.
-fn add_script(LazyElement(name): LazyElement, done: &Function, failed: &Function) {
-    let add = || {
-        let document = web_sys::window()?.document()?;
-        let script: HtmlScriptElement = document.create_element("script").ok()?.dyn_into().ok()?;
-        // A browser runs a module again only if its address is new.
-        let attempt = match FAILURES.get() {
-            0 => String::new(),
-            failures => format!("?{failures}"),
-        };
-        script.set_src(&address_of(&format!("{name}.js{attempt}")));
-        script.set_type("module");
-        script.set_onload(Some(done));
-        script.set_onerror(Some(failed));
-        document.head()?.append_child(&script).ok()
+/// Adds a `<script>` for an element to the document, and returns it.
+fn add_script(LazyElement(name): LazyElement, on_load: &Function, on_error: &Function) -> Option<Node> {
+    // Browsers remember that a module has failed to load, so each retry needs a new URL.
+    let query = match FAILURES.get() {
+        0 => String::new(),
+        failures => format!("?{failures}"),
     };
-    if add().is_none() {
-        // Rejecting a promise doesn't throw.
-        let _undefined = failed.call0(&JsValue::NULL);
-    }
+
+    let document = super::document()?;
+    let script: HtmlScriptElement = document.create_element("script").ok()?.dyn_into().ok()?;
+    script.set_src(&url_of(&format!("{name}.js{query}")));
+    script.set_type("module");
+    script.set_onload(Some(on_load));
+    script.set_onerror(Some(on_error));
+    document.head()?.append_child(&script).ok()
 }

@@ -1,5 +1,8 @@
-//! Keeps the keyboard focus near its place if the focused element vanishes or is disabled. By default, browsers move it
-//! to the top of the page.
+//! Manages the keyboard focus.
+//!
+//! When the focused element is removed or disabled, browsers send the user back to the top of the page. A
+//! [`FocusKeeper`] prevents that: whenever the focus moves, it records a *trail* of nearby elements, and it falls back
+//! on them when the focused element goes away. The public functions move the focus on purpose.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -12,29 +15,14 @@ use web_sys::{
     Element, Event, FocusOptions, HtmlElement, MouseEvent, MutationObserver, MutationObserverInit,
     ScrollIntoViewOptions, ScrollLogicalPosition, SvgElement,
 };
+use yew::TargetCast;
 
-/// How something in the picture was activated.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum InputDevice {
-    /// With a pointer.
-    Pointer,
-    /// With a key. The focus then moves to the popover.
-    Key,
-}
-
-impl InputDevice {
-    /// Returns how a button was pressed. A click without a pointer has no count of clicks.
-    pub fn of(click: &MouseEvent) -> Self {
-        if click.detail() == 0 { Self::Key } else { Self::Pointer }
-    }
-}
-
-/// If a control vanishes, the nearest of these around it gets the focus.
+/// The containers that take over the focus when a control inside them goes away.
 const PANELS: &str = "section, article, main, dialog, [role=group], [popover]";
 /// Dialogs, menus and other parts that open over the page. When one closes, the focus returns to where it was.
 const OVERLAYS: &str = "dialog, [popover], .popover, .drawer, .bench-drawer";
 
-/// The focused element, and the elements that may take the focus after it, best first.
+/// The focused element, followed by its fallbacks in order of preference.
 type FocusTrail = Rc<RefCell<Vec<Element>>>;
 
 /// Watches the focus in a part of the page until it is dropped.
@@ -48,23 +36,20 @@ impl FocusKeeper {
     /// Starts to watch the focus inside an element.
     pub fn new(root: &Element) -> Self {
         let trail = FocusTrail::default();
-        let focused = trail.clone();
-        let on_focus = EventListener::new(root, "focusin", move |event: &Event| {
-            if let Some(target) = event.target().and_then(|target| target.dyn_into::<Element>().ok()) {
-                let trail = trail_from(target, &focused.borrow());
-                *focused.borrow_mut() = trail;
+        let on_focus = EventListener::new(root, "focusin", {
+            let trail = trail.clone();
+            move |event: &Event| {
+                if let Some(target) = event.target_dyn_into::<Element>() {
+                    let new_trail = trail_from(target, &trail.borrow());
+                    *trail.borrow_mut() = new_trail;
+                }
             }
         });
         let on_change = Closure::<dyn Fn()>::new({
             let root = root.clone();
-            move || keep(&root, &trail)
+            move || restore_focus(&root, &trail)
         });
-        let options = MutationObserverInit::new();
-        options.set_child_list(true);
-        options.set_subtree(true);
-        options.set_attribute_filter(&Array::of1(&"disabled".into()));
-        let observer = MutationObserver::new(on_change.as_ref().unchecked_ref()).ok();
-        let observer = observer.filter(|observer| observer.observe_with_options(root, &options).is_ok());
+        let observer = observe_changes(root, &on_change);
         Self { observer, _on_change: on_change, _on_focus: on_focus }
     }
 }
@@ -77,15 +62,29 @@ impl Drop for FocusKeeper {
     }
 }
 
-/// Returns the trail from a newly focused element: the panels around it, or up to an overlay and then the trail from
-/// before it was opened.
-fn trail_from(target: Element, before: &[Element]) -> Vec<Element> {
+/// Calls `on_change` whenever an element inside `root` is added, removed, enabled or disabled.
+fn observe_changes(root: &Element, on_change: &Closure<dyn Fn()>) -> Option<MutationObserver> {
+    let options = MutationObserverInit::new();
+    options.set_child_list(true);
+    options.set_subtree(true);
+    options.set_attribute_filter(&Array::of1(&"disabled".into()));
+
+    let observer = MutationObserver::new(on_change.as_ref().unchecked_ref()).ok()?;
+    observer.observe_with_options(root, &options).ok()?;
+    Some(observer)
+}
+
+/// Returns the trail of a newly focused element: the element itself, and then the panels around it. Inside an overlay,
+/// the trail leads out to the overlay, and continues with the trail of the control that opened it.
+fn trail_from(target: Element, old_trail: &[Element]) -> Vec<Element> {
     let overlay = target.closest(OVERLAYS).ok().flatten();
     let is_overlay = |element: &Element| Some(element) == overlay.as_ref();
-    let opener = match before.iter().position(is_overlay) {
-        Some(index) => &before[index + 1..],
-        None => before,
+    let opener = match old_trail.iter().position(is_overlay) {
+        // The focus was already inside this overlay.
+        Some(index) => &old_trail[index + 1..],
+        None => old_trail,
     };
+
     let mut trail = vec![target.clone()];
     for element in std::iter::successors(Some(target), |element| element.parent_element()) {
         if element != trail[0] && element.matches(PANELS).unwrap_or(false) {
@@ -99,26 +98,29 @@ fn trail_from(target: Element, before: &[Element]) -> Vec<Element> {
     trail
 }
 
-/// Called after changes of the document. If nothing takes the focus yet, because a page is loading, the next change
-/// tries again.
-fn keep(root: &Element, trail: &FocusTrail) {
+/// Moves the focus along the trail if the focused element has been removed or disabled. If no element accepts the focus
+/// yet, as while a page is loading, the next change of the document causes another attempt.
+fn restore_focus(root: &Element, trail: &FocusTrail) {
     let Some(focused) = trail.borrow().first().cloned() else { return };
     if !focused.is_connected() || focused.matches(":disabled").unwrap_or(false) {
-        let others = trail.borrow()[1..].to_vec();
-        let heading = || root.query_selector("h1").ok()?;
-        let _is_kept = others.iter().any(takes_focus) || heading().is_some_and(|heading| takes_focus(&heading));
+        // Focusing an element runs the `focusin` listener, so the trail must not stay borrowed.
+        let fallbacks = trail.borrow()[1..].to_vec();
+        let is_restored = fallbacks.iter().any(try_focus);
+        if !is_restored && let Ok(Some(heading)) = root.query_selector("h1") {
+            try_focus(&heading);
+        }
     } else if !has_focus(&focused) {
-        // The user has left it, so nothing is lost when it vanishes later.
+        // The user has moved the focus away, so don't take it back if this element is removed later.
         trail.borrow_mut().clear();
     }
 }
 
 /// Focuses an element without scrolling. Returns false if it can't have the focus, because it is hidden, disabled or
 /// gone.
-fn takes_focus(element: &Element) -> bool {
+fn try_focus(element: &Element) -> bool {
     let element: &HtmlElement = element.unchecked_ref();
     if element.tab_index() < 0 {
-        // Headings and panels can have the focus only with this attribute, which Yew doesn't know and therefore keeps.
+        // Headings and panels are focusable only with a `tabindex`. Yew leaves attributes alone that it didn't set.
         let _never_fails = element.set_attribute("tabindex", "-1");
     }
     let options = FocusOptions::new();
@@ -126,11 +128,11 @@ fn takes_focus(element: &Element) -> bool {
     element.focus_with_options(&options).is_ok() && has_focus(element)
 }
 
-/// Focuses an element. Outside of the picture, the page doesn't scroll to it.
+/// Focuses an element. The page scrolls to it only if it is an SVG element.
 pub fn focus_on(element: &Element) {
     let options = FocusOptions::new();
     options.set_prevent_scroll(true);
-    // An element that can't have the focus leaves it unchanged.
+    // If the element is not focusable, the focus stays where it is.
     let _stays = match element.dyn_ref::<HtmlElement>() {
         Some(element) => element.focus_with_options(&options),
         None => element.dyn_ref::<SvgElement>().map_or(Ok(()), SvgElement::focus),
@@ -139,14 +141,15 @@ pub fn focus_on(element: &Element) {
 
 /// Moves the focus from a clicked button to another control of the same run.
 pub fn focus_near(click: &MouseEvent, selector: &str) {
-    let button = click.target().and_then(|target| target.dyn_into::<Element>().ok());
-    if let Some(control) = button.and_then(|button| near(&button, selector)) {
+    if let Some(button) = click.target_dyn_into::<Element>()
+        && let Some(control) = find_near(&button, selector)
+    {
         focus_on(&control);
     }
 }
 
-/// Finds an element of the same run. The page may contain several runs.
-pub fn near(element: &Element, selector: &str) -> Option<Element> {
+/// Searches the playground that contains `element`. A chapter may embed several playgrounds.
+pub fn find_near(element: &Element, selector: &str) -> Option<Element> {
     element.closest(".page").ok()??.query_selector(selector).ok()?
 }
 

@@ -1,12 +1,16 @@
 //! The user interface: Yew components, the painter, and everything else that uses web APIs. It shows the
 //! [`model`](crate::model).
 //!
-//! `app` shows one run, on its page or in a chapter, and `panels` has a file for each of its panels. `painter` puts a
-//! picture into the page, and changes only what differs. `worker` starts web workers, and `js` is the API for scripts.
+//! There are two ways in. On the playground's own page, [`start`] renders [`root`], which picks a page by the URL. In
+//! a chapter of a book, a script creates a run through the [`js`] API, and mounts it with [`element`]. Either way,
+//! [`app`] shows the run, with the help of the components in `panels`. Pictures change in every frame, so they bypass
+//! Yew and go through the [`painter`]. Long computations run in a [`worker`].
 //!
-//! **A component's message never contains a DOM event.** While Yew is busy, it handles messages later. By then, an
-//! event can't be stopped, and has lost a target that was in a shadow root. So the listener itself reads and stops it.
+//! **A component's message must never contain a DOM event.** While Yew is busy, it queues messages. By the time it
+//! handles them, it is too late to stop the event, and an event from a shadow root has lost its target. So each
+//! listener reads and stops the event itself.
 
+mod address;
 pub mod app;
 mod canvas;
 pub mod compare;
@@ -15,6 +19,7 @@ pub mod fetch;
 pub mod focus;
 pub mod frame;
 pub mod front;
+mod gesture;
 pub mod js;
 mod nav;
 pub mod painter;
@@ -29,7 +34,7 @@ use std::sync::OnceLock;
 
 use kvs_lesson::library::Library;
 
-/// JavaScript calls into the program after `main` has returned, and can't bring the library along.
+/// The available stores. This is a global because JavaScript calls into the program after `main` has returned.
 static LIBRARY: OnceLock<Library> = OnceLock::new();
 
 /// Returns the library that the program was [started](start) with, or else the built-in stores.
@@ -42,8 +47,13 @@ pub(crate) fn library() -> &'static Library {
 pub fn start(library: impl Into<Library>) {
     panic::report_panics();
     LIBRARY.get_or_init(|| library.into().with_plain_names());
-    let page = web_sys::window().and_then(|window| window.document());
-    if let Some(root) = page.and_then(|page| page.get_element_by_id("kvs-zoo-page")) {
+
+    if let Some(root) = document().and_then(|document| document.get_element_by_id("kvs-zoo-page")) {
         yew::Renderer::<root::Root>::with_root(root).render();
     }
+}
+
+/// Returns the document, or `None` in a worker and in Node.js.
+fn document() -> Option<web_sys::Document> {
+    web_sys::window()?.document()
 }

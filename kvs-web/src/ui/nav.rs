@@ -4,7 +4,7 @@ use yew::prelude::*;
 
 use crate::model::front::{LINKS, NavLink};
 
-/// Returns the bar. `current` is the title of the link to this part of the site.
+/// Renders the bar. `current` is the title of the link to this part of the site.
 pub(crate) fn nav(current: &str) -> Html {
     let link = |NavLink { title, href, testid }| {
         let current = (title == current).then_some("page");
@@ -14,7 +14,7 @@ pub(crate) fn nav(current: &str) -> Html {
         <header class="top">
             <h1><a href="#" title="Front page" data-testid="home">{ "KVS Zoo" }</a></h1>
             <nav aria-label="Site">{ for LINKS.map(link) }</nav>
-            // `search/element.js` fills it.
+            // This custom element is defined in `search/element.js`.
             <kvs-search />
         </header>
     }

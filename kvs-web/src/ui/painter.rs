@@ -1,5 +1,7 @@
-//! Paints a picture into a document, without a virtual DOM: changes only the attributes and elements that differ from
-//! the last picture.
+//! Keeps an SVG picture in the document up to date.
+//!
+//! A picture is drawn from scratch in every frame, as a tree of [`Element`]s. The [`Painter`] compares that tree with
+//! the previous one, and changes only the attributes and DOM nodes that differ.
 
 use std::collections::BTreeSet;
 
@@ -7,18 +9,20 @@ use kvs_draw::markup::Element;
 use wasm_bindgen::JsValue;
 use web_sys::{Document, Element as Node};
 
-const SVG: &str = "http://www.w3.org/2000/svg";
+const SVG_NAMESPACE: &str = "http://www.w3.org/2000/svg";
 
-/// The root element, and the last picture painted into it.
+/// Paints a sequence of pictures into one DOM element.
 pub struct Painter {
     root: Node,
-    painted: Option<Painted>,
+    painted: Option<PaintedNode>,
 }
 
-struct Painted {
+/// An element of the current picture, with its DOM node.
+struct PaintedNode {
+    /// The element without its children, which have been moved to `children`.
     element: Element,
     node: Node,
-    children: Vec<Painted>,
+    children: Vec<PaintedNode>,
 }
 
 impl Painter {
@@ -27,13 +31,17 @@ impl Painter {
         Self { root, painted: None }
     }
 
+    pub(super) fn root(&self) -> &Node {
+        &self.root
+    }
+
     /// Replaces the current picture.
     pub fn paint(&mut self, picture: Element) -> Result<(), JsValue> {
         let Some(document) = self.root.owner_document() else { return Ok(()) };
         match &mut self.painted {
-            Some(painted) => painted.become_(picture, &document),
+            Some(painted) => painted.update(picture, &document),
             None => {
-                let painted = Painted::new(picture, &document)?;
+                let painted = PaintedNode::new(picture, &document)?;
                 self.root.append_child(&painted.node)?;
                 self.painted = Some(painted);
                 Ok(())
@@ -42,15 +50,16 @@ impl Painter {
     }
 }
 
-impl Painted {
+impl PaintedNode {
     fn new(mut element: Element, document: &Document) -> Result<Self, JsValue> {
-        let node = document.create_element_ns(Some(SVG), &element.tag)?;
+        let node = document.create_element_ns(Some(SVG_NAMESPACE), &element.tag)?;
         for (name, value) in &element.attributes {
             node.set_attribute(name, value)?;
         }
         if !element.text.is_empty() {
             node.set_text_content(Some(&element.text));
         }
+
         let mut children = Vec::with_capacity(element.children.len());
         for child in core::mem::take(&mut element.children) {
             let child = Self::new(child, document)?;
@@ -61,9 +70,9 @@ impl Painted {
     }
 
     /// Updates the DOM node of an element to a new version of the element.
-    fn become_(&mut self, mut new: Element, document: &Document) -> Result<(), JsValue> {
+    fn update(&mut self, mut new: Element, document: &Document) -> Result<(), JsValue> {
         for (name, value) in &new.attributes {
-            if !self.element.attributes.iter().any(|old| old.0 == *name && old.1 == *value) {
+            if !self.element.attributes.iter().any(|(old_name, old_value)| old_name == name && old_value == value) {
                 self.node.set_attribute(name, value)?;
             }
         }
@@ -75,32 +84,35 @@ impl Painted {
         if new.text != self.element.text {
             self.node.set_text_content(Some(&new.text));
         }
-        self.children_become(core::mem::take(&mut new.children), document)?;
+        self.update_children(core::mem::take(&mut new.children), document)?;
         self.element = new;
         Ok(())
     }
 
     /// Updates the children. A child with the same key and tag keeps its DOM node, and with it the focus. Pictures list
     /// their elements in a fixed order, so that kept children rarely need to move.
-    fn children_become(&mut self, new: Vec<Element>, document: &Document) -> Result<(), JsValue> {
-        let are_the_same =
-            self.children.len() == new.len() && self.children.iter().zip(&new).all(|(old, new)| old.is(new));
-        if are_the_same {
-            return self.children.iter_mut().zip(new).try_for_each(|(old, new)| old.become_(new, document));
+    fn update_children(&mut self, new: Vec<Element>, document: &Document) -> Result<(), JsValue> {
+        let has_same_children =
+            self.children.len() == new.len() && self.children.iter().zip(&new).all(|(old, new)| old.matches(new));
+        if has_same_children {
+            return self.children.iter_mut().zip(new).try_for_each(|(old, new)| old.update(new, document));
         }
-        // A set, because there can be a thousand children in every frame.
-        let stay: BTreeSet<(&str, &str)> = new.iter().map(|child| (child.key.as_str(), &*child.tag)).collect();
-        let stays = |old: &Painted| stay.contains(&(old.element.key.as_str(), &*old.element.tag));
-        let (kept, gone): (Vec<_>, Vec<_>) = core::mem::take(&mut self.children).into_iter().partition(stays);
-        drop(stay);
+
+        // Remove the children that are gone. There can be a thousand of them, so avoid a quadratic search.
+        let new_identities: BTreeSet<_> = new.iter().map(identity).collect();
+        let (kept, gone): (Vec<_>, Vec<_>) = core::mem::take(&mut self.children)
+            .into_iter()
+            .partition(|old| new_identities.contains(&identity(&old.element)));
         for painted in gone {
             painted.node.remove();
         }
+
+        // Update the remaining children, and insert the new ones between them.
         let mut kept = kept.into_iter().peekable();
         let mut next = Vec::with_capacity(new.len());
         for child in new {
-            if let Some(mut painted) = kept.next_if(|painted| painted.is(&child)) {
-                painted.become_(child, document)?;
+            if let Some(mut painted) = kept.next_if(|painted| painted.matches(&child)) {
+                painted.update(child, document)?;
                 next.push(painted);
             } else {
                 let painted = Self::new(child, document)?;
@@ -108,7 +120,8 @@ impl Painted {
                 next.push(painted);
             }
         }
-        // These changed their order. They have been painted again at their new place.
+
+        // Any children that are left have moved. The loop has created new nodes for them at their new positions.
         for left_over in kept {
             left_over.node.remove();
         }
@@ -116,7 +129,12 @@ impl Painted {
         Ok(())
     }
 
-    fn is(&self, element: &Element) -> bool {
-        self.element.key == element.key && self.element.tag == element.tag
+    fn matches(&self, element: &Element) -> bool {
+        identity(&self.element) == identity(element)
     }
+}
+
+/// Returns the key and the tag, which identify an element among its siblings from one picture to the next.
+fn identity(element: &Element) -> (&str, &str) {
+    (&element.key, &element.tag)
 }

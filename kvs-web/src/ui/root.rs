@@ -3,116 +3,92 @@
 use std::rc::Rc;
 
 use gloo_events::EventListener;
-use gloo_timers::callback::Timeout;
-use wasm_bindgen::JsValue;
 use yew::prelude::*;
 
 use crate::model::route::Route;
-use crate::ui::app::{App, Arrival, Place, name_page};
+use crate::ui::address::{current_fragment, mark_visited, set_title};
+use crate::ui::app::{App, AppLocation, PageVisit};
 use crate::ui::compare::page::ComparisonPage;
 use crate::ui::focus::FocusKeeper;
 use crate::ui::front::Front;
-use crate::ui::library;
 use crate::ui::panels::workshop::Workshop;
+use crate::ui::{document, library};
 
-/// Delay between a change on the page and the update of the address.
-const ADDRESS_AFTER_MS: u32 = 300;
-
-/// The address fragment, without `#`. `number` counts the navigations, so that opening the same link again starts
-/// again.
-#[derive(Clone, PartialEq, Properties)]
-pub struct Address {
-    number: u32,
-    fragment: AttrValue,
-}
-
-impl Address {
-    fn current(number: u32) -> Self {
-        let hash = web_sys::window().and_then(|window| window.location().hash().ok()).unwrap_or_default();
-        Self { number, fragment: hash.strip_prefix('#').unwrap_or_default().to_owned().into() }
-    }
-}
-
-impl Reducible for Address {
-    type Action = ();
-
-    fn reduce(self: Rc<Self>, (): ()) -> Rc<Self> {
-        Rc::new(Self::current(self.number + 1))
-    }
-}
-
-/// Marks the present entry of the browser's history. Returns false if it was marked: the user has gone back or forward
-/// to it, and the browser scrolls to where the user was.
-fn is_first_visit() -> bool {
-    let Some(history) = web_sys::window().and_then(|window| window.history().ok()) else { return false };
-    let is_new = history.state().is_ok_and(|state| state.is_null());
-    // A page may forbid changes of its history. Then each visit counts as the first.
-    let _refused = history.replace_state(&JsValue::TRUE, "");
-    is_new
-}
-
-/// Replaces the address fragment after a moment, unless the timer is dropped.
-///
-/// Does nothing if the user has followed a link meanwhile: the timer can fire before the browser reports that.
-pub(crate) fn update_address(fragment: impl FnOnce() -> String + 'static) -> Timeout {
-    let before = Address::current(0);
-    Timeout::new(ADDRESS_AFTER_MS, move || {
-        let history = web_sys::window().and_then(|window| window.history().ok());
-        if let Some(history) = history.filter(|_| Address::current(0) == before) {
-            // A page may forbid changes of its address. The share panel still has the link.
-            let _refused = history.replace_state_with_url(&JsValue::TRUE, "", Some(&format!("#{}", fragment())));
-        }
-    })
-}
-
-/// The page of the playground.
+/// The whole playground, on its own page.
 #[component]
 pub fn Root() -> Html {
-    let here = use_reducer(|| Address::current(0));
-    {
-        let here = here.dispatcher();
-        use_effect_with((), move |()| {
-            is_first_visit();
-            let listener = web_sys::window().map(|window| {
-                let scrolled = window.clone();
-                EventListener::new(&window, "hashchange", move |_| {
-                    if is_first_visit() {
-                        scrolled.scroll_to_with_x_and_y(0.0, 0.0);
-                    }
-                    here.dispatch(());
-                })
-            });
-            let page = web_sys::window().and_then(|window| window.document()?.document_element());
-            let focus = page.map(|page| FocusKeeper::new(&page));
-            move || drop((listener, focus))
-        });
-    }
-    html! { <Page number={here.number} fragment={here.fragment.clone()} /> }
+    let navigation = use_reducer(|| Navigation::to_current_url(0));
+    let dispatcher = navigation.dispatcher();
+    use_effect_with((), move |()| {
+        mark_visited();
+        let listener = listen_for_navigation(dispatcher);
+        let html_element = document().and_then(|document| document.document_element());
+        let focus_keeper = html_element.map(|element| FocusKeeper::new(&element));
+        move || drop((listener, focus_keeper))
+    });
+    html! { <Page number={navigation.number} fragment={navigation.fragment.clone()} /> }
 }
 
+fn listen_for_navigation(dispatcher: UseReducerDispatcher<Navigation>) -> Option<EventListener> {
+    let window = web_sys::window()?;
+    Some(EventListener::new(&window.clone(), "hashchange", move |_| {
+        // When the user goes back or forward, the browser restores the scroll position itself.
+        let is_first_visit = mark_visited();
+        if is_first_visit {
+            window.scroll_to_with_x_and_y(0.0, 0.0);
+        }
+        dispatcher.dispatch(());
+    }))
+}
+
+/// The page that a fragment leads to. An invalid fragment leads to a fallback page, which shows the error.
 #[component]
-fn Page(address: &Address) -> Html {
-    let here = use_memo(address.clone(), |address| match Route::parse(&address.fragment, library()) {
+fn Page(navigation: &Navigation) -> Html {
+    let parsed = use_memo(navigation.clone(), |navigation| match Route::parse(&navigation.fragment, library()) {
         Ok(route) => (Rc::new(route), None),
         Err(error) => (Rc::new(Route::fallback(&error, library())), Some(AttrValue::from(error.to_string()))),
     });
-    let (route, trouble) = &*here;
+    let (route, error) = &*parsed;
+
     use_effect_with(route.clone(), |route| match &**route {
-        Route::Front => name_page("Break a key-value store"),
-        Route::Comparison(_) => name_page("Side by side"),
-        Route::Workshop(_) => name_page("Workshop"),
+        Route::Front => set_title("Break a key-value store"),
+        Route::Comparison(_) => set_title("Side by side"),
+        Route::Workshop(_) => set_title("Workshop"),
         // The app sets the title itself, since it depends on the store.
         Route::Run(_) => {}
     });
+
+    let number = navigation.number;
     match &**route {
         Route::Front => html! { <Front /> },
-        Route::Workshop(file) => html! { <Workshop number={address.number} file={file.clone()} /> },
-        Route::Comparison(link) => {
-            html! { <ComparisonPage number={address.number} link={link.clone()} trouble={trouble.clone()} /> }
-        }
+        Route::Workshop(file) => html! { <Workshop {number} file={file.clone()} /> },
+        Route::Comparison(link) => html! { <ComparisonPage {number} link={link.clone()} error={error.clone()} /> },
         Route::Run(start) => {
-            let arrival = Arrival { number: address.number, start: start.clone(), trouble: trouble.clone() };
-            html! { <App place={Place::Page(arrival)} /> }
+            let visit = PageVisit { number, start: start.clone(), error: error.clone() };
+            html! { <App location={AppLocation::Page(visit)} /> }
         }
+    }
+}
+
+/// The user's most recent navigation.
+#[derive(Clone, PartialEq, Properties)]
+struct Navigation {
+    /// Counts the navigations, so that opening the same link a second time restarts its page.
+    number: u32,
+    /// The fragment of the URL, without the `#`.
+    fragment: AttrValue,
+}
+
+impl Navigation {
+    fn to_current_url(number: u32) -> Self {
+        Self { number, fragment: current_fragment().into() }
+    }
+}
+
+impl Reducible for Navigation {
+    type Action = ();
+
+    fn reduce(self: Rc<Self>, (): ()) -> Rc<Self> {
+        Rc::new(Self::to_current_url(self.number + 1))
     }
 }

@@ -1,4 +1,4 @@
-//! The player as shared by the components of a page.
+//! Shares one player between the components that show its run.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -7,15 +7,17 @@ use kvs_draw::player::Player;
 
 use crate::model::guide::GuidedPlayer;
 
-/// The player with its scene, and a revision number that grows when panels must render again. Panels borrow the player
-/// while they render and keep no copy.
+/// A handle to a [`GuidedPlayer`] that can be passed as a Yew property.
+///
+/// Panels borrow the player while they render, and keep no copy. Yew can't see changes behind the `RefCell`, so the
+/// owner calls [`touch`](Self::touch) when the panels should render again.
 #[derive(Clone)]
 pub struct SharedPlayer {
     run: Rc<RefCell<GuidedPlayer>>,
     revision: u64,
 }
 
-/// Stores are equal if they have the same player and revision. Yew then skips rendering the panel.
+/// Handles are equal if they have the same player and revision. Yew then skips rendering the panel.
 impl PartialEq for SharedPlayer {
     fn eq(&self, other: &Self) -> bool {
         Rc::ptr_eq(&self.run, &other.run) && self.revision == other.revision
@@ -33,7 +35,7 @@ impl SharedPlayer {
         look(&self.run.borrow().player)
     }
 
-    /// Changes the player without its scene.
+    /// Changes the player directly. Its scene, if it has one, is not notified.
     pub fn write<T>(&self, change: impl FnOnce(&mut Player) -> T) -> T {
         change(&mut self.run.borrow_mut().player)
     }

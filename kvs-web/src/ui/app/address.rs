@@ -4,70 +4,71 @@ use std::rc::Rc;
 
 use yew::prelude::*;
 
-use super::{App, Drawer, Place};
+use super::{App, AppLocation, Drawer};
 use crate::model::guide::GuidedPlayer;
 use crate::model::start::Start;
+use crate::ui::address::{set_title, update_address};
 use crate::ui::library;
-use crate::ui::root::update_address;
 
-/// A visit through an address that names a run.
+/// A navigation to the URL of a run.
 #[derive(Clone)]
-pub struct Arrival {
+pub struct PageVisit {
     /// The number of this visit. Opening the same address again is a new visit, and restarts the run.
     pub number: u32,
     /// How the run starts.
     pub start: Rc<Start>,
     /// One sentence about what was wrong with the address.
-    pub trouble: Option<AttrValue>,
+    pub error: Option<AttrValue>,
 }
 
-impl PartialEq for Arrival {
+impl PartialEq for PageVisit {
     fn eq(&self, other: &Self) -> bool {
         self.number == other.number
     }
 }
 
-/// A visit through an empty address.
-impl Default for Arrival {
+/// A visit that starts a new run of the default store.
+impl Default for PageVisit {
     fn default() -> Self {
-        Self { number: 0, start: Rc::new(Start::with_default_store(library().catalog())), trouble: None }
-    }
-}
-
-pub(crate) fn name_page(title: &str) {
-    if let Some(document) = web_sys::window().and_then(|window| window.document()) {
-        document.set_title(&format!("{title} – KVS Zoo"));
+        Self { number: 0, start: Rc::new(Start::with_default_store(library().catalog())), error: None }
     }
 }
 
 impl App {
     /// Loads the run that a new address names.
-    pub(super) fn arrive(&mut self, ctx: &Context<Self>, arrival: &Arrival) {
-        self.change(ctx, |run| run.visit(&arrival.start));
-        self.notice.clone_from(&arrival.trouble);
+    pub(super) fn load_visit(&mut self, ctx: &Context<Self>, visit: &PageVisit) {
+        self.change_run(ctx, |run| run.visit(&visit.start));
+        self.notice.clone_from(&visit.error);
         if self.has_scene() {
             self.drawers.clear();
         }
-        if arrival.start.searches {
-            self.drawers = vec![Drawer::Search, Drawer::Options];
+        if visit.start.searches {
+            self.drawers = Drawer::FOR_SEARCH.to_vec();
         }
     }
 
     /// Sets the page's title to the scene or the store, so that tabs and history entries can be told apart.
-    pub(super) fn name_page(&self) {
-        name_page(&self.store.guided(|run| {
-            let store = || run.player.config().info().title.into();
-            run.playthrough.as_ref().and_then(|reading| reading.scene().header.title.clone()).unwrap_or_else(store)
-        }));
+    pub(super) fn update_title(&self) {
+        let title = self.player.guided(|run| {
+            let scene_title = run.playthrough.as_ref().and_then(|playthrough| playthrough.scene().header.title.clone());
+            scene_title.unwrap_or_else(|| run.player.config().info().title.into())
+        });
+        set_title(&title);
     }
 
-    pub(super) fn follow_with_address(&mut self, ctx: &Context<Self>) {
-        if !matches!(ctx.props().place, Place::Page(_)) {
+    /// Updates the title and the URL to match the run. Does nothing unless the run has the page to itself.
+    pub(super) fn sync_address(&mut self, ctx: &Context<Self>) {
+        if !matches!(ctx.props().location, AppLocation::Page(_)) {
             return;
         }
-        self.name_page();
-        let store = self.store.clone();
-        // The address of a scene stays: it contains the schedule.
-        self.address_timer = (!self.has_scene()).then(|| update_address(move || store.guided(GuidedPlayer::link)));
+        self.update_title();
+
+        self.address_timer = if self.has_scene() {
+            // Keep the URL of a scene. It contains the scene's schedule, which a link to the run would lose.
+            None
+        } else {
+            let player = self.player.clone();
+            Some(update_address(move || player.guided(GuidedPlayer::link)))
+        };
     }
 }

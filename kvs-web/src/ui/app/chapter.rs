@@ -1,69 +1,80 @@
-//! The layout of a run without a scene in a chapter. Panels that don't fit beside text are collapsed.
+//! The layout of a plain run, without a scene, that is embedded in a chapter. It has to fit in a column of text, so
+//! the larger panels are collapsed.
 
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_process::time::Time;
 use yew::prelude::*;
 
-use super::turns::PanelGroup;
-use super::{App, Embedded, Msg};
+use super::panel_cache::PanelGroup;
+use super::{App, Embedding, Msg};
 use crate::model::guide::GuidedPlayer;
 use crate::ui::panels::disclosure::Disclosure;
-use crate::ui::panels::{guarantees, notice, operations};
+use crate::ui::panels::guarantees::Guarantees;
+use crate::ui::panels::operations::Operations;
 
 impl App {
-    pub(super) fn chapter(&self, ctx: &Context<Self>, embedded: &Embedded) -> Html {
+    pub(super) fn chapter(&self, ctx: &Context<Self>, embedding: &Embedding) -> Html {
         let send = ctx.link().callback(Msg::Command);
-        let store = &self.store;
-        let on_point = ctx.link().batch_callback({
-            let store = store.clone();
-            move |operations: Vec<usize>| {
-                Some(Msg::Command(Command::Seek(store.read(|player| end_of(player, &operations))?)))
-            }
+        let has_figure = self.player.guided(|run| run.figure.is_some());
+        let follows_request = self.player.read(|player| player.followed().is_some());
+
+        // Pointing at the operations that break a guarantee seeks to the moment at which they ended.
+        let player = self.player.clone();
+        let on_point = ctx.link().batch_callback(move |operations: Vec<usize>| {
+            let end = player.read(|player| end_of(player, &operations))?;
+            Some(Msg::Command(Command::Seek(end)))
         });
-        let title = store.read(|player| player.config().info().title);
-        let has_figure = store.guided(|run| run.figure.is_some());
+
         html! {
             <div class={classes!("page", "compact", has_figure.then_some("figure-alone"))} data-testid="embedded">
-                { notice::notice(self.notice.as_ref(), ctx.link().callback(|()| Msg::Notice(None))) }
+                { self.notice_bar(ctx) }
                 { self.stage(ctx) }
                 if has_figure { { self.figure_frame(ctx) } }
                 { self.code(ctx) }
                 { self.anomaly_card(ctx) }
-                if store.read(|player| player.followed().is_some()) {
+                if follows_request {
                     { self.caption(ctx) }
                 } else {
-                    { self.turns.show(PanelGroup::Messages, || self.strip(ctx)) }
+                    { self.panels.render(PanelGroup::Messages, || self.message_list(ctx)) }
                 }
                 { self.transport(ctx) }
                 <Disclosure summary="Requests">
-                    <operations::Operations store={store.clone()} send={send.clone()} selected={self.selection} />
+                    <Operations store={self.player.clone()} {send} selected={self.selection} />
                 </Disclosure>
                 <Disclosure summary="Guarantees">
                     { self.verdict(ctx) }
-                    <guarantees::Guarantees store={store.clone()} judged={self.judged.clone()} {on_point}>
+                    <Guarantees store={self.player.clone()} judged={self.verdicts.clone()} {on_point}>
                         { self.stops_switch(ctx) }
-                    </guarantees::Guarantees>
+                    </Guarantees>
                 </Disclosure>
-                { self.turns.show(PanelGroup::Origin, || {
-                    if self.authors_file().is_some() {
-                        return Html::default();
-                    }
-                    let link = format!("{}#{}", embedded.page, store.guided(GuidedPlayer::link));
-                    html! {
-                        <p class="origin">
-                            { title }{ " in the " }<a href={link} target="_blank" rel="noopener"
-                                data-testid="open-page">{ "KVS Zoo Playground" }</a>
-                        </p>
-                    }
-                }) }
+                { self.panels.render(PanelGroup::PlaygroundLink, || self.playground_link(embedding)) }
             </div>
+        }
+    }
+
+    /// Renders the link that opens this run on the playground's own page, if that page knows the store.
+    fn playground_link(&self, embedding: &Embedding) -> Html {
+        if self.authors_file().is_some() {
+            return Html::default();
+        }
+
+        let title = self.player.read(|player| player.config().info().title);
+        let href = format!("{}#{}", embedding.page, self.player.guided(GuidedPlayer::link));
+        html! {
+            <p class="origin">
+                { title }{ " in the " }
+                <a {href} target="_blank" rel="noopener" data-testid="open-page">{ "KVS Zoo Playground" }</a>
+            </p>
         }
     }
 }
 
-/// Returns when the last of these operations ended. An operation without a reply counts from its call.
+/// Returns when the last of these operations ended. For a pending operation, the time of its call is used instead.
 fn end_of(player: &Player, operations: &[usize]) -> Option<Time> {
-    let ends = operations.iter().filter_map(|number| player.history().operation(*number));
-    ends.map(|operation| operation.ended.as_ref().map_or(operation.called, |ended| ended.at)).max()
+    operations
+        .iter()
+        .filter_map(|number| player.history().operation(*number))
+        .map(|operation| operation.ended.as_ref().map_or(operation.called, |ended| ended.at))
+        .max()
 }

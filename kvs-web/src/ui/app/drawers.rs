@@ -1,8 +1,9 @@
-//! The panels that open beside the pictures, and the buttons that open them.
+//! Drawers: the optional panels beside the stage, and the buttons that open them. Several drawers can be open at once,
+//! with the newest on top.
 
 use yew::prelude::*;
 
-use super::turns::PanelGroup;
+use super::panel_cache::PanelGroup;
 use super::{App, Msg};
 use crate::model::compare::ComparisonLink;
 use crate::ui::library;
@@ -28,7 +29,7 @@ pub enum Drawer {
     Search,
     /// Links and exports.
     Share,
-    /// The tag of the zoo, and the picture of a path.
+    /// The HTML tag that embeds this run in another page, and a picture of a request's path.
     Embed,
     /// The load curve.
     Load,
@@ -39,25 +40,45 @@ pub enum Drawer {
 }
 
 impl Drawer {
-    /// Its name in `data-drawer` and in the `data-testid` of its button, and the button's label.
-    fn words(self) -> (&'static str, &'static str) {
+    /// The drawers that are open after following a link to a search.
+    pub(super) const FOR_SEARCH: [Self; 2] = [Self::Search, Self::Options];
+
+    /// The drawer's name in `data-drawer`, and in the `data-testid` of its button.
+    fn name(self) -> &'static str {
         match self {
-            Self::Options => ("options", "Options"),
-            Self::Guarantees => ("guarantees", "All guarantees"),
-            Self::Requests => ("requests", "Requests"),
-            Self::Servers => ("servers", "Inspect servers"),
-            Self::Events => ("events", "Events"),
-            Self::Code => ("code", "Code"),
-            Self::Search => ("search", "Search for a failure"),
-            Self::Share => ("share", "Share"),
-            Self::Embed => ("embed", "Embed"),
-            Self::Load => ("load", "Load curve"),
-            Self::Schedule => ("schedule", "Write a schedule"),
-            Self::Help => ("help", "Help"),
+            Self::Options => "options",
+            Self::Guarantees => "guarantees",
+            Self::Requests => "requests",
+            Self::Servers => "servers",
+            Self::Events => "events",
+            Self::Code => "code",
+            Self::Search => "search",
+            Self::Share => "share",
+            Self::Embed => "embed",
+            Self::Load => "load",
+            Self::Schedule => "schedule",
+            Self::Help => "help",
         }
     }
 
-    /// Whether it is a dialog, which takes the focus by itself and has its own button to close it.
+    fn label(self) -> &'static str {
+        match self {
+            Self::Options => "Options",
+            Self::Guarantees => "All guarantees",
+            Self::Requests => "Requests",
+            Self::Servers => "Inspect servers",
+            Self::Events => "Events",
+            Self::Code => "Code",
+            Self::Search => "Search for a failure",
+            Self::Share => "Share",
+            Self::Embed => "Embed",
+            Self::Load => "Load curve",
+            Self::Schedule => "Write a schedule",
+            Self::Help => "Help",
+        }
+    }
+
+    /// Whether the drawer is a dialog, which takes the focus by itself and has its own button to close it.
     fn is_dialog(self) -> bool {
         matches!(self, Self::Schedule | Self::Help)
     }
@@ -65,77 +86,93 @@ impl Drawer {
 
 impl App {
     /// Opens a drawer above the others, or closes it.
-    pub(super) fn toggle(&mut self, drawer: Drawer) {
+    pub(super) fn toggle_drawer(&mut self, drawer: Drawer) {
         if self.drawers.contains(&drawer) {
-            return self.drawers.retain(|open| *open != drawer);
+            self.drawers.retain(|open| *open != drawer);
+            return;
         }
+
         self.drawers.insert(0, drawer);
-        self.next_focus = (!drawer.is_dialog()).then_some(if drawer == Drawer::Code { ".code" } else { ".drawer" });
+        let selector = if drawer == Drawer::Code { ".code" } else { ".drawer" };
+        self.next_focus = (!drawer.is_dialog()).then_some(selector);
     }
 
     pub(super) fn focused_drawer(&self) -> Option<Drawer> {
         let name = self.find(".drawer:focus-within")?.get_attribute("data-drawer")?;
-        self.drawers.iter().copied().find(|drawer| drawer.words().0 == name)
+        self.drawers.iter().copied().find(|drawer| drawer.name() == name)
     }
 
-    /// Returns the button that opens a drawer.
+    /// Renders the button that opens a drawer.
     pub(super) fn opener(&self, ctx: &Context<Self>, drawer: Drawer) -> Html {
-        let (name, label) = drawer.words();
+        let testid = format!("open-{}", drawer.name());
+        let is_open = self.drawers.contains(&drawer);
+        let onclick = ctx.link().callback(move |_: MouseEvent| Msg::ToggleDrawer(drawer));
         html! {
-            <button class="opener" data-testid={format!("open-{name}")}
-                aria-expanded={self.drawers.contains(&drawer).to_string()}
-                onclick={ctx.link().callback(move |_: MouseEvent| Msg::Toggle(drawer))}>{ label }</button>
+            <button class="opener" data-testid={testid} aria-expanded={is_open.to_string()} {onclick}>
+                { drawer.label() }
+            </button>
         }
     }
 
-    /// Returns the buttons beside the time controls.
+    /// Renders the buttons beside the time controls.
     pub(super) fn openers(&self, ctx: &Context<Self>) -> Html {
         use Drawer::{Code, Events, Guarantees, Help, Load, Requests, Schedule, Search, Servers, Share};
-        let comparison = self.turns.show(PanelGroup::Comparison, || {
+        let comparison = self.panels.render(PanelGroup::Comparison, || {
             let link =
-                self.store.read(|player| ComparisonLink::with_store(player.config(), library().catalog()).encode());
+                self.player.read(|player| ComparisonLink::with_store(player.config(), library().catalog()).encode());
             html! {
                 <a class="button" href={format!("#{link}")} data-testid="open-comparison">{ "Compare with others" }</a>
             }
         });
-        let more = [Servers, Requests, Events, Code, Guarantees, Load, Schedule, Help];
-        let more = html! { <>{ for more.map(|drawer| self.opener(ctx, drawer)) }{ comparison }</> };
+        let in_menu = [Servers, Requests, Events, Code, Guarantees, Load, Schedule, Help];
+        let menu_items = html! { <>{ for in_menu.map(|drawer| self.opener(ctx, drawer)) }{ comparison }</> };
+
         html! {
             <div class="openers" role="group" aria-label="Panels">
                 { for [Search, Share].map(|drawer| self.opener(ctx, drawer)) }
-                { menu("more", "opener opens", "Tools".into(), more) }
+                { menu("more", "opener opens", "Tools".into(), menu_items) }
             </div>
         }
     }
 
-    /// Returns the open drawers, the newest first.
+    /// Renders the open drawers, the newest first.
     pub(super) fn open_drawers(&self, ctx: &Context<Self>) -> Html {
-        let open = self.drawers.iter().copied().filter(|drawer| *drawer != Drawer::Code);
-        open.map(|drawer| {
-            let (name, label) = drawer.words();
-            let onclick = ctx.link().callback(move |_: MouseEvent| Msg::Toggle(drawer));
-            html! {
-                <div key={name} class="drawer" data-drawer={name} role="group" aria-label={label} tabindex="-1">
-                    if !drawer.is_dialog() {
-                        <button class="quiet close" aria-label={format!("Close: {label}")} {onclick}>{ "✕" }</button>
-                    }
-                    { self.turns.show(PanelGroup::Drawer(drawer), || self.contents(ctx, drawer)) }
-                </div>
-            }
-        })
-        .collect()
+        // The layouts place the code viewer themselves.
+        self.drawers
+            .iter()
+            .filter(|&&drawer| drawer != Drawer::Code)
+            .map(|&drawer| self.drawer_frame(ctx, drawer))
+            .collect()
     }
 
-    fn contents(&self, ctx: &Context<Self>, drawer: Drawer) -> Html {
-        let (store, send, selected) = (self.store.clone(), ctx.link().callback(Msg::Command), self.selection);
-        let on_close = ctx.link().callback(move |()| Msg::Toggle(drawer));
-        let config = || self.store.read(|player| player.config().clone());
+    fn drawer_frame(&self, ctx: &Context<Self>, drawer: Drawer) -> Html {
+        let name = drawer.name();
+        let label = drawer.label();
+        let onclick = ctx.link().callback(move |_: MouseEvent| Msg::ToggleDrawer(drawer));
+        html! {
+            <div key={name} class="drawer" data-drawer={name} role="group" aria-label={label} tabindex="-1">
+                if !drawer.is_dialog() {
+                    <button class="quiet close" aria-label={format!("Close: {label}")} {onclick}>{ "✕" }</button>
+                }
+                { self.panels.render(PanelGroup::Drawer(drawer), || self.drawer_contents(ctx, drawer)) }
+            </div>
+        }
+    }
+
+    fn drawer_contents(&self, ctx: &Context<Self>, drawer: Drawer) -> Html {
+        let store = self.player.clone();
+        let send = ctx.link().callback(Msg::Command);
+        let selected = self.selection;
+        let on_close = ctx.link().callback(move |()| Msg::ToggleDrawer(drawer));
+        let config = || self.player.read(|player| player.config().clone());
+
         match drawer {
             Drawer::Options => {
                 html! { <options::Options {store} {send} is_for_search={self.drawers.contains(&Drawer::Search)} /> }
             }
             Drawer::Guarantees => {
-                let (on_point, judged) = (ctx.link().callback(Msg::Point), self.judged.clone());
+                let on_point = ctx.link().callback(Msg::ShowOperations);
+                let judged = self.verdicts.clone();
                 html! {
                     <guarantees::Guarantees {store} {judged} {on_point} is_introduced=true>
                         { self.stops_switch(ctx) }
@@ -144,7 +181,7 @@ impl App {
             }
             Drawer::Requests => html! { <operations::Operations {store} {send} {selected} /> },
             Drawer::Servers => inspector::inspector(&store, &send, selected, &ctx.link().callback(Msg::Select)),
-            Drawer::Events => html! { <><log::Log {store} {send} />{ self.strip(ctx) }</> },
+            Drawer::Events => html! { <><log::Log {store} {send} />{ self.message_list(ctx) }</> },
             Drawer::Code => self.code(ctx),
             Drawer::Search => {
                 html! {
@@ -158,7 +195,8 @@ impl App {
             Drawer::Embed => html! { <embed::EmbedPanel {store} /> },
             Drawer::Load => html! {
                 <section class="panel">
-                    <h2>{ "Load curve" }</h2><load::LoadCurves stores={vec![config()]} />
+                    <h2>{ "Load curve" }</h2>
+                    <load::LoadCurves stores={vec![config()]} />
                 </section>
             },
             Drawer::Schedule => html! { <schedule::ScheduleDialog {send} {on_close} /> },

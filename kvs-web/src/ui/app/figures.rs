@@ -1,186 +1,252 @@
-//! The figure beside the stage.
+//! The figure: a second picture of the run beside the stage, such as a timeline or the hash ring.
+//!
+//! Figures are interactive. Clicking or dragging along a time axis seeks, clicking an arrow selects its message, and
+//! dragging a spare server onto the ring adds its shard. [`FigurePointer`] turns these pointer events into messages.
 
 use std::cell::RefCell;
 use std::rc::Rc;
 
 use kvs_draw::command::Command;
 use kvs_draw::figure::{Axis, FigureOptions, draw};
+use kvs_draw::player::Player;
 use kvs_draw::{Selection, markup};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::time::Time;
-use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
 
-use super::turns::PanelGroup;
-use super::{App, Msg, Place};
+use super::panel_cache::PanelGroup;
+use super::{App, AppLocation, Msg};
 use crate::model::anomaly::Evidence;
 use crate::model::guide::GuidedPlayer;
-use crate::ui::canvas::Canvas;
+use crate::ui::canvas::DomCanvas;
+use crate::ui::gesture::PRIMARY_BUTTON;
 use crate::ui::panels::shards::shards;
 use crate::ui::panels::{open_list, value_of};
 
-/// How many pixels a pointer may move during a click. If it moves further, it drags.
-const SLIP: i32 = 4;
+/// A pressed pointer that moves farther than this is dragging, not clicking.
+const DRAG_THRESHOLD_PX: i32 = 4;
 
-#[derive(Default)]
-pub(super) struct FigureCanvas {
-    pub(super) canvas: Canvas,
-    pointer: Rc<RefCell<Pointer>>,
+impl App {
+    /// Renders the frame of the figure. Where the user can choose the store, it also has a menu of figures.
+    pub(super) fn figure_frame(&self, ctx: &Context<Self>) -> Html {
+        let shown = self.player.guided(GuidedPlayer::shown_figure);
+        let has_menu = self.player.guided(|run| run.is_zoo);
+        html! {
+            <section class="frame own" data-testid="figure">
+                if has_menu { { self.figure_header(ctx, shown) } }
+                { self.figure.view(ctx, shown) }
+            </section>
+        }
+    }
+
+    fn figure_header(&self, ctx: &Context<Self>, shown: Figure) -> Html {
+        let default = self.player.read(|player| Figure::of(player.config()));
+        let has_shards = self.player.read(|player| player.config().sharding.is_some());
+        let available = Figure::ALL.into_iter().filter(|&figure| match figure {
+            Figure::Ring => has_shards,
+            Figure::Lineage if default == Figure::Versions => true,
+            Figure::Time | Figure::Disk | Figure::Load => true,
+            _ => figure == default || figure == shown,
+        });
+        let options = available.map(|figure| {
+            html! {
+                <option key={figure.name()} value={figure.name()} selected={figure == shown}>{ figure.title() }</option>
+            }
+        });
+
+        let onchange = ctx.link().callback(|event: Event| Msg::Figure(Figure::named(&value_of(&event))));
+        html! {
+            <header>
+                <select class="title" aria-label="Figure" data-testid="choose-figure" onkeydown={open_list} {onchange}>
+                    { for options }
+                </select>
+                if shown == Figure::Ring { { self.shard_buttons(ctx) } }
+            </header>
+        }
+    }
+
+    fn shard_buttons(&self, ctx: &Context<Self>) -> Html {
+        self.panels.render(PanelGroup::Shards, || shards(&self.player, &ctx.link().callback(Msg::Command)))
+    }
+
+    /// Draws the figure, without showing it yet.
+    pub(super) fn prepare_figure(&mut self) {
+        if !self.player.read(Player::is_seeking) {
+            self.player.guided(|run| self.figure.prepare(run, &self.evidence));
+        }
+    }
+
+    /// Shows the figure that was last prepared, unless it is already shown.
+    pub(super) fn show_figure(&mut self) {
+        if let Err(error) = self.figure.canvas.show() {
+            self.show_paint_error(&error);
+        }
+    }
 }
 
-/// What a pointer needs to find a time on an axis, and to drag a server.
+/// The element that shows the figure.
 #[derive(Default)]
-struct Pointer {
-    /// The axis of the drawing. It stays the same during a drag.
-    axis: Option<Axis>,
-    /// The position at which the pointer is pressed.
-    pressed: Option<(i32, i32)>,
-    /// The spare server that it is pressed on, and how far it has moved since.
-    spare: Option<(NodeId, (f64, f64))>,
-    has_dragged: bool,
+pub(super) struct FigureCanvas {
+    canvas: DomCanvas,
+    /// Shared with the element's event listeners.
+    pointer: Rc<RefCell<FigurePointer>>,
 }
 
 impl FigureCanvas {
-    /// Draws the figure of a run for the canvas to show. `pointed` are the events to highlight.
-    pub(super) fn prepare(&mut self, run: &GuidedPlayer, pointed: &Evidence) {
+    fn prepare(&mut self, run: &GuidedPlayer, evidence: &Evidence) {
         self.canvas.prepare(|width, height| {
             let mut pointer = self.pointer.borrow_mut();
-            let direction = run.stage_options();
-            let spare = (!direction.is_locked).then(|| pointer.spare.map(|(_, way)| way).unwrap_or_default());
-            let view = FigureOptions {
+            let stage_options = run.stage_options();
+            let spare_offset = pointer.spare.as_ref().map(|spare| spare.offset).unwrap_or_default();
+            let options = FigureOptions {
                 hidden: run.hidden(),
-                card: &direction.card,
-                spare,
+                card: &stage_options.card,
+                spare: (!stage_options.is_locked).then_some(spare_offset),
                 ..FigureOptions::new(width, height)
             };
-            let mut drawing = draw(run.shown_figure(), &run.player, &view);
-            if pointer.pressed.is_none() {
+
+            let mut drawing = draw(run.shown_figure(), &run.player, &options);
+            if pointer.pressed_at.is_none() {
                 pointer.axis = drawing.axis;
             }
-            let operations = pointed.operations.iter().map(|operation| ("data-operation", *operation as u64));
-            let instants = pointed.instants.iter().map(|instant| ("data-go", instant.as_us()));
-            for (name, value) in operations.chain(instants) {
-                point_at(&mut drawing.root, &(name, value.to_string()));
+
+            for operation in &evidence.operations {
+                highlight(&mut drawing.root, "data-operation", &operation.to_string());
+            }
+            for instant in &evidence.instants {
+                highlight(&mut drawing.root, "data-go", &instant.as_us().to_string());
             }
             drawing.root
         });
     }
 
-    /// Returns the element. It scrolls if the drawing is higher. On a time axis, a drag or a click goes to a time; a
-    /// click on an arrow selects its message.
-    fn view(&self, ctx: &Context<App>, name: &'static str, title: &'static str) -> Html {
-        let (sheet, state) = (self.canvas.node.clone(), &self.pointer);
-        // In a chapter, the scene decides about time.
-        let is_free = matches!(ctx.props().place, Place::Page(_));
-        let seek = move |pointer: &Pointer, x: i32| {
-            let left = sheet.cast::<Element>()?.get_bounding_client_rect().left();
-            Some(Msg::Command(Command::Seek(pointer.axis.as_ref().filter(|_| is_free)?.time_at(f64::from(x) - left))))
-        };
-        let pointer = state.clone();
-        let onpointerdown = Callback::from(move |event: PointerEvent| {
-            let pointer = &mut *pointer.borrow_mut();
-            pointer.pressed = (event.button() == 0).then(|| (event.client_x(), event.client_y()));
-            pointer.spare = spare_of(&event).map(|server| (server, (0.0, 0.0)));
-            pointer.has_dragged = false;
+    /// Renders the empty element that the figure is painted into.
+    fn view(&self, ctx: &Context<App>, figure: Figure) -> Html {
+        // An embedded figure doesn't seek, because there the scene controls the time.
+        let may_seek = matches!(ctx.props().location, AppLocation::Page(_));
+
+        let onpointerdown = Callback::from({
+            let pointer = self.pointer.clone();
+            move |event: PointerEvent| pointer.borrow_mut().press(&event)
         });
-        let (pointer, drag_to) = (state.clone(), seek.clone());
-        let onpointermove = ctx.link().batch_callback(move |event: PointerEvent| {
-            let pointer = &mut *pointer.borrow_mut();
-            let (x, y) = pointer.pressed?;
-            if let Some((_, way)) = &mut pointer.spare {
-                *way = ((event.client_x() - x).into(), (event.client_y() - y).into());
-                return Some(Msg::Redraw);
-            }
-            pointer.has_dragged |= (event.client_x() - x).abs() > SLIP;
-            drag_to(pointer, event.client_x()).filter(|_| pointer.has_dragged)
+        let onpointermove = ctx.link().batch_callback({
+            let pointer = self.pointer.clone();
+            let node = self.canvas.node.clone();
+            move |event: PointerEvent| pointer.borrow_mut().drag(&event, &node, may_seek)
         });
-        let pointer = state.clone();
-        let release = ctx.link().batch_callback(move |event: PointerEvent| {
-            let pointer = &mut *pointer.borrow_mut();
-            pointer.pressed = None;
-            // Its hash decides where a server goes on the ring, so any drop will do, and so does a tap.
-            let (server, _) = pointer.spare.take()?;
-            Some(if event.type_() == "pointerup" { Msg::Join(server) } else { Msg::Redraw })
+        let on_release = ctx.link().batch_callback({
+            let pointer = self.pointer.clone();
+            move |event: PointerEvent| pointer.borrow_mut().release(&event)
         });
-        let pointer = state.clone();
-        let onclick = ctx.link().batch_callback(move |event: MouseEvent| {
-            let pointer = &mut *pointer.borrow_mut();
-            match clicked(&event).filter(|_| is_free && !core::mem::take(&mut pointer.has_dragged)) {
-                Some((time, selection)) => {
-                    vec![Msg::Command(Command::Pause), Msg::Command(Command::Seek(time)), Msg::Select(selection)]
-                }
-                None => seek(pointer, event.client_x()).into_iter().collect(),
-            }
+        let onclick = ctx.link().batch_callback({
+            let pointer = self.pointer.clone();
+            let node = self.canvas.node.clone();
+            move |event: MouseEvent| if may_seek { pointer.borrow_mut().click(&event, &node) } else { Vec::new() }
         });
+
         html! {
-            <div class="sheet" ref={self.canvas.node.clone()} tabindex="0" role="group" aria-label={title}
-                data-figure={name} {onpointerdown} {onpointermove} {onclick} onpointerup={release.clone()}
-                onpointercancel={release.clone()} onpointerleave={release}></div>
+            <div class="sheet" ref={self.canvas.node.clone()} tabindex="0" role="group" aria-label={figure.title()}
+                data-figure={figure.name()} {onpointerdown} {onpointermove} {onclick} onpointerup={on_release.clone()}
+                onpointercancel={on_release.clone()} onpointerleave={on_release}></div>
         }
     }
 }
 
-fn spare_of(event: &PointerEvent) -> Option<NodeId> {
-    event.target()?.dyn_into::<Element>().ok()?.get_attribute("data-spare")?.parse().ok().map(NodeId)
+/// The state of the pointer on the figure.
+#[derive(Default)]
+struct FigurePointer {
+    /// The figure's time axis, if it has one. It is frozen during a drag, so that a position keeps its meaning.
+    axis: Option<Axis>,
+    /// Where the pointer went down, in viewport coordinates. `None` while it is up.
+    pressed_at: Option<(i32, i32)>,
+    spare: Option<DraggedServer>,
+    has_dragged: bool,
 }
 
-fn point_at(element: &mut markup::Element, attribute: &(&'static str, String)) {
-    let pointed = ("data-pointed".into(), String::new());
-    // Messages and operations have instants, too, but an instant of the evidence is that of a fault.
-    let is_other =
-        |(name, _): &(markup::Name, String)| *name != attribute.0 && ["data-id", "data-operation"].contains(&&**name);
-    let is_wanted = |(name, value): &(markup::Name, String)| *name == attribute.0 && *value == attribute.1;
-    let is_it = element.attributes.iter().any(is_wanted) && !element.attributes.iter().any(is_other);
-    if is_it && !element.attributes.contains(&pointed) {
-        element.attributes.push(pointed);
+/// A spare server that the user is dragging onto the ring.
+struct DraggedServer {
+    server: NodeId,
+    /// How far the pointer has moved since it went down, in pixels.
+    offset: (f64, f64),
+}
+
+impl FigurePointer {
+    fn press(&mut self, event: &PointerEvent) {
+        self.pressed_at = (event.button() == PRIMARY_BUTTON).then(|| (event.client_x(), event.client_y()));
+        self.spare = spare_server_at(event).map(|server| DraggedServer { server, offset: (0.0, 0.0) });
+        self.has_dragged = false;
     }
-    element.children.iter_mut().for_each(|child| point_at(child, attribute));
-}
 
-impl App {
-    /// Returns the figure of the scene or the store. On the page of a store, the user can choose another one.
-    pub(super) fn figure_frame(&self, ctx: &Context<Self>) -> Html {
-        let shown = self.store.guided(GuidedPlayer::shown_figure);
-        let is_free = self.store.guided(|run| run.is_zoo);
-        let (own, has_shards) =
-            self.store.read(|player| (Figure::of(player.config()), player.config().sharding.is_some()));
-        let fits = |figure: &Figure| match figure {
-            Figure::Ring => has_shards,
-            Figure::Lineage if own == Figure::Versions => true,
-            Figure::Time | Figure::Disk | Figure::Load => true,
-            _ => [own, shown].contains(figure),
-        };
-        let onchange = ctx.link().callback(|event: Event| Msg::Figure(Figure::named(&value_of(&event))));
-        html! {
-            <section class="frame own" data-testid="figure">
-                if is_free {
-                    <header>
-                        <select class="title" aria-label="Figure" data-testid="choose-figure" onkeydown={open_list}
-                            {onchange}>
-                            { for Figure::ALL.into_iter().filter(fits).map(|figure| html! {
-                                <option key={figure.name()} value={figure.name()} selected={figure == shown}>
-                                    { figure.title() }
-                                </option>
-                            }) }
-                        </select>
-                        if shown == Figure::Ring { { self.turns.show(PanelGroup::Shards, || {
-                            shards(&self.store, &ctx.link().callback(Msg::Command))
-                        }) } }
-                    </header>
-                }
-                { self.figure.view(ctx, shown.name(), shown.title()) }
-            </section>
+    fn drag(&mut self, event: &PointerEvent, canvas: &NodeRef, may_seek: bool) -> Option<Msg> {
+        let (start_x, start_y) = self.pressed_at?;
+        let dx = event.client_x() - start_x;
+        let dy = event.client_y() - start_y;
+        if let Some(spare) = &mut self.spare {
+            spare.offset = (dx.into(), dy.into());
+            return Some(Msg::Redraw);
         }
+
+        self.has_dragged |= dx.abs() > DRAG_THRESHOLD_PX;
+        if self.has_dragged && may_seek { self.seek_to(event, canvas) } else { None }
+    }
+
+    fn release(&mut self, event: &PointerEvent) -> Option<Msg> {
+        self.pressed_at = None;
+        let spare = self.spare.take()?;
+        // A server's hash decides its position on the ring, so it can be dropped anywhere. Even a tap is enough.
+        let is_dropped = event.type_() == "pointerup";
+        Some(if is_dropped { Msg::AddShard(spare.server) } else { Msg::Redraw })
+    }
+
+    fn click(&mut self, event: &MouseEvent, canvas: &NodeRef) -> Vec<Msg> {
+        if let Some((time, selection)) = clicked_part(event) {
+            // The browser also sends a click at the end of a drag, which must not select anything.
+            let ends_drag = core::mem::take(&mut self.has_dragged);
+            if !ends_drag {
+                return vec![Msg::Command(Command::Pause), Msg::Command(Command::Seek(time)), Msg::Select(selection)];
+            }
+        }
+        self.seek_to(event, canvas).into_iter().collect()
+    }
+
+    /// Returns the message that seeks to the time under the pointer.
+    fn seek_to(&self, event: &MouseEvent, canvas: &NodeRef) -> Option<Msg> {
+        let left = canvas.cast::<Element>()?.get_bounding_client_rect().left();
+        let time = self.axis.as_ref()?.time_at(f64::from(event.client_x()) - left);
+        Some(Msg::Command(Command::Seek(time)))
     }
 }
 
-/// Returns the time of the clicked part of the diagram, and its message if it is one.
-fn clicked(event: &MouseEvent) -> Option<(Time, Selection)> {
-    let target = event.target()?.dyn_into::<Element>().ok()?.closest("[data-go]").ok()??;
+fn spare_server_at(event: &PointerEvent) -> Option<NodeId> {
+    let id = event.target_dyn_into::<Element>()?.get_attribute("data-spare")?;
+    id.parse().ok().map(NodeId)
+}
+
+/// Returns the time of the clicked message, operation or fault, and what the click selects.
+fn clicked_part(event: &MouseEvent) -> Option<(Time, Selection)> {
+    let target = event.target_dyn_into::<Element>()?.closest("[data-go]").ok()??;
     let number = |name: &str| target.get_attribute(name)?.parse::<u64>().ok();
     let selection = number("data-id").map_or(Selection::Nothing, |id| Selection::Message(Sequence(id)));
     Some((Time::from_us(number("data-go")?), selection))
+}
+
+/// Sets `data-pointed` on every element of the tree whose `attribute` has the value `wanted`.
+fn highlight(element: &mut markup::Element, attribute: &str, wanted: &str) {
+    let attributes = &mut element.attributes;
+    if attributes.iter().any(|(name, value)| name == attribute && value == wanted) {
+        // Faults are looked up by their time, so skip any message or operation that happens to have the same time.
+        let is_other_kind =
+            attributes.iter().any(|(name, _)| name != attribute && (name == "data-id" || name == "data-operation"));
+        let marker = ("data-pointed".into(), String::new());
+        if !is_other_kind && !attributes.contains(&marker) {
+            attributes.push(marker);
+        }
+    }
+
+    for child in &mut element.children {
+        highlight(child, attribute, wanted);
+    }
 }

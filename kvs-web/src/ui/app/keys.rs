@@ -1,20 +1,20 @@
-//! The keyboard: which keys the run handles, what they do, and where the focus is.
+//! Keyboard shortcuts: when they apply, and what they do. [`crate::model::keymap`] maps the keys to actions.
 
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
+use kvs_draw::player::Player;
 use kvs_process::process::NodeId;
-use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
 
 use super::{App, Drawer};
 use crate::model::keymap::KeyAction;
-use crate::ui::focus::focus_on;
+use crate::ui::gesture::is_inside;
 use crate::ui::panels::popover;
 
 impl App {
-    /// Whether the run handles the key of an action now.
-    pub(super) fn takes(&self, action: KeyAction) -> bool {
+    /// Whether a shortcut currently applies. If it doesn't, its key is left to the browser.
+    pub(super) fn accepts_key(&self, action: KeyAction) -> bool {
         // A scene has no time controls and no drawers.
         let is_for_scene = matches!(
             action,
@@ -23,79 +23,77 @@ impl App {
         if self.has_scene() && !is_for_scene {
             return false;
         }
-        // While a comparison is open, keys belong to it. The browser closes it, and menus, with Escape.
-        let is_menu_open = || self.find("[popover]:popover-open").is_some();
-        self.find("dialog.twin").is_none() && !(action == KeyAction::Escape && is_menu_open())
+
+        // The dialog that compares two runs has its own shortcuts.
+        if self.find("dialog.twin").is_some() {
+            return false;
+        }
+        // The browser needs Escape to close an open menu.
+        action != KeyAction::Escape || self.find("[popover]:popover-open").is_none()
     }
 
-    pub(super) fn key(&mut self, ctx: &Context<Self>, action: KeyAction) -> bool {
-        if let Some(command) = action.command() {
-            return self.command(ctx, command);
-        }
-        let (horizon, speed) = self.store.read(|player| (player.horizon(), player.speed()));
+    /// Executes a shortcut. Returns whether the app must render again.
+    pub(super) fn handle_key(&mut self, ctx: &Context<Self>, action: KeyAction) -> bool {
         match action {
-            KeyAction::ToHorizon => self.command(ctx, Command::Seek(horizon)),
-            KeyAction::Faster => self.command(ctx, Command::SetSpeed(speed.faster())),
-            KeyAction::Slower => self.command(ctx, Command::SetSpeed(speed.slower())),
             KeyAction::Pick(index) => {
-                let is_there = self.store.read(|player| index < player.config().servers);
-                if is_there {
-                    self.select(Selection::Node(NodeId(index)), false);
+                if index < self.player.read(|player| player.config().servers) {
+                    self.select(Selection::Node(NodeId(index)));
                 }
-                true
             }
-            KeyAction::Crash | KeyAction::Isolate => {
-                let Selection::Node(node) = self.selection else { return false };
-                let input = self.store.read(|player| match action {
-                    _ if !player.config().is_server(node) => None,
-                    KeyAction::Crash => Some(popover::crash(player, node)),
-                    _ => popover::isolate(player, node),
-                });
-                input.is_some_and(|input| self.command(ctx, Command::Input(input)))
+            KeyAction::Help => self.toggle_drawer(Drawer::Help),
+            KeyAction::Escape => self.escape(),
+            _ => {
+                let Some(command) = self.player.read(|player| self.command_for(action, player)) else { return false };
+                self.apply_command(ctx, command);
             }
-            KeyAction::Help => {
-                self.toggle(Drawer::Help);
-                true
-            }
-            KeyAction::Escape => {
-                let newest = self.drawers.first().copied().filter(|_| self.selection == Selection::Nothing);
-                match self.focused_drawer().or(newest) {
-                    Some(drawer) => self.toggle(drawer),
-                    None => _ = self.select(Selection::Nothing, false),
-                }
-                self.notice = None;
-                true
-            }
-            KeyAction::TogglePlay
-            | KeyAction::StepForward
-            | KeyAction::StepBack
-            | KeyAction::ToStart
-            | KeyAction::Undo
-            | KeyAction::Redo => false,
+        }
+        true
+    }
+
+    /// Translates a shortcut into a command for the player. Faults only apply while a server is selected.
+    fn command_for(&self, action: KeyAction, player: &Player) -> Option<Command> {
+        let server = match self.selection {
+            Selection::Node(node) if player.config().is_server(node) => Some(node),
+            _ => None,
+        };
+        match action {
+            KeyAction::ToHorizon => Some(Command::Seek(player.horizon())),
+            KeyAction::Faster => Some(Command::SetSpeed(player.speed().faster())),
+            KeyAction::Slower => Some(Command::SetSpeed(player.speed().slower())),
+            KeyAction::Crash => Some(Command::Input(popover::crash(player, server?))),
+            KeyAction::Isolate => popover::isolate(player, server?).map(Command::Input),
+            _ => action.command(),
         }
     }
 
-    /// Focuses an element without scrolling. If there is none, the focus doesn't move.
-    pub(super) fn focus(&self, selector: &str) {
-        if let Some(element) = self.find(selector) {
-            focus_on(&element);
+    /// Dismisses the notice and one more thing: the focused drawer, or else the selection, or else the newest drawer.
+    fn escape(&mut self) {
+        if let Some(drawer) = self.focused_drawer() {
+            self.toggle_drawer(drawer);
+        } else if self.selection == Selection::Nothing
+            && let Some(&newest) = self.drawers.first()
+        {
+            self.toggle_drawer(newest);
+        } else {
+            self.select(Selection::Nothing);
         }
+        self.notice = None;
     }
 }
 
-/// Whether a key isn't needed by an input field, a button or the browser.
-pub(super) fn is_free(event: &KeyboardEvent) -> bool {
+/// Whether a key press may act as a shortcut, because neither the browser nor the focused control needs it.
+pub(super) fn may_be_shortcut(event: &KeyboardEvent) -> bool {
     if event.ctrl_key() || event.meta_key() || event.alt_key() || event.default_prevented() {
         return false;
     }
-    let Some(target) = event.target().and_then(|target| target.dyn_into::<Element>().ok()) else { return true };
+    let Some(target) = event.target_dyn_into::<Element>() else { return true };
+
     let key = event.key();
-    let is_in = |what: &str| target.closest(what).ok().flatten().is_some();
-    let wants_text = is_in("input, textarea, select");
-    let wants_press = key == " " && is_in("button, summary, [role=button]");
-    // Letters change the run, such as `c`, which crashes a server. On a control outside of the picture, they are typed
-    // by mistake.
-    let changes_run = key.len() == 1 && key.starts_with(char::is_alphabetic);
-    let is_mistake = changes_run && is_in("a, button, summary");
-    key == "Escape" || !(wants_text || wants_press || is_mistake)
+    let is_typing = is_inside(&target, "input, textarea, select");
+    let presses_button = key == " " && is_inside(&target, "button, summary, [role=button]");
+    // Letters change the run: `c`, for example, crashes a server. While a link or a button has the focus, a letter was
+    // probably typed by mistake.
+    let is_letter = key.len() == 1 && key.starts_with(char::is_alphabetic);
+    let is_mistake = is_letter && is_inside(&target, "a, button, summary");
+    key == "Escape" || !(is_typing || presses_button || is_mistake)
 }

@@ -1,62 +1,64 @@
-//! Event listeners of the root component outside its own elements: keys, window size, sight, reduced motion.
+//! Listens for events outside of the app's own elements: keys, resizing, scrolling, the visibility of the tab, and the
+//! user's preference for reduced motion.
 
-use gloo_events::EventListener;
+use gloo_events::{EventListener, EventListenerOptions};
 use wasm_bindgen::JsCast;
-use web_sys::{Event, KeyboardEvent};
+use web_sys::{EventTarget, KeyboardEvent};
 use yew::Context;
 
-use super::keys::is_free;
-use super::{App, Msg, Place};
+use super::keys::may_be_shortcut;
+use super::{App, AppLocation, Msg};
 use crate::model::keymap;
+use crate::ui::document;
 use crate::ui::frame::reduced_motion_query;
 
+/// Registers the app's listeners. Dropping a listener removes it.
 pub(super) fn listeners(ctx: &Context<App>) -> Vec<EventListener> {
     let Some(window) = web_sys::window() else { return Vec::new() };
+
+    let mut listeners = vec![forward(ctx, &window, "resize", || Msg::Resized)];
+    if let Some(query) = reduced_motion_query() {
+        listeners.push(forward(ctx, &query, "change", || Msg::Resized));
+    }
+    if let Some(document) = document() {
+        listeners.push(forward(ctx, &document, "visibilitychange", || Msg::VisibilityChanged));
+    }
+
+    listeners.push(match &ctx.props().location {
+        // An embedded run only gets the keys that are pressed inside it.
+        AppLocation::Chapter(embedding) => listen_for_shortcuts(ctx, &embedding.root),
+        AppLocation::Page(_) => listen_for_shortcuts(ctx, &window),
+        // The front page has no shortcuts, because it needs the keys for scrolling.
+        AppLocation::Front => forward(ctx, &window, "scroll", || Msg::InSight(is_puzzle_in_sight().unwrap_or(true))),
+    });
+    listeners
+}
+
+/// Sends a message to the app whenever `event` fires on `target`.
+fn forward(ctx: &Context<App>, target: &EventTarget, event: &'static str, message: fn() -> Msg) -> EventListener {
     let link = ctx.link().clone();
-    let on_key = move |event: &Event| {
+    EventListener::new(target, event, move |_| link.send_message(message()))
+}
+
+fn listen_for_shortcuts(ctx: &Context<App>, target: &EventTarget) -> EventListener {
+    let link = ctx.link().clone();
+    // Listeners are passive by default, and then can't stop a key such as Space from scrolling the page.
+    let options = EventListenerOptions::enable_prevent_default();
+    EventListener::new_with_options(target, "keydown", options, move |event| {
         if let Some(event) = event.dyn_ref::<KeyboardEvent>()
-            && is_free(event)
+            && may_be_shortcut(event)
             && let Some(action) = keymap::lookup(&event.key())
-            && link.get_component().is_some_and(|app| app.takes(action))
+            && link.get_component().is_some_and(|app| app.accepts_key(action))
         {
             event.prevent_default();
             event.stop_propagation();
             link.send_message(Msg::Key(action));
         }
-    };
-    // Not passive: keys that have a function here must not scroll the page.
-    let options = gloo_events::EventListenerOptions::enable_prevent_default();
-    let (resized, stilled, hidden) = (ctx.link().clone(), ctx.link().clone(), ctx.link().clone());
-    let still = reduced_motion_query()
-        .map(|query| EventListener::new(&query, "change", move |_| stilled.send_message(Msg::Resized)));
-    let sight =
-        document().map(|page| EventListener::new(&page, "visibilitychange", move |_| hidden.send_message(Msg::Hidden)));
-    let mut listeners = vec![EventListener::new(&window, "resize", move |_| resized.send_message(Msg::Resized))];
-    match &ctx.props().place {
-        // An embedded run gets only keys that are pressed inside it.
-        Place::Chapter(embedded) => {
-            listeners.push(EventListener::new_with_options(&embedded.root, "keydown", options, on_key));
-        }
-        Place::Page(_) => {
-            listeners.push(EventListener::new_with_options(&window, "keydown", options, on_key));
-        }
-        // On the front page, keys scroll the page.
-        Place::Front => {
-            let link = ctx.link().clone();
-            listeners.push(EventListener::new(&window, "scroll", move |_| {
-                link.send_message(Msg::InSight(is_dare_in_sight().unwrap_or(true)));
-            }));
-        }
-    }
-    listeners.extend(still.into_iter().chain(sight));
-    listeners
+    })
 }
 
-/// Whether the front page's scene reaches into the window. It is at the top of that page.
-fn is_dare_in_sight() -> Option<bool> {
-    Some(document()?.query_selector(".dare .scene-box").ok()??.get_bounding_client_rect().bottom() > 0.0)
-}
-
-fn document() -> Option<web_sys::Document> {
-    web_sys::window().and_then(|window| window.document())
+/// Whether the front page's puzzle is in the viewport. It is at the top of the page, so only its bottom edge matters.
+fn is_puzzle_in_sight() -> Option<bool> {
+    let puzzle = document()?.query_selector(".dare .scene-box").ok()??;
+    Some(puzzle.get_bounding_client_rect().bottom() > 0.0)
 }

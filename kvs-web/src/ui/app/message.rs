@@ -1,36 +1,40 @@
-//! Messages to [`App`](super::App).
+//! The messages that panels, listeners and scripts send to the [`App`], and how the app handles them.
 
 use std::rc::Rc;
 
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
-use kvs_draw::player::Changes;
+use kvs_draw::keyspace::standing_by;
 use kvs_draw::player::statements::Highlight;
+use kvs_draw::player::{Changes, Player};
 use kvs_lesson::playthrough::{Pane, Success};
+use kvs_lesson::work::JobReport;
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
-use yew::AttrValue;
+use yew::{AttrValue, Context};
 
-use super::{Drawer, Gesture, Tab};
+use super::{App, Drawer, SideTab};
 use crate::model::anomaly::Evidence;
-use crate::model::guide::GuideStep;
+use crate::model::guide::{GuideStep, GuidedPlayer};
 use crate::model::keymap::KeyAction;
 use crate::model::work::Verdicts;
+use crate::ui::frame::prefers_reduced_motion;
+use crate::ui::gesture::Gesture;
 
-/// A message to [`App`](super::App).
+/// A message to [`App`].
 pub enum Msg {
     /// Apply a command.
     Command(Command),
-    /// Another action of the user, or what a worker has found out.
+    /// Pass a user's action or a worker's report on to the [`GuidedPlayer`].
     Step(GuideStep),
-    /// A frame of the animation, at the page's time in milliseconds.
+    /// An animation frame has arrived, with this timestamp in milliseconds.
     Frame(f64),
     /// Select a node, link or message.
     Select(Selection),
     /// A pointer or the keyboard has done something on the stage.
     Gesture(Gesture),
-    /// The shard of this spare server joins.
-    Join(NodeId),
+    /// Add the shard that this spare server belongs to.
+    AddShard(NodeId),
     /// Bring a pane of the scene to the front.
     Pane(Pane),
     /// Draw the pictures again.
@@ -38,21 +42,21 @@ pub enum Msg {
     /// A script changed the player.
     Changed(Changes),
     /// Highlight something in the picture that the text refers to.
-    Light(Highlight),
+    Highlight(Highlight),
     /// Whether the run is scrolled into view.
     InSight(bool),
     /// Highlight operations in the timeline, by their positions in the history.
-    Point(Vec<usize>),
-    /// Mark the evidence of a step in the figures.
-    Mark(Evidence),
+    ShowOperations(Vec<usize>),
+    /// Highlight the operations and faults that a step of an explanation refers to.
+    ShowEvidence(Evidence),
     /// A key was pressed.
     Key(KeyAction),
     /// Open a drawer, or close it if it is open.
-    Toggle(Drawer),
-    /// Show this figure beside the network, or else the guarantees.
+    ToggleDrawer(Drawer),
+    /// Show this figure beside the stage. `None` hides the figure.
     Figure(Option<Figure>),
     /// Show this tab beside the stage.
-    Tab(Tab),
+    Tab(SideTab),
     /// The guarantees have been judged.
     Judged(Rc<Verdicts>),
     /// The workbench reports whether the reader has solved its hole, or has asked for the answer.
@@ -60,7 +64,105 @@ pub enum Msg {
     /// The window was resized, or the user's preference for reduced motion changed.
     Resized,
     /// The tab was hidden or shown again.
-    Hidden,
-    /// Show a sentence, or none.
+    VisibilityChanged,
+    /// Show a notice. `None` dismisses the current notice.
     Notice(Option<AttrValue>),
+}
+
+impl App {
+    /// Handles a message. Returns whether the app must render again.
+    pub(super) fn handle_message(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
+        match msg {
+            Msg::Command(command) => self.apply_command(ctx, command),
+            Msg::Step(step) => self.apply_step(ctx, step),
+            Msg::Select(selection) => self.select(selection),
+            Msg::AddShard(server) => self.add_shard(ctx, server),
+            Msg::Redraw => {}
+            Msg::Changed(changes) => {
+                self.player.guided_mut(|run| run.on_external_change(changes));
+                self.notice = None;
+                self.after_change(ctx, changes);
+            }
+            Msg::ShowOperations(operations) => self.show_operations(operations),
+            Msg::ShowEvidence(evidence) => self.evidence = evidence,
+            Msg::ToggleDrawer(drawer) => {
+                self.toggle_drawer(drawer);
+                // Pause, so that the link points to the moment that the user wants to share.
+                let is_sharing = matches!(drawer, Drawer::Share | Drawer::Embed) && self.drawers.contains(&drawer);
+                if is_sharing && self.player.read(Player::is_playing) {
+                    self.apply_command(ctx, Command::Pause);
+                }
+            }
+            Msg::Figure(figure) => self.set_figure(ctx, figure),
+            Msg::Tab(tab) => {
+                self.tab = Some(tab);
+                let figure = (tab == SideTab::Figures).then(|| self.player.guided(GuidedPlayer::shown_figure));
+                self.set_figure(ctx, figure);
+            }
+            Msg::Judged(verdicts) => self.verdicts = Some(verdicts),
+            Msg::Resized => self.player.guided_mut(|run| run.reduces_motion = prefers_reduced_motion()),
+            Msg::Notice(notice) => self.notice = notice,
+
+            // The remaining messages don't always need a render.
+            Msg::Frame(now_ms) => return self.handle_frame(ctx, now_ms),
+            Msg::Gesture(gesture) => return self.handle_gesture(ctx, gesture),
+            Msg::Key(action) => return self.handle_key(ctx, action),
+            Msg::Pane(pane) => {
+                let previous = self.pane.replace(pane);
+                return previous != Some(pane);
+            }
+            Msg::Highlight(highlight) => {
+                self.stage.highlight = highlight;
+                self.paint_stage();
+                return false;
+            }
+            Msg::InSight(is_in_sight) => {
+                self.is_in_sight = is_in_sight;
+                self.update_animation(ctx);
+                return false;
+            }
+            Msg::Solved(solved_by) => {
+                self.report_solved(ctx, solved_by);
+                return false;
+            }
+            Msg::VisibilityChanged => {
+                // The run must not jump ahead by the time for which the tab was hidden.
+                self.frames.pause();
+                return false;
+            }
+        }
+        true
+    }
+
+    fn apply_step(&mut self, ctx: &Context<Self>, step: GuideStep) {
+        match step {
+            GuideStep::ShowExample(_) | GuideStep::RunExperiment(_) => self.bring_into_view(".stage"),
+            // Forget the reader's choice of pane, so that the result of the search comes to the front.
+            GuideStep::Searched(JobReport::Found(_)) => self.pane = None,
+            _ => {}
+        }
+        self.change_run(ctx, |run| run.step(step));
+    }
+
+    fn add_shard(&mut self, ctx: &Context<Self>, server: NodeId) {
+        self.change_run(ctx, |run| {
+            let shard = standing_by(&run.player).into_values().find(|servers| servers.contains(&server));
+            let join = run.player.sim().change_of_members(&shard.unwrap_or_default(), true)?;
+            run.apply(Command::Input(join))
+        });
+    }
+
+    fn show_operations(&mut self, operations: Vec<usize>) {
+        if !operations.is_empty() {
+            self.player.guided_mut(|run| run.figure = Some(Figure::Time));
+            self.bring_into_view(".own");
+        }
+        self.evidence = Evidence { operations, ..Evidence::default() };
+    }
+
+    fn set_figure(&mut self, ctx: &Context<Self>, figure: Option<Figure>) {
+        self.player.guided_mut(|run| run.figure = figure);
+        self.sync_address(ctx);
+        self.player.touch();
+    }
 }

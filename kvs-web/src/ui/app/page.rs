@@ -1,27 +1,29 @@
-//! The layout of the zoo's page, which is one screen: the store's type above the stage, and beside that a column with
-//! explanations, drawers and tabs.
+//! The layouts of a run on the playground's own page and on the front page.
 
 use yew::prelude::*;
 
-use super::turns::PanelGroup;
+use super::panel_cache::PanelGroup;
 use super::{App, Drawer, Msg};
 use crate::model::front::HEADLINE;
 use crate::model::guide::GuideStep;
 use crate::ui::nav::nav;
+use crate::ui::panels::anomaly;
 use crate::ui::panels::verdict::Verdict;
-use crate::ui::panels::{anomaly, notice};
 
 impl App {
+    /// Renders the full playground, which fills one screen. The main column has the store's type, the stage and the
+    /// controls. The side column has explanations, drawers and tabs.
     pub(super) fn page(&self, ctx: &Context<Self>) -> Html {
         html! {
             <div class={classes!("page", "lab", self.allowed_class())}>
                 { nav("Zoo") }
-                { notice::notice(self.notice.as_ref(), ctx.link().callback(|()| Msg::Notice(None))) }
+                { self.notice_bar(ctx) }
                 <main>
                     <div class="about">
                         { self.type_bar(ctx) }
                         <div class="about-openers">
-                            { self.opener(ctx, Drawer::Embed) }{ self.opener(ctx, Drawer::Options) }
+                            { self.opener(ctx, Drawer::Embed) }
+                            { self.opener(ctx, Drawer::Options) }
                         </div>
                     </div>
                     { self.stage(ctx) }
@@ -38,7 +40,7 @@ impl App {
         }
     }
 
-    /// Returns the dare on the front page.
+    /// Renders the puzzle on the front page.
     pub(super) fn front(&self, ctx: &Context<Self>) -> Html {
         html! {
             <div class="page dare" data-testid="dare">
@@ -48,18 +50,18 @@ impl App {
         }
     }
 
-    /// Returns the line that says whether the run keeps its guarantees.
+    /// Renders the line that says whether the run keeps its guarantees.
     pub(super) fn verdict(&self, ctx: &Context<Self>) -> Html {
-        self.turns.show(PanelGroup::Verdict, || {
+        self.panels.render(PanelGroup::Verdict, || {
             let on_why = ctx.link().callback(|_: MouseEvent| Msg::Step(GuideStep::ReturnToAnomaly));
-            html! { <Verdict store={self.store.clone()} on_judged={ctx.link().callback(Msg::Judged)} {on_why} /> }
+            html! { <Verdict store={self.player.clone()} on_judged={ctx.link().callback(Msg::Judged)} {on_why} /> }
         })
     }
 
-    /// Returns the switch "Stop when a guarantee breaks" for the panel of guarantees. Empty while the explanation is
-    /// shown, which has the same one.
+    /// Renders the switch "Stop when a guarantee breaks". It is left out while an anomaly is explained, because the
+    /// explanation has the same switch.
     pub(super) fn stops_switch(&self, ctx: &Context<Self>) -> Html {
-        self.store.guided(|run| match run.explanation.as_ref() {
+        self.player.guided(|run| match run.explanation.as_ref() {
             Some(_) => Html::default(),
             None => anomaly::switch(run.stops_at_anomalies, &ctx.link().callback(Msg::Step)),
         })

@@ -1,11 +1,12 @@
-//! The tabs of a scene's frame. `styles/panes.css` hides those of panes that have room beside each other.
+//! The tabs that switch between the panes of a scene, such as its stage and its code. Where there is room to show
+//! panes side by side, `styles/panes.css` hides their tabs.
 
 use kvs_lesson::playthrough::{Pane, Playthrough};
 use yew::prelude::*;
 
 use super::{App, Msg};
 
-/// Returns the name of a pane in `data-front`.
+/// Returns the name of a pane in the attributes `data-pane` and `data-front`.
 pub(super) fn name(pane: Pane) -> &'static str {
     match pane {
         Pane::Stage => "stage",
@@ -15,11 +16,11 @@ pub(super) fn name(pane: Pane) -> &'static str {
     }
 }
 
-/// Returns a tab for each pane, if there are several.
-pub(super) fn tabs(ctx: &Context<App>, reading: &Playthrough, panes: &[Pane], front: Pane) -> Html {
+/// Renders a tab for each pane, if there are several. `front` is the active pane.
+pub(super) fn tabs(ctx: &Context<App>, playthrough: &Playthrough, panes: &[Pane], front: Pane) -> Html {
     let tab = |&pane: &Pane| {
         let label = match pane {
-            Pane::Stage if reading.sheet().is_some() => "The puzzle",
+            Pane::Stage if playthrough.sheet().is_some() => "The puzzle",
             Pane::Stage => "The cluster",
             Pane::Figure(figure) => figure.title(),
             Pane::Code => "The code",
@@ -30,5 +31,9 @@ pub(super) fn tabs(ctx: &Context<App>, reading: &Playthrough, panes: &[Pane], fr
                 onclick={ctx.link().callback(move |_: MouseEvent| Msg::Pane(pane))}>{ label }</button>
         }
     };
-    html! { if panes.len() > 1 { <div class="scene-tabs">{ for panes.iter().map(tab) }</div> } }
+    html! {
+        if panes.len() > 1 {
+            <div class="scene-tabs">{ for panes.iter().map(tab) }</div>
+        }
+    }
 }

@@ -1,4 +1,7 @@
-//! Tells the page around a scene who has solved it. `embed/kvs-zoo.js` passes the event on.
+//! Notifies the embedding page when a scene has been solved.
+//!
+//! The app dispatches a DOM event on its root element, and `embed/kvs-zoo.js` forwards it. The event's `detail` says
+//! whether the reader found the solution, or asked to see the author's.
 
 use kvs_lesson::playthrough::Success;
 use wasm_bindgen::JsValue;
@@ -10,30 +13,44 @@ use super::App;
 const EVENT: &str = "kvs-zoo:solved";
 
 impl App {
-    /// Reports on the scene, unless its workbench does.
+    /// Checks whether the scene has been solved. A scene with a workbench is skipped, since the workbench sends
+    /// [`Msg::Solved`](super::Msg::Solved) itself.
     pub(super) fn report_scene(&mut self, ctx: &Context<Self>) {
-        let report = self.store.guided(|run| match &run.playthrough {
-            Some(reading) if !reading.scene().header.has_workbench() => Some(reading.solved_by()),
-            _ => None,
+        let should_report = self.player.guided(|run| {
+            run.playthrough.as_ref().is_some_and(|playthrough| !playthrough.scene().header.has_workbench())
         });
-        if let Some(solved_by) = report {
+        if should_report {
+            let solved_by = self.player.guided(|run| run.playthrough.as_ref()?.solved_by());
             self.report_solved(ctx, solved_by);
         }
     }
 
     /// Sends the event once for each solution.
     pub(super) fn report_solved(&mut self, ctx: &Context<Self>, solved_by: Option<Success>) {
-        if std::mem::replace(&mut self.solved_by, solved_by) != solved_by
-            && let (Some(by), Some(embedded)) = (solved_by, ctx.props().embedded())
+        if self.solved_by == solved_by {
+            return;
+        }
+        self.solved_by = solved_by;
+
+        if let Some(solver) = solved_by
+            && let Some(embedding) = ctx.props().embedding()
         {
-            let sent = send(by, &embedded.root);
+            let sent = dispatch_event(solver, &embedding.root);
             debug_assert!(sent.is_ok(), "a new event can be sent");
         }
     }
 }
 
-fn send(by: Success, root: &Element) -> Result<bool, JsValue> {
-    let detail = if by == Success::Reader { "reader" } else { "author" };
+/// Returns the name by which scripts and style sheets know who has solved a scene.
+pub(super) fn solver_name(solver: Success) -> &'static str {
+    match solver {
+        Success::Reader => "reader",
+        Success::Author => "author",
+    }
+}
+
+fn dispatch_event(solver: Success, root: &Element) -> Result<bool, JsValue> {
+    let detail = solver_name(solver);
     let event = CustomEvent::new(EVENT)?;
     event.init_custom_event_with_can_bubble_and_cancelable_and_detail(EVENT, false, false, &detail.into());
     root.dispatch_event(&event)

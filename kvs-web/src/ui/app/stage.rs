@@ -1,4 +1,8 @@
-//! The stage of a run, shared by all layouts: its elements, and what pointers and keys do on it.
+//! The stage: the interactive picture of the cluster, which all layouts share.
+//!
+//! This module renders the stage's element, paints the run into it, and reacts to [`Gesture`]s. A click either opens
+//! the menu of a node or a message, or causes an input such as a crash. Dragging a server's clock changes its offset,
+//! and any other drag draws a *stroke* that partitions the network.
 
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
@@ -6,93 +10,83 @@ use kvs_draw::player::Player;
 use kvs_draw::player::statements::Highlight;
 use kvs_draw::stage::{Interaction, Point, Segment, Stage, StagePart};
 use kvs_process::process::NodeId;
-use kvs_process::store::invariant::Sequence;
 use kvs_sim::Input;
-use wasm_bindgen::{JsCast, JsValue};
-use web_sys::{Element, Event};
+use wasm_bindgen::JsValue;
 use yew::prelude::*;
 
 use super::{App, Drawer, Msg};
 use crate::model::guide::GuidedPlayer;
-use crate::ui::canvas::Canvas;
-use crate::ui::focus::{InputDevice, focus_on};
+use crate::ui::canvas::DomCanvas;
+use crate::ui::gesture::{Gesture, InputDevice, PRIMARY_BUTTON, key_on_stage, part_of, position_on};
 use crate::ui::panels::anomaly::AnomalyCard;
 use crate::ui::panels::popover;
 use crate::ui::panels::strip::strip;
 use crate::ui::panels::time_controls::clock;
 
-/// How many pixels a pointer may move during a click. If it moves further, it drags.
-const SLIP: f64 = 9.0;
-
-/// What a pointer or the keyboard does on the stage. Positions are relative to the stage.
-#[derive(Clone, Copy, Debug)]
-pub enum Gesture {
-    /// A pointer is pressed on a part.
-    Press(StagePart, Point),
-    /// A pointer has moved to a part.
-    Move(StagePart, Point),
-    /// The pointer is released, or has left the stage.
-    Release,
-    /// The browser has taken the pointer over, to scroll.
-    Cancel,
-    /// A part is clicked, or Enter is pressed on it.
-    Click(StagePart, InputDevice),
-    /// A part has got the keyboard focus.
-    Focus(StagePart),
-}
+/// A pressed pointer that moves farther than this is dragging, not clicking.
+const DRAG_THRESHOLD_PX: f64 = 9.0;
+/// The gap between a node or a message and its menu.
+const MENU_GAP_PX: i32 = 8;
 
 /// The stage's element, and what the reader is doing there.
 #[derive(Default)]
 pub(super) struct StageState {
-    pub(super) canvas: Canvas,
-    /// The part that the text refers to.
-    pub(super) lit: Highlight,
+    pub(super) canvas: DomCanvas,
+    /// The part that the embedding page wants highlighted. It overrides the scene's own highlight.
+    pub(super) highlight: Highlight,
     /// Whether the menu of the selected part is open.
-    pub(super) has_menu: bool,
-    /// The node and the link that Tab moves to.
+    pub(super) is_menu_open: bool,
+    /// The node that the Tab key moves to, which is the last one that had the focus.
     node_stop: Option<NodeId>,
+    /// The link that the Tab key moves to.
     link_stop: Option<(NodeId, NodeId)>,
     press: Option<Press>,
     is_pointing_at_message: bool,
 }
 
-/// The last press of a pointer, until its click.
+/// A press of the pointer. It is kept after the release, until the browser sends the click.
 struct Press {
-    /// A message may move on before the click, so this part counts.
+    /// The part that was pressed. The click applies to this part, even if it is a message that has since moved away.
     part: StagePart,
-    /// From the press to the pointer.
-    way: Segment,
+    /// The line from where the pointer went down to where it is now.
+    drag: Segment,
     is_down: bool,
     has_dragged: bool,
 }
 
 impl StageState {
-    /// Whether time waits for the reader, who chooses from a menu, points at a message, or draws.
-    pub(super) fn holds_time(&self) -> bool {
-        self.has_menu || self.is_pointing_at_message || self.press.as_ref().is_some_and(|press| press.is_down)
+    /// Whether the run should stand still, because the reader is using a menu, aiming at a message, or dragging.
+    pub(super) fn freezes_time(&self) -> bool {
+        self.is_menu_open || self.is_pointing_at_message || self.press.as_ref().is_some_and(|press| press.is_down)
     }
 
+    /// Returns the line of the partition that the reader is drawing.
     fn stroke(&self) -> Option<Segment> {
-        let press = self.press.as_ref().filter(|press| press.is_down && press.has_dragged)?;
-        (!matches!(press.part, StagePart::Clock(_))).then_some(press.way)
+        let press = self.press.as_ref()?;
+        let turns_clock = matches!(press.part, StagePart::Clock(_));
+        (press.is_down && press.has_dragged && !turns_clock).then_some(press.drag)
     }
 
-    /// Looks at the stage in its present size. None while it isn't shown.
-    fn look<T>(&self, run: &GuidedPlayer, look: impl FnOnce(&Stage<'_>) -> T) -> Option<T> {
+    /// Lays out the stage at its current size, and passes it to `query`. Returns `None` while the stage is hidden.
+    fn with_layout<T>(&self, run: &GuidedPlayer, query: impl FnOnce(&Stage<'_>) -> T) -> Option<T> {
         let (width, height) = self.canvas.size()?;
-        Some(look(&Stage::new(&run.player, &run.stage_options(), width, height)))
+        Some(query(&Stage::new(&run.player, &run.stage_options(), width, height)))
     }
 
     fn paint(&mut self, run: &GuidedPlayer, selection: Selection, inspects: bool) -> Result<(), JsValue> {
-        let of_author = run.playthrough.as_ref().and_then(|reading| reading.highlight(run.player.now()));
+        let scene_highlight = run.playthrough.as_ref().and_then(|playthrough| playthrough.highlight(run.player.now()));
+        let highlight = match scene_highlight {
+            Some(highlight) if self.highlight == Highlight::Nothing => highlight,
+            _ => &self.highlight,
+        };
         let interaction = Interaction {
             selection,
-            lit: of_author.filter(|_| self.lit == Highlight::Nothing).unwrap_or(&self.lit).clone(),
+            lit: highlight.clone(),
             node_stop: self.node_stop,
             link_stop: self.link_stop,
             inspects,
             stroke: self.stroke(),
-            spotlight: run.explanation.as_ref().and_then(|explained| explained.highlight.clone()),
+            spotlight: run.explanation.as_ref().and_then(|explanation| explanation.highlight.clone()),
         };
         self.canvas
             .paint(|width, height| Stage::new(&run.player, &run.stage_options(), width, height).draw(&interaction))
@@ -100,39 +94,15 @@ impl StageState {
 }
 
 impl App {
-    /// Returns the stage with its menu.
+    /// Renders the stage with its caption and its menu. [`paint_stage`](Self::paint_stage) fills in the picture.
     pub(super) fn stage(&self, ctx: &Context<Self>) -> Html {
-        let canvas = self.stage.canvas.node.clone();
-        let position = move |event: &PointerEvent| {
-            let corner = canvas.cast::<Element>()?.get_bounding_client_rect();
-            Some(Point {
-                x: f64::from(event.client_x()) - corner.left(),
-                y: f64::from(event.client_y()) - corner.top(),
-            })
-        };
-        let (link, moved_to) = (ctx.link(), position.clone());
-        let onpointerdown = link.batch_callback(move |event: PointerEvent| {
-            (event.button() == 0).then_some(Msg::Gesture(Gesture::Press(part_of(&event)?, position(&event)?)))
-        });
-        let onpointermove = link.batch_callback(move |event: PointerEvent| {
-            Some(Msg::Gesture(Gesture::Move(part_of(&event)?, moved_to(&event)?)))
-        });
-        let release = link.callback(|_: PointerEvent| Msg::Gesture(Gesture::Release));
-        let onpointercancel = link.callback(|_: PointerEvent| Msg::Gesture(Gesture::Cancel));
-        let onclick = link.batch_callback(|event: MouseEvent| {
-            Some(Msg::Gesture(Gesture::Click(part_of(&event)?, InputDevice::of(&event))))
-        });
-        let onkeydown = link.batch_callback(|event: KeyboardEvent| key_on_stage(&event).map(Msg::Gesture));
-        let onfocusin = link.batch_callback(|event: FocusEvent| Some(Msg::Gesture(Gesture::Focus(part_of(&event)?))));
         html! {
             <div class="stage" data-testid="stage">
-                if self.store.guided(|run| run.is_zoo) { { self.caption(ctx) } }
-                <div class="canvas" ref={self.stage.canvas.node.clone()} {onclick} {onpointerdown} {onpointermove}
-                    onpointerup={release.clone()} onpointerleave={release} {onpointercancel} {onkeydown} {onfocusin}>
-                </div>
-                // Screen readers get these keys from the picture.
+                if self.player.guided(|run| run.is_zoo) { { self.caption(ctx) } }
+                { self.stage_canvas(ctx) }
+                // This hint is hidden from screen readers, because the picture already describes its keys.
                 <p class="stage-keys" aria-hidden="true">{ "Press ↑ or ↓ to choose, and Enter to click." }</p>
-                if let Some(time) = self.store.read(Player::destination) {
+                if let Some(time) = self.player.read(Player::destination) {
                     <p class="travelling" role="status">{ format!("Going to {}…", clock(time)) }</p>
                 }
                 { self.menu(ctx).unwrap_or_default() }
@@ -140,217 +110,240 @@ impl App {
         }
     }
 
-    /// Handles a gesture. Returns whether the page must render again.
-    pub(super) fn gesture(&mut self, ctx: &Context<Self>, gesture: Gesture) -> bool {
+    fn stage_canvas(&self, ctx: &Context<Self>) -> Html {
+        let link = ctx.link();
+        let onpointerdown = link.batch_callback({
+            let canvas = self.stage.canvas.node.clone();
+            move |event: PointerEvent| {
+                let press = Gesture::Press(part_of(&event)?, position_on(&canvas, &event)?);
+                (event.button() == PRIMARY_BUTTON).then_some(Msg::Gesture(press))
+            }
+        });
+        let onpointermove = link.batch_callback({
+            let canvas = self.stage.canvas.node.clone();
+            move |event: PointerEvent| {
+                let position = position_on(&canvas, &event)?;
+                Some(Msg::Gesture(Gesture::Move(part_of(&event)?, position)))
+            }
+        });
+        let on_release = link.callback(|_: PointerEvent| Msg::Gesture(Gesture::Release));
+        let onpointercancel = link.callback(|_: PointerEvent| Msg::Gesture(Gesture::Cancel));
+        let onclick = link.batch_callback(|event: MouseEvent| {
+            Some(Msg::Gesture(Gesture::Click(part_of(&event)?, InputDevice::from_click(&event))))
+        });
+        let onkeydown = link.batch_callback(|event: KeyboardEvent| key_on_stage(&event).map(Msg::Gesture));
+        let onfocusin = link.batch_callback(|event: FocusEvent| Some(Msg::Gesture(Gesture::Focus(part_of(&event)?))));
+
+        html! {
+            <div class="canvas" ref={self.stage.canvas.node.clone()} {onclick} {onpointerdown} {onpointermove}
+                onpointerup={on_release.clone()} onpointerleave={on_release} {onpointercancel} {onkeydown} {onfocusin}>
+            </div>
+        }
+    }
+
+    /// Handles a gesture. Returns whether the app must render again.
+    pub(super) fn handle_gesture(&mut self, ctx: &Context<Self>, gesture: Gesture) -> bool {
         match gesture {
             Gesture::Press(part, at) => {
-                let press = Press { part, way: Segment { from: at, to: at }, is_down: true, has_dragged: false };
-                self.stage.press = self.takes_clicks().then_some(press);
+                let press = Press { part, drag: Segment { from: at, to: at }, is_down: true, has_dragged: false };
+                self.stage.press = self.accepts_clicks().then_some(press);
                 false
             }
-            Gesture::Move(part, to) => self.pointer_moved(ctx, part, to),
-            Gesture::Release => {
-                let stroke = self.stage.stroke();
-                self.stage.is_pointing_at_message = false;
-                self.stage.press.iter_mut().for_each(|press| press.is_down = false);
-                let Some(stroke) = stroke else { return false };
-                let inputs = self.store.guided(|run| self.stage.look(run, |stage| stage.partition_by(stroke)));
-                self.act(ctx, inputs.unwrap_or_default())
-            }
+            Gesture::Move(part, to) => self.handle_move(ctx, part, to),
+            Gesture::Release => self.handle_release(ctx),
             Gesture::Cancel => {
                 self.stage.press = None;
-                self.paint();
+                self.paint_stage();
                 false
             }
-            Gesture::Click(part, by) => match self.stage.press.take().filter(|_| by == InputDevice::Pointer) {
-                Some(press) if press.has_dragged => false,
-                press => self.takes_clicks() && self.click(ctx, press.map_or(part, |press| press.part), by),
-            },
+            Gesture::Click(part, device) => self.handle_click(ctx, part, device),
             Gesture::Focus(part) => {
                 match part {
                     StagePart::Node(node) => self.stage.node_stop = Some(node),
                     StagePart::Link(a, b) => self.stage.link_stop = Some((a, b)),
                     _ => return false,
                 }
-                self.paint();
+                self.paint_stage();
                 false
             }
         }
     }
 
-    /// Whether a click on a server shows its state, and doesn't crash it.
-    pub(super) fn inspects(&self) -> bool {
-        self.drawers.contains(&Drawer::Servers)
-    }
-
-    fn takes_clicks(&self) -> bool {
-        !self.store.guided(GuidedPlayer::stage_options).is_locked
-    }
-
-    fn pointer_moved(&mut self, ctx: &Context<Self>, part: StagePart, to: Point) -> bool {
+    fn handle_move(&mut self, ctx: &Context<Self>, part: StagePart, to: Point) -> bool {
         self.stage.is_pointing_at_message = matches!(part, StagePart::Message(_));
         let Some(press) = self.stage.press.as_mut().filter(|press| press.is_down) else { return false };
-        press.way.to = to;
-        press.has_dragged |= press.way.length() > SLIP;
-        if let (StagePart::Clock(node), true) = (press.part, press.has_dragged) {
-            let offset_us = self.store.guided(|run| {
-                let offset_us = self.stage.look(run, |stage| stage.clock_offset_us(node, to))??;
-                (offset_us != run.player.world().clock_offset_us(node)).then_some(offset_us)
-            });
-            return offset_us.is_some_and(|offset_us| self.act(ctx, [Input::Clock { node, offset_us }]));
+        press.drag.to = to;
+        press.has_dragged |= press.drag.length() > DRAG_THRESHOLD_PX;
+
+        if press.has_dragged
+            && let StagePart::Clock(node) = press.part
+        {
+            return self.turn_clock(ctx, node, to);
         }
-        self.paint();
+        self.paint_stage();
         false
     }
 
-    /// Does what a click on a part does. While a menu is open, a click beside it only closes it.
-    pub(super) fn click(&mut self, ctx: &Context<Self>, part: StagePart, by: InputDevice) -> bool {
-        let is_server = |node: NodeId| self.store.read(|player| player.config().is_server(node));
-        let selection = match part {
-            StagePart::Menu(node) => Selection::Node(node),
-            StagePart::Node(node) if !is_server(node) => Selection::Node(node),
-            StagePart::Node(server) if self.inspects() => return self.select(Selection::Node(server), false),
-            StagePart::Message(id) => Selection::Message(id),
-            StagePart::Button(_) => Selection::Nothing,
-            _ if self.stage.has_menu => return self.select(Selection::Nothing, false),
-            _ => Selection::Nothing,
-        };
-        if matches!(part, StagePart::Button(_)) && self.store.guided(|run| run.is_zoo) {
-            // On a phone, the sentence of each step may be above the window.
-            self.bring_into_view(".stage");
-        }
-        if selection == Selection::Nothing {
-            let input = self.store.guided(|run| part.input(&run.player, &run.stage_options()));
-            return self.act(ctx, input);
-        }
-        self.next_focus = (by == InputDevice::Key).then_some(".popover :is(.actions button:enabled, input)");
-        let is_open = self.stage.has_menu && self.selection == selection;
-        self.select(if is_open { Selection::Nothing } else { selection }, !is_open)
-    }
-
-    /// Selects a part, with or without its menu.
-    pub(super) fn select(&mut self, selection: Selection, has_menu: bool) -> bool {
-        (self.selection, self.stage.has_menu) = (selection, has_menu && selection != Selection::Nothing);
+    /// Sets a server's clock offset from the position of the pointer. Returns whether the offset is new.
+    fn turn_clock(&mut self, ctx: &Context<Self>, node: NodeId, pointer: Point) -> bool {
+        let new_offset_us = self.player.guided(|run| {
+            let offset_us = self.stage.with_layout(run, |stage| stage.clock_offset_us(node, pointer))??;
+            (offset_us != run.player.world().clock_offset_us(node)).then_some(offset_us)
+        });
+        let Some(offset_us) = new_offset_us else { return false };
+        self.apply_inputs(ctx, [Input::Clock { node, offset_us }]);
         true
     }
 
-    /// Closes the menu, and applies inputs.
-    fn act(&mut self, ctx: &Context<Self>, inputs: impl IntoIterator<Item = Input>) -> bool {
-        self.select(Selection::Nothing, false);
+    fn handle_release(&mut self, ctx: &Context<Self>) -> bool {
+        let stroke = self.stage.stroke();
+        self.stage.is_pointing_at_message = false;
+        if let Some(press) = &mut self.stage.press {
+            press.is_down = false;
+        }
+
+        let Some(stroke) = stroke else { return false };
+        let inputs = self.player.guided(|run| self.stage.with_layout(run, |stage| stage.partition_by(stroke)));
+        self.apply_inputs(ctx, inputs.unwrap_or_default());
+        true
+    }
+
+    fn handle_click(&mut self, ctx: &Context<Self>, mut part: StagePart, device: InputDevice) -> bool {
+        let press = self.stage.press.take();
+        if device == InputDevice::Pointer
+            && let Some(press) = press
+        {
+            // The browser also sends a click at the end of a drag.
+            if press.has_dragged {
+                return false;
+            }
+            part = press.part;
+        }
+
+        if !self.accepts_clicks() {
+            return false;
+        }
+        self.activate(ctx, part, device);
+        true
+    }
+
+    /// Performs the action of a clicked part.
+    fn activate(&mut self, ctx: &Context<Self>, part: StagePart, device: InputDevice) {
+        let is_server = |node: NodeId| self.player.read(|player| player.config().is_server(node));
+        match part {
+            StagePart::Menu(node) => self.toggle_menu(Selection::Node(node), device),
+            StagePart::Node(node) if !is_server(node) => self.toggle_menu(Selection::Node(node), device),
+            StagePart::Node(server) if self.is_inspecting() => self.select(Selection::Node(server)),
+            StagePart::Message(id) => self.toggle_menu(Selection::Message(id), device),
+            StagePart::Button(_) => {
+                if self.player.guided(|run| run.is_zoo) {
+                    // On a phone, the caption that describes the request may have scrolled out of view.
+                    self.bring_into_view(".stage");
+                }
+                self.apply_input_of(ctx, part);
+            }
+            _ => {
+                if self.stage.is_menu_open {
+                    // A click beside an open menu only closes the menu.
+                    self.select(Selection::Nothing);
+                } else {
+                    self.apply_input_of(ctx, part);
+                }
+            }
+        }
+    }
+
+    /// Whether a click on a server shows its state instead of crashing it.
+    pub(super) fn is_inspecting(&self) -> bool {
+        self.drawers.contains(&Drawer::Servers)
+    }
+
+    fn accepts_clicks(&self) -> bool {
+        !self.player.guided(GuidedPlayer::stage_options).is_locked
+    }
+
+    /// Changes the selection, and closes the menu.
+    pub(super) fn select(&mut self, selection: Selection) {
+        self.selection = selection;
+        self.stage.is_menu_open = false;
+    }
+
+    /// Selects a node or a message and opens its menu. If that menu is already open, closes it.
+    fn toggle_menu(&mut self, selection: Selection, device: InputDevice) {
+        self.next_focus = (device == InputDevice::Key).then_some(".popover :is(.actions button:enabled, input)");
+        if self.stage.is_menu_open && self.selection == selection {
+            self.select(Selection::Nothing);
+        } else {
+            self.selection = selection;
+            self.stage.is_menu_open = true;
+        }
+    }
+
+    fn apply_input_of(&mut self, ctx: &Context<Self>, part: StagePart) {
+        let input = self.player.guided(|run| part.input(&run.player, &run.stage_options()));
+        self.apply_inputs(ctx, input);
+    }
+
+    /// Clears the selection, and applies the inputs to the run.
+    fn apply_inputs(&mut self, ctx: &Context<Self>, inputs: impl IntoIterator<Item = Input>) {
+        self.select(Selection::Nothing);
         for input in inputs {
-            self.command(ctx, Command::Input(input));
+            self.apply_command(ctx, Command::Input(input));
         }
-        true
     }
 
-    /// Returns the menu of the selected node or message.
+    /// Renders the menu of the selected node or message, if it is open.
     fn menu(&self, ctx: &Context<Self>) -> Option<Html> {
-        let (width, height) = self.stage.canvas.size().filter(|_| self.stage.has_menu)?;
-        let (at, reach) = self.store.guided(|run| self.stage.look(run, |stage| stage.place_of(self.selection)))??;
-        #[expect(clippy::cast_possible_truncation, reason = "some pixels")]
-        let (at, reach) = (popover::percentages(at, width, height), reach as i32 + 8);
-        let on_close = ctx.link().callback(|()| Msg::Select(Selection::Nothing));
-        let send = ctx.link().batch_callback(|command| vec![Msg::Select(Selection::Nothing), Msg::Command(command)]);
-        let can_inspect = ctx.props().embedded().is_none() && !self.has_scene() && !self.inspects();
+        if !self.stage.is_menu_open {
+            return None;
+        }
+
         let selected = self.selection;
-        let inspect = move |_| vec![Msg::Toggle(Drawer::Servers), Msg::Select(selected)];
-        let on_inspect = can_inspect.then(|| ctx.link().batch_callback(inspect));
+        let (width, height) = self.stage.canvas.size()?;
+        let (center, radius) =
+            self.player.guided(|run| self.stage.with_layout(run, |stage| stage.place_of(selected)))??;
+        let at = popover::percentages(center, width, height);
+        #[expect(clippy::cast_possible_truncation, reason = "a small number of pixels")]
+        let reach = radius as i32 + MENU_GAP_PX;
+
+        let link = ctx.link();
+        let on_close = link.callback(|()| Msg::Select(Selection::Nothing));
+        let send = link.batch_callback(|command| vec![Msg::Select(Selection::Nothing), Msg::Command(command)]);
+        let can_inspect = ctx.props().embedding().is_none() && !self.has_scene() && !self.is_inspecting();
+        let on_inspect = can_inspect
+            .then(|| link.batch_callback(move |_| vec![Msg::ToggleDrawer(Drawer::Servers), Msg::Select(selected)]));
         Some(html! {
-            <popover::Popover store={self.store.clone()} {send} {selected} {on_close} {on_inspect} {at} {reach} />
+            <popover::Popover store={self.player.clone()} {send} {selected} {on_close} {on_inspect} {at} {reach} />
         })
     }
 
-    /// Returns the list of the messages in flight.
-    pub(super) fn strip(&self, ctx: &Context<Self>) -> Html {
-        let on_pick = ctx.link().callback(|(id, by)| Msg::Gesture(Gesture::Click(StagePart::Message(id), by)));
-        strip(&self.store, self.selection, &on_pick)
+    /// Renders the list of the messages in flight.
+    pub(super) fn message_list(&self, ctx: &Context<Self>) -> Html {
+        let on_pick = ctx.link().callback(|(id, device)| Msg::Gesture(Gesture::Click(StagePart::Message(id), device)));
+        strip(&self.player, self.selection, &on_pick)
     }
 
-    /// Returns the explanation of a broken guarantee.
+    /// Renders the explanation of a broken guarantee.
     pub(super) fn anomaly_card(&self, ctx: &Context<Self>) -> Html {
-        let (send, on_step) = (ctx.link().callback(Msg::Command), ctx.link().callback(Msg::Step));
-        let (on_point, is_embedded) = (ctx.link().callback(Msg::Mark), ctx.props().embedded().is_some());
-        html! {
-            <AnomalyCard store={self.store.clone()} {send} {on_step} {on_point} {is_embedded} />
+        let send = ctx.link().callback(Msg::Command);
+        let on_step = ctx.link().callback(Msg::Step);
+        let on_point = ctx.link().callback(Msg::ShowEvidence);
+        let is_embedded = ctx.props().embedding().is_some();
+        html! { <AnomalyCard store={self.player.clone()} {send} {on_step} {on_point} {is_embedded} /> }
+    }
+
+    /// Paints the cluster at the current instant. During a seek, the previous picture stays.
+    pub(super) fn paint_stage(&mut self) {
+        if self.player.read(Player::is_seeking) {
+            return;
+        }
+        let is_inspecting = self.is_inspecting();
+        if let Err(error) = self.player.guided(|run| self.stage.paint(run, self.selection, is_inspecting)) {
+            self.show_paint_error(&error);
         }
     }
 
-    pub(super) fn paint(&mut self) {
-        if !self.store.read(Player::is_seeking) {
-            let inspects = self.inspects();
-            let painted = self.store.guided(|run| self.stage.paint(run, self.selection, inspects));
-            self.report(painted);
-        }
+    pub(super) fn show_paint_error(&mut self, error: &JsValue) {
+        self.notice = Some(format!("The picture cannot be drawn: {error:?}.").into());
     }
-
-    /// Draws the figure, without showing it yet.
-    pub(super) fn prepare_figure(&mut self) {
-        if !self.store.read(Player::is_seeking) {
-            self.store.guided(|run| self.figure.prepare(run, &self.pointed));
-        }
-    }
-
-    /// Shows the figure, if it is prepared.
-    pub(super) fn show_figure(&mut self) {
-        let shown = self.figure.canvas.show();
-        self.report(shown);
-    }
-
-    fn report(&mut self, painted: Result<(), JsValue>) {
-        if let Err(error) = painted {
-            self.notice = Some(AttrValue::from(format!("The picture cannot be drawn: {error:?}.")));
-        }
-    }
-}
-
-/// Returns the part of the stage that an event belongs to.
-pub(crate) fn part_of(event: &Event) -> Option<StagePart> {
-    let target = event.target()?.dyn_into::<Element>().ok()?;
-    let Some(found) = target.closest("svg [role=button]").ok()? else { return Some(StagePart::Ground) };
-    let number = |name: &str| found.get_attribute(name)?.parse::<u64>().ok();
-    let node = |name: &str| Some(NodeId(number(name)?.try_into().ok()?));
-    Some(if let Some(id) = number("data-message") {
-        StagePart::Message(Sequence(id))
-    } else if let Some(index) = number("data-button") {
-        StagePart::Button(index.try_into().ok()?)
-    } else if let Some(node) = node("data-id") {
-        StagePart::Node(node)
-    } else if let Some(server) = node("data-menu") {
-        StagePart::Menu(server)
-    } else if let Some(server) = node("data-clock") {
-        StagePart::Clock(server)
-    } else if found.has_attribute("data-wall") {
-        StagePart::Wall
-    } else {
-        StagePart::Link(node("data-a")?, node("data-b")?)
-    })
-}
-
-/// Handles a key on the stage: Enter and Space click the focused part, and arrows move the focus among its siblings.
-pub(crate) fn key_on_stage(event: &KeyboardEvent) -> Option<Gesture> {
-    let target = event.target()?.dyn_into::<Element>().ok()?.closest("[role=button]").ok()??;
-    let layer = target.parent_element()?;
-    let gesture = match event.key().as_str() {
-        "Enter" | " " => {
-            Some(Gesture::Click(part_of(event).filter(|part| *part != StagePart::Ground)?, InputDevice::Key))
-        }
-        // Outside of scenes, these two step through time. With Alt or Command, they go through the browser's history.
-        "ArrowLeft" | "ArrowRight"
-            if event.alt_key() || event.meta_key() || target.closest(".scene").ok()?.is_none() =>
-        {
-            return None;
-        }
-        "ArrowDown" | "ArrowRight" => {
-            focus_on(&target.next_element_sibling().or_else(|| layer.first_element_child())?);
-            None
-        }
-        "ArrowUp" | "ArrowLeft" => {
-            focus_on(&target.previous_element_sibling().or_else(|| layer.last_element_child())?);
-            None
-        }
-        _ => return None,
-    };
-    event.prevent_default();
-    event.stop_propagation();
-    gesture
 }

@@ -1,4 +1,7 @@
-//! The parts of the zoo that its page and its element share, and the layout of that element.
+//! The zoo: the view in which the reader chooses a store and experiments with it freely.
+//!
+//! This module has the zoo's compact layout for chapters, and the parts which that layout shares with the
+//! [full page](super::page): the bar with the store's type, the caption, the experiments and the tabs.
 
 use kvs_core::storage::smr::KVStoreSMR;
 use kvs_draw::Selection;
@@ -8,11 +11,10 @@ use kvs_draw::player::Player;
 use kvs_process::process::NodeId;
 use yew::prelude::*;
 
-use super::turns::PanelGroup;
+use super::panel_cache::PanelGroup;
 use super::{App, Drawer, Msg};
 use crate::model::guide::{GuideStep, GuidedPlayer};
 use crate::ui::panels::emphasis::with_terms;
-use crate::ui::panels::notice;
 use crate::ui::panels::overview::Overview;
 use crate::ui::panels::request::RequestPanel;
 use crate::ui::panels::store_type::TypeBar;
@@ -20,21 +22,21 @@ use crate::ui::panels::transport::Transport;
 
 /// A tab beside the stage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Tab {
+pub enum SideTab {
     /// The steps of the request that is followed.
     Request,
-    /// The guarantees of the store, and the numbers of the run.
+    /// The guarantees of the store, and the statistics of the run.
     Guarantees,
     /// A figure of the run.
     Figures,
 }
 
 impl App {
-    /// Returns the zoo as one element of a chapter.
+    /// Renders the compact layout, for a zoo that is embedded in a chapter.
     pub(super) fn zoo_in_chapter(&self, ctx: &Context<Self>) -> Html {
         html! {
             <div class={classes!("page", "compact", "zoo", self.allowed_class())} data-testid="embedded">
-                { notice::notice(self.notice.as_ref(), ctx.link().callback(|()| Msg::Notice(None))) }
+                { self.notice_bar(ctx) }
                 <div class="about">{ self.type_bar(ctx) }</div>
                 { self.stage(ctx) }
                 { self.transport(ctx) }
@@ -46,37 +48,40 @@ impl App {
         }
     }
 
-    /// Returns the class that takes the red out of an explanation, if the store allows its anomaly.
+    /// Returns the CSS class that shows an anomaly in gray instead of red, if the store's guarantees allow it.
     pub(super) fn allowed_class(&self) -> Option<&'static str> {
-        self.store.guided(|run| run.explanation.is_some() && run.player.anomaly().is_none()).then_some("allowed")
+        self.player.guided(|run| run.explanation.is_some() && run.player.anomaly().is_none()).then_some("allowed")
     }
 
+    /// Renders the store's Rust type, with menus that exchange its parts.
     pub(super) fn type_bar(&self, ctx: &Context<Self>) -> Html {
-        let config = self.store.read(|player| player.config().clone());
-        // The address of a chapter isn't ours to change.
-        let on_open = ctx.props().embedded().map(|_| ctx.link().callback(|name| Msg::Step(GuideStep::OpenStore(name))));
+        let config = self.player.read(|player| player.config().clone());
+        // An embedded zoo must not change the chapter's URL, so it opens stores through a callback instead of links.
+        let is_embedded = ctx.props().embedding().is_some();
+        let on_open = is_embedded.then(|| ctx.link().callback(|name| Msg::Step(GuideStep::OpenStore(name))));
         html! { <TypeBar {config} send={ctx.link().callback(Msg::Command)} {on_open} /> }
     }
 
+    /// Renders the playback controls.
     pub(super) fn transport(&self, ctx: &Context<Self>) -> Html {
-        self.turns.show(PanelGroup::Time, || {
-            html! { <Transport store={self.store.clone()} send={ctx.link().callback(Msg::Command)} /> }
+        self.panels.render(PanelGroup::Time, || {
+            html! { <Transport store={self.player.clone()} send={ctx.link().callback(Msg::Command)} /> }
         })
     }
 
-    /// Returns the line above the picture.
+    /// Renders the line above the picture.
     pub(super) fn caption(&self, ctx: &Context<Self>) -> Html {
-        self.turns.show(PanelGroup::Caption, || {
-            let words = if self.inspects() {
+        self.panels.render(PanelGroup::Caption, || {
+            let words = if self.is_inspecting() {
                 "Click a server to look inside. To cause a fault, use the server's menu.".into()
             } else {
-                self.store.guided_mut(GuidedPlayer::headline)
+                self.player.guided_mut(GuidedPlayer::headline)
             };
             let onclick = ctx.link().callback(|_: MouseEvent| Msg::Command(Command::RestoreReplaced));
             html! {
                 <div class="note">
                     <p data-testid="caption">{ with_terms(&words) }</p>
-                    if self.store.guided(|run| run.example().is_some()) {
+                    if self.player.guided(|run| run.example().is_some()) {
                         <button data-testid="leave-example" {onclick}>{ "Back to your run" }</button>
                     }
                 </div>
@@ -84,75 +89,89 @@ impl App {
         })
     }
 
-    /// Returns the line below the picture: the verdict, and the experiments that this store has.
+    /// Renders the line below the picture: the verdict, and the experiments that this store has.
     pub(super) fn verdict_line(&self, ctx: &Context<Self>) -> Html {
-        let experiments = self.turns.show(PanelGroup::Experiments, || self.experiments(ctx));
-        html! { <div class="verdict-line">{ self.verdict(ctx) }<div class="experiments">{ experiments }</div></div> }
+        let experiments = self.panels.render(PanelGroup::Experiments, || self.experiments(ctx));
+        html! {
+            <div class="verdict-line">
+                { self.verdict(ctx) }
+                <div class="experiments">{ experiments }</div>
+            </div>
+        }
     }
 
     fn experiments(&self, ctx: &Context<Self>) -> Html {
         let mut buttons = Vec::new();
-        if let Some(spare) = self.store.read(first_spare) {
-            let onclick = ctx.link().callback(move |_: MouseEvent| Msg::Join(spare));
+        if let Some(spare) = self.player.read(first_spare) {
+            let onclick = ctx.link().callback(move |_: MouseEvent| Msg::AddShard(spare));
             buttons.push(html! { <button data-testid="add-shard" {onclick}>{ "Add a shard" }</button> });
         }
-        for experiment in self.store.guided(GuidedPlayer::experiments) {
+
+        for experiment in self.player.guided(GuidedPlayer::experiments) {
             let label = experiment.label.clone();
             let onclick =
                 ctx.link().callback(move |_: MouseEvent| Msg::Step(GuideStep::RunExperiment(experiment.clone())));
             buttons.push(html! { <button data-testid="experiment" {onclick}>{ label }</button> });
         }
-        if let Some(server) = self.store.read(server_with_metrics)
-            && !self.inspects()
+
+        if let Some(server) = self.player.read(server_with_metrics)
+            && !self.is_inspecting()
         {
-            let inspect = move |_: MouseEvent| vec![Msg::Toggle(Drawer::Servers), Msg::Select(Selection::Node(server))];
-            let onclick = ctx.link().batch_callback(inspect);
+            let onclick = ctx.link().batch_callback(move |_: MouseEvent| {
+                vec![Msg::ToggleDrawer(Drawer::Servers), Msg::Select(Selection::Node(server))]
+            });
             buttons.push(html! { <button data-testid="metrics" {onclick}>{ "Metrics and snapshots" }</button> });
         }
         buttons.into_iter().collect()
     }
 
-    /// Returns the tab that is shown. Until the reader chooses one, that of a request comes and goes with it.
-    fn shown_tab(&self) -> Tab {
-        self.store.guided(|run| match self.tab {
-            _ if run.figure.is_some() => Tab::Figures,
-            Some(tab @ (Tab::Request | Tab::Guarantees)) => tab,
-            _ if run.player.followed().is_some() => Tab::Request,
-            _ => Tab::Guarantees,
-        })
+    fn shown_tab(&self) -> SideTab {
+        if self.player.guided(|run| run.figure.is_some()) {
+            return SideTab::Figures;
+        }
+        if let Some(tab @ (SideTab::Request | SideTab::Guarantees)) = self.tab {
+            return tab;
+        }
+
+        // Until the reader chooses a tab, show the steps of a request for as long as it is followed.
+        let follows_request = self.player.read(|player| player.followed().is_some());
+        if follows_request { SideTab::Request } else { SideTab::Guarantees }
     }
 
-    /// Returns the tabs, and below them the one that is shown.
+    /// Renders the row of tabs, and the contents of the active tab.
     pub(super) fn tabs(&self, ctx: &Context<Self>) -> Html {
         let shown = self.shown_tab();
-        let button = |tab: Tab, testid: &'static str, title: &'static str| {
+        let button = |tab: SideTab, testid: &'static str, title: &'static str| {
             html! {
                 <button aria-pressed={(shown == tab).to_string()} data-testid={testid}
                     onclick={ctx.link().callback(move |_: MouseEvent| Msg::Tab(tab))}>{ title }</button>
             }
         };
+
         let on_step = ctx.link().callback(Msg::Step);
         let contents = match shown {
-            Tab::Request => self.turns.show(PanelGroup::Request, || {
-                html! { <RequestPanel store={self.store.clone()} send={ctx.link().callback(Msg::Command)} {on_step} /> }
+            SideTab::Request => self.panels.render(PanelGroup::Request, || {
+                let send = ctx.link().callback(Msg::Command);
+                html! { <RequestPanel store={self.player.clone()} {send} {on_step} /> }
             }),
-            Tab::Guarantees => self.turns.show(PanelGroup::Overview, || {
-                html! { <Overview store={self.store.clone()} judged={self.judged.clone()} {on_step} /> }
+            SideTab::Guarantees => self.panels.render(PanelGroup::Overview, || {
+                html! { <Overview store={self.player.clone()} judged={self.verdicts.clone()} {on_step} /> }
             }),
-            Tab::Figures => self.figure_frame(ctx),
+            SideTab::Figures => self.figure_frame(ctx),
         };
+
         html! { <>
             <div class="tabs">
-                { button(Tab::Request, "show-request", "This request") }
-                { button(Tab::Guarantees, "show-overview", "Guarantees") }
-                { button(Tab::Figures, "show-figure", "Figures") }
+                { button(SideTab::Request, "show-request", "This request") }
+                { button(SideTab::Guarantees, "show-overview", "Guarantees") }
+                { button(SideTab::Figures, "show-figure", "Figures") }
             </div>
             { contents }
         </> }
     }
 }
 
-/// Returns a server of the first shard that stands by, if that can join now.
+/// Returns a server of the first spare shard, if that shard can join the cluster now.
 fn first_spare(player: &Player) -> Option<NodeId> {
     player.config().sharding.as_ref()?;
     let servers = standing_by(player).into_values().next()?;

@@ -1,4 +1,7 @@
 //! Charts that show a measure over time, with one strip per run.
+//!
+//! Time is divided into equal intervals, with at most one sample each. In a strip's SVG, an interval is one unit wide.
+//! A strip also works as a slider: pointing at an interval shows its sample, and clicking it seeks to it.
 
 use kvs_process::time::{Span, Time};
 use kvs_sim::explore::Measure;
@@ -10,7 +13,7 @@ use crate::model::compare::{Comparison, Lane};
 
 /// The data and callbacks of the charts.
 pub struct Chart<'a> {
-    /// The comparison.
+    /// The runs whose measurements are shown.
     pub comparison: &'a Comparison,
     /// The interval under the pointer.
     pub pointed: Option<usize>,
@@ -25,7 +28,7 @@ impl Chart<'_> {
     pub fn view(&self, measure: Measure) -> Html {
         let lanes = self.comparison.lanes();
         let scale = scale(measure, lanes);
-        let greatest = match measure {
+        let scale_label = match measure {
             Measure::Availability => String::new(),
             Measure::Convergence => format!("up to {scale}"),
             Measure::Latency | Measure::Staleness if scale <= 1 => String::new(),
@@ -33,91 +36,110 @@ impl Chart<'_> {
         };
         html! {
             <section class={classes!("chart", name(measure))} aria-label={title(measure)} data-chart={name(measure)}>
-                <h3>{ title(measure) }<small>{ greatest }</small></h3>
+                <h3>{ title(measure) }<small>{ scale_label }</small></h3>
                 { for lanes.iter().enumerate().map(|(index, lane)| self.strip(measure, scale, index, lane)) }
             </section>
         }
     }
 
+    /// Renders the strip of the lane at `index`. `scale` is the value that fills the strip's height.
     fn strip(&self, measure: Measure, scale: u64, index: usize, lane: &Lane) -> Html {
-        let Some(figures) = lane.measurements() else {
+        let Some(measurements) = lane.measurements() else {
             return html! {
                 <div class="lane-strip">
                     <span class="of">{ lane.name().to_owned() }</span><span class="hint">{ "…" }</span>
                 </div>
             };
         };
-        let points = figures.series(measure);
-        let length = points.len().max(1);
-        let shown = self.pointed.unwrap_or_else(|| interval_at(self.comparison, self.comparison.now())).min(length - 1);
-        let point = points.get(shown).copied().flatten();
-        let says = format_sample(measure, point);
-        let when = format_span(self.comparison.interval().saturating_mul(shown as u64));
-        let across = |time: Time| time.as_us() as f64 / self.comparison.horizon().as_us().max(1) as f64 * length as f64;
-        let line = |class: &'static str, x: f64| {
-            let x = format!("{x:.2}");
-            html! { <line {class} x1={x.clone()} x2={x} y1="0" y2={HEIGHT.to_string()} /> }
-        };
-        let go = {
-            let targets: Vec<Time> =
-                (0..length).map(|stretch| seek_target(self.comparison, index, measure, stretch)).collect();
-            let on_seek = self.on_seek.clone();
-            move |stretch: usize| on_seek.emit(targets.get(stretch).copied().unwrap_or_default())
-        };
-        let onclick = {
-            let go = go.clone();
-            Callback::from(move |event: MouseEvent| {
-                if let Some(stretch) = stretch_at(&event, length) {
-                    go(stretch);
+
+        let samples = measurements.series(measure);
+        let length = samples.len().max(1);
+        let current = interval_at(self.comparison, self.comparison.now());
+        let shown = self.pointed.unwrap_or(current).min(length - 1);
+        let shown_time = format_span(self.comparison.interval().saturating_mul(shown as u64));
+        let sample = samples.get(shown).copied().flatten();
+        let value = format_sample(measure, sample);
+
+        let on_pick = self.seek_to_interval(measure, index, length);
+        let onclick = Callback::from({
+            let on_pick = on_pick.clone();
+            move |event: MouseEvent| {
+                if let Some(interval) = interval_under_pointer(&event, length) {
+                    on_pick.emit(interval);
                 }
-            })
-        };
-        let onmousemove = self.on_point.reform(move |event: MouseEvent| stretch_at(&event, length));
+            }
+        });
+        let onmousemove = self.on_point.reform(move |event: MouseEvent| interval_under_pointer(&event, length));
         let onmouseleave = self.on_point.reform(|_: MouseEvent| None);
         let onblur = self.on_point.reform(|_: FocusEvent| None);
-        let onkeydown = {
-            let on_point = self.on_point.clone();
-            Callback::from(move |event: KeyboardEvent| {
-                match event.key().as_str() {
-                    "ArrowRight" => on_point.emit(Some((shown + 1).min(length - 1))),
-                    "ArrowLeft" => on_point.emit(Some(shown.saturating_sub(1))),
-                    "Home" => on_point.emit(Some(0)),
-                    "End" => on_point.emit(Some(length - 1)),
-                    "Enter" | " " => go(shown),
-                    _ => return,
-                }
-                event.prevent_default();
-                event.stop_propagation();
-            })
-        };
+        let onkeydown = self.on_key(shown, length, on_pick);
+
         html! {
             <div class="lane-strip">
                 <span class="of" title={lane.title().to_owned()}>{ lane.name().to_owned() }</span>
                 <div class="series" role="slider" tabindex="0"
                     aria-label={format!("{}: {}", title(measure), lane.title())} aria-valuemin="0"
                     aria-valuemax={(length - 1).to_string()} aria-valuenow={shown.to_string()}
-                    aria-valuetext={format!("{when}: {says}")}
+                    aria-valuetext={format!("{shown_time}: {value}")}
                     title="Click to go there" data-strip={index.to_string()} {onclick} {onmousemove} {onmouseleave}
                     {onblur} {onkeydown}>
-                    <svg viewBox={format!("0 0 {length} {HEIGHT}")} preserveAspectRatio="none" aria-hidden="true">
-                        <path d={outline(measure, points, scale)} />
-                        if let Some(pointed) = self.pointed { { line("pointed", pointed as f64 + 0.5) } }
-                        { line("now", across(self.comparison.now())) }
-                    </svg>
+                    { self.plot(outline(measure, samples, scale), length) }
                 </div>
-                <output class="says" aria-live="off">{ if point.is_some() { says } else { "–".into() } }</output>
+                <output class="says" aria-live="off">{ if sample.is_some() { value } else { "–".into() } }</output>
             </div>
         }
     }
+
+    /// Draws an SVG path over `length` intervals, with lines at the highlighted interval and at the current time.
+    fn plot(&self, path: String, length: usize) -> Html {
+        let progress = self.comparison.now().as_us() as f64 / self.comparison.horizon().as_us().max(1) as f64;
+        let pointed_center = self.pointed.map(|interval| interval as f64 + 0.5);
+        html! {
+            <svg viewBox={format!("0 0 {length} {HEIGHT}")} preserveAspectRatio="none" aria-hidden="true">
+                <path d={path} />
+                if let Some(x) = pointed_center { { vertical_line("pointed", x) } }
+                { vertical_line("now", progress * length as f64) }
+            </svg>
+        }
+    }
+
+    /// Returns a callback that takes an interval, and seeks to the event that was measured in it.
+    fn seek_to_interval(&self, measure: Measure, lane: usize, length: usize) -> Callback<usize> {
+        // The callback can't borrow the comparison, so look up all times in advance.
+        let targets: Vec<Time> =
+            (0..length).map(|interval| seek_target(self.comparison, lane, measure, interval)).collect();
+        self.on_seek.reform(move |interval: usize| targets.get(interval).copied().unwrap_or_default())
+    }
+
+    /// Returns the key handler of a strip whose slider is at the interval `shown`.
+    fn on_key(&self, shown: usize, length: usize, on_pick: Callback<usize>) -> Callback<KeyboardEvent> {
+        let on_point = self.on_point.clone();
+        Callback::from(move |event: KeyboardEvent| {
+            match event.key().as_str() {
+                "ArrowRight" => on_point.emit(Some((shown + 1).min(length - 1))),
+                "ArrowLeft" => on_point.emit(Some(shown.saturating_sub(1))),
+                "Home" => on_point.emit(Some(0)),
+                "End" => on_point.emit(Some(length - 1)),
+                "Enter" | " " => on_pick.emit(shown),
+                _ => return,
+            }
+            event.prevent_default();
+            event.stop_propagation();
+        })
+    }
 }
 
-/// Returns the interval under the pointer.
-fn stretch_at(event: &MouseEvent, length: usize) -> Option<usize> {
+fn vertical_line(class: &'static str, x: f64) -> Html {
+    let x = format!("{x:.2}");
+    html! { <line {class} x1={x.clone()} x2={x} y1="0" y2={HEIGHT.to_string()} /> }
+}
+
+fn interval_under_pointer(event: &MouseEvent, length: usize) -> Option<usize> {
     // Measures the SVG, because the strip around it is a little wider.
-    let drawn = event.target_dyn_into::<web_sys::Element>()?.query_selector("svg").ok()??;
-    let area = drawn.get_bounding_client_rect();
-    let part = (f64::from(event.client_x()) - area.left()) / area.width().max(1.0);
+    let svg = event.target_dyn_into::<web_sys::Element>()?.query_selector("svg").ok()??;
+    let bounds = svg.get_bounding_client_rect();
+    let fraction = (f64::from(event.client_x()) - bounds.left()) / bounds.width().max(1.0);
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "clamped to the length of a series")]
-    let stretch = (part * length as f64).clamp(0.0, length as f64 - 1.0) as usize;
-    Some(stretch)
+    let interval = (fraction * length as f64).clamp(0.0, length as f64 - 1.0) as usize;
+    Some(interval)
 }

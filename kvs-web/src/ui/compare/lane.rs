@@ -1,4 +1,4 @@
-//! Shows one run of a comparison: its small picture and its figures.
+//! The card of a *lane*, which is one run of a comparison. It shows a small picture of the cluster, and statistics.
 
 use kvs_draw::stage::{Interaction, Stage, StageOptions};
 use kvs_process::time::Time;
@@ -7,25 +7,25 @@ use yew::prelude::*;
 
 use crate::model::compare::Lane;
 use crate::model::compare::summary::{Rating, rows};
-use crate::ui::canvas::Canvas;
+use crate::ui::canvas::DomCanvas;
 use crate::ui::panels::term::term;
 
 /// The small picture of a run.
 #[derive(Default)]
 pub struct LanePicture {
-    canvas: Canvas,
+    canvas: DomCanvas,
 }
 
 impl LanePicture {
     /// Paints the run at its current time.
     pub fn paint(&mut self, lane: &Lane) -> Result<(), JsValue> {
-        let direction = StageOptions { is_locked: true, ..StageOptions::default() };
+        let options = StageOptions { is_locked: true, ..StageOptions::default() };
         self.canvas
-            .paint(|width, height| Stage::new(lane.player(), &direction, width, height).draw(&Interaction::default()))
+            .paint(|width, height| Stage::new(lane.player(), &options, width, height).draw(&Interaction::default()))
     }
 }
 
-/// The actions on a lane.
+/// The callbacks of a card's buttons. A button without a callback is left out.
 pub struct LaneActions {
     /// Opens the run on its own page.
     pub on_open: Option<Callback<MouseEvent>>,
@@ -33,7 +33,7 @@ pub struct LaneActions {
     pub on_remove: Option<Callback<MouseEvent>>,
 }
 
-/// Shows a run's title, picture and figures.
+/// Shows a run's title, picture and statistics.
 pub fn card(lane: &Lane, picture: &LanePicture, now: Time, actions: LaneActions) -> Html {
     let title = lane.title().to_owned();
     html! {
@@ -55,30 +55,28 @@ pub fn card(lane: &Lane, picture: &LanePicture, now: Time, actions: LaneActions)
             <div class="small-picture" role="img" aria-label={format!("{title} at {now}")}>
                 <div class="canvas" inert=true ref={picture.canvas.node.clone()}></div>
             </div>
-            { figures(lane) }
+            { statistics(lane) }
         </article>
     }
 }
 
-fn figures(lane: &Lane) -> Html {
-    let Some(figures) = lane.measurements() else {
+fn statistics(lane: &Lane) -> Html {
+    let Some(measurements) = lane.measurements() else {
         return html! { <p class="hint" data-testid="living">{ "Running to the end…" }</p> };
     };
-    html! {
-        <dl class="figures" data-testid="figures">
-            { for rows(figures).into_iter().map(|row| {
-                let class = match row.rating {
-                    Rating::Neutral => "",
-                    Rating::Good => "fine",
-                    Rating::Bad => "trouble",
-                };
-                html! {
-                    <div data-figure={row.name}>
-                        <dt>{ term(row.label, row.help) }</dt>
-                        <dd {class}>{ row.value }</dd>
-                    </div>
-                }
-            }) }
-        </dl>
-    }
+
+    let entries = rows(measurements).into_iter().map(|row| {
+        let class = match row.rating {
+            Rating::Neutral => "",
+            Rating::Good => "fine",
+            Rating::Bad => "trouble",
+        };
+        html! {
+            <div data-figure={row.name}>
+                <dt>{ term(row.label, row.help) }</dt>
+                <dd {class}>{ row.value }</dd>
+            </div>
+        }
+    });
+    html! { <dl class="figures" data-testid="figures">{ for entries }</dl> }
 }

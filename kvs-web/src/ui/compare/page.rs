@@ -1,4 +1,7 @@
 //! The page that compares stores: the choice of stores and fault scenario, and the comparison.
+//!
+//! A [`ComparisonLink`] holds all of the user's choices. Each control edits that link, and the page then builds a new
+//! comparison from it and writes it to the URL.
 
 use std::rc::Rc;
 
@@ -9,14 +12,14 @@ use kvs_sim::explore::{FaultScenario, survey};
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
-use super::view::{Compare, SharedComparison};
+use super::view::{ComparisonView, SharedComparison};
 use crate::model::compare::{Comparison, ComparisonLink};
+use crate::ui::address::update_address;
 use crate::ui::frame::prefers_reduced_motion;
 use crate::ui::library;
 use crate::ui::nav::nav;
 use crate::ui::panels::load::LoadCurves;
 use crate::ui::panels::{notice, open_list, value_of};
-use crate::ui::root::update_address;
 
 /// Properties of [`ComparisonPage`].
 #[derive(Clone, Properties)]
@@ -27,7 +30,7 @@ pub struct ComparisonPageProps {
     pub link: Rc<ComparisonLink>,
     /// One sentence about what was wrong with the address.
     #[prop_or_default]
-    pub trouble: Option<AttrValue>,
+    pub error: Option<AttrValue>,
 }
 
 impl PartialEq for ComparisonPageProps {
@@ -56,9 +59,10 @@ pub enum Msg {
 pub struct ComparisonPage {
     link: ComparisonLink,
     comparison: SharedComparison,
-    /// The number of the current comparison, used as its key.
-    number: u32,
+    /// The Yew key of the view. It changes with each new comparison, so that the view is created afresh.
+    view_key: u32,
     notice: Option<AttrValue>,
+    /// The pending update of the URL.
     address_timer: Option<Timeout>,
 }
 
@@ -68,16 +72,16 @@ impl Component for ComparisonPage {
 
     fn create(ctx: &Context<Self>) -> Self {
         let link = (*ctx.props().link).clone();
-        let notice = ctx.props().trouble.clone();
-        let comparison = compared(&link);
+        let notice = ctx.props().error.clone();
+        let comparison = start_comparison(&link);
         // Plays faster than a single run: the scenario is long, and its overall course matters more than single
         // messages.
         comparison.write(|comparison| comparison.set_speed(Speed::REAL.slower()));
-        Self { comparison, link, number: 0, notice, address_timer: None }
+        Self { comparison, link, view_key: 0, notice, address_timer: None }
     }
 
     fn changed(&mut self, ctx: &Context<Self>, _old: &ComparisonPageProps) -> bool {
-        self.notice = ctx.props().trouble.clone();
+        self.notice = ctx.props().error.clone();
         self.show((*ctx.props().link).clone());
         true
     }
@@ -98,7 +102,7 @@ impl Component for ComparisonPage {
             Msg::Remove(_) => return false,
             Msg::Moved => {
                 self.link = link;
-                self.follow_with_address();
+                self.sync_address();
                 return false;
             }
             Msg::Dismiss => {
@@ -106,15 +110,62 @@ impl Component for ComparisonPage {
                 return true;
             }
         }
+
         self.notice = None;
         self.show(link);
-        self.follow_with_address();
+        self.sync_address();
         true
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
-        let stores = self.link.stores.len();
-        let add = ctx.link().callback(|event: Event| {
+        let can_remove = self.link.stores.len() > ComparisonLink::STORES_MIN;
+        let on_remove = can_remove.then(|| ctx.link().callback(Msg::Remove));
+        let on_reseed = ctx.link().callback(|_: MouseEvent| Msg::Reseed);
+        let on_change = ctx.link().callback(|()| Msg::Moved);
+        let periods = self.link.scenario_inputs().periods().to_vec();
+
+        html! {
+            <div class="page comparison" data-testid="comparison">
+                { nav("Compare") }
+                { notice::notice(self.notice.as_ref(), ctx.link().callback(|()| Msg::Dismiss)) }
+                <main>
+                    <p class="about">
+                        { "Every store gets the same requests and the same faults at the same time. " }
+                        { survey::meaning(self.link.scenario) }
+                    </p>
+                    <div class="scenarios">
+                        <div class="verbs" role="group" aria-label="Fault scenario">
+                            { for FaultScenario::ALL.into_iter().map(|scenario| self.scenario_button(ctx, scenario)) }
+                        </div>
+                        <div class="verbs">
+                            <button data-testid="compare-reseed"
+                                title="The same fault scenario with another random seed" onclick={on_reseed}>
+                                { format!("⚄ New seed ({})", self.link.seed) }
+                            </button>
+                            { self.add_store_menu(ctx) }
+                        </div>
+                    </div>
+                    <ComparisonView key={self.view_key} comparison={self.comparison.clone()} {periods} may_open=true
+                        {on_remove} {on_change} />
+                    <LoadCurves stores={self.link.stores.clone()} />
+                </main>
+            </div>
+        }
+    }
+}
+
+impl ComparisonPage {
+    fn scenario_button(&self, ctx: &Context<Self>, scenario: FaultScenario) -> Html {
+        let testid = format!("scenario-{}", scenario.name());
+        let is_chosen = scenario == self.link.scenario;
+        let onclick = ctx.link().callback(move |_: MouseEvent| Msg::FaultScenario(scenario));
+        html! {
+            <button data-testid={testid} aria-pressed={is_chosen.to_string()} {onclick}>{ scenario.title() }</button>
+        }
+    }
+
+    fn add_store_menu(&self, ctx: &Context<Self>) -> Html {
+        let onchange = ctx.link().callback(|event: Event| {
             let name = value_of(&event);
             // Resets the menu, so that it shows its label and not the store that was just added.
             if let Some(menu) = event.target_dyn_into::<HtmlSelectElement>() {
@@ -122,69 +173,36 @@ impl Component for ComparisonPage {
             }
             Msg::Add(name)
         });
-        let on_remove = (stores > ComparisonLink::STORES_MIN).then(|| ctx.link().callback(Msg::Remove));
+        let disabled = self.link.stores.len() >= ComparisonLink::STORES_MAX;
+        let stores = library().catalog().stores();
         html! {
-            <div class="page comparison" data-testid="comparison">
-                { nav("Compare") }
-                { notice::notice(self.notice.as_ref(), ctx.link().callback(|()| Msg::Dismiss)) }
-                <main>
-                <p class="about">
-                    { "Every store gets the same requests and the same faults at the same time. " }
-                    { survey::meaning(self.link.scenario) }
-                </p>
-                <div class="scenarios">
-                    <div class="verbs" role="group" aria-label="Fault scenario">
-                        { for FaultScenario::ALL.into_iter().map(|scenario| html! {
-                            <button data-testid={format!("scenario-{}", scenario.name())}
-                                aria-pressed={(scenario == self.link.scenario).to_string()}
-                                onclick={ctx.link().callback(move |_: MouseEvent| Msg::FaultScenario(scenario))}>
-                                { scenario.title() }</button>
-                        }) }
-                    </div>
-                    <div class="verbs">
-                        <button data-testid="compare-reseed" title="The same fault scenario with another random seed"
-                            onclick={ctx.link().callback(|_: MouseEvent| Msg::Reseed)}>
-                            { format!("⚄ New seed ({})", self.link.seed) }
-                        </button>
-                        <select data-testid="add-store" aria-label="Add a store"
-                            disabled={stores >= ComparisonLink::STORES_MAX} onkeydown={open_list} onchange={add}>
-                            <option value="" selected=true>{ "Add a store…" }</option>
-                            { for library().catalog().stores().iter().map(|store| html! {
-                                <option value={store.name}>{ store.title }</option>
-                            }) }
-                        </select>
-                    </div>
-                </div>
-                <Compare key={self.number} comparison={self.comparison.clone()}
-                    periods={self.link.scenario_inputs().periods().to_vec()} may_open=true
-                    {on_remove} on_change={ctx.link().callback(|()| Msg::Moved)} />
-                <LoadCurves stores={self.link.stores.clone()} />
-                </main>
-            </div>
+            <select data-testid="add-store" aria-label="Add a store" {disabled} onkeydown={open_list} {onchange}>
+                <option value="" selected=true>{ "Add a store…" }</option>
+                { for stores.iter().map(|store| html! { <option value={store.name}>{ store.title }</option> }) }
+            </select>
         }
+    }
+
+    /// Replaces the comparison, but keeps its playback speed.
+    fn show(&mut self, link: ComparisonLink) {
+        let speed = self.comparison.read(Comparison::speed);
+        self.comparison = start_comparison(&link);
+        self.comparison.write(|comparison| comparison.set_speed(speed));
+        self.link = link;
+        self.view_key += 1;
+    }
+
+    fn sync_address(&mut self) {
+        let fragment = self.link.encode();
+        self.address_timer = Some(update_address(move || fragment));
     }
 }
 
-fn compared(link: &ComparisonLink) -> SharedComparison {
+fn start_comparison(link: &ComparisonLink) -> SharedComparison {
     let mut comparison = Comparison::new(link.runs(), link.at, ComparisonLink::horizon());
-    // A link to a moment shows that moment.
+    // A link to a later moment stays paused there, so that the user sees what was shared.
     if link.at == Time::ZERO && !prefers_reduced_motion() {
         comparison.toggle_play();
     }
     SharedComparison::new(comparison)
-}
-
-impl ComparisonPage {
-    fn show(&mut self, link: ComparisonLink) {
-        let speed = self.comparison.read(Comparison::speed);
-        self.comparison = compared(&link);
-        self.comparison.write(|comparison| comparison.set_speed(speed));
-        self.link = link;
-        self.number += 1;
-    }
-
-    fn follow_with_address(&mut self) {
-        let fragment = self.link.encode();
-        self.address_timer = Some(update_address(move || fragment));
-    }
 }

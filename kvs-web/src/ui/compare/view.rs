@@ -1,4 +1,7 @@
 //! Shows a comparison: pictures side by side, common time controls, and charts above one time bar.
+//!
+//! The statistics and charts cover whole runs, so after its first render, [`ComparisonView`] simulates each run to its
+//! end. Independently of that, it plays all runs on a shared clock, and repaints their pictures in every frame.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -13,14 +16,16 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use super::chart::Chart;
+use super::faults::fault_timeline;
 use super::lane::{LaneActions, LanePicture, card};
 use crate::model::compare::Comparison;
 use crate::model::keymap;
 use crate::model::keymap::KeyAction;
 use crate::ui::frame::FrameLoop;
-use crate::ui::panels::time_controls::{TimeAction, TimeControls, clock};
+use crate::ui::gesture::is_inside;
+use crate::ui::panels::time_controls::{TimeAction, TimeControls};
 
-/// Minimum time between two updates of figures and charts while the runs play. The pictures are redrawn in every frame.
+/// Minimum time between two updates of the charts and the time controls while the runs play.
 const PANELS_EVERY_MS: f64 = 120.0;
 
 /// A comparison that is shared by its page and the component. Two are equal if they are the same object.
@@ -50,9 +55,9 @@ impl SharedComparison {
     }
 }
 
-/// Properties of [`Compare`]. A new comparison needs a new component, so give each its own key.
+/// Properties of [`ComparisonView`]. A new comparison needs a new component, so give each its own key.
 #[derive(Clone, PartialEq, Properties)]
-pub struct CompareProps {
+pub struct ComparisonViewProps {
     /// The runs.
     pub comparison: SharedComparison,
     /// The faults in all runs, with their times.
@@ -61,7 +66,7 @@ pub struct CompareProps {
     /// When a guarantee broke in one of the runs, to mark it on the time bar.
     #[prop_or_default]
     pub divergence: Option<Time>,
-    /// Whether a run can be opened on its own page. That leaves this page.
+    /// Whether a run can be opened on its own page, which navigates away from the comparison.
     #[prop_or_default]
     pub may_open: bool,
     /// Removes a lane, by its position.
@@ -72,11 +77,11 @@ pub struct CompareProps {
     pub on_change: Callback<()>,
 }
 
-/// A message to [`Compare`].
+/// A message to [`ComparisonView`].
 pub enum Msg {
     /// Compute the next run to its end.
-    Live,
-    /// A frame of the animation, at the page's time in milliseconds.
+    ComputeNext,
+    /// An animation frame has arrived, with this timestamp in milliseconds.
     Frame(f64),
     /// Move through time in all runs.
     Time(TimeAction),
@@ -89,48 +94,51 @@ pub enum Msg {
 }
 
 /// Shows a comparison.
-pub struct Compare {
+pub struct ComparisonView {
     pictures: Vec<LanePicture>,
-    root: NodeRef,
     frames: FrameLoop,
+    /// The timestamp of the last frame that caused a render.
     drawn_ms: f64,
+    /// The interval of the charts that the user points at.
     pointed: Option<usize>,
-    living: Option<Timeout>,
-    trouble: Option<String>,
+    /// The timer that sends [`Msg::ComputeNext`].
+    compute_timer: Option<Timeout>,
+    /// The error to show if a picture could not be painted.
+    error: Option<String>,
     _listeners: Vec<EventListener>,
 }
 
-impl Component for Compare {
+impl Component for ComparisonView {
     type Message = Msg;
-    type Properties = CompareProps;
+    type Properties = ComparisonViewProps;
 
     fn create(ctx: &Context<Self>) -> Self {
         let lanes = ctx.props().comparison.read(|comparison| comparison.lanes().len());
         let listeners = web_sys::window().map_or_else(Vec::new, |window| listeners(ctx, &window));
         Self {
             pictures: (0..lanes).map(|_| LanePicture::default()).collect(),
-            root: NodeRef::default(),
             frames: FrameLoop::default(),
             drawn_ms: 0.0,
             pointed: None,
-            living: None,
-            trouble: None,
+            compute_timer: None,
+            error: None,
             _listeners: listeners,
         }
     }
 
     fn update(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
-        let CompareProps { comparison, on_change, .. } = ctx.props();
+        let ComparisonViewProps { comparison, on_change, .. } = ctx.props();
         match msg {
-            Msg::Live => {
-                if comparison.write(Comparison::compute_next) {
+            Msg::ComputeNext => {
+                let has_computed = comparison.write(Comparison::compute_next);
+                if has_computed {
                     self.schedule_next_run(ctx);
                 }
                 if comparison.read(Comparison::is_ready) {
                     on_change.emit(());
                 }
             }
-            Msg::Frame(now_ms) => return self.frame(ctx, now_ms),
+            Msg::Frame(now_ms) => return self.handle_frame(ctx, now_ms),
             Msg::Time(action) => {
                 comparison.write(|comparison| match action {
                     TimeAction::TogglePlay => comparison.toggle_play(),
@@ -139,7 +147,7 @@ impl Component for Compare {
                     TimeAction::Seek(time) => comparison.seek(time),
                     TimeAction::SetSpeed(speed) => comparison.set_speed(speed),
                 });
-                self.follow(ctx);
+                self.update_animation(ctx);
             }
             Msg::Point(pointed) => {
                 let is_new = self.pointed != pointed;
@@ -167,13 +175,14 @@ impl Component for Compare {
                 let on_remove = props.on_remove.as_ref().map(|on_remove| on_remove.reform(move |_: MouseEvent| index));
                 card(lane, picture, comparison.now(), LaneActions { on_open, on_remove })
             });
+
             html! {
-                <div class="compare" ref={self.root.clone()} tabindex="-1" {onkeydown} data-testid="compare"
+                <div class="compare" tabindex="-1" {onkeydown} data-testid="compare"
                     data-ready={comparison.is_ready().to_string()}>
-                    if let Some(trouble) = &self.trouble { <p class="trouble">{ trouble }</p> }
+                    if let Some(error) = &self.error { <p class="trouble">{ error }</p> }
                     <div class="lanes" data-lanes={comparison.lanes().len().to_string()}>{ for lanes }</div>
                     <section class="panel charts" aria-label="Charts">
-                        { scenario(&props.periods, comparison) }
+                        { fault_timeline(&props.periods, comparison.horizon()) }
                         { for Measure::ALL.into_iter().map(|measure| chart.view(measure)) }
                     </section>
                     <TimeControls now={comparison.now()} end={comparison.horizon()} speed={comparison.speed()}
@@ -189,42 +198,44 @@ impl Component for Compare {
             self.schedule_next_run(ctx);
         }
         if ctx.props().comparison.read(Comparison::is_playing) {
-            self.follow(ctx);
+            self.update_animation(ctx);
         }
         self.paint(ctx);
     }
 }
 
-impl Compare {
+impl ComparisonView {
     /// Schedules the computation of the next run. One at a time, so that the page can render in between.
     fn schedule_next_run(&mut self, ctx: &Context<Self>) {
         let link = ctx.link().clone();
-        self.living = Some(Timeout::new(0, move || link.send_message(Msg::Live)));
+        self.compute_timer = Some(Timeout::new(0, move || link.send_message(Msg::ComputeNext)));
     }
 
     /// Requests a frame while the runs play. Reports the change when they are paused.
-    fn follow(&mut self, ctx: &Context<Self>) {
+    fn update_animation(&mut self, ctx: &Context<Self>) {
         if ctx.props().comparison.read(Comparison::is_playing) {
             self.frames.request(ctx.link().callback(Msg::Frame));
         } else {
-            self.frames.rest();
+            self.frames.pause();
             ctx.props().on_change.emit(());
         }
     }
 
-    fn frame(&mut self, ctx: &Context<Self>, now_ms: f64) -> bool {
-        let elapsed_ms = self.frames.arrived(now_ms);
+    /// Advances the runs by one frame. Returns whether the component must render again, which also paints the pictures.
+    fn handle_frame(&mut self, ctx: &Context<Self>, now_ms: f64) -> bool {
+        let elapsed_ms = self.frames.begin_frame(now_ms);
         let has_moved = ctx.props().comparison.write(|comparison| comparison.advance(elapsed_ms));
         let is_playing = ctx.props().comparison.read(Comparison::is_playing);
-        self.follow(ctx);
-        let is_time = !is_playing || now_ms - self.drawn_ms >= PANELS_EVERY_MS;
-        if is_time {
+        self.update_animation(ctx);
+
+        let needs_render = !is_playing || now_ms - self.drawn_ms >= PANELS_EVERY_MS;
+        if needs_render {
             self.drawn_ms = now_ms;
             self.frames.wait_for_render();
         } else if has_moved {
             self.paint(ctx);
         }
-        is_time
+        needs_render
     }
 
     fn paint(&mut self, ctx: &Context<Self>) {
@@ -233,21 +244,24 @@ impl Compare {
             lanes.try_for_each(|(lane, picture)| picture.paint(lane))
         });
         if let Err(error) = painted {
-            self.trouble = Some(format!("A picture cannot be drawn: {error:?}."));
+            self.error = Some(format!("A picture cannot be drawn: {error:?}."));
         }
     }
 }
 
-fn on_key(ctx: &Context<Compare>) -> Callback<KeyboardEvent> {
+/// Returns the handler for the keyboard shortcuts that control time.
+fn on_key(ctx: &Context<ComparisonView>) -> Callback<KeyboardEvent> {
     let comparison = ctx.props().comparison.clone();
     ctx.link().batch_callback(move |event: KeyboardEvent| {
-        let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
-        let is_in = |what: &str| target.as_ref().is_some_and(|target| target.closest(what).ok().flatten().is_some());
-        let wants_it = is_in("input, select, a") || (event.key() == " " && is_in("button"));
-        if wants_it || event.ctrl_key() || event.meta_key() || event.alt_key() {
+        let is_for_control = event.target_dyn_into::<Element>().is_some_and(|target| {
+            is_inside(&target, "input, select, a") || (event.key() == " " && is_inside(&target, "button"))
+        });
+        if is_for_control || event.ctrl_key() || event.meta_key() || event.alt_key() {
             return None;
         }
-        let (horizon, speed) = comparison.read(|comparison| (comparison.horizon(), comparison.speed()));
+
+        let horizon = comparison.read(Comparison::horizon);
+        let speed = comparison.read(Comparison::speed);
         let action = match keymap::lookup(&event.key())? {
             KeyAction::TogglePlay => TimeAction::TogglePlay,
             KeyAction::StepForward => TimeAction::StepForward,
@@ -265,37 +279,21 @@ fn on_key(ctx: &Context<Compare>) -> Callback<KeyboardEvent> {
 }
 
 /// Listens for resizes, and for keys while no element has the focus. Keys inside the component have their own handler.
-fn listeners(ctx: &Context<Compare>, window: &web_sys::Window) -> Vec<EventListener> {
-    let (resized, pressed) = (ctx.link().clone(), on_key(ctx));
-    let on_key = move |event: &Event| {
-        let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
-        if let Some(event) = event.dyn_ref::<KeyboardEvent>()
-            && target.is_some_and(|target| target.tag_name() == "BODY")
-        {
-            pressed.emit(event.clone());
-        }
-    };
-    // Not passive: keys that have a function here must not scroll the page.
-    let options = EventListenerOptions::enable_prevent_default();
-    vec![
-        EventListener::new(window, "resize", move |_| resized.send_message(Msg::Resized)),
-        EventListener::new_with_options(window, "keydown", options, on_key),
-    ]
-}
+fn listeners(ctx: &Context<ComparisonView>, window: &web_sys::Window) -> Vec<EventListener> {
+    let link = ctx.link().clone();
+    let resize_listener = EventListener::new(window, "resize", move |_| link.send_message(Msg::Resized));
 
-/// Returns a button that shows a time and seeks to it in all runs.
-pub(super) fn moment(
-    time: Time,
-    testid: &'static str,
-    comparison: &SharedComparison,
-    on_change: &Callback<()>,
-) -> Html {
-    let (comparison, on_change) = (comparison.clone(), on_change.clone());
-    let onclick = Callback::from(move |_: MouseEvent| {
-        comparison.write(|comparison| comparison.seek(time));
-        on_change.emit(());
+    let on_key = on_key(ctx);
+    // Listeners are passive by default, and then can't stop a key such as Space from scrolling the page.
+    let options = EventListenerOptions::enable_prevent_default();
+    let key_listener = EventListener::new_with_options(window, "keydown", options, move |event| {
+        if let Some(event) = event.dyn_ref::<KeyboardEvent>()
+            && event.target_dyn_into::<Element>().is_some_and(|target| target.tag_name() == "BODY")
+        {
+            on_key.emit(event.clone());
+        }
     });
-    html! { <button class="quiet when" data-testid={testid} {onclick}>{ clock(time) }</button> }
+    vec![resize_listener, key_listener]
 }
 
 /// Opens a run on its own page, at the current time.
@@ -304,45 +302,10 @@ fn open(comparison: &SharedComparison, lane: usize) {
         let player = comparison.lanes().get(lane)?.player();
         Some(share::encode(player.recording(), player.now()))
     });
-    if let (Some(window), Some(fragment)) = (web_sys::window(), fragment) {
-        // If the page may not navigate, it stays.
+    if let Some(fragment) = fragment
+        && let Some(window) = web_sys::window()
+    {
+        // If the browser refuses to navigate, the comparison simply stays open.
         let _refused = window.location().set_hash(&fragment);
-    }
-}
-
-/// Shows when each fault starts and ends, one row per fault.
-fn scenario(periods: &[FaultPeriod], comparison: &Comparison) -> Html {
-    const ROW: usize = 20;
-    if periods.is_empty() {
-        return html! {};
-    }
-    let part = |time: Time| time.as_us() as f64 / comparison.horizon().as_us().max(1) as f64 * 100.0;
-    let bars = periods.iter().enumerate().map(|(row, period)| {
-        let (from, until) = (part(period.from), part(period.until));
-        let (x, y) = (format!("{from:.2}%"), row * ROW);
-        let text_y = (y + 14).to_string();
-        html! {
-            <g>
-                <rect x={x.clone()} y={(y + 2).to_string()} width={format!("{:.2}%", until - from)} height="16"
-                    rx="3" />
-                // The label is after the bar if there is room, otherwise before it.
-                if from < 55.0 {
-                    <text x={format!("{until:.2}%")} dx="6" y={text_y}>{ period.words() }</text>
-                } else {
-                    <text x={x} dx="-6" y={text_y} text-anchor="end">{ period.words() }</text>
-                }
-            </g>
-        }
-    });
-    let told: Vec<String> =
-        periods.iter().map(|period| format!("{} from {} to {}", period.words(), period.from, period.until)).collect();
-    html! {
-        <div class="lane-strip faults">
-            <span class="of">{ "Faults" }</span>
-            <div class="series" role="img" aria-label={told.join("; ")} data-testid="faults">
-                <svg height={(periods.len() * ROW).to_string()} width="100%" aria-hidden="true">{ for bars }</svg>
-            </div>
-            <span class="says"></span>
-        </div>
     }
 }

@@ -1,4 +1,4 @@
-//! The front page: the dare, the chapters of the book, and a chart of the stores.
+//! The front page: an introductory puzzle, the chapters of the book, and a chart of the stores.
 
 mod chart;
 
@@ -6,7 +6,7 @@ use chart::Chart;
 use yew::prelude::*;
 
 use crate::model::front::CHAPTERS;
-use crate::ui::app::{App, Place};
+use crate::ui::app::{App, AppLocation};
 use crate::ui::nav::nav;
 
 /// The front page.
@@ -16,9 +16,9 @@ pub fn Front() -> Html {
         <div class="page front" data-testid="front">
             { nav("") }
             <main>
-                // `book/theme/memory/front.js` fills it.
+                // `book/theme/memory/front.js` shows the reader's progress in this element.
                 <kvs-progress />
-                <App place={Place::Front} />
+                <App location={AppLocation::Front} />
                 { Html::from_html_unchecked(CHAPTERS.into()) }
                 <Chart />
             </main>

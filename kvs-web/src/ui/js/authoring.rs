@@ -4,47 +4,56 @@ use kvs_lesson::author::{self, Mistake, Review, SearchEffort};
 use serde::Serialize;
 use wasm_bindgen::prelude::*;
 
-use super::{js, read_file};
+use super::convert::{read_file, to_js};
 use crate::ui::library;
 
-/// The number of random runs that a right suggestion must pass, as in `kvs scenes`.
+/// The number of random runs that a correct suggestion must pass, as in `kvs scenes`.
 const RUNS: u32 = 200;
 
 /// A [`Mistake`], as scripts get it.
 #[derive(Serialize)]
-struct MistakeView {
+struct JsMistake {
     file: Option<String>,
     line: u32,
     column: u32,
     message: String,
 }
 
+impl From<Mistake> for JsMistake {
+    fn from(Mistake { file, line, column, message }: Mistake) -> Self {
+        Self { file, line, column, message }
+    }
+}
+
 /// Checks a scene as `kvs scenes` does: it must play, and a reader must be able to win it. Returns its mistakes.
 ///
-/// With `attacks`, the suggestions of its hole are tested, too, which takes some seconds. They are the texts of further
-/// scenes with which the book's stores are attacked.
+/// `attacks` are the schedules of other scenes that break stores. If they are given, the suggested answers to the
+/// scene's coding exercise are tested against them, which takes a few seconds.
 #[wasm_bindgen(js_name = checkScene, unchecked_return_type = "Mistake[]")]
 pub fn check_scene(
     schedule: &str,
     #[wasm_bindgen(unchecked_param_type = "Record<string, string>")] files: &JsValue,
     attacks: Option<Vec<String>>,
 ) -> Result<JsValue, JsError> {
-    let check = || {
-        let linked = author::link(schedule, &|path| read_file(files, path), library())?;
-        let review = Review::new(&linked, library())?;
-        review.play()?;
-        Ok(attacks
-            .map(|scenes| review.try_suggestions(SearchEffort { runs: RUNS, scenes: &scenes }))
-            .unwrap_or_default())
-    };
-    let mistakes = check().unwrap_or_else(|first| vec![first]);
-    let view = |Mistake { file, line, column, message }| MistakeView { file, line, column, message };
-    js(&mistakes.into_iter().map(view).collect::<Vec<_>>())
+    let mistakes = review_scene(schedule, files, attacks).unwrap_or_else(|fatal| vec![fatal]);
+    let mistakes: Vec<_> = mistakes.into_iter().map(JsMistake::from).collect();
+    to_js(&mistakes)
+}
+
+/// Returns the mistakes in a scene's suggestions, or an error if the scene itself doesn't load or play.
+fn review_scene(schedule: &str, files: &JsValue, attacks: Option<Vec<String>>) -> Result<Vec<Mistake>, Mistake> {
+    let linked = author::link(schedule, &|path| read_file(files, path), library())?;
+    let review = Review::new(&linked, library())?;
+    review.play()?;
+
+    let Some(scenes) = attacks else { return Ok(Vec::new()) };
+    Ok(review.try_suggestions(SearchEffort { runs: RUNS, scenes: &scenes }))
 }
 
 /// The finished programs of the book, as pairs of a file's name and its text. Each is a store in one file.
 #[wasm_bindgen(unchecked_return_type = "[string, string][]")]
 pub fn programs() -> Result<JsValue, JsError> {
     let all = library().programs().map(|programs| (programs.all)()).unwrap_or_default();
-    js(&all.into_iter().map(|(name, _, text)| (name, text)).collect::<Vec<_>>())
+    let files: Vec<_> = all.into_iter().map(|(name, _, text)| (name, text)).collect();
+    to_js(&files)
 }

@@ -9,7 +9,7 @@ export interface Start {
   /** The options that differ from their defaults: "replicas=5 loss=10%". */
   options?: string;
   seed?: number | string;
-  /** The text of a schedule. The run stands at the end of its first part until it is mounted, and is then a scene. */
+  /** The text of a schedule. It plays as a scene once it is mounted. Until then, it is at the end of its first part. */
   schedule?: string;
   /** A run, as returned by `link`, or a whole link to one. It replaces the options above. */
   run?: string;
@@ -17,7 +17,7 @@ export interface Start {
   figure?: string;
   /** Whether the code that has just run is shown below the picture. */
   code?: boolean;
-  /** The instant shown first: "1.5s" or "end". With it, a schedule is no scene. */
+  /** The instant shown first: "1.5s" or "end". If it is set, a schedule is shown as a plain run, not as a scene. */
   at?: string;
   /** The playback speed: "1/10", "2". */
   speed?: string | number;
@@ -36,7 +36,7 @@ export interface Mistake {
 export interface State {
   store: string;
   seed: string;
-  /** The present, in milliseconds. */
+  /** The current time, in milliseconds. */
   now: number;
   nodes: Node[];
   messages: Message[];
@@ -100,9 +100,9 @@ export interface Operation {
 }
 
 export interface Change {
-  /** The present, in milliseconds. */
+  /** The current time, in milliseconds. */
   now: number;
-  /** The present moved. */
+  /** The current time moved. */
   time: boolean;
   /** Playing began or stopped, or the speed changed. */
   playback: boolean;
@@ -113,6 +113,6 @@ export interface Change {
   /** A guarantee broke, and the run has paused there. */
   broken: boolean;
   isPlaying: boolean;
-  /** The trace entries since the last change. Empty if the present did not move forward. */
+  /** The trace entries since the last change. Empty if the current time did not move forward. */
   happened: Entry[];
 }

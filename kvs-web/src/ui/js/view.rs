@@ -1,15 +1,18 @@
 //! Serializes the state of a run for scripts.
+//!
+//! The structs mirror the interfaces in `types.d.ts`, which documents their fields: `JsState` is `State`, and so on.
+//! Field names are part of the JavaScript API, so change both files together.
 
 use kvs_check::{Budget, Verdict};
 use kvs_draw::player::{Changes, Player};
 use kvs_process::process::NodeId;
 use kvs_process::store::Catalog;
-use kvs_sim::check::Judge;
+use kvs_sim::check::{Judge, Judgment};
 use kvs_sim::describe;
 use kvs_sim::world::MessageStatus;
 use serde::Serialize;
 
-use super::ms;
+use super::convert::to_ms;
 use crate::model::inspect::{self, Tree};
 use crate::ui::library;
 
@@ -20,7 +23,7 @@ pub(super) struct JsState {
     seed: String,
     now: f64,
     nodes: Vec<JsNode>,
-    messages: Vec<Message>,
+    messages: Vec<JsMessage>,
     cuts: Vec<(String, String)>,
 }
 
@@ -48,7 +51,7 @@ impl From<Tree> for JsPart {
 }
 
 #[derive(Serialize)]
-struct Message {
+struct JsMessage {
     id: String,
     kind: String,
     from: String,
@@ -60,8 +63,11 @@ struct Message {
 }
 
 pub(super) fn state(player: &Player) -> JsState {
-    let (world, config, names) = (player.world(), player.config(), player.names());
+    let world = player.world();
+    let config = player.config();
+    let names = player.names();
     let name = |node: NodeId| names.name(node).to_owned();
+
     let nodes = world.node_ids().map(|node| JsNode {
         name: name(node),
         is_server: config.is_server(node),
@@ -69,13 +75,14 @@ pub(super) fn state(player: &Player) -> JsState {
         is_paused: world.is_paused(node),
         state: inspect::tree(names.name(node), &**world.node(node), names).into(),
     });
-    let messages = world.in_flight().into_iter().map(|(id, at, envelope)| {
-        let (status, due) = match at {
-            MessageStatus::Travelling(due) => ("travelling", Some(ms(due))),
+
+    let messages = world.in_flight().into_iter().map(|(id, status, envelope)| {
+        let (status, due) = match status {
+            MessageStatus::Travelling(due) => ("travelling", Some(to_ms(due))),
             MessageStatus::Held => ("held", None),
             MessageStatus::Parked => ("parked", None),
         };
-        Message {
+        JsMessage {
             id: id.0.to_string(),
             kind: envelope.message.kind().into(),
             from: name(envelope.from),
@@ -85,12 +92,17 @@ pub(super) fn state(player: &Player) -> JsState {
             due,
         }
     });
-    let pairs = world.node_ids().flat_map(|from| world.node_ids().map(move |to| (from, to)));
-    let cuts = pairs.filter(|(from, to)| world.is_cut(*from, *to)).map(|(from, to)| (name(from), name(to)));
+
+    let cuts = world
+        .node_ids()
+        .flat_map(|from| world.node_ids().map(move |to| (from, to)))
+        .filter(|(from, to)| world.is_cut(*from, *to))
+        .map(|(from, to)| (name(from), name(to)));
+
     JsState {
         store: library().written_name(config),
         seed: player.recording().seed.to_string(),
-        now: ms(player.now()),
+        now: to_ms(player.now()),
         nodes: nodes.collect(),
         messages: messages.collect(),
         cuts: cuts.collect(),
@@ -109,27 +121,30 @@ pub(super) struct JsJudgement {
     operations: Vec<usize>,
 }
 
-/// Judges each guarantee. Returns nothing if the run is so long that its beginning is no longer kept.
-pub(super) fn verdicts(player: &Player) -> Vec<JsJudgement> {
-    let run = player.run();
-    let judgements = run.map(|run| Judge::new(player.config()).judge(&run, Budget::LIVE)).unwrap_or_default();
-    let items = judgements.into_iter().map(|judgement| {
-        let (verdict, why, operations) = match &judgement.verdict {
+impl From<&Judgment> for JsJudgement {
+    fn from(judgment: &Judgment) -> Self {
+        let (verdict, why, operations) = match &judgment.verdict {
             Verdict::Holds => ("holds", None, Vec::new()),
             Verdict::Broken(proof) => ("broken", Some(proof.what.clone()), proof.operations.clone()),
             Verdict::Undecided(why) => ("undecided", Some(why.to_string()), Vec::new()),
         };
-        JsJudgement {
-            guarantee: judgement.guarantee.name(),
-            is_claimed: judgement.claim.is_some(),
-            ended_by: judgement.ended_by.iter().map(ToString::to_string).collect(),
+        Self {
+            guarantee: judgment.guarantee.name(),
+            is_claimed: judgment.claim.is_some(),
+            ended_by: judgment.ended_by.iter().map(ToString::to_string).collect(),
             verdict,
-            is_breach: judgement.is_breach(),
+            is_breach: judgment.is_breach(),
             why,
             operations,
         }
-    });
-    items.collect()
+    }
+}
+
+/// Judges each guarantee. Returns nothing if the run is so long that its beginning is no longer kept.
+pub(super) fn verdicts(player: &Player) -> Vec<JsJudgement> {
+    let Some(run) = player.run() else { return Vec::new() };
+    let judgments = Judge::new(player.config()).judge(&run, Budget::LIVE);
+    judgments.iter().map(JsJudgement::from).collect()
 }
 
 #[derive(Serialize)]
@@ -138,10 +153,16 @@ pub(super) struct JsEntry {
     words: String,
 }
 
-/// The trace entries from number `from` up to the present.
+/// The trace entries from number `from` up to the current time.
 pub(super) fn entries(player: &Player, from: usize) -> Vec<JsEntry> {
-    let new = player.entries_from(from).iter();
-    new.filter_map(|entry| Some(JsEntry { time: ms(entry.time), words: describe(entry, player.names())? })).collect()
+    player
+        .entries_from(from)
+        .iter()
+        .filter_map(|entry| {
+            let words = describe(entry, player.names())?;
+            Some(JsEntry { time: to_ms(entry.time), words })
+        })
+        .collect()
 }
 
 #[derive(Serialize)]
@@ -153,21 +174,25 @@ pub(super) struct JsOperation {
     outcome: Option<String>,
 }
 
+/// The client operations as of the current time. After a rewind, later calls and replies are left out.
 pub(super) fn operations(player: &Player) -> Vec<JsOperation> {
     let now = player.now();
-    let called =
-        player.history().numbered().map(|(_, operation)| operation).filter(|operation| operation.called <= now);
-    let items = called.map(|operation| {
-        let ended = operation.ended.as_ref().filter(|ended| ended.at <= now);
-        JsOperation {
-            client: player.names().name(operation.client()).to_owned(),
-            operation: operation.op().to_string(),
-            called: ms(operation.called),
-            ended: ended.map(|ended| ms(ended.at)),
-            outcome: ended.map(|ended| ended.outcome.to_string()),
-        }
-    });
-    items.collect()
+    player
+        .history()
+        .numbered()
+        .map(|(_, operation)| operation)
+        .filter(|operation| operation.called <= now)
+        .map(|operation| {
+            let ended = operation.ended.as_ref().filter(|ended| ended.at <= now);
+            JsOperation {
+                client: player.names().name(operation.client()).to_owned(),
+                operation: operation.op().to_string(),
+                called: to_ms(operation.called),
+                ended: ended.map(|ended| to_ms(ended.at)),
+                outcome: ended.map(|ended| ended.outcome.to_string()),
+            }
+        })
+        .collect()
 }
 
 #[derive(Serialize)]
@@ -189,7 +214,7 @@ pub(super) fn change(player: &Player, changes: Changes, reported: usize) -> JsCh
     let Changes { time, playback, recording, run, broken } = changes;
     let happened = if time { entries(player, reported) } else { Vec::new() };
     JsChange {
-        now: ms(player.now()),
+        now: to_ms(player.now()),
         time,
         playback,
         recording,
@@ -201,13 +226,16 @@ pub(super) fn change(player: &Player, changes: Changes, reported: usize) -> JsCh
 }
 
 #[derive(Serialize)]
-pub(super) struct StoreView {
+pub(super) struct JsStore {
     name: &'static str,
     title: &'static str,
     summary: &'static str,
 }
 
-pub(super) fn stores(catalog: &Catalog) -> Vec<StoreView> {
-    let stores = catalog.stores().iter();
-    stores.map(|store| StoreView { name: store.name, title: store.title, summary: store.summary }).collect()
+pub(super) fn stores(catalog: &Catalog) -> Vec<JsStore> {
+    catalog
+        .stores()
+        .iter()
+        .map(|store| JsStore { name: store.name, title: store.title, summary: store.summary })
+        .collect()
 }

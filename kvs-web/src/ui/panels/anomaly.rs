@@ -11,10 +11,10 @@ use yew::prelude::*;
 use super::emphasis::with_people;
 use crate::model::anomaly::{AnomalyExplanation, Evidence, ExplainedStep, RunWithFix};
 use crate::model::guide::{GuideStep, GuidedPlayer};
-use crate::model::work::{ExplainJob, WorkerJob, WorkerReport};
-use crate::ui::compare::twin::TwinDialog;
+use crate::model::work::{ExplainJob, WorkerJob};
+use crate::ui::compare::fix_dialog::FixDialog;
 use crate::ui::focus::{focus_near, scroll_to};
-use crate::ui::saved::{recall, remember};
+use crate::ui::saved::{load_setting, save_setting};
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Worker;
 
@@ -22,7 +22,7 @@ const STOPS: &str = "stops";
 
 /// Returns the stored setting whether runs stop when a guarantee breaks. By default, they do.
 pub fn recall_stops() -> bool {
-    recall(STOPS).unwrap_or(true)
+    load_setting(STOPS).unwrap_or(true)
 }
 
 #[derive(Properties, PartialEq)]
@@ -53,7 +53,7 @@ pub fn AnomalyCard(props: &AnomalyCardProps) -> Html {
         let compared = compared.clone();
         let on_close = Callback::from(move |()| compared.set(None));
         let actual = props.store.read(|player| share::encode(player.recording(), anomaly.at));
-        html! { <TwinDialog {explained} {actual} {twin} {on_close} may_open={!props.is_embedded} /> }
+        html! { <FixDialog explanation={explained} {actual} fixed={twin} {on_close} may_open={!props.is_embedded} /> }
     });
     let anomaly = explained.as_ref().map(|explained| explained.anomaly.clone());
     let on_compare = Callback::from(move |twin: Option<RunWithFix>| compared.set(anomaly.clone().zip(twin)));
@@ -109,7 +109,7 @@ fn use_worker(store: &SharedPlayer, explained: Option<Rc<AnomalyExplanation>>, o
             let on_report = on_step.reform(GuideStep::Explained);
             let report = on_report.clone();
             let worker = Worker::start(order, move |said| report.emit(said));
-            worker.map_err(|why| on_report.emit(WorkerReport::Refused(why))).ok()
+            worker.map_err(|error| on_report.emit(error.into())).ok()
         });
     });
 }
@@ -202,7 +202,7 @@ fn go_on(send: &Callback<Command>, command: Command) -> Callback<MouseEvent> {
 /// Returns the switch that sets whether runs stop when a guarantee breaks.
 pub fn switch(stops: bool, on_step: &Callback<GuideStep>) -> Html {
     let onclick = on_step.reform(move |_: MouseEvent| {
-        remember(STOPS, !stops);
+        save_setting(STOPS, !stops);
         GuideStep::StopAtAnomalies(!stops)
     });
     html! {

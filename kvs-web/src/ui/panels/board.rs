@@ -8,7 +8,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, SvgElement};
 use yew::prelude::*;
 
-use crate::ui::canvas::Canvas;
+use crate::ui::canvas::DomCanvas;
 
 /// `on_turn` is new in every render, so the picture is painted again when the window changes its size.
 #[derive(PartialEq, Properties)]
@@ -33,7 +33,7 @@ pub enum BoardEvent {
 }
 
 pub struct BoardView {
-    canvas: Canvas,
+    canvas: DomCanvas,
     /// The board of the properties, with the inbox that the reader has turned.
     board: Board,
     /// The axis of the picture. It stays the same during a drag.
@@ -50,7 +50,7 @@ impl Component for BoardView {
 
     fn create(ctx: &Context<Self>) -> Self {
         let board = ctx.props().board.clone();
-        Self { canvas: Canvas::default(), board, axis: None, is_dragging: false, needs_focus: false, on_touch: None }
+        Self { canvas: DomCanvas::default(), board, axis: None, is_dragging: false, needs_focus: false, on_touch: None }
     }
 
     fn changed(&mut self, ctx: &Context<Self>, old: &BoardProps) -> bool {
@@ -161,7 +161,7 @@ pub(super) fn button_of(target: &Element) -> Option<(&'static str, usize)> {
 }
 
 /// Moves the focus to another control of the picture, if it has vanished with its button.
-pub(super) fn keep_focus(canvas: &Canvas) {
+pub(super) fn keep_focus(canvas: &DomCanvas) {
     let find = |selector| canvas.node.cast::<Element>()?.query_selector(selector).ok()?;
     let next = [":focus", "[data-deliver]", "[data-now]"].into_iter().find_map(find);
     // Any element with a `tabindex` takes the focus.

@@ -69,8 +69,8 @@ pub fn LoadCurves(props: &LoadCurvesProps) -> Html {
             let mut worker = worker.borrow_mut();
             *worker = match started {
                 Ok(started) => Some(started),
-                Err(why) => {
-                    measured.borrow_mut().2 = Some(why);
+                Err(error) => {
+                    measured.borrow_mut().2 = Some(error.to_string());
                     None
                 }
             };

@@ -8,7 +8,7 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use super::emphasis::with_people;
-use crate::ui::canvas::Canvas;
+use crate::ui::canvas::DomCanvas;
 
 /// Renders the frame. After the last game of a scene comes its stage.
 pub fn frame(game: &OrderGame, is_last: bool, clients: &[String], on_step: &Callback<SceneStep>) -> Html {
@@ -75,7 +75,7 @@ struct BoardProps {
 
 #[derive(Default)]
 struct Board {
-    canvas: Canvas,
+    canvas: DomCanvas,
     /// The bar whose point is being dragged.
     dragged: Option<usize>,
 }

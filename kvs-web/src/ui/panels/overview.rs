@@ -97,7 +97,7 @@ fn use_search(config: &ClusterConfig, on_step: &Callback<GuideStep>) -> UseState
                 return None;
             }
             let team = WorkerPool::search(&search_against(goal, &config), on_report.clone());
-            team.map_err(|why| on_report(JobReport::Refused(why))).ok()
+            team.map_err(|error| on_report(error.into())).ok()
         });
         move || drop(team)
     });

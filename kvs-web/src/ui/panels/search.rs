@@ -101,7 +101,7 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
                     *team.borrow_mut() = Some((config.clone(), started));
                     stage.set(SearchStage::Running(JobReport::Searching(0)));
                 }
-                Err(why) => stage.set(SearchStage::Failed(why)),
+                Err(error) => stage.set(SearchStage::Failed(error.to_string())),
             }
         })
     };

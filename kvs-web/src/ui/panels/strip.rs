@@ -6,7 +6,7 @@ use kvs_process::store::invariant::Sequence;
 use kvs_sim::world::MessageStatus;
 use yew::prelude::*;
 
-use crate::ui::focus::InputDevice;
+use crate::ui::gesture::InputDevice;
 use crate::ui::shared_player::SharedPlayer;
 
 const LISTED_MAX: usize = 24;
@@ -32,7 +32,7 @@ pub fn strip(store: &SharedPlayer, selected: Selection, on_pick: &Callback<(Sequ
             let way = format!("{} → {}", names.name(envelope.from), names.name(envelope.to));
             let says = envelope.message.to_string();
             let is_picked = selected == Selection::Message(id);
-            let onclick = on_pick.reform(move |event: MouseEvent| (id, InputDevice::of(&event)));
+            let onclick = on_pick.reform(move |event: MouseEvent| (id, InputDevice::from_click(&event)));
             html! {
                 <li key={id.0}>
                     <button class="chip" aria-pressed={is_picked.to_string()} data-chip={id.0.to_string()} {onclick}>

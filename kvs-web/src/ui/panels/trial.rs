@@ -98,8 +98,8 @@ pub fn Searcher(props: &SearcherProps) -> Html {
     let (job, on_report) = (props.job.clone(), props.on_report.clone());
     use_effect(move || {
         let report = on_report.clone();
-        let team = WorkerPool::search(&job, move |said| report.emit(said))
-            .map_err(|why| on_report.emit(JobReport::Refused(why)));
+        let team =
+            WorkerPool::search(&job, move |said| report.emit(said)).map_err(|error| on_report.emit(error.into()));
         move || drop(team)
     });
     Html::default()

@@ -14,7 +14,7 @@ pub struct WithElementProps {
 #[component]
 pub fn WithElement(props: &WithElementProps) -> Html {
     let attempt = use_state(|| 0_u32);
-    let trouble = use_state(|| None::<&'static str>);
+    let trouble = use_state(|| None::<fetch::ScriptError>);
     let render_again = use_force_update();
     let is_defined = fetch::is_defined(props.element);
     {
@@ -24,7 +24,7 @@ pub fn WithElement(props: &WithElementProps) -> Html {
                 spawn_local(async move {
                     match fetch::define(element).await {
                         Ok(()) => render_again.force_update(),
-                        Err(why) => trouble.set(Some(why)),
+                        Err(error) => trouble.set(Some(error)),
                     }
                 });
             }
@@ -44,7 +44,10 @@ pub fn WithElement(props: &WithElementProps) -> Html {
         <div class="page" role="status">{ match *trouble {
             None => html! { <p class="hint">{ "Loading the code…" }</p> },
             Some(why) => html! {
-                <div class="notice"><span>{ why }</span><button onclick={again}>{ "Try again" }</button></div>
+                <div class="notice">
+                    <span>{ why.to_string() }</span>
+                    <button onclick={again}>{ "Try again" }</button>
+                </div>
             },
         } }</div>
     }

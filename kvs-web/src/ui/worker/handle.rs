@@ -1,4 +1,9 @@
-use std::cell::{Cell, RefCell};
+//! The main thread's handle to a web worker.
+//!
+//! A worker starts in three steps: the main thread posts the compiled program, the worker instantiates it and reports
+//! that it is ready, and the main thread sends the first job.
+
+use std::cell::Cell;
 use std::rc::Rc;
 
 use gloo_events::EventListener;
@@ -7,99 +12,121 @@ use kvs_lesson::work::{Job, JobReport};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, BlobPropertyBag, ErrorEvent, Event, MessageEvent, Url, WorkerOptions, WorkerType};
 
-use super::{decode, encode};
+use super::{WorkerError, decode, encode};
 use crate::model::work::{WorkerJob, WorkerReport};
-use crate::ui::fetch::address_of;
+use crate::ui::fetch::url_of;
 use crate::ui::library;
 
 thread_local! {
-    static SCRIPT: Result<String, JsValue> = script();
+    static SCRIPT_URL: Result<String, JsValue> = script_url();
 }
 
 /// A web worker. It is terminated when this is dropped.
 pub struct Worker {
-    worker: web_sys::Worker,
-    /// The number of authors' files that it has got.
-    files: Rc<Cell<usize>>,
+    sender: Rc<JobSender>,
     _listeners: [EventListener; 2],
 }
 
-impl Drop for Worker {
-    fn drop(&mut self) {
-        self.worker.terminate();
-    }
-}
-
 impl Worker {
-    /// Starts a worker, sends it the order once it is ready, and passes its reports to `report`.
-    pub fn start(order: WorkerJob, report: impl Fn(WorkerReport) + 'static) -> Result<Self, String> {
-        let options = WorkerOptions::new();
-        options.set_type(WorkerType::Module);
-        let refused = |_| String::from("this browser can't start a background worker");
-        let script = SCRIPT.with(Clone::clone).map_err(refused)?;
-        let worker = web_sys::Worker::new_with_options(&script, &options).map_err(refused)?;
-        // The worker gets the compiled program, so that it neither downloads nor compiles it again.
-        worker.post_message(&wasm_bindgen::module()).map_err(refused)?;
-        let (report, files) = (Rc::new(report), Rc::new(Cell::new(0)));
-        let order = RefCell::new(Some(order));
-        let on_message = {
-            let (worker, report, files) = (worker.clone(), report.clone(), files.clone());
+    /// Starts a worker, and sends it `job` once it is ready. `on_report` gets its reports, and any later errors.
+    pub fn start(job: WorkerJob, on_report: impl Fn(WorkerReport) + 'static) -> Result<Self, WorkerError> {
+        let worker = spawn().map_err(|_| WorkerError::Unsupported)?;
+        let sender = Rc::new(JobSender { worker, files_sent: Cell::new(0) });
+        let on_report = Rc::new(on_report);
+
+        let on_message = EventListener::new(&sender.worker, "message", {
+            let sender = sender.clone();
+            let on_report = on_report.clone();
+            let mut first_job = Some(job);
             move |event: &Event| {
                 let Some(event) = event.dyn_ref::<MessageEvent>() else { return };
                 match decode(&event.data()) {
                     Some(WorkerReport::Ready) => {
-                        if let Some(order) = order.borrow_mut().take()
-                            && !send(&worker, &files, &order)
-                        {
-                            report(WorkerReport::Refused("the background worker doesn't accept the task".into()));
+                        let Some(job) = first_job.take() else { return };
+                        if let Err(error) = sender.send(&job) {
+                            on_report(error.into());
                         }
                     }
-                    Some(said) => report(said),
-                    None => report(WorkerReport::Refused("the background worker sent an unknown message".into())),
+                    Some(report) => on_report(report),
+                    None => on_report(WorkerError::InvalidReport.into()),
                 }
             }
-        };
-        // An error of the program has a message; a script that can't be loaded gives none.
-        let on_error = move |event: &Event| {
-            let has_crashed = event.dyn_ref::<ErrorEvent>().is_some_and(|error| !error.message().is_empty());
-            let why = if has_crashed { "has crashed" } else { "didn't start" };
-            report(WorkerReport::Refused(format!("the background worker {why}")));
-        };
-        let listeners =
-            [EventListener::new(&worker, "message", on_message), EventListener::new(&worker, "error", on_error)];
-        Ok(Self { worker, files, _listeners: listeners })
+        });
+        let on_error = EventListener::new(&sender.worker, "error", move |event: &Event| {
+            // The event has a message if the program threw an error, but not if the script failed to load.
+            let has_message = event.dyn_ref::<ErrorEvent>().is_some_and(|error| !error.message().is_empty());
+            let error = if has_message { WorkerError::Crashed } else { WorkerError::LoadFailed };
+            on_report(error.into());
+        });
+        Ok(Self { sender, _listeners: [on_message, on_error] })
     }
 
-    /// Like [`start`](Self::start), for a job of a lesson.
-    pub fn start_lesson(job: Job, report: impl Fn(JobReport) + 'static) -> Result<Self, String> {
-        Self::start(WorkerJob::Lesson(job), move |said| match said {
-            WorkerReport::Lesson(said) => report(said),
-            WorkerReport::Refused(why) => report(JobReport::Refused(why)),
-            other => debug_assert!(false, "{other:?} is no report of a lesson"),
+    /// Like [`start`](Self::start), for the jobs and reports that `kvs_lesson` defines.
+    pub fn start_lesson(job: Job, on_report: impl Fn(JobReport) + 'static) -> Result<Self, WorkerError> {
+        Self::start(WorkerJob::Lesson(job), move |report| match report {
+            WorkerReport::Lesson(report) => on_report(report),
+            WorkerReport::Refused(reason) => on_report(JobReport::Refused(reason)),
+            other => debug_assert!(false, "{other:?} is not a report of a lesson"),
         })
     }
 
-    /// Sends another order, which runs after the one before. Returns false if it can't be sent.
-    pub fn send(&self, order: &WorkerJob) -> bool {
-        send(&self.worker, &self.files, order)
+    /// Sends another job, which runs after the previous one. Returns false if it can't be sent.
+    pub fn send(&self, job: &WorkerJob) -> bool {
+        self.sender.send(job).is_ok()
     }
 }
 
-/// Sends the authors' files that the worker lacks, and then the order.
-fn send(worker: &web_sys::Worker, known_files: &Cell<usize>, order: &WorkerJob) -> bool {
-    let post = |job: &WorkerJob| worker.post_message(&encode(job)).is_ok();
-    let files = library().files_from(known_files.get());
-    known_files.set(known_files.get() + files.len());
-    files.into_iter().all(|file| post(&WorkerJob::Lesson(Job::Learn(file.clone())))) && post(order)
+impl Drop for Worker {
+    fn drop(&mut self) {
+        self.sender.worker.terminate();
+    }
 }
 
-/// Returns the address of a worker's script. That must have the page's origin, but it can import one from a CDN.
-fn script() -> Result<String, JsValue> {
-    let address = address_of("worker.js");
-    if Url::new(&address)?.origin() == web_sys::window().ok_or(JsValue::NULL)?.location().origin()? {
-        return Ok(address);
+/// Sends jobs to a worker, and keeps the worker's library in sync with the main thread's.
+struct JobSender {
+    worker: web_sys::Worker,
+    /// How many of the library's files the worker already has.
+    files_sent: Cell<usize>,
+}
+
+impl JobSender {
+    fn send(&self, job: &WorkerJob) -> Result<(), WorkerError> {
+        // The job may refer to a store whose file was loaded at run time, so send any new files first.
+        let new_files = library().files_from(self.files_sent.get());
+        self.files_sent.set(self.files_sent.get() + new_files.len());
+        for file in new_files {
+            self.post(&WorkerJob::Lesson(Job::Learn(file.clone())))?;
+        }
+        self.post(job)
     }
-    let (text, options) = (Array::of1(&format!("import {address:?};").into()), BlobPropertyBag::new());
+
+    fn post(&self, job: &WorkerJob) -> Result<(), WorkerError> {
+        self.worker.post_message(&encode(job)).map_err(|_| WorkerError::SendFailed)
+    }
+}
+
+fn spawn() -> Result<web_sys::Worker, JsValue> {
+    let options = WorkerOptions::new();
+    options.set_type(WorkerType::Module);
+    let url = SCRIPT_URL.with(Clone::clone)?;
+    let worker = web_sys::Worker::new_with_options(&url, &options)?;
+
+    // The worker gets the compiled program, so that it neither downloads nor compiles it again.
+    worker.post_message(&wasm_bindgen::module())?;
+    Ok(worker)
+}
+
+fn script_url() -> Result<String, JsValue> {
+    let url = url_of("worker.js");
+    let page_origin = web_sys::window().ok_or(JsValue::NULL)?.location().origin()?;
+    if Url::new(&url)?.origin() == page_origin {
+        return Ok(url);
+    }
+
+    // A worker's script must have the page's origin. To load ours from a CDN, create a local script that imports it.
+    let source = Array::of1(&format!("import {url:?};").into());
+    let options = BlobPropertyBag::new();
     options.set_type("text/javascript");
-    Url::create_object_url_with_blob(&Blob::new_with_str_sequence_and_options(&text, &options)?)
+    let blob = Blob::new_with_str_sequence_and_options(&source, &options)?;
+    Url::create_object_url_with_blob(&blob)
 }

@@ -1,47 +1,47 @@
-//! The worker's main loop: executes jobs from the page and reports progress. To cancel a job, the page terminates the
-//! worker.
+//! The code that runs inside a worker: it executes jobs from the main thread, and reports their progress. A job can't
+//! be interrupted, so the main thread cancels it by terminating the worker.
 
 use kvs_lesson::work::JobReport;
 use wasm_bindgen::prelude::*;
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
 
-use super::{decode, encode};
+use super::{REPORT_EVERY_MS, WorkerError, decode, encode};
 use crate::model::work::{IncrementalChecker, WorkerJob, WorkerReport};
 use crate::ui::frame::elapsed_ms;
 use crate::ui::library;
 
-/// The least time between two progress reports.
-pub(super) const REPORT_EVERY_MS: f64 = 100.0;
-
 /// Starts listening for jobs. `embed/worker.js` calls this.
 #[wasm_bindgen(skip_typescript)]
 pub fn serve(scope: &DedicatedWorkerGlobalScope) {
-    let on_order = Closure::<dyn FnMut(MessageEvent)>::new({
-        let (scope, mut checker) = (scope.clone(), None);
+    let on_job = Closure::<dyn FnMut(MessageEvent)>::new({
+        let scope = scope.clone();
+        // The checker is kept between jobs, so that it only has to process the new part of a growing run.
+        let mut checker = None;
         move |event: MessageEvent| execute(&scope, &event, &mut checker)
     });
-    scope.set_onmessage(Some(on_order.as_ref().unchecked_ref()));
+    scope.set_onmessage(Some(on_job.as_ref().unchecked_ref()));
     // Leaks the closure on purpose: it is needed until the worker ends.
-    on_order.forget();
-    // The page sends no job before it gets this report.
+    on_job.forget();
+
+    // The main thread sends no job before it gets this report.
     send_report(scope, &WorkerReport::Ready);
 }
 
-/// Executes a job.
+/// Executes the job in a message. Progress reports are throttled, and all other reports are sent at once.
 fn execute(scope: &DedicatedWorkerGlobalScope, event: &MessageEvent, checker: &mut Option<IncrementalChecker>) {
-    let mut told_ms = elapsed_ms();
+    let mut last_report_ms = elapsed_ms();
     let mut report = |report: WorkerReport| {
         let now_ms = elapsed_ms();
-        let is_on_the_way =
-            matches!(report, WorkerReport::Lesson(JobReport::Searching(_) | JobReport::Shrinking { .. }));
-        if !is_on_the_way || now_ms - told_ms >= REPORT_EVERY_MS {
-            told_ms = now_ms;
+        let is_progress = matches!(report, WorkerReport::Lesson(JobReport::Searching(_) | JobReport::Shrinking { .. }));
+        if !is_progress || now_ms - last_report_ms >= REPORT_EVERY_MS {
+            last_report_ms = now_ms;
             send_report(scope, &report);
         }
     };
+
     match decode::<WorkerJob>(&event.data()) {
         Some(job) => job.execute(library(), checker, &mut report),
-        None => report(WorkerReport::Refused("the background worker doesn't know this task".into())),
+        None => report(WorkerError::InvalidJob.into()),
     }
 }
 

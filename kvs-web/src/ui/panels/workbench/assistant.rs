@@ -49,7 +49,7 @@ impl Assistant {
         let on_report = self.on_report.clone();
         match Worker::start_lesson(job, move |report| on_report.emit(report)) {
             Ok(worker) => self.worker = Some(worker),
-            Err(why) => self.on_report.emit(JobReport::Refused(why)),
+            Err(error) => self.on_report.emit(error.into()),
         }
     }
 

@@ -15,10 +15,10 @@ use yew::prelude::*;
 
 use super::assistant::Assistant;
 use super::tools::{Head, button};
-use crate::ui::app::{Gesture, key_on_stage, part_of};
-use crate::ui::canvas::Canvas;
+use crate::ui::canvas::DomCanvas;
 use crate::ui::focus::focus_on;
 use crate::ui::frame::{FrameLoop, prefers_reduced_motion};
+use crate::ui::gesture::{Gesture, key_on_stage, part_of};
 use crate::ui::panels::board::{button_of, is_on_handle, keep_focus, target};
 use crate::ui::panels::emphasis::with_people;
 
@@ -54,7 +54,7 @@ pub enum Msg {
 
 pub struct Cluster {
     worker: Assistant,
-    canvas: Canvas,
+    canvas: DomCanvas,
     field: NodeRef,
     frames: FrameLoop,
     clicks: Vec<Click>,
@@ -76,7 +76,7 @@ impl Component for Cluster {
         let link = ctx.link().clone();
         Self {
             worker: Assistant::new(link.callback(Msg::Report)),
-            canvas: Canvas::default(),
+            canvas: DomCanvas::default(),
             field: NodeRef::default(),
             frames: FrameLoop::default(),
             clicks: Vec::new(),
@@ -165,13 +165,13 @@ impl Cluster {
     /// Asks for a picture, if it can differ from the last one.
     fn ask(&mut self, props: &ClusterProps, now_ms: f64) {
         #[expect(clippy::cast_possible_truncation, reason = "the player limits the time of a frame")]
-        let elapsed_ms = self.frames.arrived(now_ms).round() as u32;
+        let elapsed_ms = self.frames.begin_frame(now_ms).round() as u32;
         let (Some(mode), Some(room)) = (props.mode, self.canvas.node.cast::<Element>()) else { return };
         let size = (room.client_width().unsigned_abs(), room.client_height().unsigned_abs());
         let order = FrameRequest { code: props.code.clone(), mode, clicks: Vec::new(), elapsed_ms: None, size };
         let is_due = self.status.is_moving || !self.clicks.is_empty() || self.asked.as_ref() != Some(&order);
         if !is_due || self.is_waiting || self.trouble.is_some() || size.0 == 0 {
-            return self.frames.rest();
+            return self.frames.pause();
         }
         (self.asked, self.is_waiting) = (Some(order.clone()), true);
         let elapsed_ms = (!prefers_reduced_motion()).then_some(elapsed_ms);

@@ -520,7 +520,7 @@ impl Frame {
         };
         match Worker::start_lesson(Job::Workbench(task), move |report| link.send_message(Msg::Tested(report))) {
             Ok(worker) => self.activity = Activity::Testing(worker),
-            Err(why) => self.give_up(&why),
+            Err(error) => self.give_up(&error.to_string()),
         }
     }
 
@@ -534,7 +534,7 @@ impl Frame {
         };
         match WorkerPool::search(&search, move |report| link.send_message(Msg::Tested(report))) {
             Ok(team) => self.activity = Activity::Searching { _team: team, passed: 0, shrinker },
-            Err(why) => self.give_up(&why),
+            Err(error) => self.give_up(&error.to_string()),
         }
     }
 

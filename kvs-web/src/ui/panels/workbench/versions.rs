@@ -11,7 +11,7 @@ use kvs_lesson::share::{decode_data, encode_data};
 use kvs_lesson::workbench::Answer;
 use kvs_sim::moves::Move;
 
-use crate::ui::saved::memory;
+use crate::ui::saved::local_storage;
 
 thread_local! {
     /// The rules that the storage has refused, by key. They carry over until the reader leaves the page.
@@ -22,7 +22,7 @@ thread_local! {
 pub(super) fn kept_rule(store: &str, scene: &str) -> Option<Answer> {
     let key = prefix(store, scene) + "rule";
     let unsaved = UNSAVED_RULES.with_borrow(|rules| rules.get(&key).cloned());
-    unsaved.or_else(|| decode_data(&memory()?.get_item(&key).ok()??))?
+    unsaved.or_else(|| decode_data(&local_storage()?.get_item(&key).ok()??))?
 }
 
 fn prefix(store: &str, scene: &str) -> String {
@@ -47,7 +47,7 @@ impl Versions {
 
     /// Reads the versions of earlier visits and of other tabs.
     pub(super) fn load(&mut self) {
-        let (Some(memory), prefix) = (memory(), format!("{}code/", self.prefix)) else { return };
+        let (Some(memory), prefix) = (local_storage(), format!("{}code/", self.prefix)) else { return };
         for key in Object::keys(&memory).iter().filter_map(|key| key.as_string()).filter(|key| key.starts_with(&prefix))
         {
             let saved = memory.get_item(&key).ok().flatten().and_then(|text| decode_data::<(f64, Answer)>(&text));
@@ -75,7 +75,7 @@ impl Versions {
     pub(super) fn save(&mut self, answer: Answer) -> bool {
         let key = self.open.get_or_insert_with(|| format!("{}code/{:x}", self.prefix, Math::random().to_bits()));
         let version = (Date::now(), answer);
-        let is_saved = memory().is_some_and(|memory| memory.set_item(key, &encode_data(&version)).is_ok());
+        let is_saved = local_storage().is_some_and(|memory| memory.set_item(key, &encode_data(&version)).is_ok());
         self.all.insert(key.clone(), version);
         is_saved
     }
@@ -88,19 +88,19 @@ impl Versions {
     /// Saves the [answer of the reader's program](kept_rule). Returns false if it will be gone with the page.
     pub(super) fn keep_rule(&self, answer: Option<Answer>) -> bool {
         let key = format!("{}rule", self.prefix);
-        let is_saved = memory().is_some_and(|memory| memory.set_item(&key, &encode_data(&answer)).is_ok());
+        let is_saved = local_storage().is_some_and(|memory| memory.set_item(&key, &encode_data(&answer)).is_ok());
         UNSAVED_RULES.with_borrow_mut(|rules| if is_saved { rules.remove(&key) } else { rules.insert(key, answer) });
         is_saved
     }
 
     /// Returns the moves with which the reader has won the puzzle.
     pub(super) fn attack(&self) -> Option<Vec<Move>> {
-        decode_data(&memory()?.get_item(&format!("{}attack", self.prefix)).ok()??)
+        decode_data(&local_storage()?.get_item(&format!("{}attack", self.prefix)).ok()??)
     }
 
     /// Saves those moves. Does nothing if the storage is blocked or full.
     pub(super) fn save_attack(&self, moves: &[Move]) {
-        if let Some(memory) = memory() {
+        if let Some(memory) = local_storage() {
             let _refused = memory.set_item(&format!("{}attack", self.prefix), &encode_data(&moves));
         }
     }

@@ -15,7 +15,7 @@ use crate::ui::panels::menu::menu;
 use crate::ui::panels::workbench::address;
 use crate::ui::panels::workbench::tools::{ShareButton, button, download_crate};
 use crate::ui::panels::{open_list, value_of};
-use crate::ui::saved::memory;
+use crate::ui::saved::local_storage;
 
 /// A larger file isn't even read.
 const BYTES_MAX: f64 = 1e6;
@@ -33,17 +33,17 @@ struct LocalStorage;
 
 impl BrowserStorage for LocalStorage {
     fn keys(&self) -> Vec<String> {
-        memory()
+        local_storage()
             .map(|memory| Object::keys(&memory).iter().filter_map(|key| key.as_string()).collect())
             .unwrap_or_default()
     }
 
     fn get(&self, key: &str) -> Option<String> {
-        memory()?.get_item(key).ok()?
+        local_storage()?.get_item(key).ok()?
     }
 
     fn set(&self, key: &str, value: Option<&str>) -> bool {
-        let Some(memory) = memory() else { return false };
+        let Some(memory) = local_storage() else { return false };
         value.map_or_else(|| memory.remove_item(key), |value| memory.set_item(key, value)).is_ok()
     }
 }

@@ -122,7 +122,7 @@ impl Workshop {
             (Dispatcher::of_file(self.bench.submission(), self.tests.present(), driver), self.on_report());
         match WorkerPool::start(dispatcher, on_report) {
             Ok(team) => self.tests.search = Some(Searching { _team: team, deadline: self.deadline(), passed: 0, runs }),
-            Err(why) => self.tests.end(Err(why)),
+            Err(error) => self.tests.end(Err(error.to_string())),
         }
     }
 

@@ -1,46 +1,39 @@
-//! The playground's JavaScript API: create, change, read and observe a run, with or without a picture of it.
+//! [`Run`], the class through which scripts control a simulation.
 //!
-//! Times are milliseconds of simulated time. Errors are thrown as an `Error` with a one-sentence message and leave the
-//! run unchanged.
-
-pub mod authoring;
-mod view;
+//! A run needs no document, so it also works in Node.js. Once it is mounted, it shares its player with an app, and
+//! both the script and the user can change it. Subscribed listeners are notified of the changes from either side.
 
 use std::cell::{Cell, RefCell};
 use std::rc::{Rc, Weak};
 
-use js_sys::{Function, Object, Reflect};
-use kvs_draw::command::{Command, Speed};
+use js_sys::{Function, Object};
+use kvs_draw::command::Command;
 use kvs_draw::figure::{FigureOptions, to_svg};
 use kvs_draw::player::{Changes, CommandError, Player, statements};
 use kvs_draw::stage;
-use kvs_lesson::author;
 use kvs_lesson::puzzle::Attempt;
 use kvs_lesson::scene::{Moments, Still};
-use kvs_lesson::words::sentence;
-use kvs_process::time::{Span, Time};
-use serde::Serialize;
+use kvs_process::time::Time;
 use wasm_bindgen::prelude::*;
 use web_sys::Element;
 use yew::Callback;
 
-use crate::model::embed::{ATTRIBUTES, with_options};
+use super::convert::{US_PER_MS, js_error, parse_start, to_js, to_ms};
+use super::view;
+use crate::model::embed::with_options;
 use crate::model::first_picture::first_picture;
 use crate::model::guide::GuidedPlayer;
 use crate::model::start::Start;
-use crate::ui::app::{Embedded, Msg};
-use crate::ui::element::Mounted;
+use crate::ui::app::{Embedding, Msg};
+use crate::ui::element::MountedApp;
 use crate::ui::frame::prefers_reduced_motion;
 use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
 
-#[wasm_bindgen(typescript_custom_section)]
-const TYPES: &str = include_str!("js/types.d.ts");
-
-/// The latest instant that a script may seek to.
+/// The latest instant that a script may seek to: one day.
 const SEEK_MAX_MS: f64 = 24.0 * 3_600_000.0;
 /// The allowed width and height of a picture, in pixels.
-const PICTURE: std::ops::RangeInclusive<f64> = 100.0..=10_000.0;
+const PICTURE_SIZES: std::ops::RangeInclusive<f64> = 100.0..=10_000.0;
 
 /// A run of a store.
 #[wasm_bindgen]
@@ -48,9 +41,11 @@ pub struct Run {
     inner: Rc<Inner>,
 }
 
+/// The state of a [`Run`]. The mounted app has a weak reference to it, in order to notify the listeners.
 struct Inner {
-    store: RefCell<SharedPlayer>,
-    app: RefCell<Option<Mounted>>,
+    player: SharedPlayer,
+    app: RefCell<Option<MountedApp>>,
+    /// The subscribed functions, each with the number that `subscribe` returned for it.
     listeners: RefCell<Vec<(u32, Function)>>,
     next_listener: Cell<u32>,
     /// The number of trace entries already passed to listeners.
@@ -68,12 +63,10 @@ impl Run {
     pub fn new(
         #[wasm_bindgen(unchecked_optional_param_type = "Start")] start: Option<Object>,
     ) -> Result<Self, JsError> {
-        let start = parse(start.as_ref())?;
+        let start = parse_start(start.as_ref())?;
+        let player = Player::new(start.recording.clone());
         let inner = Inner {
-            store: RefCell::new(SharedPlayer::new(GuidedPlayer::new(
-                Player::new(start.recording.clone()),
-                library().catalog(),
-            ))),
+            player: SharedPlayer::new(GuidedPlayer::new(player, library().catalog())),
             app: RefCell::new(None),
             listeners: RefCell::default(),
             next_listener: Cell::new(1),
@@ -89,15 +82,14 @@ impl Run {
         &self,
         #[wasm_bindgen(unchecked_optional_param_type = "Start")] start: Option<Object>,
     ) -> Result<(), JsError> {
-        self.begin(parse(start.as_ref())?)
+        self.begin(parse_start(start.as_ref())?)
     }
 
     // ---- commands
 
-    /// Executes statements of a schedule at the present, such as `put k=x -> R1; run 200ms`.
+    /// Executes statements of a schedule at the current time, such as `put k=x -> R1; run 200ms`.
     pub fn input(&self, statements: &str) -> Result<(), JsError> {
-        let command =
-            self.inner.read(|player| statements::command(player, statements)).map_err(|error| wrong(&error))?;
+        let command = self.inner.read(|player| statements::command(player, statements)).map_err(js_error)?;
         self.apply(command)
     }
 
@@ -105,26 +97,25 @@ impl Run {
     /// the reader has not acted goes to the end of the author's run first.
     #[wasm_bindgen(js_name = setOptions)]
     pub fn set_options(&self, options: &str) -> Result<(), JsError> {
-        let changed = |player: &Player| with_options(player.config().clone(), options);
-        let store = self.inner.read(changed).map_err(|error| wrong(&error.to_string()))?;
+        let config = self.inner.read(|player| with_options(player.config().clone(), options)).map_err(js_error)?;
         self.change(|run| match &mut run.playthrough {
-            Some(scene) => scene.skip_to_end(&mut run.player),
+            Some(playthrough) => playthrough.skip_to_end(&mut run.player),
             None => Ok(Changes::default()),
         })?;
-        self.apply(Command::Compose(Box::new(store)))
+        self.apply(Command::Compose(Box::new(config)))
     }
 
     /// Goes to an instant, in milliseconds from 0 to a day. One call goes at most 10 minutes beyond `horizon`.
     pub fn seek(&self, ms: f64) -> Result<(), JsError> {
         if !(0.0..=SEEK_MAX_MS).contains(&ms) {
-            return Err(wrong("a moment is a number of milliseconds, from 0 to a day"));
+            return Err(js_error("a moment is a number of milliseconds, from 0 to a day"));
         }
         #[expect(
             clippy::cast_possible_truncation,
             clippy::cast_sign_loss,
             reason = "no less than 0, no more than a day"
         )]
-        let time = Time::from_us((ms * 1_000.0).round() as u64);
+        let time = Time::from_us((ms * US_PER_MS).round() as u64);
         self.apply(Command::Seek(time))
     }
 
@@ -167,23 +158,24 @@ impl Run {
     /// Highlights a node (`R1`), a link (`R1-R2`) or messages (`Rumor R1->R2`) in the mounted picture. Without a name,
     /// ends the highlight.
     pub fn light(&self, name: Option<String>) -> Result<(), JsError> {
-        let lit = self.inner.read(|player| statements::lit(player, name.as_deref().unwrap_or_default()));
-        self.inner.send(Msg::Light(lit.map_err(|error| wrong(&error))?));
+        let name = name.unwrap_or_default();
+        let highlight = self.inner.read(|player| statements::lit(player, &name)).map_err(js_error)?;
+        self.inner.send(Msg::Highlight(highlight));
         Ok(())
     }
 
     // ---- queries
 
-    /// The present, in milliseconds.
+    /// The current time, in milliseconds.
     #[wasm_bindgen(getter)]
     pub fn now(&self) -> f64 {
-        self.inner.read(|player| ms(player.now()))
+        self.inner.read(|player| to_ms(player.now()))
     }
 
     /// The latest instant simulated, in milliseconds.
     #[wasm_bindgen(getter)]
     pub fn horizon(&self) -> f64 {
-        self.inner.read(|player| ms(player.horizon()))
+        self.inner.read(|player| to_ms(player.horizon()))
     }
 
     /// Whether the run is playing.
@@ -192,10 +184,10 @@ impl Run {
         self.inner.read(Player::is_playing)
     }
 
-    /// The run at its present, as accepted by the `run` attribute of a `<kvs-zoo>` and as the fragment of a link.
+    /// The run and its current time, encoded for the `run` attribute of a `<kvs-zoo>` or for the fragment of a link.
     #[wasm_bindgen(getter)]
     pub fn link(&self) -> String {
-        self.inner.store.borrow().guided(GuidedPlayer::link)
+        self.inner.player.guided(GuidedPlayer::link)
     }
 
     /// The run as a schedule.
@@ -207,68 +199,73 @@ impl Run {
     /// The state of all nodes, and the messages in flight.
     #[wasm_bindgen(unchecked_return_type = "State")]
     pub fn state(&self) -> Result<JsValue, JsError> {
-        js(&self.inner.read(view::state))
+        to_js(&self.inner.read(view::state))
     }
 
-    /// The guarantees, whether the store claims them, and whether the run up to the present violates them.
+    /// The guarantees, whether the store claims them, and whether the run has violated them so far.
     #[wasm_bindgen(unchecked_return_type = "Judgement[]")]
     pub fn verdicts(&self) -> Result<JsValue, JsError> {
-        js(&self.inner.read(view::verdicts))
+        to_js(&self.inner.read(view::verdicts))
     }
 
-    /// The events up to the present, in words.
+    /// The events up to the current time, in words.
     #[wasm_bindgen(unchecked_return_type = "Entry[]")]
     pub fn trace(&self) -> Result<JsValue, JsError> {
-        js(&self.inner.read(|player| view::entries(player, 0)))
+        to_js(&self.inner.read(|player| view::entries(player, 0)))
     }
 
-    /// The client operations up to the present, with their outcomes.
+    /// The client operations up to the current time, with their outcomes.
     #[wasm_bindgen(unchecked_return_type = "Operation[]")]
     pub fn history(&self) -> Result<JsValue, JsError> {
-        js(&self.inner.read(view::operations))
+        to_js(&self.inner.read(view::operations))
     }
 
-    /// The picture of the present as an SVG image, with its colors. A figure may be higher than `height`. A puzzle is
-    /// drawn with its solution.
+    /// The current picture as a standalone SVG image. A figure may be taller than `height`. A puzzle is drawn with its
+    /// solution.
     pub fn svg(&self, width: f64, height: f64) -> Result<String, JsError> {
         check_size(width, height)?;
-        Ok(self.inner.store.borrow().guided(|run| match run.figure.filter(|_| run.playthrough.is_none()) {
-            Some(figure) => to_svg(
-                figure,
-                &run.player,
-                &FigureOptions { hidden: run.hidden(), ..FigureOptions::new(width, height) },
-            ),
-            None if let Some(puzzle) = run.playthrough.as_ref().and_then(|reading| reading.scene().puzzle.clone()) => {
-                Attempt::solved(puzzle).board().draw_still(width, height).into_svg()
+        Ok(self.inner.player.guided(|run| {
+            if let Some(playthrough) = &run.playthrough {
+                if let Some(puzzle) = playthrough.scene().puzzle.clone() {
+                    return Attempt::solved(puzzle).board().draw_still(width, height).into_svg();
+                }
+            } else if let Some(figure) = run.figure {
+                // Outside of a scene, the figure takes the place of the stage.
+                let options = FigureOptions { hidden: run.hidden(), ..FigureOptions::new(width, height) };
+                return to_svg(figure, &run.player, &options);
             }
-            None => stage::to_svg(&run.player, &run.stage_options(), width, height),
+            stage::to_svg(&run.player, &run.stage_options(), width, height)
         }))
     }
 
-    /// The second figure of a scene or its solved game, like [`svg`](Self::svg). Undefined if there is none.
+    /// A scene's second picture as an SVG image: its solved ordering game, or its figure. Undefined if it has neither.
     #[wasm_bindgen(js_name = figureSvg)]
     pub fn figure_svg(&self, width: f64, height: f64) -> Result<Option<String>, JsError> {
         check_size(width, height)?;
-        Ok(self.inner.store.borrow().guided(|run| {
-            let card = &run.playthrough.as_ref()?.scene().header.card;
-            let view = FigureOptions { hidden: run.hidden(), card, ..FigureOptions::new(width, height) };
-            match run.playthrough.as_ref()?.scene().solved_game(width) {
-                Some(game) => Some(game.into_svg()),
-                None if run.playthrough.as_ref()?.scene().puzzle.is_some() => None,
-                None => run.figure.map(|figure| to_svg(figure, &run.player, &view)),
+        Ok(self.inner.player.guided(|run| {
+            let scene = run.playthrough.as_ref()?.scene();
+            if let Some(game) = scene.solved_game(width) {
+                return Some(game.into_svg());
             }
+            if scene.puzzle.is_some() {
+                return None;
+            }
+
+            let options =
+                FigureOptions { hidden: run.hidden(), card: &scene.header.card, ..FigureOptions::new(width, height) };
+            Some(to_svg(run.figure?, &run.player, &options))
         }))
     }
 
-    /// The picture with which a scene begins, as SVG for the styles of the element. Undefined if the run is no scene.
+    /// A scene's first picture, as SVG that relies on the styles of `<kvs-zoo>`. Undefined if the run is not a scene.
     #[wasm_bindgen(js_name = firstSvg)]
     pub fn first_svg(&self, width: u32, height: u32) -> Result<Option<String>, JsError> {
         check_size(width.into(), height.into())?;
-        Ok(self.inner.store.borrow().guided(|run| first_picture(run.playthrough.as_ref()?.scene(), width, height)))
+        Ok(self.inner.player.guided(|run| first_picture(run.playthrough.as_ref()?.scene(), width, height)))
     }
 
-    /// The author's story as an SVG file of this width, as `kvs draw` writes it. With `moments`, it shows each step, or
-    /// all pictures of the scene at its end. Undefined if the run is no scene.
+    /// The author's run as an SVG file of this width, as `kvs draw` writes it. Pass `"steps"` to draw every step, or
+    /// `"end"` to draw all pictures of the scene at its end. Undefined if the run is not a scene.
     #[wasm_bindgen(js_name = storySvg)]
     pub fn story_svg(
         &self,
@@ -280,9 +277,9 @@ impl Run {
             None => Moments::Story,
             Some("steps") => Moments::Steps,
             Some("end") => Moments::End,
-            Some(_) => return Err(wrong("the moments of a story are `steps` or `end`")),
+            Some(_) => return Err(js_error("the moments of a story are `steps` or `end`")),
         };
-        Ok(self.inner.store.borrow().guided(|run| {
+        Ok(self.inner.player.guided(|run| {
             let scene = run.playthrough.as_ref()?.scene();
             let pictures = if moments == Moments::End { scene.pictures() } else { vec![scene.main_picture()] };
             Some(Still { width, ..Still::new(&pictures) }.of_scene(scene, &scene.parts[0], moments))
@@ -319,8 +316,8 @@ impl Run {
                 inner.notify_listeners(changes);
             }
         });
-        let store = self.inner.store.borrow().clone();
-        let mounted = Mounted::new(Embedded { store, page: page.into(), root, on_change });
+        let player = self.inner.player.clone();
+        let mounted = MountedApp::new(Embedding { player, page: page.into(), root, on_change });
         self.inner.app.replace(Some(mounted));
     }
 
@@ -342,6 +339,7 @@ impl Run {
         self.inner.send(Msg::Resized);
     }
 
+    /// Loads the recording of `start`, and seeks to the instant that `start` specifies.
     fn begin(&self, start: Start) -> Result<(), JsError> {
         if start.is_zoo {
             return self.change(|run| {
@@ -351,11 +349,13 @@ impl Run {
                 Ok(changes)
             });
         }
-        self.inner.store.borrow().guided_mut(|run| run.configure(&start));
+
+        self.inner.player.guided_mut(|run| run.configure(&start));
         let Start { recording, at, steps_back, scene, speed, autoplay, .. } = start;
         self.apply(Command::Load(Box::new(recording), at))?;
         self.apply(Command::StepsBack(steps_back))?;
-        self.set_speed(speed)?;
+        self.apply(Command::SetSpeed(speed))?;
+
         // Until it is mounted, a scene stays at the end of the author's run.
         match scene {
             Some(_) if self.inner.app.borrow().is_some() => self.change(|run| run.arrive([])),
@@ -364,27 +364,23 @@ impl Run {
         }
     }
 
-    fn set_speed(&self, speed: Speed) -> Result<(), JsError> {
-        self.apply(Command::SetSpeed(speed))
-    }
-
     fn apply(&self, command: Command) -> Result<(), JsError> {
         self.change(|run| {
             let changes = run.player.apply(command)?;
             // Scripts expect `seek` to be finished when it returns.
             run.player.finish_seek();
-            if let Some(reading) = &mut run.playthrough {
-                reading.follow(changes, &run.player);
+            if let Some(playthrough) = &mut run.playthrough {
+                playthrough.follow(changes, &run.player);
             }
             Ok(changes)
         })
     }
 
     fn change(&self, change: impl FnOnce(&mut GuidedPlayer) -> Result<Changes, CommandError>) -> Result<(), JsError> {
-        let changes = self.inner.store.borrow().guided_mut(change);
-        let changes = changes.map_err(|error| wrong(&error.to_string()))?;
-        // A mounted app reports the change itself.
-        if !self.inner.send(Msg::Changed(changes)) {
+        let changes = self.inner.player.guided_mut(change).map_err(js_error)?;
+        // A mounted app notifies the listeners itself, through its `on_change` callback.
+        let is_mounted = self.inner.send(Msg::Changed(changes));
+        if !is_mounted {
             self.inner.notify_listeners(changes);
         }
         Ok(())
@@ -393,103 +389,47 @@ impl Run {
 
 impl Inner {
     fn read<T>(&self, look: impl FnOnce(&Player) -> T) -> T {
-        self.store.borrow().read(look)
+        self.player.read(look)
     }
 
     /// Sends a message to the mounted app. Returns false if there is none.
     fn send(&self, msg: Msg) -> bool {
         let app = self.app.borrow();
-        if let Some(Mounted { app, .. }) = &*app {
+        if let Some(MountedApp { app, .. }) = &*app {
             app.send_message(msg);
         }
         app.is_some()
     }
 
     fn notify_listeners(&self, changes: Changes) {
+        // When another run is loaded, its existing trace is not reported as new events.
         let reported = if changes.run { usize::MAX } else { self.reported.get() };
-        let length = self.read(Player::entries);
-        self.reported.set(length);
+        self.reported.set(self.read(Player::entries));
+
+        // Copy the list, because a listener may subscribe or unsubscribe while it is being called.
         let listeners = self.listeners.borrow().clone();
         if listeners.is_empty() || !changes.any() {
             return;
         }
-        let change = self.read(|player| view::change(player, changes, reported));
-        match js(&change) {
-            Ok(change) => listeners.iter().for_each(|(_, listener)| {
-                if let Err(thrown) = listener.call1(&JsValue::NULL, &change) {
-                    web_sys::console::error_2(&JsValue::from_str("A listener of a run failed."), &thrown);
-                }
-            }),
-            Err(error) => web_sys::console::error_1(&error.into()),
+
+        let change = match to_js(&self.read(|player| view::change(player, changes, reported))) {
+            Ok(change) => change,
+            Err(error) => {
+                web_sys::console::error_1(&error.into());
+                return;
+            }
+        };
+        for (_, listener) in &listeners {
+            if let Err(thrown) = listener.call1(&JsValue::NULL, &change) {
+                web_sys::console::error_2(&JsValue::from_str("A listener of a run failed."), &thrown);
+            }
         }
     }
-}
-
-/// Converts an object to attributes. Numbers and booleans become text; null and undefined are skipped.
-fn parse(start: Option<&Object>) -> Result<Start, JsError> {
-    let (mut pairs, mut files) = (Vec::new(), JsValue::UNDEFINED);
-    for entry in start.map(Object::entries).unwrap_or_default().iter() {
-        let part = |index: u32| Reflect::get_u32(&entry, index).unwrap_or_default();
-        let (name, value) = (part(0).as_string().unwrap_or_default(), part(1));
-        let words = value.as_string().or_else(|| value.as_f64().map(|number| number.to_string()));
-        let words = words.or_else(|| value.as_bool().map(|is_so| is_so.to_string()));
-        match words {
-            _ if name == "files" => files = value,
-            Some(words) => pairs.push((name, words)),
-            None if value.is_undefined() || value.is_null() => {}
-            None => return Err(wrong(&format!("`{name}` must be a string, a number or a boolean"))),
-        }
-    }
-    let pairs: Vec<_> = pairs.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
-    Start::with_files(&pairs, &|path| read_file(&files, path), library()).map_err(|error| wrong(&error.to_string()))
-}
-
-/// Returns the text of a file, from an object that has the texts by their paths.
-fn read_file(files: &JsValue, path: &str) -> Result<String, String> {
-    let text = Reflect::get(files, &path.into()).ok().and_then(|text| text.as_string());
-    text.ok_or_else(|| format!("`files` lacks the text of {path}"))
-}
-
-/// The paths of the files that a schedule names, or else a store. A `Start` needs their texts in `files`.
-#[wasm_bindgen(js_name = namedFiles)]
-pub fn named_files(schedule: Option<String>, store: Option<String>) -> Vec<String> {
-    match schedule {
-        Some(schedule) => author::named_files(&schedule, library()),
-        None => Vec::from_iter(store.filter(|name| author::is_rust(name))),
-    }
-}
-
-/// The attributes that a `<kvs-zoo>` element accepts.
-#[wasm_bindgen(js_name = attributes)]
-pub fn attributes() -> Vec<String> {
-    ATTRIBUTES.map(String::from).to_vec()
-}
-
-/// The stores that the playground was started with.
-#[wasm_bindgen(unchecked_return_type = "{ name: string, title: string, summary: string }[]")]
-pub fn stores() -> Result<JsValue, JsError> {
-    js(&view::stores(library().catalog()))
 }
 
 fn check_size(width: f64, height: f64) -> Result<(), JsError> {
-    if PICTURE.contains(&width) && PICTURE.contains(&height) {
+    if PICTURE_SIZES.contains(&width) && PICTURE_SIZES.contains(&height) {
         return Ok(());
     }
-    Err(wrong("a picture must be 100 to 10000 pixels wide and high"))
-}
-
-/// Returns an error with these words as a sentence.
-fn wrong(words: &str) -> JsError {
-    JsError::new(&sentence(words))
-}
-
-/// Converts a value to plain JavaScript: maps become objects, None becomes null. Integers beyond
-/// `Number.MAX_SAFE_INTEGER` are an error.
-fn js(value: &impl Serialize) -> Result<JsValue, JsError> {
-    let serializer = serde_wasm_bindgen::Serializer::json_compatible();
-    value.serialize(&serializer).map_err(|error| wrong(&error.to_string()))
-}
-
-fn ms(time: Time) -> f64 {
-    time.since(Time::ZERO).as_us() as f64 / Span::from_ms(1).as_us() as f64
+    Err(js_error("a picture must be 100 to 10000 pixels wide and high"))
 }

@@ -1,0 +1,57 @@
+//! Access to the browser's address bar, history and tab title.
+//!
+//! The playground keeps what it shows in the fragment of the URL, so that a reload or a copied address restores it.
+
+use gloo_timers::callback::Timeout;
+use wasm_bindgen::JsValue;
+use web_sys::History;
+
+use super::document;
+
+/// The delay before the address is updated, so that a burst of changes causes only one update.
+const UPDATE_DELAY_MS: u32 = 300;
+
+/// The state of a history entry that has been shown before. A new entry has the state `null`.
+const VISITED: JsValue = JsValue::TRUE;
+
+/// Returns the fragment of the current URL, without the `#`.
+pub(super) fn current_fragment() -> String {
+    let hash = web_sys::window().and_then(|window| window.location().hash().ok()).unwrap_or_default();
+    hash.strip_prefix('#').unwrap_or_default().to_owned()
+}
+
+/// Replaces the fragment after a short delay, without adding a history entry. Dropping the timer cancels the update.
+pub(super) fn update_address(fragment: impl FnOnce() -> String + 'static) -> Timeout {
+    let old_fragment = current_fragment();
+    Timeout::new(UPDATE_DELAY_MS, move || {
+        // The user may have followed a link in the meantime, and this timer can fire before the `hashchange` event.
+        if current_fragment() != old_fragment {
+            return;
+        }
+        if let Some(history) = history() {
+            // If the browser refuses the change, the user can still get the link from the share panel.
+            let _refused = history.replace_state_with_url(&VISITED, "", Some(&format!("#{}", fragment())));
+        }
+    })
+}
+
+/// Marks the current history entry as visited. Returns true if the entry is new, and false if the user has gone back or
+/// forward to it.
+pub(super) fn mark_visited() -> bool {
+    let Some(history) = history() else { return false };
+    let is_new = history.state().is_ok_and(|state| state.is_null());
+    // If the browser refuses the change, every visit counts as the first.
+    let _refused = history.replace_state(&VISITED, "");
+    is_new
+}
+
+/// Sets the title of the browser's tab, and appends the name of the site.
+pub(super) fn set_title(title: &str) {
+    if let Some(document) = document() {
+        document.set_title(&format!("{title} – KVS Zoo"));
+    }
+}
+
+fn history() -> Option<History> {
+    web_sys::window()?.history().ok()
+}

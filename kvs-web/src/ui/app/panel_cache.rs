@@ -1,0 +1,103 @@
+//! Spreads the rendering of panels over several frames.
+//!
+//! Rendering all panels at once would make the animation stutter. So while the run plays, groups of panels take turns:
+//! a group renders when its turn comes, and otherwise reuses its cached HTML. After a user's action, all groups render.
+
+use std::cell::{Cell, RefCell};
+
+use yew::Html;
+
+use super::Drawer;
+
+/// Panels that render together.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum PanelGroup {
+    /// The time controls.
+    Time,
+    /// The messages in flight.
+    Messages,
+    /// The line with the verdict.
+    Verdict,
+    /// The line above the stage.
+    Caption,
+    /// The guarantees and the statistics.
+    Overview,
+    /// The figure beside the stage.
+    Figure,
+    /// The buttons above the figure of the hash ring.
+    Shards,
+    /// The steps of the request that is followed.
+    Request,
+    /// The buttons below the stage.
+    Experiments,
+    /// The contents of an open drawer.
+    Drawer(Drawer),
+    /// The link from a chapter to the playground.
+    PlaygroundLink,
+    /// The link to a comparison, which can contain a reader's code.
+    Comparison,
+}
+
+/// The number of turns in a round. Each group renders once per round, except for the groups that contain links.
+pub(super) const TURNS: u32 = 4;
+
+/// The number of turns between two updates of a link. Links are slow to compute, since they can encode a whole run.
+const LINK_EVERY: u32 = 8 * TURNS;
+
+/// The panels as they were last rendered, and whose turn it is.
+#[derive(Default)]
+pub(super) struct PanelCache {
+    turn: u32,
+    /// Whether the cached HTML may be reused. If not, the next render updates all groups.
+    is_valid: Cell<bool>,
+    cached: RefCell<Vec<(PanelGroup, Html)>>,
+}
+
+impl PanelCache {
+    /// Renders a group if it is due or has never been rendered. Otherwise, returns its cached HTML.
+    pub(super) fn render(&self, group: PanelGroup, render: impl FnOnce() -> Html) -> Html {
+        if !self.is_due(group)
+            && let Some((_, html)) = self.cached.borrow().iter().find(|(other, _)| *other == group)
+        {
+            return html.clone();
+        }
+
+        let html = render();
+        let mut cached = self.cached.borrow_mut();
+        cached.retain(|(other, _)| *other != group);
+        cached.push((group, html.clone()));
+        html
+    }
+
+    /// Whether the next render updates this group.
+    pub(super) fn is_due(&self, group: PanelGroup) -> bool {
+        if !self.is_valid.get() {
+            return true;
+        }
+
+        let turn_in_round = match group {
+            PanelGroup::Drawer(Drawer::Share | Drawer::Embed) | PanelGroup::PlaygroundLink | PanelGroup::Comparison => {
+                return self.turn.is_multiple_of(LINK_EVERY);
+            }
+            PanelGroup::Time | PanelGroup::Messages | PanelGroup::Drawer(Drawer::Events) => 0,
+            PanelGroup::Figure | PanelGroup::Shards | PanelGroup::Overview => 1,
+            PanelGroup::Verdict | PanelGroup::Experiments | PanelGroup::Drawer(_) => 2,
+            PanelGroup::Request | PanelGroup::Caption => 3,
+        };
+        self.turn % TURNS == turn_in_round
+    }
+
+    pub(super) fn next_turn(&mut self) {
+        self.turn = self.turn.wrapping_add(1);
+    }
+
+    /// Makes the next render update all groups.
+    pub(super) fn invalidate_all(&mut self) {
+        self.is_valid.set(false);
+    }
+
+    /// Records that a render has finished, so that the groups take turns again.
+    pub(super) fn rendered(&self) {
+        self.is_valid.set(true);
+    }
+}

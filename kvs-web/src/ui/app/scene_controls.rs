@@ -1,0 +1,214 @@
+//! The controls of a scene: the standard buttons that move through it, and the switches, sliders and buttons that its
+//! author has declared in its header.
+
+use kvs_draw::command::Command;
+use kvs_draw::player::{Followed, Player};
+use kvs_lesson::playthrough::{PassageState, Playthrough, SceneStep, clock_reading};
+use kvs_process::options::OptionKind;
+use kvs_sim::schedule::{Control, OptionControl, SceneButton, Slider, Statement};
+use yew::prelude::*;
+
+use super::{App, Msg};
+use crate::model::guide::GuidedPlayer;
+use crate::ui::panels::emphasis::with_people;
+use crate::ui::panels::value_of;
+
+/// Renders the controls for the current state of a scene.
+pub(super) struct SceneControls<'a> {
+    pub(super) ctx: &'a Context<App>,
+    pub(super) run: &'a GuidedPlayer,
+    pub(super) playthrough: &'a Playthrough,
+    /// The names of the clients, which are emphasized in labels.
+    pub(super) clients: &'a [String],
+    pub(super) on_step: &'a Callback<SceneStep>,
+    /// Disables everything except for the playback buttons.
+    pub(super) disabled: bool,
+}
+
+impl SceneControls<'_> {
+    /// Renders "Next", "Show me", "Again" and "Pause". A button that doesn't apply at the moment is disabled instead of
+    /// hidden, so that the other buttons don't move.
+    pub(super) fn playback_buttons(&self) -> Html {
+        let Self { playthrough, on_step, .. } = self;
+        let has_next = playthrough.has_next();
+        let is_passage_over =
+            matches!(playthrough.phase(), PassageState::Waiting | PassageState::End) || playthrough.success().is_some();
+        let next_class = (has_next && is_passage_over).then_some("primary");
+
+        html! {
+            <div class="scene-verbs">
+                if playthrough.scene().has_stops() {
+                    <button class={next_class} data-testid="scene-next" disabled={!has_next}
+                        onclick={on_step.reform(|_| SceneStep::Next)}>{ "Next" }</button>
+                }
+                if playthrough.scene().has_task() {
+                    <button data-testid="scene-show" disabled={!playthrough.has_task()}
+                        onclick={on_step.reform(|_| SceneStep::ShowMe)}>{ "Show me" }</button>
+                }
+                <button data-testid="scene-again" onclick={on_step.reform(|_| SceneStep::Again)}>{ "Again" }</button>
+                { self.pause_button() }
+            </div>
+        }
+    }
+
+    pub(super) fn pause_button(&self) -> Html {
+        let label = if self.run.reduces_motion {
+            "Step"
+        } else if self.run.player.is_playing() {
+            "Pause"
+        } else {
+            "Play"
+        };
+        let disabled = matches!(self.playthrough.phase(), PassageState::Asking | PassageState::Waiting);
+        let onclick = self.ctx.link().callback(|_: MouseEvent| Msg::Command(Command::TogglePlay));
+        html! { <button class="scene-pause" data-testid="scene-pause" {disabled} {onclick}>{ label }</button> }
+    }
+
+    /// Renders a sentence about the current step of a request, between buttons for the previous and the next step.
+    pub(super) fn path_steps(&self) -> Html {
+        let followed = self.run.player.followed();
+        let sentence = followed.map_or_else(|| "The steps of a request appear here.".into(), Followed::caption);
+        let previous = followed.and_then(|followed| followed.position.checked_sub(1));
+        let next = followed.filter(|followed| followed.step().is_some()).map(|followed| followed.position + 1);
+        html! {
+            <div class="scene-path" data-testid="scene-path">
+                { self.step_button(previous, "◀", "Previous step") }
+                <p aria-live="polite">{ with_people(&sentence, self.clients) }</p>
+                { self.step_button(next, "▶", "Next step") }
+            </div>
+        }
+    }
+
+    fn step_button(&self, step: Option<usize>, symbol: &'static str, label: &'static str) -> Html {
+        let disabled = step.is_none() || self.disabled;
+        let onclick = self.ctx.link().batch_callback(move |_: MouseEvent| Some(Msg::Command(Command::ShowStep(step?))));
+        html! { <button aria-label={label} title={label} {disabled} {onclick}>{ symbol }</button> }
+    }
+
+    /// Renders the author's controls in one row.
+    pub(super) fn settings_and_buttons(&self) -> Html {
+        let disabled = self.disabled;
+        let mut controls = self.settings();
+        for (index, SceneButton { label, statements }) in self.playthrough.scene().header.buttons.iter().enumerate() {
+            // A button that only sends one request is drawn on the stage instead.
+            if matches!(statements[..], [Statement::Call { .. }]) {
+                continue;
+            }
+            let onclick = self.on_step.reform(move |_: MouseEvent| SceneStep::Press(index));
+            let label = with_people(label.as_deref().unwrap_or_default(), self.clients);
+            controls.push(html! { <button data-testid="scene-button" {disabled} {onclick}>{ label }</button> });
+        }
+
+        html! {
+            if !controls.is_empty() {
+                <div class="scene-controls">{ for controls }</div>
+            }
+        }
+    }
+
+    /// Renders each of the author's switches, choices and sliders.
+    pub(super) fn settings(&self) -> Vec<Html> {
+        let player = &self.run.player;
+        let mut settings = Vec::new();
+        for (index, control) in self.playthrough.scene().header.controls.iter().enumerate() {
+            let state = ControlState {
+                position: self.playthrough.position(index, player),
+                disabled: self.disabled,
+                on_move: self.on_step.reform(move |position| SceneStep::Move { control: index, position }),
+            };
+            settings.push(match control {
+                Control::Setting(setting) => state.option_control(setting, player),
+                Control::Dial(slider) => state.number_slider(slider, player),
+            });
+        }
+        settings
+    }
+}
+
+/// The state of a control that picks one value from a list.
+struct ControlState {
+    /// The index of the current value, if it is in the list.
+    position: Option<usize>,
+    disabled: bool,
+    /// Called with the index of the value that the reader picks.
+    on_move: Callback<usize>,
+}
+
+impl ControlState {
+    /// Renders the kind of control that suits an option of the store.
+    fn option_control(&self, setting: &OptionControl, player: &Player) -> Html {
+        if setting.is_range {
+            return self.slider(setting.option, &setting.label, &setting.values);
+        }
+
+        let option = player.config().options().find(|(option, _)| option.name == setting.option);
+        match option.map(|(option, _)| option.kind) {
+            Some(OptionKind::Switch) => self.switch(setting),
+            Some(OptionKind::Choice(labels)) => self.choice(setting, labels),
+            _ => self.choice(setting, &[]),
+        }
+    }
+
+    fn number_slider(&self, slider: &Slider, player: &Player) -> Html {
+        let mut numbers: Vec<String> = slider.positions.iter().map(|(number, _)| number.to_string()).collect();
+        // The reader can also turn a clock on the stage, to any offset, so a clock's slider shows the actual value.
+        if let Some(position) = self.position
+            && let Some(offset) = clock_reading(slider, player)
+        {
+            numbers[position] = offset.to_string();
+        }
+        self.slider("dial", &slider.label, &numbers)
+    }
+
+    fn slider(&self, name: &'static str, label: &str, values: &[String]) -> Html {
+        let on_move = self.on_move.clone();
+        let oninput = move |event: InputEvent| {
+            if let Ok(position) = value_of(&event).parse() {
+                on_move.emit(position);
+            }
+        };
+        let shown = self.position.map_or("–", |position| &values[position]).to_owned();
+        html! {
+            <label class="scene-slider">
+                <span>{ label }</span>
+                <input type="range" min="0" max={(values.len() - 1).to_string()} disabled={self.disabled} {oninput}
+                    value={self.position.unwrap_or(0).to_string()} aria-valuetext={shown.clone()}
+                    data-testid={format!("scene-{name}")} />
+                <b aria-hidden="true">{ shown }</b>
+            </label>
+        }
+    }
+
+    fn switch(&self, setting: &OptionControl) -> Html {
+        let is_on = self.position.is_some_and(|position| setting.values[position] == "on");
+        let other_position = if self.position == Some(0) { 1 } else { 0 };
+        let onclick = self.on_move.reform(move |_: MouseEvent| other_position);
+        html! {
+            <button class="switch" role="switch" aria-checked={is_on.to_string()}
+                data-testid={format!("scene-{}", setting.option)} disabled={self.disabled} {onclick}>
+                <i aria-hidden="true"></i>{ &setting.label }
+            </button>
+        }
+    }
+
+    /// Renders a button for each value. `labels` maps values to their labels; any other value is its own label.
+    fn choice(&self, setting: &OptionControl, labels: &[(&str, &str)]) -> Html {
+        let buttons = setting.values.iter().enumerate().map(|(position, value)| {
+            let label = labels.iter().find(|(name, _)| name == value).map_or(value.as_str(), |(_, label)| label);
+            let is_chosen = self.position == Some(position);
+            let onclick = self.on_move.reform(move |_: MouseEvent| position);
+            html! {
+                <button aria-pressed={is_chosen.to_string()} data-value={value.clone()} disabled={self.disabled}
+                    {onclick}>{ label }</button>
+            }
+        });
+
+        let testid = format!("scene-{}", setting.option);
+        html! {
+            <div class="scene-choice" role="group" aria-label={setting.label.clone()} data-testid={testid}>
+                <span aria-hidden="true">{ &setting.label }</span>
+                { for buttons }
+            </div>
+        }
+    }
+}
