@@ -40,11 +40,11 @@ impl App {
                 }
                 { self.transport(ctx) }
                 <Disclosure summary="Requests">
-                    <Operations store={self.player.clone()} {send} selected={self.selection} />
+                    <Operations player={self.player.clone()} {send} selected={self.selection} />
                 </Disclosure>
                 <Disclosure summary="Guarantees">
                     { self.verdict(ctx) }
-                    <Guarantees store={self.player.clone()} judged={self.verdicts.clone()} {on_point}>
+                    <Guarantees player={self.player.clone()} verdicts={self.verdicts.clone()} {on_point}>
                         { self.stops_switch(ctx) }
                     </Guarantees>
                 </Disclosure>

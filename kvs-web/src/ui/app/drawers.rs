@@ -160,7 +160,7 @@ impl App {
     }
 
     fn drawer_contents(&self, ctx: &Context<Self>, drawer: Drawer) -> Html {
-        let store = self.player.clone();
+        let player = self.player.clone();
         let send = ctx.link().callback(Msg::Command);
         let selected = self.selection;
         let on_close = ctx.link().callback(move |()| Msg::ToggleDrawer(drawer));
@@ -168,31 +168,31 @@ impl App {
 
         match drawer {
             Drawer::Options => {
-                html! { <options::Options {store} {send} is_for_search={self.drawers.contains(&Drawer::Search)} /> }
+                html! { <options::Options {player} {send} is_for_search={self.drawers.contains(&Drawer::Search)} /> }
             }
             Drawer::Guarantees => {
                 let on_point = ctx.link().callback(Msg::ShowOperations);
-                let judged = self.verdicts.clone();
+                let verdicts = self.verdicts.clone();
                 html! {
-                    <guarantees::Guarantees {store} {judged} {on_point} is_introduced=true>
+                    <guarantees::Guarantees {player} {verdicts} {on_point} shows_summary=true>
                         { self.stops_switch(ctx) }
                     </guarantees::Guarantees>
                 }
             }
-            Drawer::Requests => html! { <operations::Operations {store} {send} {selected} /> },
-            Drawer::Servers => inspector::inspector(&store, &send, selected, &ctx.link().callback(Msg::Select)),
-            Drawer::Events => html! { <><log::Log {store} {send} />{ self.message_list(ctx) }</> },
+            Drawer::Requests => html! { <operations::Operations {player} {send} {selected} /> },
+            Drawer::Servers => inspector::inspector(&player, &send, selected, &ctx.link().callback(Msg::Select)),
+            Drawer::Events => html! { <><log::Log {player} {send} />{ self.message_list(ctx) }</> },
             Drawer::Code => self.code(ctx),
             Drawer::Search => {
                 html! {
                     <section class="panel">
                         <h2>{ "Search for a failure" }</h2>
-                        <search::SearchPanel {store} {send} on_step={ctx.link().callback(Msg::Step)} />
+                        <search::SearchPanel {player} {send} on_step={ctx.link().callback(Msg::Step)} />
                     </section>
                 }
             }
-            Drawer::Share => html! { <share::SharePanel {store} /> },
-            Drawer::Embed => html! { <embed::EmbedPanel {store} /> },
+            Drawer::Share => html! { <share::SharePanel {player} /> },
+            Drawer::Embed => html! { <embed::EmbedPanel {player} /> },
             Drawer::Load => html! {
                 <section class="panel">
                     <h2>{ "Load curve" }</h2>

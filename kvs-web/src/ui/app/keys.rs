@@ -60,8 +60,8 @@ impl App {
             KeyAction::ToHorizon => Some(Command::Seek(player.horizon())),
             KeyAction::Faster => Some(Command::SetSpeed(player.speed().faster())),
             KeyAction::Slower => Some(Command::SetSpeed(player.speed().slower())),
-            KeyAction::Crash => Some(Command::Input(popover::crash(player, server?))),
-            KeyAction::Isolate => popover::isolate(player, server?).map(Command::Input),
+            KeyAction::Crash => Some(Command::Input(popover::toggle_crash(player, server?))),
+            KeyAction::Isolate => popover::toggle_isolation(player, server?).map(Command::Input),
             _ => action.command(),
         }
     }

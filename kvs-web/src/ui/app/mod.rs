@@ -6,7 +6,7 @@
 //!
 //! - `message`, `keys` and `listeners` handle input, and `animation` advances the run in each frame.
 //! - `page`, `chapter`, `zoo` and `scene` have the layouts.
-//! - `stage`, `figures`, `code` and `drawers` render the parts that the layouts share.
+//! - `stage`, `figures`, `code`, `drawers` and `anomaly_card` render the parts that the layouts share.
 //! - `address` and `solved` keep the browser and the embedding page informed.
 //!
 //! Hooks for tests and scripts: `[data-node=Lima]`, `[data-link=Tokyo-Lima]`, `[data-message="17"]` in the picture;
@@ -14,6 +14,7 @@
 
 mod address;
 mod animation;
+mod anomaly_card;
 mod chapter;
 mod code;
 mod drawers;
@@ -34,6 +35,7 @@ mod zoo;
 use std::rc::Rc;
 
 pub use address::PageVisit;
+use anomaly_card::load_stop_setting;
 pub use drawers::Drawer;
 use figures::FigureCanvas;
 use gloo_events::EventListener;
@@ -58,7 +60,6 @@ use crate::model::guide::GuidedPlayer;
 use crate::model::work::Verdicts;
 use crate::ui::frame::{FrameLoop, prefers_reduced_motion};
 use crate::ui::nav::nav;
-use crate::ui::panels::anomaly::recall_stops;
 use crate::ui::panels::notice::notice;
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::{focus, library};
@@ -352,7 +353,7 @@ fn start_player(location: &AppLocation) -> SharedPlayer {
 
     player.guided_mut(|run| {
         run.reduces_motion = prefers_reduced_motion();
-        run.stops_at_anomalies = recall_stops();
+        run.stops_at_anomalies = load_stop_setting();
         // A new player accepts any run, so there is no error to show.
         let _changes = match location {
             AppLocation::Chapter(_) | AppLocation::Front => run.arrive([]),

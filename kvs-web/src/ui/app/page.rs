@@ -2,13 +2,13 @@
 
 use yew::prelude::*;
 
+use super::anomaly_card::stop_switch;
 use super::panel_cache::PanelGroup;
 use super::{App, Drawer, Msg};
 use crate::model::front::HEADLINE;
 use crate::model::guide::GuideStep;
 use crate::ui::nav::nav;
-use crate::ui::panels::anomaly;
-use crate::ui::panels::verdict::Verdict;
+use crate::ui::panels::verdict::VerdictLine;
 
 impl App {
     /// Renders the full playground, which fills one screen. The main column has the store's type, the stage and the
@@ -54,7 +54,8 @@ impl App {
     pub(super) fn verdict(&self, ctx: &Context<Self>) -> Html {
         self.panels.render(PanelGroup::Verdict, || {
             let on_why = ctx.link().callback(|_: MouseEvent| Msg::Step(GuideStep::ReturnToAnomaly));
-            html! { <Verdict store={self.player.clone()} on_judged={ctx.link().callback(Msg::Judged)} {on_why} /> }
+            let on_verdicts = ctx.link().callback(Msg::Judged);
+            html! { <VerdictLine player={self.player.clone()} {on_verdicts} {on_why} /> }
         })
     }
 
@@ -63,7 +64,7 @@ impl App {
     pub(super) fn stops_switch(&self, ctx: &Context<Self>) -> Html {
         self.player.guided(|run| match run.explanation.as_ref() {
             Some(_) => Html::default(),
-            None => anomaly::switch(run.stops_at_anomalies, &ctx.link().callback(Msg::Step)),
+            None => stop_switch(run.stops_at_anomalies, &ctx.link().callback(Msg::Step)),
         })
     }
 }

@@ -17,9 +17,9 @@ use crate::model::code::latest;
 use crate::model::front::FIRST_CHAPTER;
 use crate::model::guide::{GuideStep, GuidedPlayer};
 use crate::model::problem_report::ProblemReport;
-use crate::ui::panels::scene_texts::{Reserved, foot, head};
+use crate::ui::panels::scene_texts::{ReservedSpace, TextPosition, text_above, text_below};
 use crate::ui::panels::workbench::{WorkbenchView, address};
-use crate::ui::panels::{listing, order, problem_report, puzzle, trial};
+use crate::ui::panels::{experiment, listing, order, problem_report, puzzle};
 
 impl App {
     /// Renders the scene, or nothing if the run has none.
@@ -112,7 +112,7 @@ impl<'a> SceneView<'a> {
         let on_turn = self.on_step.reform(SceneStep::Turn);
         html! {
             <div class="scene-box scene-board">
-                { puzzle::frame(diagram, None, self.playthrough.success(), settings, &self.clients, &on_turn) }
+                { puzzle::puzzle_frame(diagram, self.playthrough.success(), settings, &self.clients, &on_turn) }
             </div>
         }
     }
@@ -123,7 +123,7 @@ impl<'a> SceneView<'a> {
         html! {
             <div class="scene-box">
                 <header>
-                    <div class="scene-texts"><div>{ head(self.playthrough.head(), &self.clients) }</div></div>
+                    <div class="scene-texts"><div>{ text_above(self.playthrough.head(), &self.clients) }</div></div>
                     <div class="scene-verbs">
                         <button data-testid="scene-again" {onclick}>{ "Again" }</button>
                         { self.controls().pause_button() }
@@ -144,8 +144,10 @@ impl<'a> SceneView<'a> {
             <div class="scene-box">
                 <header>
                     <div class="scene-texts">
-                        <div aria-live="polite" data-testid="scene-head">{ head(playthrough.head(), clients) }</div>
-                        <Reserved scene={scene.clone()} clients={clients.clone()} is_head=true />
+                        <div aria-live="polite" data-testid="scene-head">
+                            { text_above(playthrough.head(), clients) }
+                        </div>
+                        <ReservedSpace scene={scene.clone()} clients={clients.clone()} position={TextPosition::Above} />
                     </div>
                     { controls.playback_buttons() }
                 </header>
@@ -160,9 +162,9 @@ impl<'a> SceneView<'a> {
                 { controls.settings_and_buttons() }
                 <div class="scene-texts">
                     <div class="scene-foot" aria-live="polite" tabindex="-1" data-testid="scene-foot">
-                        { foot(playthrough.foot(), clients, Some(&on_answer)) }
+                        { text_below(playthrough.foot(), clients, Some(&on_answer)) }
                     </div>
-                    <Reserved scene={scene.clone()} clients={clients.clone()} is_head=false />
+                    <ReservedSpace scene={scene.clone()} clients={clients.clone()} position={TextPosition::Below} />
                 </div>
             </div>
         }
@@ -224,8 +226,8 @@ impl<'a> SceneView<'a> {
 
         html! { <>
             { listing::listing(self.playthrough.scene(), experiment, marked_line.as_deref(), &on_step) }
-            { trial::trial(experiment, &self.clients, &on_step) }
-            if let Some(job) = experiment.job().cloned() { <trial::Searcher {job} {on_report} /> }
+            { experiment::search_panel(experiment, &self.clients, &on_step) }
+            if let Some(job) = experiment.job().cloned() { <experiment::Searcher {job} {on_report} /> }
         </> }
     }
 

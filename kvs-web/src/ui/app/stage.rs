@@ -14,13 +14,13 @@ use kvs_sim::Input;
 use wasm_bindgen::JsValue;
 use yew::prelude::*;
 
+use super::anomaly_card::AnomalyCard;
 use super::{App, Drawer, Msg};
 use crate::model::guide::GuidedPlayer;
 use crate::ui::canvas::DomCanvas;
 use crate::ui::gesture::{Gesture, InputDevice, PRIMARY_BUTTON, key_on_stage, part_of, position_on};
-use crate::ui::panels::anomaly::AnomalyCard;
-use crate::ui::panels::popover;
-use crate::ui::panels::strip::strip;
+use crate::ui::panels::in_flight::messages_in_flight;
+use crate::ui::panels::popover::{Popover, PopoverAnchor};
 use crate::ui::panels::time_controls::clock;
 
 /// A pressed pointer that moves farther than this is dragging, not clicking.
@@ -302,9 +302,9 @@ impl App {
         let (width, height) = self.stage.canvas.size()?;
         let (center, radius) =
             self.player.guided(|run| self.stage.with_layout(run, |stage| stage.place_of(selected)))??;
-        let at = popover::percentages(center, width, height);
+        let anchor = PopoverAnchor::new(center, width, height);
         #[expect(clippy::cast_possible_truncation, reason = "a small number of pixels")]
-        let reach = radius as i32 + MENU_GAP_PX;
+        let offset_px = radius as i32 + MENU_GAP_PX;
 
         let link = ctx.link();
         let on_close = link.callback(|()| Msg::Select(Selection::Nothing));
@@ -313,14 +313,14 @@ impl App {
         let on_inspect = can_inspect
             .then(|| link.batch_callback(move |_| vec![Msg::ToggleDrawer(Drawer::Servers), Msg::Select(selected)]));
         Some(html! {
-            <popover::Popover store={self.player.clone()} {send} {selected} {on_close} {on_inspect} {at} {reach} />
+            <Popover player={self.player.clone()} {send} {selected} {on_close} {on_inspect} {anchor} {offset_px} />
         })
     }
 
     /// Renders the list of the messages in flight.
     pub(super) fn message_list(&self, ctx: &Context<Self>) -> Html {
         let on_pick = ctx.link().callback(|(id, device)| Msg::Gesture(Gesture::Click(StagePart::Message(id), device)));
-        strip(&self.player, self.selection, &on_pick)
+        messages_in_flight(&self.player, self.selection, &on_pick)
     }
 
     /// Renders the explanation of a broken guarantee.
@@ -329,7 +329,7 @@ impl App {
         let on_step = ctx.link().callback(Msg::Step);
         let on_point = ctx.link().callback(Msg::ShowEvidence);
         let is_embedded = ctx.props().embedding().is_some();
-        html! { <AnomalyCard store={self.player.clone()} {send} {on_step} {on_point} {is_embedded} /> }
+        html! { <AnomalyCard player={self.player.clone()} {send} {on_step} {on_point} {is_embedded} /> }
     }
 
     /// Paints the cluster at the current instant. During a seek, the previous picture stays.

@@ -17,8 +17,8 @@ use crate::model::guide::{GuideStep, GuidedPlayer};
 use crate::ui::panels::emphasis::with_terms;
 use crate::ui::panels::overview::Overview;
 use crate::ui::panels::request::RequestPanel;
+use crate::ui::panels::run_controls::RunControls;
 use crate::ui::panels::store_type::TypeBar;
-use crate::ui::panels::transport::Transport;
 
 /// A tab beside the stage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,7 +65,7 @@ impl App {
     /// Renders the playback controls.
     pub(super) fn transport(&self, ctx: &Context<Self>) -> Html {
         self.panels.render(PanelGroup::Time, || {
-            html! { <Transport store={self.player.clone()} send={ctx.link().callback(Msg::Command)} /> }
+            html! { <RunControls player={self.player.clone()} send={ctx.link().callback(Msg::Command)} /> }
         })
     }
 
@@ -152,10 +152,10 @@ impl App {
         let contents = match shown {
             SideTab::Request => self.panels.render(PanelGroup::Request, || {
                 let send = ctx.link().callback(Msg::Command);
-                html! { <RequestPanel store={self.player.clone()} {send} {on_step} /> }
+                html! { <RequestPanel player={self.player.clone()} {send} {on_step} /> }
             }),
             SideTab::Guarantees => self.panels.render(PanelGroup::Overview, || {
-                html! { <Overview store={self.player.clone()} judged={self.verdicts.clone()} {on_step} /> }
+                html! { <Overview player={self.player.clone()} verdicts={self.verdicts.clone()} {on_step} /> }
             }),
             SideTab::Figures => self.figure_frame(ctx),
         };

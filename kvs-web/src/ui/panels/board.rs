@@ -1,4 +1,8 @@
-//! The picture of a puzzle or a failure: it turns clicks, keys and drags of “now” into turns.
+//! The board: the interactive diagram of a puzzle, or of a failure that a search has found.
+//!
+//! The diagram is painted outside of Yew, so its container listens to all events, and recognizes the controls by their
+//! `data-` attributes. The reader can press buttons in the diagram, and move through the run with the arrow keys or by
+//! dragging the handle of the “now” line. Each such action is reported as a [`Turn`].
 
 use gloo_events::{EventListener, EventListenerOptions};
 use kvs_draw::board::Board;
@@ -10,21 +14,22 @@ use yew::prelude::*;
 
 use crate::ui::canvas::DomCanvas;
 
-/// `on_turn` is new in every render, so the picture is painted again when the window changes its size.
 #[derive(PartialEq, Properties)]
 pub struct BoardProps {
     pub board: Board,
+    /// The parent creates a new callback in each render, which also repaints the board after the window is resized.
     pub on_turn: Callback<Turn>,
 }
 
+/// The reader's input on the board.
 pub enum BoardEvent {
     Click(Element),
     Key(Element, String),
-    /// A pointer is pressed on the handle of “now”.
+    /// A pointer was pressed on the handle of the “now” line.
     Grab {
         pointer: i32,
     },
-    /// A pointer has moved to a point of the window.
+    /// A pointer has moved to this position in the window.
     Drag {
         x: f64,
         y: f64,
@@ -32,14 +37,15 @@ pub enum BoardEvent {
     Release,
 }
 
+/// Paints a [`Board`], and translates the reader's input into turns.
 pub struct BoardView {
     canvas: DomCanvas,
-    /// The board of the properties, with the inbox that the reader has turned.
+    /// A local copy of the board, which also remembers which page of an inbox the reader is looking at.
     board: Board,
-    /// The axis of the picture. It stays the same during a drag.
+    /// The diagram's time axis. It is frozen during a drag, so that a position keeps meaning the same time.
     axis: Option<Axis>,
     is_dragging: bool,
-    /// Whether a key has pressed a button, which may vanish with the focus.
+    /// Whether a button was pressed with the keyboard. The next paint may remove that button, and lose the focus.
     needs_focus: bool,
     on_touch: Option<EventListener>,
 }
@@ -65,7 +71,7 @@ impl Component for BoardView {
             BoardEvent::Click(target) => self.press(&target),
             BoardEvent::Key(target, key) => self.key(&target, &key),
             BoardEvent::Grab { pointer } => {
-                // This fails only if the pointer is up again.
+                // Capturing fails only if the pointer has already been released.
                 let board = self.canvas.node.cast::<Element>();
                 self.is_dragging = board.is_some_and(|board| board.set_pointer_capture(pointer).is_ok());
                 return false;
@@ -78,20 +84,26 @@ impl Component for BoardView {
             }
             BoardEvent::Release => return core::mem::take(&mut self.is_dragging),
         };
-        turn.map(|turn| ctx.props().on_turn.emit(turn)).is_none()
+
+        // Paging through an inbox is not a turn, so the parent won't trigger a render for it.
+        let Some(turn) = turn else { return true };
+        ctx.props().on_turn.emit(turn);
+        false
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
         let link = ctx.link();
         let onclick = link.batch_callback(|event: MouseEvent| target(&event).map(BoardEvent::Click));
         let onkeydown = link.batch_callback(|event: KeyboardEvent| {
-            let (target, key) = (target(&event)?, event.key());
-            let is_own = matches!(key.as_str(), "Enter" | " " | "Home" | "End") || key.starts_with("Arrow");
-            is_own.then(|| {
-                event.prevent_default();
-                event.stop_propagation();
-                BoardEvent::Key(target, key)
-            })
+            let target = target(&event)?;
+            let key = event.key();
+            let is_handled = matches!(key.as_str(), "Enter" | " " | "Home" | "End") || key.starts_with("Arrow");
+            if !is_handled {
+                return None;
+            }
+            event.prevent_default();
+            event.stop_propagation();
+            Some(BoardEvent::Key(target, key))
         });
         let onpointerdown = link.batch_callback(|event: PointerEvent| {
             is_on_handle(&event).then(|| BoardEvent::Grab { pointer: event.pointer_id() })
@@ -101,6 +113,7 @@ impl Component for BoardView {
             y: event.client_y().into(),
         });
         let release = link.callback(|_| BoardEvent::Release);
+
         html! {
             <div class="board" data-testid="board" ref={self.canvas.node.clone()} {onclick} {onkeydown}
                 {onpointerdown} {onpointermove} onpointerup={release.clone()} onpointercancel={release}></div>
@@ -111,8 +124,9 @@ impl Component for BoardView {
         if self.on_touch.is_none() {
             self.on_touch = self.canvas.node.cast::<Element>().as_ref().map(keep_from_scrolling);
         }
+
         let painted = self.canvas.paint(|width, height| {
-            // The height may have been rounded up.
+            // Leave one pixel, since the browser may have rounded the height up.
             let drawing = self.board.draw(width, height - 1.0);
             if !self.is_dragging {
                 self.axis = drawing.axis;
@@ -120,6 +134,7 @@ impl Component for BoardView {
             drawing.root
         });
         debug_assert!(painted.is_ok(), "the board has only valid names");
+
         if core::mem::take(&mut self.needs_focus) {
             keep_focus(&self.canvas);
         }
@@ -147,28 +162,36 @@ impl BoardView {
     }
 
     fn drag(&self, x: f64, y: f64) -> Option<Turn> {
-        let axis = self.axis.as_ref().filter(|_| self.is_dragging)?;
+        if !self.is_dragging {
+            return None;
+        }
+
+        let axis = self.axis.as_ref()?;
         let bounds = self.canvas.node.cast::<Element>()?.first_element_child()?.get_bounding_client_rect();
         let position = if axis.runs_down { y - bounds.top() } else { x - bounds.left() };
         let steps = self.board.steps_by(axis.nearest(position));
-        (steps != self.board.progress().0).then_some(Turn::Show(steps))
+        let (shown, _) = self.board.progress();
+        (steps != shown).then_some(Turn::Show(steps))
     }
 }
 
-/// Returns the attribute and the index of a button in the picture.
+/// If `target` is a button in the diagram, returns the attribute that gives its kind, and its index.
 pub(super) fn button_of(target: &Element) -> Option<(&'static str, usize)> {
     Turn::BUTTONS.into_iter().find_map(|name| Some((name, target.get_attribute(name)?.parse().ok()?)))
 }
 
-/// Moves the focus to another control of the picture, if it has vanished with its button.
+/// If the focused button has been removed from the diagram, focuses another control.
 pub(super) fn keep_focus(canvas: &DomCanvas) {
     let find = |selector| canvas.node.cast::<Element>()?.query_selector(selector).ok()?;
     let next = [":focus", "[data-deliver]", "[data-now]"].into_iter().find_map(find);
-    // Any element with a `tabindex` takes the focus.
-    let _focused = next.and_then(|next| next.dyn_into::<SvgElement>().ok()).map(|next| next.focus());
+    if let Some(next) = next.and_then(|next| next.dyn_into::<SvgElement>().ok()) {
+        // The controls have a `tabindex`, so they accept the focus.
+        let _ = next.focus();
+    }
 }
 
-/// Lets a finger on the handle drag it, and not the page. Browsers ignore `touch-action` on a shape of a picture.
+/// Keeps the page from scrolling while a finger drags the handle. CSS can't do this, because browsers ignore
+/// `touch-action` on SVG shapes.
 fn keep_from_scrolling(board: &Element) -> EventListener {
     EventListener::new_with_options(board, "touchstart", EventListenerOptions::enable_prevent_default(), |event| {
         if is_on_handle(event) {
@@ -177,6 +200,7 @@ fn keep_from_scrolling(board: &Element) -> EventListener {
     })
 }
 
+/// Whether the event happened on the handle of the “now” line.
 pub(super) fn is_on_handle(event: &Event) -> bool {
     target(event).is_some_and(|target| target.has_attribute("data-now"))
 }

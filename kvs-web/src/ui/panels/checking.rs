@@ -1,4 +1,7 @@
-//! Judges the guarantees of a run: short runs at once, longer ones in a worker, so that the page stays responsive.
+//! A hook that keeps checking the guarantees of a run while it plays.
+//!
+//! Short runs are checked on the main thread. Longer ones go to a worker, one job at a time, so that the playground
+//! stays responsive. Each result causes a render, and each render starts another check if the run has moved on.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -10,104 +13,137 @@ use kvs_sim::check::Judge;
 use yew::prelude::*;
 
 use crate::model::work::{CheckJob, CheckResults, Verdicts, WorkerJob, WorkerReport};
+use crate::ui::frame::elapsed_ms;
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Worker;
 
-/// Minimum pause between two judgements by the worker while the run plays.
-const REST_MS: f64 = 400.0;
-/// Maximum number of retries for an undecided judgement. Each retry has twice the budget of the one before.
-const LOOKS_MAX: u32 = 5;
+/// The minimum pause between two jobs for the worker while the run plays.
+const PAUSE_MS: f64 = 400.0;
+/// How often a check is retried if it runs out of budget. Each retry doubles the budget.
+const RETRIES_MAX: u32 = 5;
 
+type LatestVerdicts = UseStateHandle<Option<Rc<Verdicts>>>;
+
+/// Returns the latest verdicts. They can lag behind the player, so test them with [`Verdicts::applies_to`].
+#[hook]
+pub fn use_verdicts(player: &SharedPlayer) -> Option<Rc<Verdicts>> {
+    // Check before the first render. Otherwise the panel would grow later, and move everything below it.
+    let latest = use_state(|| player.read(initial_verdicts).map(Rc::new));
+    let checker = use_mut_ref(BackgroundChecker::default);
+    use_effect({
+        let player = player.clone();
+        let latest = latest.clone();
+        move || player.read(|player| check_if_needed(player, &latest, &checker))
+    });
+    (*latest).clone()
+}
+
+fn initial_verdicts(player: &Player) -> Option<Verdicts> {
+    let results = CheckResults::check_if_short(player, &mut Judge::new(player.config()))?;
+    Some(Verdicts::new(player, results))
+}
+
+/// Starts a check if the latest verdicts are outdated, or if a larger budget could decide more of them.
+fn check_if_needed(player: &Player, latest: &LatestVerdicts, shared: &Rc<RefCell<BackgroundChecker>>) {
+    let mut checker = shared.borrow_mut();
+    if checker.pending.is_some() || player.is_seeking() {
+        return;
+    }
+
+    if let Some(verdicts) = latest.as_ref()
+        && verdicts.is_up_to_date(player)
+    {
+        let is_out_of_budget = verdicts.results.guarantees.iter().any(|result| result.is_out_of_budget);
+        if !is_out_of_budget {
+            return;
+        }
+        checker.retries += 1;
+    } else {
+        checker.retries = 0;
+    }
+    if checker.retries > RETRIES_MAX {
+        return;
+    }
+
+    if let Some(results) = checker.check_if_short(player) {
+        latest.set(Some(Rc::new(Verdicts::new(player, results))));
+    } else if checker.may_send_job(player) {
+        // The checker owns the worker, which owns the callback. A strong reference would form a cycle.
+        let weak = Rc::downgrade(shared);
+        let latest = latest.clone();
+        checker.send_job(player, move |report| {
+            if let Some(checker) = weak.upgrade() {
+                checker.borrow_mut().on_report(report, &latest);
+            }
+        });
+    }
+}
+
+/// The state that [`use_verdicts`] keeps between renders.
 #[derive(Default)]
-struct Checking {
+struct BackgroundChecker {
+    /// The judge for short runs, and the configuration that it was created for.
     judge: Option<(ClusterConfig, Judge)>,
     worker: Option<Worker>,
-    /// The judgement that the worker is computing.
-    asked: Option<Verdicts>,
+    /// The run and moment that the worker is checking. The results are still empty.
+    pending: Option<Verdicts>,
+    /// The run that the worker failed to check, for example because it is too long to encode.
+    refused: Option<Verdicts>,
     /// When the worker last answered, in milliseconds since the page was loaded.
     answered_ms: Option<f64>,
-    looks: u32,
-    /// The judgement that the worker could not compute, for example because the run is too long for a link.
-    refused: Option<Verdicts>,
+    /// How often the check of the current moment has been retried.
+    retries: u32,
 }
 
-/// Returns the latest judgement of the store's run.
-#[hook]
-pub fn use_judgement(store: &SharedPlayer) -> Option<Rc<Verdicts>> {
-    // Judged before the first render. Otherwise the panel would grow later, and move everything below it.
-    let last = use_state(|| store.read(judge_at_once).map(Rc::new));
-    let checking = use_mut_ref(Checking::default);
-    {
-        let (store, last) = (store.clone(), last.clone());
-        // Runs after each render, because the run may have gone on.
-        use_effect(move || store.read(|player| look(player, &last, &checking)));
-    }
-    (*last).clone()
-}
-
-fn judge_at_once(player: &Player) -> Option<Verdicts> {
-    let checked = CheckResults::check_if_short(player, &mut Judge::new(player.config()))?;
-    Some(Verdicts::new(player, checked))
-}
-
-fn look(player: &Player, last: &UseStateHandle<Option<Rc<Verdicts>>>, checking: &Rc<RefCell<Checking>>) {
-    let mut state = checking.borrow_mut();
-    if state.asked.is_some() || player.is_seeking() {
-        return;
-    }
-    let same = last.as_ref().filter(|judged| judged.is_up_to_date(player));
-    state.looks = match same {
-        None => 0,
-        Some(judged) if judged.results.guarantees.iter().any(|standing| standing.is_out_of_budget) => state.looks + 1,
-        Some(_) => return,
-    };
-    if state.looks > LOOKS_MAX {
-        return;
-    }
-    let config = player.config();
-    if state.judge.as_ref().is_none_or(|(judged, _)| judged != config) {
-        state.judge = Some((config.clone(), Judge::new(config)));
-    }
-    let at_once = state.judge.as_mut().and_then(|(_, judge)| CheckResults::check_if_short(player, judge));
-    if let Some(checked) = at_once {
-        last.set(Some(Rc::new(Verdicts::new(player, checked))));
-        return;
-    }
-    let has_just_answered =
-        state.answered_ms.is_some_and(|answered| crate::ui::frame::elapsed_ms() - answered < REST_MS);
-    let is_resting = player.is_playing() && has_just_answered;
-    if state.refused.as_ref().is_some_and(|refused| refused.applies_to(player)) || is_resting {
-        return;
-    }
-    let asked = Verdicts::new(player, CheckResults::default());
-    let moment = player.world().moment();
-    let run = share::encode(asked.recording(), moment.time);
-    let order = WorkerJob::Check(CheckJob { run, events: moment.events, retries: state.looks });
-    // A worker that refused the last order may not have started.
-    let worker = state.worker.take().filter(|_| state.refused.is_none());
-    let is_sent = match worker {
-        Some(worker) => {
-            let is_sent = worker.send(&order);
-            state.worker = Some(worker);
-            is_sent
+impl BackgroundChecker {
+    fn check_if_short(&mut self, player: &Player) -> Option<CheckResults> {
+        let config = player.config();
+        if self.judge.as_ref().is_none_or(|(previous, _)| previous != config) {
+            self.judge = Some((config.clone(), Judge::new(config)));
         }
-        None => {
-            // Weak, to avoid a reference cycle: the worker keeps this closure, and `checking` keeps the worker.
-            let (last, checking) = (last.clone(), Rc::downgrade(checking));
-            let worker = Worker::start(order, move |report| {
-                let Some(checking) = checking.upgrade() else { return };
-                let mut state = checking.borrow_mut();
-                state.answered_ms = Some(crate::ui::frame::elapsed_ms());
-                match (report, state.asked.take()) {
-                    (WorkerReport::Checked(checked), Some(asked)) => {
-                        last.set(Some(Rc::new(asked.with_results(checked))))
-                    }
-                    (_, asked) => state.refused = asked,
-                }
-            });
-            state.worker = worker.ok();
-            state.worker.is_some()
+        let (_, judge) = self.judge.as_mut()?;
+        CheckResults::check_if_short(player, judge)
+    }
+
+    fn may_send_job(&self, player: &Player) -> bool {
+        let has_just_answered = self.answered_ms.is_some_and(|answered_ms| elapsed_ms() - answered_ms < PAUSE_MS);
+        let is_too_soon = player.is_playing() && has_just_answered;
+        let was_refused = self.refused.as_ref().is_some_and(|refused| refused.applies_to(player));
+        !is_too_soon && !was_refused
+    }
+
+    /// Asks the worker to check the player's current moment. `on_report` is only used if a new worker has to start.
+    fn send_job(&mut self, player: &Player, on_report: impl Fn(WorkerReport) + 'static) {
+        let pending = Verdicts::new(player, CheckResults::default());
+        let moment = player.world().moment();
+        let run = share::encode(pending.recording(), moment.time);
+        let job = WorkerJob::Check(CheckJob { run, events: moment.events, retries: self.retries });
+
+        // The last job may have failed because the worker never started, so don't reuse that worker.
+        if self.refused.is_some() {
+            self.worker = None;
         }
-    };
-    (state.asked, state.refused) = if is_sent { (Some(asked), None) } else { (None, Some(asked)) };
+        let is_sent = match &self.worker {
+            Some(worker) => worker.send(&job),
+            None => {
+                self.worker = Worker::start(job, on_report).ok();
+                self.worker.is_some()
+            }
+        };
+
+        if is_sent {
+            self.pending = Some(pending);
+            self.refused = None;
+        } else {
+            self.refused = Some(pending);
+        }
+    }
+
+    fn on_report(&mut self, report: WorkerReport, latest: &LatestVerdicts) {
+        self.answered_ms = Some(elapsed_ms());
+        match (report, self.pending.take()) {
+            (WorkerReport::Checked(results), Some(pending)) => latest.set(Some(Rc::new(pending.with_results(results)))),
+            (_, pending) => self.refused = pending,
+        }
+    }
 }

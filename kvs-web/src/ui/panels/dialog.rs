@@ -1,3 +1,5 @@
+//! A non-modal dialog with a title and a Close button.
+
 use web_sys::HtmlDialogElement;
 use yew::prelude::*;
 
@@ -8,6 +10,7 @@ pub struct DialogProps {
     #[prop_or_default]
     pub class: &'static str,
     pub on_close: Callback<()>,
+    /// Together with `ondragover`, lets the user drop a file anywhere on the dialog.
     #[prop_or_default]
     pub ondrop: Callback<DragEvent>,
     #[prop_or_default]
@@ -15,8 +18,8 @@ pub struct DialogProps {
     pub children: Html,
 }
 
-/// A dialog above the page's content, which stays usable. It takes the focus when it opens. When it closes, the browser
-/// gives the focus back.
+/// Shows its children above the page, which stays usable. The dialog takes the focus when it opens, and the browser
+/// restores the focus when it closes.
 #[component]
 pub fn Dialog(props: &DialogProps) -> Html {
     let dialog = use_node_ref();
@@ -28,6 +31,7 @@ pub fn Dialog(props: &DialogProps) -> Html {
             }
         });
     }
+
     let close = {
         let dialog = dialog.clone();
         Callback::from(move |_: MouseEvent| {
@@ -37,12 +41,14 @@ pub fn Dialog(props: &DialogProps) -> Html {
         })
     };
     let onclose = props.on_close.reform(|_: Event| ());
+
     html! {
         <dialog ref={dialog} class={classes!("dialog", props.class)} aria-label={props.title}
             data-testid={props.testid} {onclose}
             ondrop={props.ondrop.clone()} ondragover={props.ondragover.clone()}>
             <div class="heading">
-                <h2>{ props.title }</h2><button class="quiet" onclick={close}>{ "Close" }</button>
+                <h2>{ props.title }</h2>
+                <button class="quiet" onclick={close}>{ "Close" }</button>
             </div>
             { props.children.clone() }
         </dialog>

@@ -1,3 +1,5 @@
+//! A collapsible section that renders its contents lazily.
+
 use yew::prelude::*;
 
 #[derive(Properties, PartialEq)]

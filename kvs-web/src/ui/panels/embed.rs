@@ -1,22 +1,24 @@
-//! The drawer that takes the zoo into a chapter: as one tag, or as a picture of a request's path.
+//! The panel for authors who want to put the playground (“the zoo”) into their own page.
 
 use kvs_lesson::scene::Still;
 use yew::prelude::*;
 
-use super::clipboard::{download, use_copied};
+use super::clipboard::use_copied;
+use super::file::download;
 use crate::model::snippet;
 use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct EmbedPanelProps {
-    pub store: SharedPlayer,
+    pub player: SharedPlayer,
 }
 
-/// Offers the tag of the zoo as it is now, and the picture.
+/// Offers an HTML tag that embeds the current run, and an SVG picture of the path of the request being followed.
 #[component]
 pub fn EmbedPanel(props: &EmbedPanelProps) -> Html {
-    let (copied, copy) = use_copied();
-    let tag = props.store.guided(|run| {
+    let (copy_status, copy) = use_copied();
+    let tag = props.player.guided(|run| {
+        // If the run is still the one that the store opens with, the store's name is enough.
         let link = (!run.is_opening()).then(|| run.link());
         snippet::zoo(run.player.config().name(), link.as_deref())
     });
@@ -24,13 +26,15 @@ pub fn EmbedPanel(props: &EmbedPanelProps) -> Html {
         let tag = tag.clone();
         move |_: MouseEvent| (tag.clone(), "Tag copied.")
     });
-    let has_path = props.store.read(|player| player.followed().is_some());
-    let store = props.store.clone();
+
+    let has_path = props.player.read(|player| player.followed().is_some());
+    let player = props.player.clone();
     let save_path = move |_: MouseEvent| {
-        if let Some(svg) = store.guided(|run| Still::of_path(&run.player, &run.stage_options())) {
+        if let Some(svg) = player.guided(|run| Still::of_path(&run.player, &run.stage_options())) {
             download("request.svg", &svg);
         }
     };
+
     html! {
         <section class="panel share" aria-labelledby="embed-title">
             <h2 id="embed-title">{ "Embed the zoo" }</h2>
@@ -48,7 +52,7 @@ pub fn EmbedPanel(props: &EmbedPanelProps) -> Html {
                     { "Save the path as SVG" }
                 </button>
             </div>
-            { copied }
+            { copy_status }
             if !has_path { <p class="hint">{ "Send a request first, to get a picture of its path." }</p> }
         </section>
     }

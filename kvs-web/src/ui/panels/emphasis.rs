@@ -1,20 +1,20 @@
-//! Renders texts with their emphasis.
+//! Renders the inline markup of captions and explanations: terms in bold, names in italics, and code in monospace.
 
 use kvs_draw::colors::hue;
 use yew::prelude::*;
 
 use crate::model::emphasis::{InlineStyle, spans};
 
-/// Renders a text with its emphasis.
+/// Renders a text with its inline markup.
 pub fn with_terms(text: &str) -> Html {
     with_people(text, &[])
 }
 
-/// Renders a text with its emphasis, and the names of these clients in their colors.
+/// Like [`with_terms`], but also shows each name from `clients` in that client's color.
 pub fn with_people(text: &str, clients: &[String]) -> Html {
     let mut parts = Vec::new();
-    for (emphasis, text) in spans(text) {
-        match emphasis {
+    for (style, text) in spans(text) {
+        match style {
             InlineStyle::None => add_plain(text, clients, &mut parts),
             InlineStyle::Term => parts.push(html! { <b class="term">{ with_terms(text) }</b> }),
             InlineStyle::Name => parts.push(html! { <i>{ text }</i> }),
@@ -24,16 +24,18 @@ pub fn with_people(text: &str, clients: &[String]) -> Html {
     parts.into_iter().collect()
 }
 
+/// Appends text without markup to `parts`, coloring each whole word that is a client's name.
 fn add_plain(text: &str, clients: &[String], parts: &mut Vec<Html>) {
-    let (mut start, mut done) = (0, 0);
+    let mut word_start = 0;
+    let mut appended_until = 0;
     for piece in text.split_inclusive(|character: char| !character.is_alphanumeric()) {
         let word = piece.trim_end_matches(|character: char| !character.is_alphanumeric());
         if let Some(index) = clients.iter().position(|name| name == word) {
-            parts.push(text[done..start].into());
+            parts.push(text[appended_until..word_start].into());
             parts.push(html! { <b class={format!("f-{}", hue(index as u64))}>{ word }</b> });
-            done = start + word.len();
+            appended_until = word_start + word.len();
         }
-        start += piece.len();
+        word_start += piece.len();
     }
-    parts.push(text[done..].into());
+    parts.push(text[appended_until..].into());
 }

@@ -1,8 +1,9 @@
-//! Files from the user: dropped on a dialog, or chosen in its file field.
+//! Reads files that the user drops or picks, and saves files as downloads.
 
-use wasm_bindgen::JsCast;
+use js_sys::Array;
+use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
-use web_sys::{File, FileList, HtmlInputElement};
+use web_sys::{Blob, File, FileList, HtmlAnchorElement, HtmlInputElement, Url};
 use yew::prelude::*;
 
 /// The event handlers through which a dialog gets a file.
@@ -15,30 +16,58 @@ pub(super) struct FileInput {
 }
 
 impl FileInput {
-    /// Passes the first file to `take`.
-    pub(super) fn new(take: impl Fn(File) + Clone + 'static) -> Self {
-        let first = move |files: Option<FileList>| {
+    /// Creates handlers that call `on_file`. If there are several files, only the first is used.
+    pub(super) fn new(on_file: impl Fn(File) + Clone + 'static) -> Self {
+        let on_pick = move |files: Option<FileList>| {
             if let Some(file) = files.and_then(|files| files.get(0)) {
-                take(file);
+                on_file(file);
             }
         };
-        let dropped = first.clone();
+        let on_drop = on_pick.clone();
         Self {
             ondragover: Callback::from(|event: DragEvent| event.prevent_default()),
             ondrop: Callback::from(move |event: DragEvent| {
                 event.prevent_default();
-                dropped(event.data_transfer().and_then(|transfer| transfer.files()));
+                on_drop(event.data_transfer().and_then(|transfer| transfer.files()));
             }),
             onchange: Callback::from(move |event: Event| {
                 let input = event.target().and_then(|target| target.dyn_into::<HtmlInputElement>().ok());
-                first(input.and_then(|input| input.files()));
+                on_pick(input.and_then(|input| input.files()));
             }),
         }
     }
 }
 
-/// Reads a file as text. Passes None to `then` if that fails.
-pub(super) fn read_text(file: &File, then: impl FnOnce(Option<String>) + 'static) {
-    let reading = JsFuture::from(file.text());
-    spawn_local(async move { then(reading.await.ok().and_then(|read| read.as_string())) });
+/// Reads a file as text. Passes `None` to `on_done` if that fails.
+pub(super) fn read_text(file: &File, on_done: impl FnOnce(Option<String>) + 'static) {
+    let future = JsFuture::from(file.text());
+    spawn_local(async move { on_done(future.await.ok().and_then(|text| text.as_string())) });
+}
+
+/// Saves a text as a file.
+pub(super) fn download(name: &str, text: &str) {
+    let save = || {
+        let blob = Blob::new_with_str_sequence(&Array::of1(&JsValue::from_str(text)))?;
+        let url = Url::create_object_url_with_blob(&blob)?;
+        download_from(name, &url)?;
+        Url::revoke_object_url(&url)
+    };
+    warn_unless_saved(save());
+}
+
+/// Saves the contents of a URL as a file, by clicking a temporary download link.
+pub(super) fn download_from(name: &str, url: &str) -> Result<(), JsValue> {
+    let document = web_sys::window().and_then(|window| window.document()).ok_or(JsValue::NULL)?;
+    let link: HtmlAnchorElement = document.create_element("a")?.unchecked_into();
+    link.set_href(url);
+    link.set_download(name);
+    link.click();
+    Ok(())
+}
+
+/// Logs a failed download to the browser's console.
+pub(super) fn warn_unless_saved(result: Result<(), JsValue>) {
+    if let Err(error) = result {
+        web_sys::console::warn_2(&JsValue::from_str("The file could not be saved."), &error);
+    }
 }

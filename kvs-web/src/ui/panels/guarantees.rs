@@ -1,3 +1,8 @@
+//! The panel that lists every guarantee with its verdict for the current run.
+//!
+//! The guarantees that the store claims come first. The others are checked as well, and are listed in a collapsed
+//! section. If a guarantee is broken, a button highlights the operations that prove it.
+
 use std::rc::Rc;
 
 use kvs_draw::player::Player;
@@ -13,70 +18,75 @@ use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct GuaranteesProps {
-    pub store: SharedPlayer,
+    pub player: SharedPlayer,
     /// Highlights operations, by their positions in the history.
     pub on_point: Callback<Vec<usize>>,
-    /// The latest judgement of the run.
-    pub judged: Option<Rc<Verdicts>>,
-    /// Whether to say what the store guarantees.
+    /// The results of the latest check, which may be for an earlier moment or another run.
+    pub verdicts: Option<Rc<Verdicts>>,
+    /// Whether to begin with a summary of what the store guarantees.
     #[prop_or_default]
-    pub is_introduced: bool,
+    pub shows_summary: bool,
     /// Elements below the guarantees.
     #[prop_or_default]
     pub children: Html,
 }
 
-/// Lists the guarantees that the store claims and whether the run keeps them, then all other guarantees.
+/// Lists the guarantees, and says how much of the run has been checked.
 #[component]
 pub fn Guarantees(props: &GuaranteesProps) -> Html {
-    let now = props.store.read(Player::now);
-    let current = props.judged.as_ref().filter(|judged| props.store.read(|player| judged.applies_to(player)));
-    let nothing = CheckResults::default();
-    let checked = current.as_ref().map_or(&nothing, |judged| &judged.results);
-    let (claimed, others): (Vec<_>, Vec<_>) = checked.guarantees.iter().partition(|standing| standing.is_claimed);
-    let row = |standing: &&GuaranteeResult| row(standing, &props.on_point);
-    let note = match (&current, checked.prefix) {
+    let now = props.player.read(Player::now);
+    let current = props.verdicts.as_ref().filter(|verdicts| props.player.read(|player| verdicts.applies_to(player)));
+    let no_results = CheckResults::default();
+    let results = current.as_ref().map_or(&no_results, |verdicts| &verdicts.results);
+    let (claimed, others): (Vec<_>, Vec<_>) = results.guarantees.iter().partition(|result| result.is_claimed);
+    let row = |result: &&GuaranteeResult| row(result, &props.on_point);
+
+    let note = match (&current, results.prefix) {
         (None, _) => Some("Checking this run…".to_owned()),
         (Some(_), Some(CheckedPrefix { operations, seconds })) => Some(format!(
             "Checked: the first {operations} operations, up to {seconds} s. After that, only wrong answers and lost \
              writes are found."
         )),
-        (Some(judged), None) if judged.at < now => Some(format!("As of {}.", clock(judged.at))),
+        (Some(verdicts), None) if verdicts.at < now => Some(format!("As of {}.", clock(verdicts.at))),
         (Some(_), None) => None,
     };
+
     html! {
         <section class="panel promises" aria-labelledby="promises-title" data-testid="promises">
             <h2 id="promises-title">{ "Guarantees" }</h2>
-            if props.is_introduced {
-                <p class="hint">{ props.store.read(|player| player.config().promise()) }</p>
+            if props.shows_summary {
+                <p class="hint">{ props.player.read(|player| player.config().promise()) }</p>
             }
             <ul class="verdicts">{ for claimed.iter().map(row) }</ul>
             if let Some(note) = note { <p class="hint" data-testid="checked">{ note }</p> }
-            if !others.is_empty() { <details>
-                <summary>{ "What this store doesn't guarantee" }</summary>
-                <ul class="verdicts">{ for others.iter().map(row) }</ul>
-            </details> }
+            if !others.is_empty() {
+                <details>
+                    <summary>{ "What this store doesn't guarantee" }</summary>
+                    <ul class="verdicts">{ for others.iter().map(row) }</ul>
+                </details>
+            }
             { props.children.clone() }
         </section>
     }
 }
 
-fn row(standing: &GuaranteeResult, on_point: &Callback<Vec<usize>>) -> Html {
-    let GuaranteeResult { guarantee, title, ended_by, holds, why, operations, .. } = standing;
+fn row(result: &GuaranteeResult, on_point: &Callback<Vec<usize>>) -> Html {
+    let GuaranteeResult { guarantee, title, ended_by, holds, why, operations, .. } = result;
     let (class, sign, word) = match holds {
         Some(true) => ("holds", "✓", "holds so far"),
-        Some(false) if standing.is_breach() => ("breach", "✕", "broken"),
+        Some(false) if result.is_breach() => ("breach", "✕", "broken"),
         Some(false) => ("broken", "✕", "does not hold"),
         None => ("undecided", "…", "not decided"),
     };
     let proof: Vec<usize> = operations.iter().map(|number| *number as usize).collect();
+
     html! {
         <li class={class} data-guarantee={guarantee.title()} data-verdict={class}>
             <span class="sign" aria-hidden="true">{ sign }</span>
             <span class="what">
                 { term(html! { <><b>{ title }</b>{ " " }<small>{ word }</small></> }, guarantee.meaning()) }
                 if !ended_by.is_empty() {
-                    <small class="ended">{ format!(" (not guaranteed after {})", list(ended_by)) }</small>
+                    <small class="ended">{ format!(" (not guaranteed after {})", join_faults(ended_by)) }</small>
                 }
                 if let Some(why) = why { <span class="why">{ sentence(why) }</span> }
             </span>
@@ -88,6 +98,6 @@ fn row(standing: &GuaranteeResult, on_point: &Callback<Vec<usize>>) -> Html {
     }
 }
 
-fn list(faults: &SortedSet<Fault>) -> String {
+fn join_faults(faults: &SortedSet<Fault>) -> String {
     faults.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
 }

@@ -1,3 +1,5 @@
+//! The help dialog of the playground.
+
 use kvs_process::message::Message;
 use kvs_process::store::ClusterConfig;
 use yew::prelude::*;
@@ -5,7 +7,7 @@ use yew::prelude::*;
 use super::dialog::Dialog;
 use crate::model::keymap::BINDINGS;
 
-/// Explains what can be clicked, the keys, and the kinds of messages of a store.
+/// Renders the dialog, which lists what can be clicked, the keyboard shortcuts, and the store's kinds of messages.
 pub fn help(config: &ClusterConfig, on_close: Callback<()>) -> Html {
     html! {
         <Dialog title="Help" testid="help" {on_close}>

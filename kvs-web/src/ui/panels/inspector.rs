@@ -1,7 +1,12 @@
+//! The inspector, which shows the internal state of the cluster.
+//!
+//! A table compares the value of each key across the servers. Below it are the details of whatever is selected on the
+//! stage. The state of a node appears as a tree, in which the fields that the last step changed are marked.
+
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
-use kvs_process::data::{SortedMap, SortedSet};
+use kvs_process::data::SortedSet;
 use kvs_process::model::{KVSResponse, Key, ShownValues};
 use kvs_process::options::OptionValue;
 use kvs_process::process::{NodeId, Server};
@@ -11,8 +16,8 @@ use kvs_sim::world::MessageStatus;
 use kvs_sim::{Fate, Input, Links};
 use yew::prelude::*;
 
-use super::machine;
-use super::operations::thought;
+use super::operations::client_reasoning;
+use super::rabia_summary::rabia_summary;
 use crate::model::inspect;
 use crate::model::inspect::{FieldChange, Tree};
 use crate::ui::shared_player::SharedPlayer;
@@ -22,127 +27,144 @@ const ROWS_MAX: usize = 60;
 
 /// Shows the data on every server, and the state of the selected node, link or message.
 pub fn inspector(
-    store: &SharedPlayer,
+    player: &SharedPlayer,
     send: &Callback<Command>,
     selected: Selection,
     on_select: &Callback<Selection>,
 ) -> Html {
-    store.read(|player| {
-        let picked = match selected {
+    player.read(|player| {
+        let details = match selected {
             Selection::Nothing => {
                 html! { <p class="hint">{ "Select a server, a client or a message in the picture to inspect it." }</p> }
             }
-            Selection::Node(node) => node_inside(player, node),
-            Selection::Link(a, b) => link_inside(player, a, b, send),
-            Selection::Message(id) => message_inside(player, id, send),
+            Selection::Node(node) => node_details(player, node),
+            Selection::Link(a, b) => link_details(player, a, b, send),
+            Selection::Message(id) => message_details(player, id, send),
         };
         html! {
             <section class="panel inspector" aria-labelledby="inspector-title">
                 <h2 id="inspector-title">{ "Inspector" }</h2>
-                { holdings(player, on_select) }
-                { picked }
+                { data_table(player, on_select) }
+                { details }
             </section>
         }
     })
 }
 
 /// Shows every key on every server, and marks the keys on which servers disagree.
-fn holdings(player: &Player, on_select: &Callback<Selection>) -> Html {
-    let config = player.config();
-    let servers: Vec<(NodeId, Option<&Server>)> = config
-        .server_ids()
-        // Proposers, acceptors and services store no keys.
-        .filter(|id| player.world().node(*id).as_server().is_some())
-        .map(|id| (id, player.world().node(id).as_server().filter(|_| player.world().is_up(id))))
-        .collect();
+fn data_table(player: &Player, on_select: &Callback<Selection>) -> Html {
+    let columns = server_columns(player);
     let keys: SortedSet<Key> =
-        servers.iter().filter_map(|(_, server)| *server).flat_map(|it| it.storage().keys()).collect();
-    let count = keys.len();
-    let rows: SortedMap<&Key, Vec<Cell>> = keys
-        .iter()
-        .take(ROWS_MAX)
-        .map(|key| (key, servers.iter().map(|(id, server)| cell(key, *id, *server)).collect()))
-        .collect();
-    if rows.is_empty() {
+        columns.iter().filter_map(|column| column.server).flat_map(|server| server.storage().keys()).collect();
+    if keys.is_empty() {
         return html! { <p class="hint" data-testid="holdings">{ "No running server has any data." }</p> };
     }
-    let more = count.saturating_sub(ROWS_MAX);
-    table(player, &servers, &rows, more, on_select)
-}
 
-fn table(
-    player: &Player,
-    servers: &[(NodeId, Option<&Server>)],
-    rows: &SortedMap<&Key, Vec<Cell>>,
-    more: usize,
-    on_select: &Callback<Selection>,
-) -> Html {
-    let agree = rows.values().all(|row| is_agreed(row));
-    let whose = if player.config().sharding.is_some() { "Data in each shard" } else { "Data on each replica" };
+    let rows: Vec<KeyRow<'_>> = keys.iter().take(ROWS_MAX).map(|key| KeyRow::new(key, &columns)).collect();
+    let more = keys.len().saturating_sub(ROWS_MAX);
+    let all_agree = rows.iter().all(KeyRow::servers_agree);
+    let subject = if player.config().sharding.is_some() { "Data in each shard" } else { "Data on each replica" };
+    let verb = if all_agree { "agree" } else { "disagree" };
+
     html! {
         <div class="table-place">
-            <table class="holdings" data-testid="holdings" data-agree={agree.to_string()}>
-                <caption>{ format!("{whose}: they {}.", if agree { "agree" } else { "disagree" }) }</caption>
+            <table class="holdings" data-testid="holdings" data-agree={all_agree.to_string()}>
+                <caption>{ format!("{subject}: they {verb}.") }</caption>
                 <thead><tr>
                     <th scope="col">{ "key" }</th>
-                    { for servers.iter().map(|(id, _)| {
-                        let select = on_select.reform({ let id = *id; move |_: MouseEvent| Selection::Node(id) });
-                        html! {
-                            <th scope="col">
-                                <button class="quiet" onclick={select}>{ player.names().name(*id) }</button>
-                            </th>
-                        }
-                    }) }
+                    { for columns.iter().map(|column| column.header(on_select)) }
                 </tr></thead>
-                <tbody>
-                    { for rows.iter().map(|(key, row)| html! {
-                        <tr class={if is_agreed(row) { "" } else { "apart" }} data-key={key.as_str().to_owned()}>
-                            <th scope="row"><bdi>{ key.to_string() }</bdi></th>
-                            { for row.iter().zip(servers).map(|(cell, (id, _))| html! {
-                                <td data-server={player.names().name(*id).to_owned()} title={cell.text().to_owned()}>
-                                    <bdi>{ cell.text().to_owned() }</bdi>
-                                </td>
-                            }) }
-                        </tr>
-                    }) }
-                </tbody>
+                <tbody>{ for rows.iter().map(|row| row.render(&columns)) }</tbody>
             </table>
             if more > 0 { <p class="hint">{ format!("and {more} more keys") }</p> }
         </div>
     }
 }
 
-/// A server's value for a key.
-#[derive(Clone, Debug, PartialEq)]
-enum Cell {
-    Holds(String),
-    Down,
-    /// Another shard owns the key.
-    NotIts,
+fn server_columns(player: &Player) -> Vec<ServerColumn<'_>> {
+    let world = player.world();
+    let mut columns = Vec::new();
+    for id in player.config().server_ids() {
+        // Skip nodes that store no keys, such as Paxos proposers and acceptors.
+        let Some(server) = world.node(id).as_server() else { continue };
+        columns.push(ServerColumn { id, name: player.names().name(id), server: world.is_up(id).then_some(server) });
+    }
+    columns
 }
 
-impl Cell {
-    fn text(&self) -> &str {
-        match self {
-            Self::Holds(text) => text,
-            Self::Down => "down",
-            Self::NotIts => "",
+struct ServerColumn<'a> {
+    id: NodeId,
+    name: &'a str,
+    /// The server's state, or `None` while it is down.
+    server: Option<&'a Server>,
+}
+
+impl ServerColumn<'_> {
+    fn header(&self, on_select: &Callback<Selection>) -> Html {
+        let id = self.id;
+        let onclick = on_select.reform(move |_: MouseEvent| Selection::Node(id));
+        html! { <th scope="col"><button class="quiet" {onclick}>{ self.name }</button></th> }
+    }
+
+    fn cell(&self, key: &Key) -> ValueCell {
+        let Some(server) = self.server else { return ValueCell::Down };
+        let owns_key = server.status().shards.is_none_or(|shards| shards.map.owns(self.id, key));
+        if owns_key || server.storage().holds(key) {
+            ValueCell::Value(read(server, key))
+        } else {
+            ValueCell::OtherShard
         }
     }
 }
 
-fn cell(key: &Key, id: NodeId, server: Option<&Server>) -> Cell {
-    let Some(server) = server else { return Cell::Down };
-    let is_its = server.status().shards.is_none_or(|shards| shards.map.owns(id, key));
-    // A key that this server doesn't own is still shown if the server has it.
-    let is_kept = server.storage().holds(key);
-    if is_its || is_kept { Cell::Holds(read(server, key)) } else { Cell::NotIts }
+struct KeyRow<'a> {
+    key: &'a Key,
+    cells: Vec<ValueCell>,
 }
 
-fn is_agreed(row: &[Cell]) -> bool {
-    let mut held = row.iter().filter(|cell| matches!(cell, Cell::Holds(_)));
-    let first = held.next();
-    held.all(|cell| Some(cell) == first)
+impl<'a> KeyRow<'a> {
+    fn new(key: &'a Key, columns: &[ServerColumn<'_>]) -> Self {
+        Self { key, cells: columns.iter().map(|column| column.cell(key)).collect() }
+    }
+
+    fn servers_agree(&self) -> bool {
+        let mut values = self.cells.iter().filter(|cell| matches!(cell, ValueCell::Value(_)));
+        let first = values.next();
+        values.all(|cell| Some(cell) == first)
+    }
+
+    fn render(&self, columns: &[ServerColumn<'_>]) -> Html {
+        let class = if self.servers_agree() { "" } else { "apart" };
+        html! {
+            <tr {class} data-key={self.key.as_str().to_owned()}>
+                <th scope="row"><bdi>{ self.key.to_string() }</bdi></th>
+                { for self.cells.iter().zip(columns).map(|(cell, column)| html! {
+                    <td data-server={column.name.to_owned()} title={cell.text().to_owned()}>
+                        <bdi>{ cell.text().to_owned() }</bdi>
+                    </td>
+                }) }
+            </tr>
+        }
+    }
+}
+
+/// A server's value for a key.
+#[derive(PartialEq)]
+enum ValueCell {
+    Value(String),
+    Down,
+    /// Another shard owns the key, and this server has no copy of it.
+    OtherShard,
+}
+
+impl ValueCell {
+    fn text(&self) -> &str {
+        match self {
+            Self::Value(text) => text,
+            Self::Down => "down",
+            Self::OtherShard => "",
+        }
+    }
 }
 
 fn read(server: &Server, key: &Key) -> String {
@@ -152,23 +174,24 @@ fn read(server: &Server, key: &Key) -> String {
     }
 }
 
-fn node_inside(player: &Player, node: NodeId) -> Html {
+fn node_details(player: &Player, node: NodeId) -> Html {
     if node.index() >= player.world().node_ids().len() {
         return html! {};
     }
+
     let names = player.names();
     let state: &Node = player.world().node(node);
     let tree = inspect::tree(names.name(node), state, names);
     let before = player.node_before_last_step(node).map(|before| inspect::tree(names.name(node), &*before, names));
     let timers = player.world().timers(node);
     let last = player.last_operation_of(node);
-    let clock_us = player.world().clock_offset_us(node);
+    let clock_offset_us = player.world().clock_offset_us(node);
     html! {
         <div class="inside" data-testid="inside">
             <h3>{ names.name(node) }{ ": its state" }<small>{ " ● marks what the last step changed" }</small></h3>
-            { last.and_then(|operation| thought(player, operation)) }
-            { machine::inside(player, node) }
-            { branch(&tree, before.as_ref().or(Some(&tree)), true) }
+            { last.and_then(|operation| client_reasoning(player, operation)) }
+            { rabia_summary(player, node) }
+            { field_tree(&tree, before.as_ref().or(Some(&tree)), 0) }
             if !timers.is_empty() {
                 <h4>{ "Timers" }</h4>
                 <ul class="plain">
@@ -177,15 +200,15 @@ fn node_inside(player: &Player, node: NodeId) -> Html {
                     }) }
                 </ul>
             }
-            if clock_us != 0 {
-                <p>{ format!("Its clock is off by {} ms.", clock_us / 1_000) }</p>
+            if clock_offset_us != 0 {
+                <p>{ format!("Its clock is off by {} ms.", clock_offset_us / 1_000) }</p>
             }
         </div>
     }
 }
 
-/// Shows a part of a state. Parts that the last step changed are expanded.
-fn branch(tree: &Tree, before: Option<&Tree>, is_root: bool) -> Html {
+/// Renders a field and its children. The root and all fields that differ from `before` are expanded.
+fn field_tree(tree: &Tree, before: Option<&Tree>, depth: usize) -> Html {
     let change = inspect::change(tree, before);
     let class = match change {
         FieldChange::Same => "same",
@@ -201,54 +224,66 @@ fn branch(tree: &Tree, before: Option<&Tree>, is_root: bool) -> Html {
             </div>
         };
     }
+
+    let children = tree.children.iter().map(|child| {
+        let child_before = before.and_then(|before| before.child(&child.label));
+        field_tree(child, child_before, depth + 1)
+    });
     html! {
-        <details class={class} open={is_root || change != FieldChange::Same}>
+        <details class={class} open={depth == 0 || change != FieldChange::Same}>
             <summary>{ mark }<span>{ &tree.label }</span><bdi>{ &tree.value }</bdi></summary>
-            { for tree.children.iter().map(|child| branch(child, before.and_then(|before| before.child(&child.label)),
-                false)) }
+            { for children }
         </details>
     }
 }
 
-fn link_inside(player: &Player, a: NodeId, b: NodeId, send: &Callback<Command>) -> Html {
+fn link_details(player: &Player, a: NodeId, b: NodeId, send: &Callback<Command>) -> Html {
     let nodes = player.world().node_ids().len();
     if a.index() >= nodes || b.index() >= nodes {
         return html! {};
     }
-    let (name_a, name_b) = (player.names().name(a), player.names().name(b));
+
+    let names = player.names();
     let one_way = |from: NodeId, to: NodeId| {
         let links = Links::OneWay { from: vec![from], to: vec![to] };
         let is_cut = player.world().is_cut(from, to);
         let input = if is_cut { Input::Heal(links) } else { Input::Cut(links) };
         let onclick = send.reform(move |_: MouseEvent| Command::Input(input.clone()));
-        let words = if is_cut { "Heal" } else { "Cut" };
+        let verb = if is_cut { "Heal" } else { "Cut" };
         html! {
-            <button {onclick}>{ words }{ " " }{ player.names().name(from) }{ " → " }{ player.names().name(to) }</button>
+            <button {onclick}>{ verb }{ " " }{ names.name(from) }{ " → " }{ names.name(to) }</button>
         }
     };
     let options = player.world().link_options(a, b);
+    let description = format!(
+        "A message takes {} to {}. Loss {}, duplication {}.",
+        options.latency_min,
+        options.latency_max,
+        OptionValue::Percent(options.loss),
+        OptionValue::Percent(options.duplication)
+    );
+
     html! {
         <div class="inside" data-testid="inside">
-            <h3>{ "Link " }{ name_a }{ " – " }{ name_b }</h3>
-            <p>{ format!("A message takes {} to {}. Loss {}, duplication {}.",
-                options.latency_min, options.latency_max, OptionValue::Percent(options.loss),
-                    OptionValue::Percent(options.duplication)) }</p>
+            <h3>{ "Link " }{ names.name(a) }{ " – " }{ names.name(b) }</h3>
+            <p>{ description }</p>
             <div class="verbs">{ one_way(a, b) }{ one_way(b, a) }</div>
         </div>
     }
 }
 
-fn message_inside(player: &Player, id: Sequence, send: &Callback<Command>) -> Html {
+fn message_details(player: &Player, id: Sequence, send: &Callback<Command>) -> Html {
     let envelopes = player.world().in_flight();
-    let Some((_, at, envelope)) = envelopes.into_iter().find(|(each, _, _)| *each == id) else {
+    let Some((_, status, envelope)) = envelopes.into_iter().find(|(each, _, _)| *each == id) else {
         return html! {
             <div class="inside" data-testid="inside">
                 <p class="hint">{ "That message has arrived or was lost." }</p>
             </div>
         };
     };
+
     let names = player.names();
-    let state = match at {
+    let state = match status {
         MessageStatus::Travelling(due) => format!("arrives at {due}"),
         MessageStatus::Held => "held back".into(),
         MessageStatus::Parked => "waits until its sender's disk has the data".into(),
@@ -262,9 +297,9 @@ fn message_inside(player: &Player, id: Sequence, send: &Callback<Command>) -> Ht
                 { names.name(envelope.to) }
             </h3>
             <p>{ format!("Sent at {}, {state}.", envelope.sent) }</p>
-            { branch(&tree, Some(&tree), true) }
+            { field_tree(&tree, Some(&tree), 0) }
             <div class="verbs">
-                <button onclick={drop} disabled={at == MessageStatus::Parked}>{ "Drop it" }</button>
+                <button onclick={drop} disabled={status == MessageStatus::Parked}>{ "Drop it" }</button>
             </div>
         </div>
     }

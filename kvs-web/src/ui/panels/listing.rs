@@ -1,4 +1,6 @@
-//! The listing of a scene, with a switch on each rule.
+//! The code listing of a scene, in which the reader can switch individual rules of the protocol on and off.
+//!
+//! The custom element `<kvs-listing>` displays the code. This module sets its attributes, and handles its switches.
 
 use kvs_lesson::library::AuthorFile;
 use kvs_lesson::playthrough::{ExperimentStep, RuleExperiment};
@@ -10,20 +12,26 @@ use yew::prelude::*;
 use super::with_element::WithElement;
 use crate::ui::fetch::CODE;
 
-/// Renders the listing. `place` is the line that has just run, as `FILE:LINE`.
-pub fn listing(scene: &Scene, trial: &RuleExperiment, place: Option<&str>, on_step: &Callback<ExperimentStep>) -> Html {
+/// Renders the listing. `location` is the line that has just run, as `FILE:LINE`.
+pub fn listing(
+    scene: &Scene,
+    experiment: &RuleExperiment,
+    location: Option<&str>,
+    on_step: &Callback<ExperimentStep>,
+) -> Html {
     let Some(ShownCode { file, functions, .. }) = &scene.header.listing else { return Html::default() };
-    let switches = trial.switches();
-    let lines = switches.iter().map(|(rule, is_on)| format!("{}={} {}\n", rule.name, u8::from(*is_on), rule.label));
-    let rules: String = lines.collect();
+
+    let switches = experiment.switches();
+    // The element expects one line per rule, in the form `name=1 Label`.
+    let rules: String =
+        switches.iter().map(|(rule, is_on)| format!("{}={} {}\n", rule.name, u8::from(*is_on), rule.label)).collect();
     let onchange = on_step.filter_reform(move |event: Event| {
         let switch = event.target_dyn_into::<HtmlInputElement>()?;
         let (rule, _) = switches.iter().find(|(rule, _)| rule.name == switch.name())?;
         Some(ExperimentStep::Switch(rule.name, switch.checked()))
     });
-    // The compiler names a file relative to the workspace that it builds.
-    let is_listed = |(path, _): &(&str, &str)| path.ends_with(file) || file.ends_with(path);
-    let line = place.and_then(|place| place.rsplit_once(':')).filter(is_listed).map(|(_, line)| line.to_owned());
+
+    let line = location.and_then(|location| line_in_file(location, file));
     let text = scene.library.file(scene.config().name()).map(AuthorFile::running_text);
     html! {
         <div class="scene-listing" role="group" aria-label="Listing" tabindex="0" data-testid="listing"
@@ -33,4 +41,12 @@ pub fn listing(scene: &Scene, trial: &RuleExperiment, place: Option<&str>, on_st
             </WithElement>
         </div>
     }
+}
+
+/// Returns the line number of a `FILE:LINE` location, if the location is in `file`.
+fn line_in_file(location: &str, file: &str) -> Option<String> {
+    let (path, line) = location.rsplit_once(':')?;
+    // The compiler's paths are relative to the workspace that it built, so either path can be the longer one.
+    let is_same_file = path.ends_with(file) || file.ends_with(path);
+    is_same_file.then(|| line.to_owned())
 }

@@ -1,29 +1,28 @@
-//! A button with a menu below it. The browser closes the menu on Escape, and on a click beside it.
+//! A button with a drop-down menu.
+//!
+//! The menu is a native popover, so the browser closes it on Escape and on a click outside. The handlers here also
+//! close it when an item is chosen or the focus leaves. They return `None` if there was nothing they could do.
 
 use wasm_bindgen::JsCast;
 use web_sys::{Element, EventTarget, HtmlElement};
 use yew::prelude::*;
 
-/// Returns a button and its menu. `id` names the menu, and `open-ID` the button in tests. A click on a link or a button
-/// in the menu closes it.
+/// Renders a button and its menu. `id` is the menu's element ID, and the button gets the test ID `open-{id}`.
 pub fn menu(id: &'static str, class: &'static str, label: Html, items: Html) -> Html {
+    let on_open = |event: MouseEvent| _ = position_menu(&event);
+    let onclick = |event: MouseEvent| _ = close_when_chosen(&event);
+    let onfocusout = |event: FocusEvent| _ = close_when_left(&event);
     html! { <>
-        <button {class} popovertarget={id} data-testid={format!("open-{id}")}
-            onclick={|event: MouseEvent| _ = place(&event)}>{ label }</button>
-        <div {id} class="menu" popover="auto" onclick={|event: MouseEvent| _ = close_when_chosen(&event)}
-            onfocusout={|event: FocusEvent| _ = close_when_left(&event)}>{ items }</div>
+        <button {class} popovertarget={id} data-testid={format!("open-{id}")} onclick={on_open}>{ label }</button>
+        <div {id} class="menu" popover="auto" {onclick} {onfocusout}>{ items }</div>
     </> }
 }
 
-fn closest(target: Option<EventTarget>, selector: &str) -> Option<Element> {
-    target?.dyn_into::<Element>().ok()?.closest(selector).ok()?
-}
-
-/// Tells the menu's styles where its button is. Not all browsers can anchor one element to another.
-fn place(event: &MouseEvent) -> Option<()> {
+/// Passes the button's position to the menu's CSS, because not all browsers support anchor positioning.
+fn position_menu(event: &MouseEvent) -> Option<()> {
     let button = closest(event.target(), "button")?;
     let area = button.get_bounding_client_rect();
-    // A strict content security policy forbids style attributes.
+    // Use the DOM API, because a strict content security policy forbids `style` attributes.
     let style = button.next_element_sibling()?.unchecked_ref::<HtmlElement>().style();
     style.set_property("--left", &format!("{}px", area.left())).ok()?;
     style.set_property("--top", &format!("{}px", area.bottom())).ok()
@@ -35,9 +34,15 @@ fn close_when_chosen(event: &MouseEvent) -> Option<()> {
 }
 
 fn close_when_left(event: &FocusEvent) -> Option<()> {
-    let (menu, next) = (closest(event.target(), "[popover]")?, closest(event.related_target(), "*")?);
-    if menu.contains(Some(&next)) || menu.previous_element_sibling() == Some(next) {
+    let menu = closest(event.target(), "[popover]")?;
+    let focused = closest(event.related_target(), "*")?;
+    let button = menu.previous_element_sibling();
+    if menu.contains(Some(&focused)) || button == Some(focused) {
         return None;
     }
     menu.unchecked_ref::<HtmlElement>().hide_popover().ok()
+}
+
+fn closest(target: Option<EventTarget>, selector: &str) -> Option<Element> {
+    target?.dyn_into::<Element>().ok()?.closest(selector).ok()?
 }

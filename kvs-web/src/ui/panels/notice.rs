@@ -1,6 +1,8 @@
+//! A banner for an error or a warning, which the user can dismiss.
+
 use yew::prelude::*;
 
-/// Shows one sentence about an error.
+/// Renders the banner. Its container exists even without a message, so that screen readers announce a new message.
 pub fn notice(message: Option<&AttrValue>, on_dismiss: Callback<()>) -> Html {
     html! {
         <div class="notice-place" role="alert">

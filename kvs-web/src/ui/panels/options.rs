@@ -1,3 +1,8 @@
+//! The panel with all options of a store, arranged in groups.
+//!
+//! Each control is generated from its [`OptionSpec`]. A new value is first tried on a copy of the configuration. If it
+//! is valid, the run is replayed with it. Otherwise, the error appears below the control, and the run stays as it is.
+
 use kvs_draw::command::Command;
 use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
 use kvs_process::store::ClusterConfig;
@@ -8,113 +13,138 @@ use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct OptionsProps {
-    pub store: SharedPlayer,
+    pub player: SharedPlayer,
     pub send: Callback<Command>,
-    /// Whether the reader is searching for a failure. She needs the safety options then.
+    /// Whether the user is searching for a failure. If so, the safety options are expanded.
     pub is_for_search: bool,
 }
 
 /// The group of the options that put a bug into the store.
 const SAFETY: &str = "Safety";
-/// The groups that are folded until the reader opens them, or has changed one of their options.
-const FOLDED: [&str; 3] = [SAFETY, "Disks", "Load"];
+/// These groups come last, and start out collapsed unless one of their options has been changed.
+const COLLAPSIBLE: [&str; 3] = [SAFETY, "Disks", "Load"];
 
-/// Shows all options of the store. A change repeats the run.
+/// An option whose new value was invalid, and the message to show for it.
+struct RejectedOption {
+    name: &'static str,
+    message: String,
+}
+
+struct OptionGroup {
+    title: &'static str,
+    rows: Vec<Html>,
+}
+
+/// Shows all options of the store, and marks those that differ from their defaults.
 #[component]
 pub fn Options(props: &OptionsProps) -> Html {
-    // The last option that was rejected, with the reason. The configuration only ever has valid values.
-    let trouble = use_state(|| None::<(&'static str, String)>);
-    props.store.read(|player| {
+    let rejected = use_state(|| None::<RejectedOption>);
+    props.player.read(|player| {
         let config = player.config();
-        let usual = config.with_page_options();
-        let mut groups: Vec<(&str, Vec<Html>)> = Vec::new();
-        for (option, value) in config.options() {
-            let sentence =
-                trouble.as_ref().filter(|(name, _)| *name == option.name).map(|(_, sentence)| sentence.clone());
-            let change = {
-                let (send, trouble, config) = (props.send.clone(), trouble.clone(), config.clone());
-                Callback::from(move |value: String| {
-                    let mut tried = config.clone();
-                    match tried.set(option.name, &value).and_then(|()| tried.validate()) {
-                        Ok(()) => {
-                            trouble.set(None);
-                            send.emit(Command::Compose(Box::new(tried)));
-                        }
-                        Err(error) => trouble.set(Some((option.name, error.to_string()))),
-                    }
-                })
-            };
-            let row = row(option, value, usual.option(option.name) != Some(value), sentence, &change);
-            match groups.iter_mut().find(|(group, _)| *group == option.group) {
-                Some((_, rows)) => rows.push(row),
-                None => groups.push((option.group, vec![row])),
-            }
+        let defaults = config.with_page_options();
+
+        let mut sections = Vec::new();
+        for OptionGroup { title, rows } in grouped_rows(config, &defaults, &rejected, &props.send) {
+            sections.push(if COLLAPSIBLE.contains(&title) {
+                let has_change = config.changes_since(&defaults).any(|(option, _)| option.group == title);
+                let open = has_change || (title == SAFETY && props.is_for_search);
+                html! { <details {open} data-group={title}><summary>{ title }</summary>{ for rows }</details> }
+            } else {
+                html! { <fieldset><legend>{ title }</legend>{ for rows }</fieldset> }
+            });
         }
-        let group = |(title, rows): (&'static str, Vec<Html>)| {
-            if !FOLDED.contains(&title) {
-                return html! { <fieldset><legend>{ title }</legend>{ for rows }</fieldset> };
-            }
-            let has_change = config.changes_since(&usual).any(|(option, _)| option.group == title);
-            let open = has_change || (title == SAFETY && props.is_for_search);
-            html! { <details {open} data-group={title}><summary>{ title }</summary>{ for rows }</details> }
-        };
-        groups.sort_by_key(|(title, _)| FOLDED.contains(title));
-        let groups: Html = groups.into_iter().map(group).collect();
-        let reset = props.send.reform(move |_: MouseEvent| Command::Compose(Box::new(usual.clone())));
+
+        let is_default = config.changes_since(&defaults).next().is_none();
+        let reset = props.send.reform(move |_: MouseEvent| Command::Compose(Box::new(defaults.clone())));
         html! {
             <section class="panel options" aria-label="Options" data-testid="options">
                 <h2>{ "Options" }</h2>
                 <p class="hint">
                     { "All settings of this store. Changing one replays the run. " }
-                    <button class="quiet" onclick={reset} disabled={is_usual(config)}>
-                        { "Reset to defaults" }
-                    </button>
+                    <button class="quiet" onclick={reset} disabled={is_default}>{ "Reset to defaults" }</button>
                 </p>
-                <div class="groups">{ groups }</div>
+                <div class="groups">{ for sections }</div>
             </section>
         }
     })
 }
 
-fn is_usual(config: &ClusterConfig) -> bool {
-    config.changes_since(&config.with_page_options()).next().is_none()
+/// Renders a row for each option, and returns the groups of rows in display order.
+fn grouped_rows(
+    config: &ClusterConfig,
+    defaults: &ClusterConfig,
+    rejected: &UseStateHandle<Option<RejectedOption>>,
+    send: &Callback<Command>,
+) -> Vec<OptionGroup> {
+    let mut groups: Vec<OptionGroup> = Vec::new();
+    for (option, value) in config.options() {
+        let is_changed = defaults.option(option.name) != Some(value);
+        let error = rejected.as_ref().filter(|rejected| rejected.name == option.name);
+        let change = change_handler(option.name, config.clone(), rejected.setter(), send.clone());
+        let row = row(option, value, is_changed, error, &change);
+
+        match groups.iter_mut().find(|group| group.title == option.group) {
+            Some(group) => group.rows.push(row),
+            None => groups.push(OptionGroup { title: option.group, rows: vec![row] }),
+        }
+    }
+    groups.sort_by_key(|group| COLLAPSIBLE.contains(&group.title));
+    groups
+}
+
+/// Returns a callback that validates and applies a new value for the option `name`.
+fn change_handler(
+    name: &'static str,
+    config: ClusterConfig,
+    rejected: UseStateSetter<Option<RejectedOption>>,
+    send: Callback<Command>,
+) -> Callback<String> {
+    Callback::from(move |value: String| {
+        let mut changed = config.clone();
+        match changed.set(name, &value).and_then(|()| changed.validate()) {
+            Ok(()) => {
+                rejected.set(None);
+                send.emit(Command::Compose(Box::new(changed)));
+            }
+            Err(error) => rejected.set(Some(RejectedOption { name, message: error.to_string() })),
+        }
+    })
 }
 
 fn row(
     option: &OptionSpec,
     value: OptionValue,
     is_changed: bool,
-    trouble: Option<String>,
+    error: Option<&RejectedOption>,
     change: &Callback<String>,
 ) -> Html {
     let id = format!("option-{}", option.name);
-    let help = format!("{id}-help");
+    let help_id = format!("{id}-help");
     let class = classes!("option", is_changed.then_some("changed"));
     html! {
         <div class={class}>
             <label for={id.clone()}>{ option.label }{ if is_changed { " •" } else { "" } }</label>
-            { control(option, value, &id, &help, change) }
-            <small id={help}>{ option.help }</small>
-            if let Some(trouble) = trouble { <p class="trouble" role="alert">{ trouble }</p> }
+            { control(option, value, id, help_id.clone(), change) }
+            <small id={help_id}>{ option.help }</small>
+            if let Some(error) = error { <p class="trouble" role="alert">{ &error.message }</p> }
         </div>
     }
 }
 
-fn control(option: &OptionSpec, value: OptionValue, id: &str, help: &str, change: &Callback<String>) -> Html {
+fn control(option: &OptionSpec, value: OptionValue, id: String, help_id: String, change: &Callback<String>) -> Html {
     let onchange = change.reform(|event: Event| value_of(&event));
-    let (id, help) = (id.to_owned(), help.to_owned());
     match (option.kind, value) {
         (OptionKind::Switch, OptionValue::Switch(on)) => {
             let onclick = change.reform(move |_: MouseEvent| String::from(if on { "off" } else { "on" }));
             html! {
-                <button {id} class="switch" role="switch" aria-checked={on.to_string()} aria-describedby={help}
+                <button {id} class="switch" role="switch" aria-checked={on.to_string()} aria-describedby={help_id}
                     {onclick}>
                     <i aria-hidden="true"></i>{ if on { "on" } else { "off" } }
                 </button>
             }
         }
         (OptionKind::Choice(names), OptionValue::Choice(chosen)) => html! {
-            <select {id} aria-describedby={help} onkeydown={open_list} {onchange}>
+            <select {id} aria-describedby={help_id} onkeydown={open_list} {onchange}>
                 { for names.iter().map(|(name, label)| html! {
                     <option value={*name} selected={*name == chosen}>{ *label }</option>
                 }) }
@@ -122,21 +152,21 @@ fn control(option: &OptionSpec, value: OptionValue, id: &str, help: &str, change
         },
         (OptionKind::Count { min, max }, value) => html! {
             <input {id} type="number" min={min.to_string()} max={max.to_string()} value={value.to_string()}
-                aria-describedby={help} {onchange} />
+                aria-describedby={help_id} {onchange} />
         },
         (OptionKind::Percent, value) => {
-            // The unit is part of the value. A bare number means percent.
+            // Let the user omit the percent sign.
             let onchange = change.reform(|event: Event| {
                 let text = value_of(&event);
                 if text.trim_end().ends_with('%') { text } else { text + "%" }
             });
             html! {
-                <input {id} type="text" inputmode="decimal" value={value.to_string()} aria-describedby={help}
+                <input {id} type="text" inputmode="decimal" value={value.to_string()} aria-describedby={help_id}
                     {onchange} />
             }
         }
         (_, value) => html! {
-            <input {id} type="text" value={value.to_string()} aria-describedby={help} {onchange} />
+            <input {id} type="text" value={value.to_string()} aria-describedby={help_id} {onchange} />
         },
     }
 }

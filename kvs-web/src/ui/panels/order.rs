@@ -1,4 +1,8 @@
-//! The game of orders in the frame of a scene: its task, its board, and what the checker says.
+//! The ordering game, in which the reader checks a history of operations by hand.
+//!
+//! Each operation is drawn as a bar from its call to its reply, with a point where it takes effect. The reader drags
+//! the points until every read returns the right value, or claims that no such order exists. The rules are in
+//! [`OrderGame`]; this module renders the game and reports the reader's moves.
 
 use kvs_draw::figure::order::{draw_with_sliders, fraction_at};
 use kvs_draw::order::{OrderGame, OrderMove, OrderStatus};
@@ -10,31 +14,62 @@ use yew::prelude::*;
 use super::emphasis::with_people;
 use crate::ui::canvas::DomCanvas;
 
-/// Renders the frame. After the last game of a scene comes its stage.
+/// Renders a game with its task and buttons. `is_last` means that the scene continues with its stage after this game.
 pub fn frame(game: &OrderGame, is_last: bool, clients: &[String], on_step: &Callback<SceneStep>) -> Html {
-    let button = |step: SceneStep, testid: &'static str, label: String, is_pressed: Option<bool>, disabled: bool| {
-        html! {
-            <button class={(step == SceneStep::Next && !disabled).then_some("primary")} data-testid={testid} {disabled}
-                aria-pressed={is_pressed.map(|is_pressed| is_pressed.to_string())}
-                onclick={on_step.reform(move |_: MouseEvent| step.clone())}>{ label }</button>
-        }
-    };
-    let mut readers = Vec::new();
-    for (index, (name, is_right)) in game.readers().into_iter().enumerate() {
-        let label = format!("{} {name}'s order", if is_right { '✓' } else { '✕' });
-        readers.push(button(
-            SceneStep::Order(OrderMove::Turn(index)),
-            "reader",
-            label,
-            Some(index == game.shown()),
-            false,
-        ));
+    let is_over = game.is_over();
+    let on_move = on_step.reform(SceneStep::Order);
+    let deny = on_move.reform(|_| OrderMove::Deny);
+    let show = on_move.reform(|_| OrderMove::Show);
+    let next = on_step.reform(|_| SceneStep::Next);
+    let next_label = if is_last { "Look inside" } else { "Next" };
+
+    html! {
+        <div class="scene-box scene-order">
+            <header>
+                <div class="scene-texts"><p aria-live="polite">{ with_people(&game.task().text, clients) }</p></div>
+                <div class="scene-verbs">
+                    <button data-testid="order-deny" disabled={is_over} onclick={deny}>{ "No order exists" }</button>
+                    <button data-testid="scene-show" onclick={show}>{ "Show me" }</button>
+                    <button class={is_over.then_some("primary")} data-testid="scene-next" disabled={!is_over}
+                        onclick={next}>{ next_label }</button>
+                </div>
+            </header>
+            <div class="scene-choice">{ for client_buttons(game, &on_move) }</div>
+            <OrderBoard game={game.clone()} {on_move} />
+            <div class="state" role="status" data-testid="order-state">{ feedback(game) }</div>
+            <div role="status" data-testid="order-verdict">{ verdict(game, clients) }</div>
+        </div>
     }
-    let (class, state) = match game.complaint() {
+}
+
+/// If each client may see its own order, renders the buttons that switch between those orders.
+fn client_buttons(game: &OrderGame, on_move: &Callback<OrderMove>) -> Vec<Html> {
+    let mut buttons = Vec::new();
+    for (index, (name, is_right)) in game.readers().into_iter().enumerate() {
+        let sign = if is_right { '✓' } else { '✕' };
+        let is_shown = index == game.shown();
+        let onclick = on_move.reform(move |_| OrderMove::Turn(index));
+        buttons.push(html! {
+            <button data-testid="reader" aria-pressed={is_shown.to_string()} {onclick}>
+                { format!("{sign} {name}'s order") }
+            </button>
+        });
+    }
+    buttons
+}
+
+/// Says whether the reads are right in the order that is currently shown.
+fn feedback(game: &OrderGame) -> Html {
+    let (class, text) = match game.complaint() {
         Some(complaint) => ("trouble", complaint),
         None if game.is_legal() => ("fine", "Every read is right.".into()),
         None => ("", "This order is right. Now try the next one.".into()),
     };
+    html! { <p {class}>{ text }</p> }
+}
+
+/// Says whether the reader has solved the game.
+fn verdict(game: &OrderGame, clients: &[String]) -> Html {
     let verdict = match (game.outcome(), game.has_order()) {
         (OrderStatus::Open, _) => "",
         (OrderStatus::Refuted, _) => "✕ The checker found an order. Keep looking.",
@@ -43,61 +78,44 @@ pub fn frame(game: &OrderGame, is_last: bool, clients: &[String], on_step: &Call
         (OrderStatus::Shown, true) => "✓ ",
         (OrderStatus::Shown, false) => "✓ No order exists. ",
     };
-    let (next, is_over) = (if is_last { "Look inside" } else { "Next" }, game.is_over());
-    html! {
-        <div class="scene-box scene-order">
-            <header>
-                <div class="scene-texts"><p aria-live="polite">{ with_people(&game.task().text, clients) }</p></div>
-                <div class="scene-verbs">
-                    { button(SceneStep::Order(OrderMove::Deny), "order-deny", "No order exists".into(), None, is_over) }
-                    { button(SceneStep::Order(OrderMove::Show), "scene-show", "Show me".into(), None, false) }
-                    { button(SceneStep::Next, "scene-next", next.into(), None, !is_over) }
-                </div>
-            </header>
-            <div class="scene-choice">{ for readers }</div>
-            <Board game={game.clone()} on_move={on_step.reform(SceneStep::Order)} />
-            <div class="state" role="status" data-testid="order-state"><p {class}>{ state }</p></div>
-            <div role="status" data-testid="order-verdict">
-                <p class={if is_over { "scene-done" } else { "trouble" }}>
-                    <b>{ verdict }</b>{ with_people(if is_over { &game.task().done } else { "" }, clients) }
-                </p>
-            </div>
-        </div>
-    }
+    let (class, conclusion) = if game.is_over() { ("scene-done", game.task().done.as_str()) } else { ("trouble", "") };
+    html! { <p {class}><b>{ verdict }</b>{ with_people(conclusion, clients) }</p> }
 }
 
-/// `on_move` is new in every render, so the board is painted again when the window changes its size.
 #[derive(PartialEq, Properties)]
-struct BoardProps {
+struct OrderBoardProps {
     game: OrderGame,
+    /// The parent creates a new callback in each render, which also repaints the board after the window is resized.
     on_move: Callback<OrderMove>,
 }
 
+/// Paints the bars, and lets the reader move their points with a pointer or the arrow keys.
 #[derive(Default)]
-struct Board {
+struct OrderBoard {
     canvas: DomCanvas,
     /// The bar whose point is being dragged.
     dragged: Option<usize>,
 }
 
-impl Component for Board {
+impl Component for OrderBoard {
     type Message = PointerEvent;
-    type Properties = BoardProps;
+    type Properties = OrderBoardProps;
 
     fn create(_ctx: &Context<Self>) -> Self {
         Self::default()
     }
 
     fn update(&mut self, ctx: &Context<Self>, event: PointerEvent) -> bool {
-        match (event.type_().as_str(), self.dragged, self.canvas.node.cast::<Element>()) {
-            ("pointermove", Some(bar), Some(board)) => {
+        match event.type_().as_str() {
+            "pointermove" => {
+                let Some(bar) = self.dragged else { return false };
+                let Some(board) = self.canvas.node.cast::<Element>() else { return false };
                 let bounds = board.get_bounding_client_rect();
                 let fraction = fraction_at(f64::from(event.client_x()) - bounds.left(), bounds.width());
                 ctx.props().on_move.emit(OrderMove::Drag(bar, fraction));
             }
-            ("pointermove", ..) => {}
-            ("pointerdown", ..) if let Some((point, bar)) = point_of(&event) => {
-                // This fails only if the pointer is up again.
+            "pointerdown" if let Some((point, bar)) = point_of(&event) => {
+                // Capturing fails only if the pointer has already been released.
                 self.dragged = point.set_pointer_capture(event.pointer_id()).is_ok().then_some(bar);
             }
             _ => self.dragged = None,
@@ -106,11 +124,13 @@ impl Component for Board {
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
-        let (pointer, on_move) = (ctx.link().callback(|event: PointerEvent| event), ctx.props().on_move.clone());
+        let pointer = ctx.link().callback(|event: PointerEvent| event);
+        let on_move = ctx.props().on_move.clone();
         let onkeydown = move |event: KeyboardEvent| {
-            let action = match (event.key().as_str(), point_of(&event)) {
-                ("ArrowLeft" | "ArrowDown", Some((_, bar))) => OrderMove::Earlier(bar),
-                ("ArrowRight" | "ArrowUp", Some((_, bar))) => OrderMove::Later(bar),
+            let Some((_, bar)) = point_of(&event) else { return };
+            let action = match event.key().as_str() {
+                "ArrowLeft" | "ArrowDown" => OrderMove::Earlier(bar),
+                "ArrowRight" | "ArrowUp" => OrderMove::Later(bar),
                 _ => return,
             };
             event.prevent_default();

@@ -1,4 +1,8 @@
-//! The column beside the stage: what the store guarantees, what it doesn't, and the numbers of the run.
+//! The overview beside the stage: what the store guarantees, what it doesn't, and the statistics of the run.
+//!
+//! Each guarantee that the store lacks has a "Show me" button, which plays an example run that breaks it. A handwritten
+//! example is used if one fits the store. Otherwise, workers search for one. While the example plays, its steps replace
+//! the overview.
 
 use std::rc::Rc;
 
@@ -20,92 +24,111 @@ use crate::ui::worker::WorkerPool;
 
 #[derive(Properties, PartialEq)]
 pub struct OverviewProps {
-    pub store: SharedPlayer,
-    /// The latest judgement of the run.
-    pub judged: Option<Rc<Verdicts>>,
+    pub player: SharedPlayer,
+    /// The results of the latest check, which may be for an earlier moment or another run.
+    pub verdicts: Option<Rc<Verdicts>>,
     pub on_step: Callback<GuideStep>,
 }
 
-/// The state of "Show me".
+/// The state of the search for a run that breaks a guarantee.
 #[derive(Clone, PartialEq)]
-enum Showing {
+enum ExampleSearch {
     Idle,
     Searching(Guarantee),
-    /// The search has ended without a run, for this reason.
-    Nothing(Guarantee, String),
+    /// The search has ended without an example. The text explains why.
+    NotFound(Guarantee, String),
 }
 
-/// Shows the guarantees and the numbers.
+/// Shows the guarantees and the statistics, or the steps of the example that is playing.
 #[component]
 pub fn Overview(props: &OverviewProps) -> Html {
-    let store = props.store.read(|player| player.config().clone());
-    let showing = use_search(&store, &props.on_step);
-    if let Some(steps) = props.store.guided(steps) {
+    let config = props.player.read(|player| player.config().clone());
+    let search = use_example_search(&config, &props.on_step);
+    if let Some(steps) = props.player.guided(example_steps) {
         return html! { <div class="overview" data-testid="overview">{ steps }</div> };
     }
-    let judged = props.judged.as_ref().filter(|judged| props.store.read(|player| judged.applies_to(player)));
-    let result = |claim: &Claim| judged.and_then(|judged| judged.results.get(claim.guarantee));
-    let (given, lacking) = (given(&store), lacking(&store));
+
+    let verdicts = props.verdicts.as_ref().filter(|verdicts| props.player.read(|player| verdicts.applies_to(player)));
+    let result = |claim: &Claim| verdicts.and_then(|verdicts| verdicts.results.get(claim.guarantee));
+    let given = given(&config);
+    let lacking = lacking(&config);
     html! {
         <div class="overview" data-testid="overview">
             if !given.is_empty() {
                 <h2>{ "It guarantees" }</h2>
                 <ul>
                     { for given.iter().map(|claim| given_row(claim, result(claim))) }
-                    if let Some(AvailabilityClaim { title, meaning }) = availability(&store) {
+                    if let Some(AvailabilityClaim { title, meaning }) = availability(&config) {
                         <li class="given"><i aria-hidden="true">{ "✓" }</i>{ term(title, meaning) }</li>
                     }
                 </ul>
             }
             if !lacking.is_empty() {
                 <h2>{ "It doesn't guarantee" }</h2>
-                <ul>{ for lacking.iter().map(|guarantee| lacking_row(*guarantee, &showing)) }</ul>
+                <ul>{ for lacking.iter().map(|guarantee| lacking_row(*guarantee, &search)) }</ul>
             }
-            if !store.workload().has_keys() && store.replication().gossips() {
+            if !config.workload().has_keys() && config.replication().gossips() {
                 <p><small>{ "A read can miss the latest updates of other replicas." }</small></p>
             }
-            { props.store.guided_mut(numbers) }
+            { props.player.guided_mut(statistics) }
         </div>
     }
 }
 
-/// When the returned state becomes [`Showing::Searching`], has the page play a written run, or else one that workers
-/// find.
+/// Returns the state of the search. Setting it to [`ExampleSearch::Searching`] starts a search, and any other value
+/// cancels it. The state is reset when the configuration changes.
 #[hook]
-fn use_search(config: &ClusterConfig, on_step: &Callback<GuideStep>) -> UseStateHandle<Showing> {
-    let showing = use_state_eq(|| Showing::Idle);
-    let setter = showing.setter();
-    use_effect_with(config.clone(), move |_| setter.set(Showing::Idle));
-    let (setter, config, on_step) = (showing.setter(), config.clone(), on_step.clone());
-    let goal = if let Showing::Searching(goal) = *showing { Some(goal) } else { None };
+fn use_example_search(config: &ClusterConfig, on_step: &Callback<GuideStep>) -> UseStateHandle<ExampleSearch> {
+    let search = use_state_eq(|| ExampleSearch::Idle);
+    let setter = search.setter();
+    use_effect_with(config.clone(), move |_| setter.set(ExampleSearch::Idle));
+
+    let setter = search.setter();
+    let config = config.clone();
+    let on_step = on_step.clone();
+    let goal = if let ExampleSearch::Searching(goal) = *search { Some(goal) } else { None };
     use_effect_with(goal, move |goal| {
-        let team = goal.and_then(|goal| {
-            let on_report = move |report| match report {
-                JobReport::Found(found) => {
-                    setter.set(Showing::Idle);
-                    on_step.emit(GuideStep::ShowExample(found));
-                }
-                JobReport::Nothing(runs, _) => {
-                    let words = format!("It held in {runs} random runs. That doesn't prove that it always holds.");
-                    setter.set(Showing::Nothing(goal, words));
-                }
-                JobReport::Refused(why) => setter.set(Showing::Nothing(goal, sentence(&why))),
-                _ => {}
-            };
-            if let Some(written) = written_example(goal, &config, library()) {
-                on_report(JobReport::Found(written));
-                return None;
-            }
-            let team = WorkerPool::search(&search_against(goal, &config), on_report.clone());
-            team.map_err(|error| on_report(error.into())).ok()
-        });
-        move || drop(team)
+        let pool = goal.and_then(|goal| find_example(goal, &config, setter, on_step));
+        move || drop(pool)
     });
-    showing
+    search
 }
 
-/// Returns the steps of an example so far. They stay, because the run may be faster than its reader.
-fn steps(run: &GuidedPlayer) -> Option<Html> {
+/// Looks for a run that breaks `goal`, and plays it. Returns the workers, if any were started.
+fn find_example(
+    goal: Guarantee,
+    config: &ClusterConfig,
+    setter: UseStateSetter<ExampleSearch>,
+    on_step: Callback<GuideStep>,
+) -> Option<WorkerPool> {
+    let on_report = move |report| match report {
+        JobReport::Found(found) => {
+            setter.set(ExampleSearch::Idle);
+            on_step.emit(GuideStep::ShowExample(found));
+        }
+        JobReport::Nothing(runs, _) => {
+            let message = format!("It held in {runs} random runs. That doesn't prove that it always holds.");
+            setter.set(ExampleSearch::NotFound(goal, message));
+        }
+        JobReport::Refused(why) => setter.set(ExampleSearch::NotFound(goal, sentence(&why))),
+        _ => {}
+    };
+
+    if let Some(written) = written_example(goal, config, library()) {
+        on_report(JobReport::Found(written));
+        return None;
+    }
+    match WorkerPool::search(&search_against(goal, config), on_report.clone()) {
+        Ok(pool) => Some(pool),
+        Err(error) => {
+            on_report(error.into());
+            None
+        }
+    }
+}
+
+/// Lists all steps of the example so far, because the run may play faster than the user can read.
+fn example_steps(run: &GuidedPlayer) -> Option<Html> {
     let steps = run.example()?.steps(run.player.now());
     Some(html! { <>
         <h2>{ "A run that shows it" }</h2>
@@ -117,8 +140,10 @@ fn given_row(claim: &Claim, result: Option<&GuaranteeResult>) -> Html {
     let (class, sign, note) = match result {
         Some(result) if result.is_breach() => ("trouble", "✕", "broken".into()),
         Some(result) if let Some(fault) = result.ended_by.first() => ("ended", "–", format!("voided by {fault}")),
-        _ if claim.ended_by.contains(&Fault::Crash) => ("given", "✓", "until a crash".into()),
-        _ => ("given", "✓", String::new()),
+        _ => {
+            let note = if claim.ended_by.contains(&Fault::Crash) { "until a crash" } else { "" };
+            ("given", "✓", note.into())
+        }
     };
     html! {
         <li {class} data-given={claim.guarantee.name()}>
@@ -129,13 +154,17 @@ fn given_row(claim: &Claim, result: Option<&GuaranteeResult>) -> Html {
     }
 }
 
-fn lacking_row(guarantee: Guarantee, showing: &UseStateHandle<Showing>) -> Html {
-    let (label, next, status) = match &**showing {
-        Showing::Searching(goal) if *goal == guarantee => ("Cancel", Showing::Idle, "Searching for the smallest run…"),
-        Showing::Nothing(goal, why) if *goal == guarantee => ("Show me", Showing::Searching(guarantee), why.as_str()),
-        _ => ("Show me", Showing::Searching(guarantee), ""),
+fn lacking_row(guarantee: Guarantee, search: &UseStateHandle<ExampleSearch>) -> Html {
+    let (label, next, status) = match &**search {
+        ExampleSearch::Searching(goal) if *goal == guarantee => {
+            ("Cancel", ExampleSearch::Idle, "Searching for the smallest run…")
+        }
+        ExampleSearch::NotFound(goal, why) if *goal == guarantee => {
+            ("Show me", ExampleSearch::Searching(guarantee), why.as_str())
+        }
+        _ => ("Show me", ExampleSearch::Searching(guarantee), ""),
     };
-    let setter = showing.setter();
+    let setter = search.setter();
     html! {
         <li key={guarantee.title()} data-lacking={guarantee.name()}>
             <i aria-hidden="true">{ "–" }</i>
@@ -147,43 +176,71 @@ fn lacking_row(guarantee: Guarantee, showing: &UseStateHandle<Showing>) -> Html 
     }
 }
 
-/// A bar: its value, the least value that fills its room, and its label.
-type Bar = (u64, u64, String);
+/// Renders the statistics of the run. After a change of the store, they are compared with those of the previous store.
+fn statistics(run: &mut GuidedPlayer) -> Option<Html> {
+    let current = RequestStats::from_player(&run.player)?;
+    let previous = run.previous_store.as_mut().and_then(|store| store.stats(&run.player));
+    let previous_name = run.previous_store.as_ref().map(|store| store.name.replace('`', ""));
+    let row = |title, bar: fn(RequestStats) -> StatBar| stat_row(title, bar(current), previous.map(bar));
 
-fn numbers(run: &mut GuidedPlayer) -> Option<Html> {
-    let (now, store) = (RequestStats::from_player(&run.player)?, run.player.config());
-    let before = run.previous_store.as_mut().and_then(|before| before.stats(&run.player));
-    let difference = run.previous_store.as_ref().map(|before| before.name.replace('`', ""));
-    let row = |title: &'static str, bar_of: fn(RequestStats) -> Bar| {
-        let bars = [("now", Some(bar_of(now))), ("before", before.map(bar_of))];
-        let full = bars.iter().filter_map(|(_, bar)| bar.as_ref()).fold(1, |most, (_, full, _)| most.max(*full));
-        let bar = |(class, bar): (&'static str, Option<Bar>)| {
-            let (value, _, label) = bar?;
-            Some(html! {
-                <dd {class}>
-                    <progress aria-hidden="true" max={full.to_string()} value={value.to_string()} />
-                    <span class="sr-only">{ class }{ ": " }</span>{ label }
-                </dd>
-            })
-        };
-        html! { <div><dt>{ title }</dt>{ for bars.into_iter().filter_map(bar) }</div> }
-    };
-    let is_cut_short = now.requests == REQUESTS_MAX as u64;
+    let config = run.player.config();
+    let is_truncated = current.requests == REQUESTS_MAX as u64;
+    let heading = if is_truncated { format!("The first {REQUESTS_MAX} requests") } else { "In this run".into() };
     Some(html! { <>
         <h2>
-            if is_cut_short { { format!("The first {REQUESTS_MAX} requests") } } else { { "In this run" } }
-            if let Some(difference) = difference { <small>{ "gray: with " }{ difference }</small> }
+            { heading }
+            if let Some(name) = previous_name { <small>{ "gray: with " }{ name }</small> }
         </h2>
         <dl data-testid="numbers">
-            { row("Answered", |it| share(it.answered, it.requests)) }
-            { row("A write takes", |it| it.write_ms.map_or((0, 0, "–".into()), |ms| (ms, ms, format!("{ms} ms")))) }
-            if store.workload().has_keys() && !store.has_transactions() {
-                { row("Stale reads", |it| share(it.stale_reads, it.reads)) }
+            { row("Answered", |stats| StatBar::fraction(stats.answered, stats.requests)) }
+            { row("A write takes", |stats| StatBar::duration(stats.write_ms)) }
+            if config.workload().has_keys() && !config.has_transactions() {
+                { row("Stale reads", |stats| StatBar::fraction(stats.stale_reads, stats.reads)) }
             }
         </dl>
     </> })
 }
 
-fn share(part: u64, whole: u64) -> Bar {
-    (part, whole, if whole == 0 { "–".into() } else { format!("{part} of {whole}") })
+/// Renders the bars of one statistic on a common scale.
+fn stat_row(title: &'static str, current: StatBar, previous: Option<StatBar>) -> Html {
+    let previous_max = previous.as_ref().map_or(0, |bar| bar.max);
+    let max = current.max.max(previous_max).max(1);
+    html! {
+        <div>
+            <dt>{ title }</dt>
+            { current.render("now", max) }
+            { previous.map(|bar| bar.render("before", max)) }
+        </div>
+    }
+}
+
+/// One statistic of one run, shown as a horizontal bar.
+struct StatBar {
+    value: u64,
+    /// The value that the scale must reach at least.
+    max: u64,
+    label: String,
+}
+
+impl StatBar {
+    fn fraction(part: u64, whole: u64) -> Self {
+        let label = if whole == 0 { "–".into() } else { format!("{part} of {whole}") };
+        Self { value: part, max: whole, label }
+    }
+
+    fn duration(ms: Option<u64>) -> Self {
+        match ms {
+            Some(ms) => Self { value: ms, max: ms, label: format!("{ms} ms") },
+            None => Self { value: 0, max: 0, label: "–".into() },
+        }
+    }
+
+    fn render(self, class: &'static str, max: u64) -> Html {
+        html! {
+            <dd {class}>
+                <progress aria-hidden="true" max={max.to_string()} value={self.value.to_string()} />
+                <span class="sr-only">{ class }{ ": " }</span>{ self.label }
+            </dd>
+        }
+    }
 }

@@ -1,30 +1,35 @@
-//! The link "Report a problem" below a scene. It appears only if the page names an address for reports.
+//! The "Report a problem" link below a scene.
+//!
+//! The site's owner enables the link with a `<meta name="kvs-zoo-report">` tag. Its content is the URL to open, in
+//! which `{title}` and `{body}` are replaced with the texts of the report.
 
 use js_sys::encode_uri_component;
 use yew::prelude::*;
 
 use crate::model::problem_report::ProblemReport;
 
-/// Returns the owner's address, with `{title}` and `{body}` in place of the report's texts.
-fn address_template() -> Option<String> {
-    let tag = web_sys::window()?.document()?.query_selector("meta[name=kvs-zoo-report]").ok()??;
-    tag.get_attribute("content")
-}
-
-/// Renders the link. It is a button, because encoding the run at each render would take too long.
+/// Renders the link, if it is enabled. It is really a button, because an `href` would require encoding the run in every
+/// render, which is too slow.
 pub fn link(onclick: Callback<MouseEvent>) -> Html {
     html! {
-        if address_template().is_some() {
+        if url_template().is_some() {
             <button class="report" role="link" data-testid="report" {onclick}>{ "Report a problem" }</button>
         }
     }
 }
 
-/// Opens the owner's address with this report in a new tab. Returns false if that address is invalid.
+/// Opens the report in a new tab. Returns false if the URL is missing or invalid.
 pub fn open(report: &ProblemReport) -> bool {
-    let Some((window, template)) = web_sys::window().zip(address_template()) else { return false };
+    let Some(window) = web_sys::window() else { return false };
+    let Some(template) = url_template() else { return false };
+
     let title = String::from(encode_uri_component(&report.title));
     let body = String::from(encode_uri_component(&report.body));
-    let address = template.replace("{title}", &title).replace("{body}", &body);
-    window.open_with_url_and_target_and_features(&address, "_blank", "noopener").is_ok()
+    let url = template.replace("{title}", &title).replace("{body}", &body);
+    window.open_with_url_and_target_and_features(&url, "_blank", "noopener").is_ok()
+}
+
+fn url_template() -> Option<String> {
+    let tag = web_sys::window()?.document()?.query_selector("meta[name=kvs-zoo-report]").ok()??;
+    tag.get_attribute("content")
 }

@@ -1,6 +1,13 @@
-//! The frame around a puzzle or a failure: its texts, its verbs, and the people with their buttons.
+//! The texts and buttons around the board of a puzzle.
+//!
+//! In a puzzle, the reader plays the network, and tries to break a store one move at a time. A puzzle has three phases:
+//! a captioned setup, the reader's own moves, and an ending that plays by itself once the damage is done.
+//!
+//! A failure that a search has found uses the same layout. It appears as a puzzle that is already solved, with buttons
+//! to step through its moves.
 
 use gloo_timers::callback::Timeout;
+use kvs_draw::board::Board;
 use kvs_draw::colors::hue_of_client;
 use kvs_draw::figure::Offer;
 use kvs_lesson::playthrough::{RunDiagram, Success};
@@ -16,88 +23,127 @@ use super::emphasis::with_people;
 /// The time for which each move of an ending is shown.
 const ENDING_MOVE_MS: u32 = 1_100;
 
-const LEGEND: &str = "On a timeline, a clock icon shows that a timer fired, a dot marks a heartbeat, and a crown marks \
-                      a new leader. A value is drawn filled if that server has stored it, and has a ✓ if it is \
-                      committed. On a server's card, an entry is dashed until it is committed. A waiting message is \
-                      gray if its receiver would ignore it. A circle marks a step where the missing rule would have \
-                      applied, or where a check fails.";
-const LEGEND_OF_DISK: &str = "Each row shows a file or an in-memory table. A record has the color of the person who \
-                              wrote it. The line on the left traces the last read, with a filled dot wherever the read \
-                              looked. In a Bloom filter, the bits for that read's key are taller, and hollow if they \
-                              aren't set.";
+const DIAGRAM_LEGEND: &str = "\
+    On a timeline, a clock icon shows that a timer fired, a dot marks a heartbeat, and a crown marks a new leader. A \
+    value is drawn filled if that server has stored it, and has a ✓ if it is committed. On a server's card, an entry \
+    is dashed until it is committed. A waiting message is gray if its receiver would ignore it. A circle marks a \
+    step where the missing rule would have applied, or where a check fails.";
+const DISK_LEGEND: &str = "\
+    Each row shows a file or an in-memory table. A record has the color of the person who wrote it. The line on the \
+    left traces the last read, with a filled dot wherever the read looked. In a Bloom filter, the bits for that \
+    read's key are taller, and hollow if they aren't set.";
 
-/// Renders the frame. `verdict` says what is wrong, if the search has found the run. `settings` replay its moves.
-pub fn frame(
-    sheet: &RunDiagram,
-    verdict: Option<Html>,
+/// Renders a puzzle. `settings` are controls that change the store, and replay the reader's moves on it.
+pub fn puzzle_frame(
+    diagram: &RunDiagram,
     success: Option<Success>,
     settings: Vec<Html>,
     clients: &[String],
     on_turn: &Callback<Turn>,
 ) -> Html {
-    let (board, (captions, set_up)) = (sheet.board(), sheet.captions());
-    let (mut status, (shown, all)) = (sheet.status(), board.progress());
-    let has_won = shown == all && sheet.attempt().is_some_and(Attempt::is_won);
-    if let Some(attempt) = sheet.attempt()
-        && has_won
-        && verdict.is_none()
-        && success == Some(Success::Reader)
+    let board = diagram.board();
+    let mut status = diagram.status();
+    if let Some(attempt) = diagram.attempt()
+        && shows_win(diagram, &board)
     {
-        let puzzle = attempt.puzzle();
-        let yours = counted(attempt.moves_made(), "move");
-        let par = puzzle.without_ending(&puzzle.solution).len();
-        status += &format!(" You took {yours}; par is {par}.");
-    }
-    if has_won && !settings.is_empty() {
-        status += " The switch below replays the moves with the rule.";
-    }
-    let (head, verbs) = match (verdict, sheet.attempt()) {
-        (None, Some(attempt)) => (texts(attempt, success, clients), verbs(attempt, on_turn)),
-        (verdict, attempt) => {
-            let verdict = match attempt {
-                Some(attempt) if attempt.is_repelled() => repelled(attempt),
-                Some(attempt) if !attempt.is_won() => html! { <p>{ "Now you try. Can you break it, too?" }</p> },
-                _ => verdict.unwrap_or_default(),
-            };
-            (
-                html! { <div role="status" data-testid="scene-head">{ verdict }</div> },
-                steps(board.progress(), attempt, on_turn),
-            )
+        if success == Some(Success::Reader) {
+            let puzzle = attempt.puzzle();
+            let moves = counted(attempt.moves_made(), "move");
+            let par = puzzle.without_ending(&puzzle.solution).len();
+            status += &format!(" You took {moves}; par is {par}.");
         }
+        if !settings.is_empty() {
+            status += " The switch below replays the moves with the rule.";
+        }
+    }
+
+    let header = match diagram.attempt() {
+        Some(attempt) => header(puzzle_text(attempt, success, clients), puzzle_buttons(attempt, on_turn)),
+        None => failure_header(Html::default(), &board, None, on_turn),
     };
+    html! { <>{ header }{ body(diagram, board, &status, settings, clients, on_turn) }</> }
+}
+
+/// Renders a failure that a search has found. `verdict` says what went wrong.
+pub fn failure_frame(diagram: &RunDiagram, verdict: Html, clients: &[String], on_turn: &Callback<Turn>) -> Html {
+    let board = diagram.board();
+    let header = failure_header(verdict, &board, diagram.attempt(), on_turn);
+    html! { <>{ header }{ body(diagram, board, &diagram.status(), Vec::new(), clients, on_turn) }</> }
+}
+
+/// Whether the board shows the last move of a winning attempt.
+fn shows_win(diagram: &RunDiagram, board: &Board) -> bool {
+    let (shown, all) = board.progress();
+    shown == all && diagram.attempt().is_some_and(Attempt::is_won)
+}
+
+fn failure_header(verdict: Html, board: &Board, attempt: Option<&Attempt>, on_turn: &Callback<Turn>) -> Html {
+    // The verdict no longer applies if the reader's changes have made the failure go away.
+    let text = match attempt {
+        Some(attempt) if attempt.is_repelled() => repelled_text(attempt),
+        Some(attempt) if !attempt.is_won() => html! { <p>{ "Now you try. Can you break it, too?" }</p> },
+        _ => verdict,
+    };
+    let text = html! { <div role="status" data-testid="scene-head">{ text }</div> };
+    header(text, step_buttons(board, attempt, on_turn))
+}
+
+fn header(text: Html, buttons: Html) -> Html {
+    html! { <header><div class="scene-texts">{ text }</div><div class="scene-verbs">{ buttons }</div></header> }
+}
+
+/// Renders the status line, the board, and the controls below the board.
+fn body(
+    diagram: &RunDiagram,
+    board: Board,
+    status: &str,
+    settings: Vec<Html>,
+    clients: &[String],
+    on_turn: &Callback<Turn>,
+) -> Html {
+    let (shown, _) = board.progress();
+    let has_won = shows_win(diagram, &board);
     let offers = board.controls().map(|controls| controls.offers.clone()).unwrap_or_default();
-    let legend = if sheet.has_diagram() { LEGEND } else { LEGEND_OF_DISK };
-    let own = captions.get(set_up..).unwrap_or_default();
     html! { <>
-        <header><div class="scene-texts">{ head }</div><div class="scene-verbs">{ verbs }</div></header>
         <div class="board-words">
             <p class="board-status" role="status" tabindex="0" data-testid="board-status">
-                { with_people(&status, clients) }
+                { with_people(status, clients) }
             </p>
-            <details class="board-moves">
-                <summary>{ "Legend" }</summary>
-                <div role="group" aria-label="Legend" tabindex="0">
-                    <ol>{ for own.iter().map(|caption| html! { <li>{ with_people(caption, clients) }</li> }) }</ol>
-                    <p>{ legend }</p>
-                </div>
-            </details>
+            { legend(diagram, clients) }
         </div>
         <BoardView {board} on_turn={on_turn.clone()} />
-        if sheet.attempt().is_some_and(Attempt::is_ending) { <EndingTimer {shown} on_turn={on_turn.clone()} /> }
+        if diagram.attempt().is_some_and(Attempt::is_ending) { <EndingTimer {shown} on_turn={on_turn.clone()} /> }
         <div class={classes!("scene-controls", "board-people", has_won.then_some("won"))}>
-            { sheet.attempt().map(|attempt| people(attempt, &offers, on_turn)) }
+            { diagram.attempt().map(|attempt| move_buttons(attempt, &offers, on_turn)) }
             { for settings }
         </div>
     </> }
 }
 
+/// Lists the moves after the setup, and explains the symbols on the board.
+fn legend(diagram: &RunDiagram, clients: &[String]) -> Html {
+    let (captions, setup_len) = diagram.captions();
+    let moves = captions.get(setup_len..).unwrap_or_default();
+    let symbols = if diagram.has_diagram() { DIAGRAM_LEGEND } else { DISK_LEGEND };
+    html! {
+        <details class="board-moves">
+            <summary>{ "Legend" }</summary>
+            <div role="group" aria-label="Legend" tabindex="0">
+                <ol>{ for moves.iter().map(|caption| html! { <li>{ with_people(caption, clients) }</li> }) }</ol>
+                <p>{ symbols }</p>
+            </div>
+        </details>
+    }
+}
+
 #[derive(PartialEq, Properties)]
 struct EndingTimerProps {
+    /// The number of moves on the board. Each change restarts the timer.
     shown: usize,
     on_turn: Callback<Turn>,
 }
 
-/// Goes on to the next move of an ending, a moment after each one is shown.
+/// Plays an ending by advancing to the next move after a delay. Renders nothing.
 #[component]
 fn EndingTimer(props: &EndingTimerProps) -> Html {
     let on_turn = props.on_turn.clone();
@@ -108,8 +154,8 @@ fn EndingTimer(props: &EndingTimerProps) -> Html {
     Html::default()
 }
 
-/// Renders the caption of the set-up, the task, or its result. The others keep their room, so that nothing moves.
-fn texts(attempt: &Attempt, success: Option<Success>, clients: &[String]) -> Html {
+/// Renders the text for the puzzle's current phase: a caption of the setup, the task, or the result.
+fn puzzle_text(attempt: &Attempt, success: Option<Success>, clients: &[String]) -> Html {
     let puzzle = attempt.puzzle();
     let caption = |(index, text): (usize, &str)| {
         let title = format!("Setup, {} of {}. ", index + 1, puzzle.captions.len());
@@ -122,8 +168,9 @@ fn texts(attempt: &Attempt, success: Option<Success>, clients: &[String]) -> Htm
             { with_people(puzzle.task.done.as_deref().unwrap_or_default(), clients) }
         </p>
     };
-    let present = match attempt.caption() {
-        Some(present) => caption(present),
+
+    let current = match attempt.caption() {
+        Some(current) => caption(current),
         None if attempt.is_ending() => {
             html! { <p><b>{ "The damage is done. " }</b>{ "The rest plays by itself." }</p> }
         }
@@ -131,20 +178,23 @@ fn texts(attempt: &Attempt, success: Option<Success>, clients: &[String]) -> Htm
             html! { <p><b class="fine">{ "✓ " }</b>{ "These moves break the changed store, too." }</p> }
         }
         None if attempt.is_won() => done.clone(),
-        None if attempt.is_repelled() => repelled(attempt),
+        None if attempt.is_repelled() => repelled_text(attempt),
         None if attempt.is_switched() => {
             html! { <p><b>{ "You have changed the store. " }</b>{ "Keep playing, and see what it does now." }</p> }
         }
         None => task.clone(),
     };
+
+    // Invisible copies of the texts reserve enough space, so that the board doesn't move when the text changes.
     let all = puzzle.captions.iter().map(|(text, _)| text.as_str()).enumerate().map(caption).chain([task, done]);
     html! { <>
-        <div aria-live="polite" data-testid="scene-head">{ present }</div>
+        <div aria-live="polite" data-testid="scene-head">{ current }</div>
         { for all.map(|text| html! { <div class="reserved" aria-hidden="true">{ text }</div> }) }
     </> }
 }
 
-fn repelled(attempt: &Attempt) -> Html {
+/// Says that the moves that broke the store no longer work, now that the reader has changed the store.
+fn repelled_text(attempt: &Attempt) -> Html {
     let impossible = match attempt.impossible_moves() {
         0 => String::new(),
         1 => "One of the moves is no longer possible. ".into(),
@@ -157,72 +207,86 @@ fn repelled(attempt: &Attempt) -> Html {
     }
 }
 
-fn verb(label: &'static str, testid: &'static str, turn: Option<Turn>, on_turn: &Callback<Turn>) -> Html {
+/// Renders a button that emits `turn`. Without a turn, the button is disabled.
+fn turn_button(label: &'static str, testid: &'static str, turn: Option<Turn>, on_turn: &Callback<Turn>) -> Html {
     let class = (turn == Some(Turn::Next)).then_some("primary");
     let onclick = turn.map(|turn| on_turn.reform(move |_: MouseEvent| turn.clone()));
     html! { <button {class} data-testid={testid} disabled={onclick.is_none()} {onclick}>{ label }</button> }
 }
 
-/// Renders the verbs of a puzzle. Undo takes the place of Next, so that one click too many gives nothing away.
-fn verbs(attempt: &Attempt, on_turn: &Callback<Turn>) -> Html {
+fn puzzle_buttons(attempt: &Attempt, on_turn: &Callback<Turn>) -> Html {
     let has_moved = attempt.caption().is_none() && attempt.shown().moves().len() > attempt.set_up();
+    // After the setup, Undo takes the place of Next, so that an extra click can't land on a button that gives a hint.
     let first = match attempt.caption() {
-        Some(_) => verb("Next", "scene-next", Some(Turn::Next), on_turn),
-        None => verb("Undo", "scene-undo", has_moved.then_some(Turn::Undo(1)), on_turn),
+        Some(_) => turn_button("Next", "scene-next", Some(Turn::Next), on_turn),
+        None => turn_button("Undo", "scene-undo", has_moved.then_some(Turn::Undo(1)), on_turn),
     };
     let hint = match attempt.hint() {
-        Some(Hint::GoBack(moves)) => verb("Go back", "scene-back", Some(Turn::Undo(*moves)), on_turn),
-        _ => verb("Hint", "scene-hint", attempt.is_open().then_some(Turn::Hint), on_turn),
+        Some(Hint::GoBack(moves)) => turn_button("Go back", "scene-back", Some(Turn::Undo(*moves)), on_turn),
+        _ => turn_button("Hint", "scene-hint", attempt.is_open().then_some(Turn::Hint), on_turn),
     };
     html! { <>
         { first }
-        { verb("Reset", "scene-again", has_moved.then_some(Turn::Reset), on_turn) }
+        { turn_button("Reset", "scene-again", has_moved.then_some(Turn::Reset), on_turn) }
         { hint }
-        { verb("Show me", "scene-show", Some(Turn::ShowMe), on_turn) }
+        { turn_button("Show me", "scene-show", Some(Turn::ShowMe), on_turn) }
     </> }
 }
 
-/// Renders the verbs of a failure.
-fn steps((shown, all): (usize, usize), attempt: Option<&Attempt>, on_turn: &Callback<Turn>) -> Html {
+/// Renders the buttons that step through a failure.
+fn step_buttons(board: &Board, attempt: Option<&Attempt>, on_turn: &Callback<Turn>) -> Html {
+    let (shown, all) = board.progress();
     let is_changed =
         |attempt: &Attempt| !attempt.is_repelled() && !attempt.play().moves().eq(&attempt.puzzle().solution);
     html! { <>
-        { verb("Start", "step-first", (shown > 0).then_some(Turn::Show(0)), on_turn) }
-        { verb("Back", "step-before", shown.checked_sub(1).map(Turn::Show), on_turn) }
+        { turn_button("Start", "step-first", (shown > 0).then_some(Turn::Show(0)), on_turn) }
+        { turn_button("Back", "step-before", shown.checked_sub(1).map(Turn::Show), on_turn) }
         if attempt.is_some_and(is_changed) && shown == all {
-            { verb("Restore", "scene-show", Some(Turn::ShowMe), on_turn) }
+            { turn_button("Restore", "scene-show", Some(Turn::ShowMe), on_turn) }
         } else {
-            { verb("Next", "step-after", (shown < all).then_some(Turn::Show(shown + 1)), on_turn) }
+            { turn_button("Next", "step-after", (shown < all).then_some(Turn::Show(shown + 1)), on_turn) }
         }
     </> }
 }
 
-/// Renders each person with the outcome of their last request and with their buttons, and then the other buttons.
-fn people(attempt: &Attempt, offers: &[Offer], on_turn: &Callback<Turn>) -> Html {
+/// Renders each client with its last outcome and the moves that it can make, followed by the moves that involve no
+/// particular node.
+fn move_buttons(attempt: &Attempt, offers: &[Offer], on_turn: &Callback<Turn>) -> Html {
     let runner = attempt.shown().runner();
-    let (store, names) = (runner.config(), Names::new(runner.config()));
-    let button = |Offer { node, label, action }: &Offer| {
-        let is_hinted = matches!(attempt.hint(), Some(Hint::Move(hinted, _)) if hinted == action);
-        let (action, name) = (action.clone(), node.map(|node| format!("{}: {label}", names.name(node))));
-        html! {
-            <button class={is_hinted.then_some("hinted")} data-testid="board-offer" aria-label={name}
-                onclick={on_turn.reform(move |_: MouseEvent| Turn::Move(action.clone()))}>{ label }</button>
-        }
+    let config = runner.config();
+    let names = Names::new(config);
+    let buttons_for = |node| -> Vec<Html> {
+        offers
+            .iter()
+            .filter(|offer| offer.node == node)
+            .map(|offer| move_button(offer, attempt, &names, on_turn))
+            .collect()
     };
-    let person = |client| {
-        let own: Vec<Html> = offers.iter().filter(|offer| offer.node == Some(client)).map(button).collect();
+
+    let mut clients = Vec::new();
+    for client in config.client_ids() {
+        let buttons = buttons_for(Some(client));
         let outcome = runner.history().last_of(client).map(outcome);
-        (outcome.is_some() || !own.is_empty()).then(|| {
-            html! {
+        if outcome.is_some() || !buttons.is_empty() {
+            clients.push(html! {
                 <span class="board-person">
-                    <b class={format!("f-{}", hue_of_client(store, client))}>{ names.name(client) }</b>
-                    <span>{ outcome }</span>{ for own }
+                    <b class={format!("f-{}", hue_of_client(config, client))}>{ names.name(client) }</b>
+                    <span>{ outcome }</span>{ for buttons }
                 </span>
-            }
-        })
-    };
-    html! { <>
-        { for store.client_ids().filter_map(person) }
-        { for offers.iter().filter(|offer| offer.node.is_none()).map(button) }
-    </> }
+            });
+        }
+    }
+    html! { <>{ for clients }{ for buttons_for(None) }</> }
+}
+
+fn move_button(offer: &Offer, attempt: &Attempt, names: &Names, on_turn: &Callback<Turn>) -> Html {
+    let is_hinted = matches!(attempt.hint(), Some(Hint::Move(hinted, _)) if *hinted == offer.action);
+    let full_label = offer.node.map(|node| format!("{}: {}", names.name(node), offer.label));
+    let action = offer.action.clone();
+    let onclick = on_turn.reform(move |_: MouseEvent| Turn::Move(action.clone()));
+    html! {
+        <button class={is_hinted.then_some("hinted")} data-testid="board-offer" aria-label={full_label} {onclick}>
+            { &offer.label }
+        </button>
+    }
 }

@@ -1,11 +1,15 @@
-//! The tab of the request that is followed: its steps, and its price beside that in other stores.
+//! The tab that follows one request through the store, message by message.
+//!
+//! It lists the steps of the request's path, and explains the current step. Below that, it compares the number of
+//! message hops with what the same kind of request needs in well-known stores.
 
 use std::cell::OnceCell;
 
 use kvs_draw::command::Command;
 use kvs_draw::player::Followed;
 use kvs_draw::stage::Stage;
-use kvs_sim::path::{RequestPath, Urgency};
+use kvs_process::store::Names;
+use kvs_sim::path::{PathStep, RequestPath, Urgency};
 use kvs_sim::words::counted;
 use yew::prelude::*;
 
@@ -15,28 +19,29 @@ use crate::model::zoo::cost::{RequestCost, RequestKind};
 use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
 
-/// The width and the height of the stage whose words the list has. They are the same in all sizes.
-const ANY_SIZE: f64 = 600.0;
-/// The most squares in a row. The number beside them is always right.
+/// The labels of the steps come from a [`Stage`], which needs a size. The labels don't depend on that size.
+const ARBITRARY_STAGE_SIZE: f64 = 600.0;
+/// A cost is drawn as one square per hop, up to this limit. The number beside the squares is not capped.
 const SQUARES_MAX: usize = 12;
 
 thread_local! {
-    /// The costs of a put and of a get in the well-known stores. They take some simulations, and never change.
-    static COSTS: [OnceCell<Vec<(&'static str, RequestCost)>>; 2] = const { [OnceCell::new(), OnceCell::new()] };
+    // The costs in the well-known stores, by title. They are cached because measuring them takes several simulations.
+    static PUT_COSTS: OnceCell<Vec<(&'static str, RequestCost)>> = const { OnceCell::new() };
+    static GET_COSTS: OnceCell<Vec<(&'static str, RequestCost)>> = const { OnceCell::new() };
 }
 
 #[derive(Properties, PartialEq)]
 pub struct RequestPanelProps {
-    pub store: SharedPlayer,
+    pub player: SharedPlayer,
     pub send: Callback<Command>,
     pub on_step: Callback<GuideStep>,
 }
 
-/// Shows the steps of the request that is followed. A click on one plays it.
+/// Shows the steps of the request being followed. Clicking a step plays it.
 #[component]
 pub fn RequestPanel(props: &RequestPanelProps) -> Html {
-    let headline = props.store.guided_mut(GuidedPlayer::headline);
-    props.store.guided(|run| {
+    let headline = props.player.guided_mut(GuidedPlayer::headline);
+    props.player.guided(|run| {
         let follows = run.player.follows();
         let followed = run.player.followed();
         html! {
@@ -59,20 +64,17 @@ pub fn RequestPanel(props: &RequestPanelProps) -> Html {
 
 fn steps(run: &GuidedPlayer, followed: Followed<'_>, send: &Callback<Command>) -> Html {
     let names = run.player.names();
-    let words = Stage::new(&run.player, &run.stage_options(), ANY_SIZE, ANY_SIZE).words_of_steps();
+    let labels =
+        Stage::new(&run.player, &run.stage_options(), ARBITRARY_STAGE_SIZE, ARBITRARY_STAGE_SIZE).words_of_steps();
     let before_reply = followed.path.steps_before_reply().count();
-    let rows = followed.path.steps.iter().zip(words).enumerate().map(|(index, (step, words))| {
+
+    let rows = followed.path.steps.iter().zip(labels).enumerate().map(|(index, (step, label))| {
         let class = classes!(
             (index > followed.position).then_some("ahead"),
             step.loss.map(|_| "failed"),
             (step.urgency == Urgency::Background).then_some("background"),
         );
         let onclick = send.reform(move |_: MouseEvent| Command::ShowStep(index));
-        let others = match step.other_receivers[..] {
-            _ if step.other_receivers.is_empty() || step.urgency == Urgency::Background => String::new(),
-            [other] => format!(" and {}", names.name(other)),
-            ref others => format!(" and {} more", others.len()),
-        };
         html! {
             <li {class}>
                 if index == before_reply { <small>{ "After the reply" }</small> }
@@ -80,8 +82,8 @@ fn steps(run: &GuidedPlayer, followed: Followed<'_>, send: &Callback<Command>) -
                     <i>{ index + 1 }</i>
                     <span>
                         { names.name(step.from) }{ " → " }{ names.name(step.to) }
-                        { others }
-                        { ": " }<b>{ words }</b>
+                        { other_receivers(step, names) }
+                        { ": " }<b>{ label }</b>
                         if step.loss.is_some() { { ", lost" } }
                         if let Some(count) = step.answers { { format!(" ({} of {})", count.got, count.of) } }
                     </span>
@@ -92,8 +94,20 @@ fn steps(run: &GuidedPlayer, followed: Followed<'_>, send: &Callback<Command>) -
     html! { <ol class="hops" data-testid="hops">{ for rows }</ol> }
 }
 
-/// Returns the purpose of the step that is shown, or at the end why the request has waited. That follows the
-/// conclusion, unless the line above the stage has it.
+/// Describes who else receives the message of a step, such as " and 2 more". Empty for background messages.
+fn other_receivers(step: &PathStep, names: &Names) -> String {
+    if step.urgency == Urgency::Background {
+        return String::new();
+    }
+    match &step.other_receivers[..] {
+        [] => String::new(),
+        [other] => format!(" and {}", names.name(*other)),
+        others => format!(" and {} more", others.len()),
+    }
+}
+
+/// Explains the current step. After the last step, gives the conclusion and the reason why the request had to wait.
+/// The conclusion is left out if it would repeat the `headline` above the stage.
 fn explanation(followed: Followed<'_>, headline: &str) -> Html {
     let RequestPath { conclusion, reason, .. } = followed.path;
     html! {
@@ -108,13 +122,16 @@ fn explanation(followed: Followed<'_>, headline: &str) -> Html {
     }
 }
 
-/// Returns a row of squares for this request, and for the same kind of request in each well-known store.
+/// Renders a row of squares for this request, and for the same kind of request in each well-known store.
 fn comparison(path: Option<&RequestPath>) -> Html {
     let is_read = path.is_some_and(|path| !path.op.is_write());
     let (kind, title) =
         if is_read { (RequestKind::Get, "A read in each store") } else { (RequestKind::Put, "A put in each store") };
-    let measure = || RequestCost::measure_well_known(kind, library().catalog());
-    let costs = COSTS.with(|costs| costs[usize::from(is_read)].get_or_init(measure).clone());
+    let cache = if is_read { &GET_COSTS } else { &PUT_COSTS };
+    let costs =
+        cache.with(|costs| costs.get_or_init(|| RequestCost::measure_well_known(kind, library().catalog())).clone());
+
+    // A request that never got a reply has no cost to compare.
     let own = path.filter(|path| path.latency().is_some()).map(RequestCost::from_path);
     html! { <>
         <h2>{ title }<small>{ "message hops before the reply" }</small></h2>

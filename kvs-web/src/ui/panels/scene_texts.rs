@@ -1,4 +1,7 @@
-//! The texts above and below the stage of a scene.
+//! The texts above and below the stage of a scene: captions, tasks, quiz questions, and feedback.
+//!
+//! These texts change as the scene plays. To keep the rest of the chapter from jumping, [`ReservedSpace`] makes each
+//! area as tall as its longest text. The `clients` parameters list the names to show in the clients' colors.
 
 use std::rc::Rc;
 
@@ -11,45 +14,47 @@ use super::emphasis::with_people;
 use crate::ui::focus::focus_near;
 
 /// Renders the caption, and the question or the task.
-pub fn head(head: TextAbove<'_>, clients: &[String]) -> Html {
+pub fn text_above(above: TextAbove<'_>, clients: &[String]) -> Html {
     let text = |text| with_people(text, clients);
     html! { <>
-        if head.is_fixed {
-            <p class="scene-part">{ if head.is_other_ending { "Another ending" } else { "With the fix" } }</p>
+        if above.is_fixed {
+            <p class="scene-part">{ if above.is_other_ending { "Another ending" } else { "With the fix" } }</p>
         }
-        if let Some(caption) = head.caption { <p class="scene-caption">{ text(caption) }</p> }
-        if let Some(question) = head.question { <p class="scene-question">{ text(question) }</p> }
-        if let Some(task) = head.task { <p class="scene-task"><b>{ "Your turn. " }</b>{ text(task) }</p> }
+        if let Some(caption) = above.caption { <p class="scene-caption">{ text(caption) }</p> }
+        if let Some(question) = above.question { <p class="scene-question">{ text(question) }</p> }
+        if let Some(task) = above.task { <p class="scene-task"><b>{ "Your turn. " }</b>{ text(task) }</p> }
     </> }
 }
 
-/// Renders the green line or why the task isn't done, the answers or their reasons, and the conclusion. Without
-/// `on_answer`, it only reserves their room.
-pub fn foot(foot: TextBelow<'_>, clients: &[String], on_answer: Option<&Callback<usize>>) -> Html {
+/// Renders the feedback on a task, the quiz, and the conclusion. `on_answer` is `None` for the invisible copies that
+/// only reserve space.
+pub fn text_below(below: TextBelow<'_>, clients: &[String], on_answer: Option<&Callback<usize>>) -> Html {
+    // Tests must not find the invisible copies.
     let testid = |name: &'static str| on_answer.map(|_| name);
     html! { <>
-        if let Some((by, text)) = foot.done {
+        if let Some((success, text)) = below.done {
             <p class="scene-done" data-testid={testid("scene-done")}>
-                <b>{ if by == Success::Reader { "✓ You did it. " } else { "✓ " } }</b>{ with_people(text, clients) }
+                <b>{ if success == Success::Reader { "✓ You did it. " } else { "✓ " } }</b>
+                { with_people(text, clients) }
             </p>
         }
-        if let Some(miss) = foot.miss {
-            <p class={if foot.was_won { "scene-rule" } else { "scene-miss" }} data-testid="scene-miss">
-                <b>{ if foot.was_won { "That setting changes the outcome. " } else { "Not yet. " } }</b>
+        if let Some(miss) = below.miss {
+            <p class={if below.was_won { "scene-rule" } else { "scene-miss" }} data-testid="scene-miss">
+                <b>{ if below.was_won { "That setting changes the outcome. " } else { "Not yet. " } }</b>
                 { with_people(miss, clients) }
             </p>
         }
-        if let Some(question) = foot.question {
-            if foot.done.is_some() { <p class="scene-question">{ with_people(&question.text, clients) }</p> }
-            if foot.has_reasons {
+        if let Some(question) = below.question {
+            if below.done.is_some() { <p class="scene-question">{ with_people(&question.text, clients) }</p> }
+            if below.has_reasons {
                 <div class="scene-reasons" data-testid={testid("scene-reasons")}>
-                    { reasons(question, foot.chosen, clients) }
+                    { reasons(question, below.chosen, clients) }
                 </div>
             } else {
-                <div class="scene-answers">{ answers(question, foot.chosen, clients, on_answer) }</div>
+                <div class="scene-answers">{ answers(question, below.chosen, clients, on_answer) }</div>
             }
         }
-        if let Some(rule) = foot.rule {
+        if let Some(rule) = below.rule {
             <p class="scene-rule" data-testid={testid("scene-rule")}>{ with_people(rule, clients) }</p>
         }
     </> }
@@ -64,7 +69,7 @@ fn answers(
     let button = |(index, answer): (usize, &QuizAnswer)| {
         let onclick = on_answer.map(|on_answer| {
             on_answer.reform(move |click: MouseEvent| {
-                // The button vanishes.
+                // The button is about to disappear, so move the focus to its container.
                 focus_near(&click, ".scene-foot");
                 index
             })
@@ -81,6 +86,7 @@ fn answers(
 fn reasons(question: &Question, chosen: Option<usize>, clients: &[String]) -> Html {
     let chosen = chosen.and_then(|index| question.answers.get(index));
     let wrong = chosen.filter(|answer| !answer.is_right);
+    let right = question.answers.iter().find(|answer| answer.is_right);
     let line = |answer: &QuizAnswer| {
         let (class, sign) = match (answer.is_right, wrong) {
             (true, None) => ("yes chosen", "✓ Right: "),
@@ -94,31 +100,36 @@ fn reasons(question: &Question, chosen: Option<usize>, clients: &[String]) -> Ht
             </p>
         }
     };
-    wrong.into_iter().chain(question.answers.iter().find(|answer| answer.is_right)).map(line).collect()
+    wrong.into_iter().chain(right).map(line).collect()
+}
+
+/// Where a text is, relative to the stage.
+#[derive(Clone, Copy)]
+pub enum TextPosition {
+    Above,
+    Below,
 }
 
 #[derive(Properties)]
-pub struct ReservedProps {
+pub struct ReservedSpaceProps {
     pub scene: Rc<Scene>,
     pub clients: Vec<String>,
-    /// Whether it reserves the room of the texts above the stage, or of those below it.
-    pub is_head: bool,
+    pub position: TextPosition,
 }
 
-impl PartialEq for ReservedProps {
+impl PartialEq for ReservedSpaceProps {
     fn eq(&self, other: &Self) -> bool {
-        // The names and the place belong to the scene.
+        // The other properties don't change as long as the scene stays the same.
         Rc::ptr_eq(&self.scene, &other.scene)
     }
 }
 
-/// Renders all texts of a scene invisibly, each in the grid cell of the present one. So the frame keeps its height.
+/// Renders invisible copies of all texts that can appear at a position, in the same grid cell as the visible text.
 #[component]
-pub fn Reserved(ReservedProps { scene, clients, is_head }: &ReservedProps) -> Html {
-    let texts: Vec<Html> = if *is_head {
-        heads(scene).into_iter().map(|each| head(each, clients)).collect()
-    } else {
-        feet(scene).into_iter().map(|each| foot(each, clients, None)).collect()
+pub fn ReservedSpace(ReservedSpaceProps { scene, clients, position }: &ReservedSpaceProps) -> Html {
+    let texts: Vec<Html> = match position {
+        TextPosition::Above => heads(scene).into_iter().map(|text| text_above(text, clients)).collect(),
+        TextPosition::Below => feet(scene).into_iter().map(|text| text_below(text, clients, None)).collect(),
     };
     texts.into_iter().map(|text| html! { <div class="reserved" aria-hidden="true">{ text }</div> }).collect()
 }

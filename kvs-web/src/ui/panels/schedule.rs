@@ -1,16 +1,21 @@
+//! The dialog in which the user writes a schedule: a script of requests, faults and expectations.
+//!
+//! The text can be typed, pasted or loaded from a file. A preview of the end of the run follows the text as it changes.
+//! The user can then play the schedule, copy a tag that embeds it, or save the picture.
+
 use gloo_timers::callback::Timeout;
 use kvs_draw::command::Command;
 use kvs_lesson::scene::{Moments, Scene, Still};
 use kvs_lesson::share::encode_schedule;
 use kvs_sim::check::play_within;
-use kvs_sim::schedule::{RunLimits, Schedule};
+use kvs_sim::schedule::{LineError, ParseError, RunLimits, Schedule};
 use yew::prelude::*;
 
 use super::clipboard::use_copied;
 use super::dialog::Dialog;
 use super::file::{FileInput, read_text};
-use super::picture_files::{address_of, picture_files};
-use super::value_of;
+use super::input::bind;
+use super::picture_files::{save_picture_buttons, svg_data_url};
 use crate::model::front::PUZZLE;
 use crate::model::snippet;
 use crate::ui::library;
@@ -22,69 +27,51 @@ pub struct ScheduleDialogProps {
     pub on_close: Callback<()>,
 }
 
-/// Maximum file size in bytes.
-const FILE_MAX: f64 = 1_000_000.0;
+/// Larger files are rejected without being read.
+const FILE_BYTES_MAX: f64 = 1_000_000.0;
 
-/// The picture is drawn when the text has not changed for this long.
+/// The preview is drawn when the text has not changed for this long.
 const DRAW_AFTER_MS: u32 = 200;
 
-/// A dialog in which the user writes, pastes or drops a schedule, sees its picture, and runs it or takes it along.
+/// The line below the editor.
+#[derive(Clone)]
+enum ScheduleStatus {
+    Passed(String),
+    Failed(String),
+}
+
+/// Shows the editor and the preview.
 #[component]
 pub fn ScheduleDialog(props: &ScheduleDialogProps) -> Html {
     let text = use_draft("schedule");
-    let verdict = use_state(|| None::<(bool, String)>);
-    // While the text has an error, its last picture stays.
-    let picture = use_state(|| None::<String>);
-    let error = use_state(|| None::<String>);
-    let (copied, copy_text) = use_copied();
-    {
-        let (picture, error, verdict) = (picture.clone(), error.clone(), verdict.clone());
-        use_effect_with((*text).clone(), move |text| {
-            verdict.set(None);
-            let text = text.clone();
-            let timer = Timeout::new(DRAW_AFTER_MS, move || {
-                let drawn = draw(&text);
-                error.set(drawn.as_ref().err().cloned());
-                if let Ok(svg) = drawn {
-                    picture.set(Some(svg));
-                }
-            });
-            move || drop(timer)
-        });
-    }
-    let edit = {
+    let status = use_state(|| None::<ScheduleStatus>);
+    let preview = use_preview(&text);
+    let (copy_status, copy_text) = use_copied();
+
+    // Editing the text makes the status obsolete.
+    let status_setter = status.setter();
+    use_effect_with((*text).clone(), move |_| status_setter.set(None));
+    // Without a saved draft, start with the front page's puzzle as an example.
+    use_effect_with((), {
         let text = text.clone();
-        Callback::from(move |event: InputEvent| text.set(value_of(&event)))
-    };
-    {
-        let text = text.clone();
-        use_effect_with((), move |()| {
+        move |()| {
             if text.is_empty() {
                 text.set(PUZZLE.into());
             }
-        });
-    }
-    let file_input = {
-        let (text, verdict) = (text.clone(), verdict.clone());
-        FileInput::new(move |file| {
-            if file.size() > FILE_MAX {
-                verdict.set(Some((false, "This file is too long for a schedule.".into())));
-                return;
-            }
-            let (text, verdict) = (text.clone(), verdict.clone());
-            read_text(&file, move |read| match read {
-                Some(read) => text.set(read),
-                None => verdict.set(Some((false, "This file cannot be read.".into()))),
-            });
-        })
-    };
-    let run = {
-        let (text, verdict, send) = (text.clone(), verdict.clone(), props.send.clone());
-        Callback::from(move |_: MouseEvent| verdict.set(Some(run(&text, &send))))
+        }
+    });
+
+    let file_input = file_input(text.setter(), status.setter());
+    let on_play = {
+        let text = text.clone();
+        let status = status.clone();
+        let send = props.send.clone();
+        Callback::from(move |_: MouseEvent| status.set(Some(play(&text, &send))))
     };
     let tag = snippet::scene(&text);
-    let is_stale = error.is_some();
-    let said = (*verdict).clone().or_else(|| Some((false, (*error).clone()?)));
+    let copy_tag = copy_text.reform(move |_| (tag.clone(), "Tag copied."));
+    let shown_status = (*status).clone().or_else(|| preview.error.clone().map(ScheduleStatus::Failed));
+
     html! {
         <Dialog title="Write a schedule" testid="schedule" class="schedule" on_close={props.on_close.clone()}
             ondrop={file_input.ondrop} ondragover={file_input.ondragover}>
@@ -92,58 +79,130 @@ pub fn ScheduleDialog(props: &ScheduleDialogProps) -> Html {
                 <p class="hint">{ "One statement per line: requests, faults, and what you expect. " }
                     <a href="book/reference/schedules.html" target="_blank">{ "All statements" }</a></p>
                 <textarea data-testid="schedule-input" aria-label="The schedule" autocapitalize="off"
-                    spellcheck="false" rows="18" wrap="off" value={(*text).clone()} oninput={edit} />
+                    spellcheck="false" rows="18" wrap="off" value={(*text).clone()} oninput={bind(&text)} />
                 <div class="verbs">
-                    <button class="primary" data-testid="run-schedule" onclick={run}>{ "Play it" }</button>
+                    <button class="primary" data-testid="run-schedule" onclick={on_play}>{ "Play it" }</button>
                     <label class="file">{ "Open a file " }<input type="file" data-testid="schedule-file"
                         accept=".kvs,text/plain" onchange={file_input.onchange} /></label>
                 </div>
-                <div role="status">if let Some((holds, sentence)) = said {
-                    <p class={if holds { "fine" } else { "trouble" }} data-testid="schedule-verdict">
-                        { sentence }
-                    </p>
-                }</div>
+                <div role="status">{ shown_status.map(status_line) }</div>
             </div>
-            if let Some(svg) = (*picture).clone() { <div>
-                <img class={is_stale.then_some("stale")} src={address_of(&svg)} data-testid="schedule-picture"
-                    alt="The picture at the end of the schedule" />
-                <div class="verbs small">
-                    <button onclick={copy_text.reform(move |_| (tag.clone(), "Tag copied."))}>{ "Copy a tag" }</button>
-                    { picture_files(&Callback::from(move |()| svg.clone())) }
-                </div>
-                { copied }
-            </div> }
+            { preview.render(copy_tag, copy_status) }
         </Dialog>
     }
 }
 
-/// Returns the stage and the figure at the end of a schedule as SVG, or else why it fails.
-fn draw(text: &str) -> Result<String, String> {
-    let schedule = Schedule::parse(text, library().catalog()).map_err(|error| error.to_string())?;
-    let scene = Scene::new(&schedule, library()).map_err(|failure| failure.to_string())?;
+fn status_line(status: ScheduleStatus) -> Html {
+    let (class, text) = match status {
+        ScheduleStatus::Passed(text) => ("fine", text),
+        ScheduleStatus::Failed(text) => ("trouble", text),
+    };
+    html! { <p {class} data-testid="schedule-verdict">{ text }</p> }
+}
+
+/// Returns the handlers that load a file into the editor.
+fn file_input(text: UseStateSetter<String>, status: UseStateSetter<Option<ScheduleStatus>>) -> FileInput {
+    FileInput::new(move |file| {
+        if file.size() > FILE_BYTES_MAX {
+            status.set(Some(ScheduleStatus::Failed("This file is too long for a schedule.".into())));
+            return;
+        }
+
+        let text = text.clone();
+        let status = status.clone();
+        read_text(&file, move |contents| match contents {
+            Some(contents) => text.set(contents),
+            None => status.set(Some(ScheduleStatus::Failed("This file cannot be read.".into()))),
+        });
+    })
+}
+
+struct SchedulePreview {
+    /// The picture of the last valid text. It stays visible while the current text has an error.
+    svg: Option<String>,
+    error: Option<String>,
+}
+
+impl SchedulePreview {
+    fn render(self, copy_tag: Callback<MouseEvent>, copy_status: Html) -> Option<Html> {
+        let svg = self.svg?;
+        let is_stale = self.error.is_some();
+        Some(html! {
+            <div>
+                <img class={is_stale.then_some("stale")} src={svg_data_url(&svg)} data-testid="schedule-picture"
+                    alt="The picture at the end of the schedule" />
+                <div class="verbs small">
+                    <button onclick={copy_tag}>{ "Copy a tag" }</button>
+                    { save_picture_buttons(&Callback::from(move |()| svg.clone())) }
+                </div>
+                { copy_status }
+            </div>
+        })
+    }
+}
+
+/// Redraws the preview whenever the user pauses typing.
+#[hook]
+fn use_preview(text: &str) -> SchedulePreview {
+    let svg = use_state(|| None::<String>);
+    let error = use_state(|| None::<String>);
+    let preview = SchedulePreview { svg: (*svg).clone(), error: (*error).clone() };
+
+    use_effect_with(text.to_owned(), move |text| {
+        let text = text.clone();
+        let timer = Timeout::new(DRAW_AFTER_MS, move || match draw(&text) {
+            Ok(picture) => {
+                error.set(None);
+                svg.set(Some(picture));
+            }
+            Err(failure) => error.set(Some(failure.to_string())),
+        });
+        move || drop(timer)
+    });
+    preview
+}
+
+#[derive(Debug, thiserror::Error)]
+enum PreviewError {
+    #[error(transparent)]
+    Parse(#[from] ParseError),
+    #[error(transparent)]
+    Run(#[from] LineError),
+}
+
+/// Draws the stage and the figure at the end of a schedule, as SVG.
+fn draw(text: &str) -> Result<String, PreviewError> {
+    let schedule = Schedule::parse(text, library().catalog())?;
+    let scene = Scene::new(&schedule, library())?;
     Ok(Still::new(&scene.pictures()).of_scene(&scene, &scene.parts[0], Moments::End))
 }
 
-/// Opens a schedule as a scene. If it fails, loads the run up to there, unless it exceeds a limit. Returns whether all
-/// expectations hold, and a sentence that says so.
-fn run(text: &str, send: &Callback<Command>) -> (bool, String) {
+/// Opens a schedule as a scene. If a line fails, opens the run up to that line instead, so that the user can inspect
+/// it. A schedule that exceeds a resource limit is not opened at all.
+fn play(text: &str, send: &Callback<Command>) -> ScheduleStatus {
     let schedule = match Schedule::parse(text, library().catalog()) {
         Ok(schedule) => schedule,
-        Err(error) => return (false, error.to_string()),
+        Err(error) => return ScheduleStatus::Failed(error.to_string()),
     };
+
     let failure = Scene::new(&schedule, library()).err();
     if let Some(refused) = failure.as_ref().filter(|failure| failure.problem.is_limit()) {
-        return (false, refused.to_string());
+        return ScheduleStatus::Failed(refused.to_string());
     }
     if failure.is_none()
-        && web_sys::window().is_some_and(|window| window.location().set_hash(&encode_schedule(text)).is_ok())
+        && let Some(window) = web_sys::window()
     {
-        return (true, "All expectations hold.".into());
+        // Navigating to the schedule's link opens it as a scene.
+        let has_opened = window.location().set_hash(&encode_schedule(text)).is_ok();
+        if has_opened {
+            return ScheduleStatus::Passed("All expectations hold.".into());
+        }
     }
+
     let outcome = play_within(RunLimits::PAGE, &schedule, &mut ());
     send.emit(Command::Open(Box::new(outcome.recording), outcome.end));
     match failure {
-        None => (true, format!("All expectations hold. The run ends at {}.", outcome.end)),
-        Some(failure) => (false, failure.to_string()),
+        None => ScheduleStatus::Passed(format!("All expectations hold. The run ends at {}.", outcome.end)),
+        Some(failure) => ScheduleStatus::Failed(failure.to_string()),
     }
 }

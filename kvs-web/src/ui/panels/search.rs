@@ -1,4 +1,10 @@
+//! The panel that searches for a run in which the current store breaks a guarantee.
+//!
+//! A pool of workers simulates random runs with faults, until a run fails or a limit is reached. A failing run is
+//! shrunk and shown as a diagram. [`SearchHandle`] controls the workers, and the panel renders their status.
+
 use std::cell::RefCell;
+use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
 use kvs_draw::command::Command;
@@ -16,13 +22,14 @@ use yew::prelude::*;
 use super::{open_list, puzzle, value_of};
 use crate::model::guide::GuideStep;
 use crate::model::zoo::guarantees::given;
+use crate::ui::frame::elapsed_ms;
 use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::WorkerPool;
 
 #[derive(Properties, PartialEq)]
 pub struct SearchProps {
-    pub store: SharedPlayer,
+    pub player: SharedPlayer,
     pub send: Callback<Command>,
     pub on_step: Callback<GuideStep>,
 }
@@ -31,158 +38,200 @@ pub struct SearchProps {
 const RUNS_MAX: u32 = 50_000;
 /// After this many seconds, a search ends with its verdict on the runs so far.
 const SECONDS_MAX: u32 = 40;
+/// Screen readers announce the progress only once per this many runs.
+const RUNS_PER_ANNOUNCEMENT: u32 = 10_000;
+/// The rate of runs is computed over at least this many seconds, so that it doesn't spike at the start.
+const RATE_SECONDS_MIN: f64 = 0.1;
 
-#[derive(Clone, PartialEq)]
-enum SearchStage {
-    Idle,
-    Running(JobReport),
-    Found(FoundRun),
-    /// No violation was found. Says what the search has looked for.
-    Nothing(String),
-    Failed(String),
-}
+/// Shown before the first search. The numbers come from `kvs-sim/tests/mutants/searches.txt`.
+const INTRODUCTION: &str = "\
+    Runs this store thousands of times with crashes, partitions and lost messages until a \
+    guarantee breaks. With all safety options on, it should find nothing. With one off, it \
+    usually takes fewer than 1,000 runs if you also check internal invariants. Without those \
+    checks, only about two thirds of the mistakes show up that quickly.";
 
 /// Searches for a run that breaks a guarantee, and shows the smallest one found.
 #[component]
 pub fn SearchPanel(props: &SearchProps) -> Html {
-    let stage = use_state(|| SearchStage::Idle);
-    // The workers, and the store that they search.
-    let team = use_mut_ref(|| None::<(ClusterConfig, WorkerPool)>);
-    // The store and the checks of the last search, with its first seed.
-    let last = use_mut_ref(|| None);
-    let inside = use_state(|| true);
-    let config = props.store.read(|player| player.config().clone());
-    let (goal, goal_choice) = use_goal(&config);
-    {
-        // Stops the search when the store changes. A result stays, because replaying it loads the store in which it was
-        // found.
-        let (stage, team) = (stage.clone(), team.clone());
-        use_effect_with(config.clone(), move |now| {
-            let is_searched = team.borrow().as_ref().is_some_and(|(searched, _)| searched == now);
-            if !is_searched && !matches!(*stage, SearchStage::Found(_)) {
-                *team.borrow_mut() = None;
-                stage.set(SearchStage::Idle);
-            }
-        });
-    }
-    let begin = {
-        let (stage, team, inside) = (stage.clone(), team.clone(), *inside);
-        Callback::from(move |_: MouseEvent| {
-            let run = share::encode(&Recording::new(config.clone(), 1), Time::ZERO);
-            // The first search of a store begins with seed 1, as in a test and in `kvs hunt`.
-            let question = (run.clone(), goal, inside);
-            let earlier = last.take().filter(|(asked, _)| *asked == question);
-            let seed = earlier.map_or(1, |(_, seed): (_, u32)| seed.wrapping_add(RUNS_MAX));
-            last.replace(Some((question, seed)));
-            let order = SearchJob {
-                run,
-                seed,
-                runs: RUNS_MAX,
-                goal,
-                watches_inside: inside,
-                without: Vec::new(),
-                story: Vec::new(),
-                code: None,
-                lab: None,
-            };
-            let on_report = {
-                let stage = stage.clone();
-                move |report| {
-                    stage.set(match report {
-                        JobReport::Found(found) => SearchStage::Found(found),
-                        JobReport::Nothing(_, tested) => SearchStage::Nothing(tested),
-                        JobReport::Refused(why) => SearchStage::Failed(why),
-                        running => SearchStage::Running(running),
-                    });
-                }
-            };
-            match WorkerPool::search(&order, on_report) {
-                Ok(started) => {
-                    *team.borrow_mut() = Some((config.clone(), started));
-                    stage.set(SearchStage::Running(JobReport::Searching(0)));
-                }
-                Err(error) => stage.set(SearchStage::Failed(error.to_string())),
-            }
-        })
+    let config = props.player.read(|player| player.config().clone());
+    let checks_invariants = use_state(|| true);
+    let (goal, goal_select) = use_goal(&config);
+    let search = use_search(&config);
+
+    let on_start = {
+        let search = search.clone();
+        let checks_invariants = *checks_invariants;
+        Callback::from(move |_: MouseEvent| search.start(&config, goal, checks_invariants))
     };
-    let stop = {
-        let team = team.clone();
-        move || team.borrow().iter().for_each(|(_, team)| team.stop())
-    };
-    use_effect_with(matches!(*stage, SearchStage::Running(_)), {
-        let stop = stop.clone();
-        move |is_running| {
-            let deadline = is_running.then(|| Timeout::new(SECONDS_MAX * 1_000, stop));
-            move || drop(deadline)
-        }
-    });
-    let cancel = {
-        let stage = stage.clone();
-        Callback::from(move |_: MouseEvent| match *stage {
-            SearchStage::Running(JobReport::Shrinking { .. }) => {
-                stage.set(SearchStage::Failed("a run failed, but you canceled before it could be shown".into()));
-            }
-            _ => stop(),
-        })
-    };
-    if !matches!(*stage, SearchStage::Running(_)) {
-        // The workers have finished.
-        *team.borrow_mut() = None;
-    }
-    let look_inside = {
-        let inside = inside.clone();
-        Callback::from(move |_: MouseEvent| inside.set(!*inside))
-    };
-    let since_ms = team.borrow().as_ref().map(|(_, team)| team.since_ms());
-    let start_button = |word: &'static str| {
-        html! {
-            <div class="verbs">
-                <button data-testid="search" onclick={begin.clone()}>{ word }</button>
-                <button class="switch" role="switch" aria-checked={inside.to_string()} onclick={look_inside.clone()}
-                    title="Also look for runs that break an invariant inside the servers"><i></i>
-                    { "Check internal invariants, too" }</button>
-            </div>
-        }
+    let controls = |label| start_controls(label, &on_start, &checks_invariants);
+
+    let content = match &*search.status {
+        SearchStatus::Idle => html! { <>
+            { controls("Search for a failure") }
+            <p class="hint">{ INTRODUCTION }</p>
+        </> },
+        SearchStatus::Running(report) => progress(report, search.clone()),
+        SearchStatus::Found(found) => html! { <>
+            { found_run(found, props) }
+            { controls("Search again") }
+        </> },
+        SearchStatus::NotFound(tested) => html! { <>
+            <p role="status" data-testid="found-nothing">
+                { format!("No failure in {tested} A longer search can still find a failure.") }
+            </p>
+            { controls("Keep searching") }
+        </> },
+        SearchStatus::Failed(reason) => html! { <>
+            <p class="trouble" role="status">{ sentence(reason) }</p>
+            { controls("Search again") }
+        </> },
     };
     html! {
         <div class="search" role="group" aria-label="Search" data-testid="search-panel">
-            if !matches!(*stage, SearchStage::Running(_)) { { goal_choice } }
-            { match &*stage {
-                SearchStage::Idle => html! { <>
-                    { start_button("Search for a failure") }
-                    <p class="hint">{
-                        // Follows from kvs-sim/tests/mutants/searches.txt.
-                        "Runs this store thousands of times with crashes, partitions and lost messages until a \
-                         guarantee breaks. With all safety options on, it should find nothing. With one off, it \
-                         usually takes fewer than 1,000 runs if you also check internal invariants. Without those \
-                         checks, only about two thirds of the mistakes show up that quickly."
-                    }</p>
-                </> },
-                SearchStage::Running(report) => running(report, since_ms, cancel),
-                SearchStage::Found(found) => html! {
-                    <>{ show(found, props) }{ start_button("Search again") }</>
-                },
-                SearchStage::Nothing(words) => html! { <>
-                    <p role="status" data-testid="found-nothing">
-                        { format!("No failure in {words} A longer search can still find a failure.") }
-                    </p>
-                    { start_button("Keep searching") }
-                </> },
-                SearchStage::Failed(why) => html! { <>
-                    <p class="trouble" role="status">{ sentence(why) }</p>
-                    { start_button("Search again") }
-                </> },
-            } }
+            if !search.is_running() { { goal_select } }
+            { content }
         </div>
     }
 }
 
-/// Returns the guarantee to break, with the list to choose it from. None stands for any guarantee that the store gives.
+enum SearchStatus {
+    Idle,
+    Running(JobReport),
+    Found(FoundRun),
+    /// No run broke a guarantee. The text describes what was tested.
+    NotFound(String),
+    /// The search couldn't finish, for the given reason.
+    Failed(String),
+}
+
+impl From<JobReport> for SearchStatus {
+    fn from(report: JobReport) -> Self {
+        match report {
+            JobReport::Found(found) => Self::Found(found),
+            JobReport::Nothing(_, tested) => Self::NotFound(tested),
+            JobReport::Refused(reason) => Self::Failed(reason),
+            progress => Self::Running(progress),
+        }
+    }
+}
+
+/// A search in progress. Dropping it terminates the workers.
+struct ActiveSearch {
+    config: ClusterConfig,
+    pool: WorkerPool,
+}
+
+/// Starts and stops searches. All clones share the same state.
+#[derive(Clone)]
+struct SearchHandle {
+    status: UseStateHandle<SearchStatus>,
+    active: Rc<RefCell<Option<ActiveSearch>>>,
+    previous_job: Rc<RefCell<Option<SearchJob>>>,
+}
+
+impl SearchHandle {
+    fn start(&self, config: &ClusterConfig, goal: Option<Guarantee>, checks_invariants: bool) {
+        let mut job = SearchJob {
+            run: share::encode(&Recording::new(config.clone(), 1), Time::ZERO),
+            // Tests and `kvs hunt` also begin with seed 1.
+            seed: 1,
+            runs: RUNS_MAX,
+            goal,
+            watches_inside: checks_invariants,
+            without: Vec::new(),
+            story: Vec::new(),
+            code: None,
+            lab: None,
+        };
+        // If the user repeats a search, continue with seeds that haven't been tried yet.
+        if let Some(previous) = &*self.previous_job.borrow()
+            && previous.run == job.run
+            && previous.goal == job.goal
+            && previous.watches_inside == job.watches_inside
+        {
+            job.seed = previous.seed.wrapping_add(RUNS_MAX);
+        }
+
+        let status = self.status.clone();
+        match WorkerPool::search(&job, move |report| status.set(report.into())) {
+            Ok(pool) => {
+                *self.active.borrow_mut() = Some(ActiveSearch { config: config.clone(), pool });
+                self.status.set(SearchStatus::Running(JobReport::Searching(0)));
+            }
+            Err(error) => self.status.set(SearchStatus::Failed(error.to_string())),
+        }
+        *self.previous_job.borrow_mut() = Some(job);
+    }
+
+    /// Asks the workers to finish early, and to report on the runs so far.
+    fn stop(&self) {
+        if let Some(active) = &*self.active.borrow() {
+            active.pool.stop();
+        }
+    }
+
+    /// Like [`stop`](Self::stop), but also abandons a failing run that is still being shrunk.
+    fn cancel(&self) {
+        if matches!(*self.status, SearchStatus::Running(JobReport::Shrinking { .. })) {
+            self.status.set(SearchStatus::Failed("a run failed, but you canceled before it could be shown".into()));
+        } else {
+            self.stop();
+        }
+    }
+
+    /// Discards a search of another configuration. A failure that was found is kept, because replaying it loads the
+    /// configuration in which it was found.
+    fn on_config_changed(&self, config: &ClusterConfig) {
+        let is_current = self.active.borrow().as_ref().is_some_and(|active| active.config == *config);
+        if !is_current && !matches!(*self.status, SearchStatus::Found(_)) {
+            *self.active.borrow_mut() = None;
+            self.status.set(SearchStatus::Idle);
+        }
+    }
+
+    fn is_running(&self) -> bool {
+        matches!(*self.status, SearchStatus::Running(_))
+    }
+
+    fn elapsed_seconds(&self) -> f64 {
+        self.active.borrow().as_ref().map_or(0.0, |active| (elapsed_ms() - active.pool.since_ms()) / 1_000.0)
+    }
+}
+
+/// Keeps a search alive between renders. Ends it when the time is up, or when the configuration changes.
+#[hook]
+fn use_search(config: &ClusterConfig) -> SearchHandle {
+    let search = SearchHandle {
+        status: use_state(|| SearchStatus::Idle),
+        active: use_mut_ref(|| None),
+        previous_job: use_mut_ref(|| None),
+    };
+    use_effect_with(config.clone(), {
+        let search = search.clone();
+        move |config| search.on_config_changed(config)
+    });
+    use_effect_with(search.is_running(), {
+        let search = search.clone();
+        move |is_running| {
+            let deadline = is_running.then(|| Timeout::new(SECONDS_MAX * 1_000, move || search.stop()));
+            move || drop(deadline)
+        }
+    });
+
+    if !search.is_running() {
+        *search.active.borrow_mut() = None;
+    }
+    search
+}
+
+/// Returns the guarantee to break, and the list to choose it from. `None` means any guarantee that the store claims.
 #[hook]
 fn use_goal(config: &ClusterConfig) -> (Option<Guarantee>, Html) {
     let chosen = use_state(|| None::<Guarantee>);
-    let (goal, setter) = (*chosen, chosen.setter());
+    let goal = *chosen;
+    let setter = chosen.setter();
     use_effect_with(config.clone(), move |_| setter.set(None));
+
     let onchange = Callback::from(move |event: Event| chosen.set(Guarantee::named(&value_of(&event))));
     let list = html! {
         <label class="search-goal">{ "Guarantee to break" }
@@ -197,48 +246,78 @@ fn use_goal(config: &ClusterConfig) -> (Option<Guarantee>, Html) {
     (goal, list)
 }
 
-fn running(report: &JobReport, since_ms: Option<f64>, cancel: Callback<MouseEvent>) -> Html {
-    let seconds = since_ms.map_or(0.0, |since_ms| (crate::ui::frame::elapsed_ms() - since_ms) / 1_000.0);
-    let said = match report {
+fn start_controls(
+    label: &'static str,
+    on_start: &Callback<MouseEvent>,
+    checks_invariants: &UseStateHandle<bool>,
+) -> Html {
+    let toggle = {
+        let checks_invariants = checks_invariants.clone();
+        move |_: MouseEvent| checks_invariants.set(!*checks_invariants)
+    };
+    html! {
+        <div class="verbs">
+            <button data-testid="search" onclick={on_start}>{ label }</button>
+            <button class="switch" role="switch" aria-checked={checks_invariants.to_string()} onclick={toggle}
+                title="Also look for runs that break an invariant inside the servers">
+                <i></i>{ "Check internal invariants, too" }
+            </button>
+        </div>
+    }
+}
+
+fn progress(report: &JobReport, search: SearchHandle) -> Html {
+    let seconds = search.elapsed_seconds();
+    let text = match report {
         JobReport::Searching(0) => "Starting…".into(),
-        JobReport::Searching(runs) => format!("{runs} runs, {:.0} per second", f64::from(*runs) / seconds.max(0.1)),
+        JobReport::Searching(runs) => {
+            format!("{runs} runs, {:.0} per second", f64::from(*runs) / seconds.max(RATE_SECONDS_MIN))
+        }
         JobReport::Shrinking { tried, inputs } => {
             format!("Found one. Shrinking it: {inputs} steps left, {tried} attempts")
         }
         _ => String::new(),
     };
-    let share = match report {
+    let fraction = match report {
         JobReport::Searching(runs) => {
+            // The search ends at whichever limit it reaches first.
             let by_time = seconds / f64::from(SECONDS_MAX);
-            Some(format!("{:.3}", by_time.max(f64::from(*runs) / f64::from(RUNS_MAX))))
+            let by_runs = f64::from(*runs) / f64::from(RUNS_MAX);
+            Some(format!("{:.3}", by_time.max(by_runs)))
         }
         _ => None,
     };
-    // Screen readers announce only every ten thousandth run.
-    let announced = match report {
-        JobReport::Searching(runs) if *runs >= 10_000 => format!("{} runs", runs / 10_000 * 10_000),
+    let announcement = match report {
+        JobReport::Searching(runs) if *runs >= RUNS_PER_ANNOUNCEMENT => {
+            format!("{} runs", runs / RUNS_PER_ANNOUNCEMENT * RUNS_PER_ANNOUNCEMENT)
+        }
         JobReport::Shrinking { .. } => "Found one. Shrinking it.".into(),
         _ => String::new(),
     };
+
     html! {
         <div class="running">
-            <progress aria-hidden="true" max="1" value={share}></progress>
-            <span data-testid="search-progress">{ said }</span>
-            <span class="sr-only" role="status">{ announced }</span>
-            <button class="quiet" data-testid="search-cancel" onclick={cancel}>{ "Cancel" }</button>
+            <progress aria-hidden="true" max="1" value={fraction}></progress>
+            <span data-testid="search-progress">{ text }</span>
+            <span class="sr-only" role="status">{ announcement }</span>
+            <button class="quiet" data-testid="search-cancel" onclick={move |_| search.cancel()}>{ "Cancel" }</button>
         </div>
     }
 }
 
-fn show(found: &FoundRun, props: &SearchProps) -> Html {
-    let watch = {
-        let (found, send, on_step) = (found.clone(), props.send.clone(), props.on_step.clone());
-        let given = props.store.read(|player| given(player.config()));
-        let is_lacking = |it: &Guarantee| given.iter().all(|claim| claim.guarantee != *it);
-        // The run would not pause for a guarantee that the store lacks.
-        let is_example = Guarantee::ALL.into_iter().filter(is_lacking).any(|it| it.title() == found.name);
+fn found_run(found: &FoundRun, props: &SearchProps) -> Html {
+    let claims = props.player.read(|player| given(player.config()));
+    let is_unclaimed = Guarantee::ALL
+        .into_iter()
+        .filter(|guarantee| claims.iter().all(|claim| claim.guarantee != *guarantee))
+        .any(|guarantee| guarantee.title() == found.name);
+    let replay = {
+        let found = found.clone();
+        let send = props.send.clone();
+        let on_step = props.on_step.clone();
         Callback::from(move |_: MouseEvent| {
-            if is_example {
+            if is_unclaimed {
+                // A normal replay wouldn't pause when a guarantee breaks that the store doesn't claim.
                 on_step.emit(GuideStep::ShowExample(found.clone()));
             } else if let Ok((recording, before)) = found.replay(library().catalog()) {
                 send.emit(Command::Open(Box::new(recording), before));
@@ -246,6 +325,7 @@ fn show(found: &FoundRun, props: &SearchProps) -> Html {
             }
         })
     };
+
     html! {
         <div class="found" data-testid="found">
             <div class="verbs">
@@ -253,36 +333,40 @@ fn show(found: &FoundRun, props: &SearchProps) -> Html {
                     <b class="trouble">{ sentence(&format!("{}: broken", found.name)) }</b>
                     { format!(" Run {} fails. ", found.runs) }{ found.varied.clone() }
                 </p>
-                <button class="primary" data-testid="watch" onclick={watch}>{ "Replay it" }</button>
+                <button class="primary" data-testid="watch" onclick={replay}>{ "Replay it" }</button>
             </div>
-            <Failure found={found.clone()} />
+            <FailureDiagram found={found.clone()} />
         </div>
     }
 }
 
 #[derive(Properties, PartialEq)]
-struct FailureProps {
+struct FailureDiagramProps {
     found: FoundRun,
 }
 
-/// Shows a failure as a solved puzzle.
+/// Shows a failing run as a diagram that the user can step through.
 #[component]
-fn Failure(FailureProps { found }: &FailureProps) -> Html {
-    let sheet = use_memo(found.clone(), |found| {
+fn FailureDiagram(FailureDiagramProps { found }: &FailureDiagramProps) -> Html {
+    let diagram = use_memo(found.clone(), |found| {
         RunDiagram::of_failure(found, &SceneHeader::default(), library().catalog()).map(RefCell::new)
     });
-    let (changed, render) = (sheet.clone(), use_force_update());
-    let on_turn = Callback::from(move |turn| {
-        if let Ok(sheet) = &*changed {
-            sheet.borrow_mut().take(turn);
-            render.force_update();
-        }
-    });
+    let render = use_force_update();
+    let on_turn = {
+        let diagram = diagram.clone();
+        Callback::from(move |turn| {
+            if let Ok(diagram) = &*diagram {
+                diagram.borrow_mut().take(turn);
+                render.force_update();
+            }
+        })
+    };
+
     let verdict = html! { <p><bdi>{ sentence(&found.what) }</bdi></p> };
-    match &*sheet {
-        Ok(sheet) => html! {
+    match &*diagram {
+        Ok(diagram) => html! {
             <div class="scene"><div class="scene-box scene-board">
-                { puzzle::frame(&sheet.borrow(), Some(verdict), None, Vec::new(), &[], &on_turn) }
+                { puzzle::failure_frame(&diagram.borrow(), verdict, &[], &on_turn) }
             </div></div>
         },
         Err(error) => html! { <p class="trouble">{ sentence(&error.to_string()) }</p> },

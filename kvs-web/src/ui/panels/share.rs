@@ -1,13 +1,18 @@
+//! The panel that exports the run up to its current moment: as a link, an HTML tag that embeds it, a schedule, a
+//! picture, or a Jepsen history.
+
 use std::borrow::Cow;
 
 use kvs_draw::player::Player;
 use kvs_lesson::scene::{Still, StillKind};
 use kvs_lesson::share;
+use kvs_process::store::Figure;
 use kvs_sim::{History, Runner, export};
 use yew::prelude::*;
 
-use super::clipboard::{download, use_copied};
-use super::picture_files::picture_files;
+use super::clipboard::use_copied;
+use super::file::download;
+use super::picture_files::save_picture_buttons;
 use super::value_of;
 use crate::model::guide::GuidedPlayer;
 use crate::model::snippet;
@@ -15,38 +20,44 @@ use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct SharePanelProps {
-    pub store: SharedPlayer,
+    pub player: SharedPlayer,
 }
 
-/// The choices of pictures: their name, their label, and whether they have the stage and the figure.
-const PICTURES: [(&str, &str, bool, bool); 3] = [
-    ("both", "the stage and the figure", true, true),
-    ("stage", "only the stage", true, false),
-    ("figure", "only the figure", false, true),
+/// A choice of which pictures an export includes.
+#[derive(Clone, Copy)]
+struct PictureChoice {
+    name: &'static str,
+    label: &'static str,
+    has_stage: bool,
+    has_figure: bool,
+}
+
+/// The first choice is the default.
+const PICTURE_CHOICES: [PictureChoice; 3] = [
+    PictureChoice { name: "both", label: "the stage and the figure", has_stage: true, has_figure: true },
+    PictureChoice { name: "stage", label: "only the stage", has_stage: true, has_figure: false },
+    PictureChoice { name: "figure", label: "only the figure", has_stage: false, has_figure: true },
 ];
 
-/// Shares the run up to its present: as a link, a tag, a schedule, a picture, or a Jepsen history.
+/// Shows the link to the run, and the buttons for the other formats.
 #[component]
 pub fn SharePanel(props: &SharePanelProps) -> Html {
-    let (copied, copy_text) = use_copied();
-    let choice = use_state(|| PICTURES[0]);
-    let (chosen, _, has_stage, has_figure) = *choice;
-    let figure = has_figure.then(|| props.store.guided(GuidedPlayer::shown_figure));
-    let (fragment, schedule) = props.store.guided(|run| (run.link(), run.schedule(figure).to_string()));
-    let link = format!("{}#{fragment}", address());
-    let (element, frame) = (snippet::scene(&schedule), snippet::frame(&address(), &share::encode_schedule(&schedule)));
-    let copy = |text: String, what: &'static str| copy_text.reform(move |_: MouseEvent| (text.clone(), what));
-    let choose = move |event: Event| {
-        choice.set(PICTURES.into_iter().find(|(name, ..)| *name == value_of(&event)).unwrap_or(PICTURES[0]));
-    };
-    let store = props.store.clone();
-    let draw = Callback::from(move |()| {
-        let pictures = [has_stage.then_some(StillKind::Stage), figure.map(StillKind::Figure)];
-        let pictures: Vec<StillKind> = pictures.into_iter().flatten().collect();
-        store.guided(|run| Still::new(&pictures).of_player(&run.player, &run.stage_options()))
-    });
-    let store = props.store.clone();
-    let export = move |_: MouseEvent| download("history.edn", &store.read(jepsen));
+    let (copy_status, copy_text) = use_copied();
+    let copy = |text: String, confirmation| copy_text.reform(move |_: MouseEvent| (text.clone(), confirmation));
+
+    let choice = use_state(|| PICTURE_CHOICES[0]);
+    let has_stage = choice.has_stage;
+    let figure = choice.has_figure.then(|| props.player.guided(GuidedPlayer::shown_figure));
+    let player = props.player.clone();
+    let draw = Callback::from(move |()| player.guided(|run| draw_svg(run, has_stage, figure)));
+
+    let url = page_url();
+    let link = format!("{url}#{}", props.player.guided(GuidedPlayer::link));
+    let schedule = props.player.guided(|run| run.schedule(figure).to_string());
+    let tag = snippet::scene(&schedule);
+    let iframe = snippet::frame(&url, &share::encode_schedule(&schedule));
+    let copy_iframe = copy(iframe.clone(), "Frame copied.");
+
     html! {
         <section class="panel share" aria-labelledby="share-title">
             <h2 id="share-title">{ "Share this run" }</h2>
@@ -58,56 +69,93 @@ pub fn SharePanel(props: &SharePanelProps) -> Html {
                     { "Copy the link" }
                 </button>
             </div>
-            <label>{ "Export the run so far, showing: " }
-                <select data-testid="share-pictures" onchange={choose}>
-                    { for PICTURES.map(|(name, label, ..)| html! {
-                        <option value={name} selected={name == chosen}>{ label }</option>
-                    }) }
-                </select>
-            </label>
+            { picture_select(&choice) }
             <div class="verbs small">
-                <button data-testid="copy-element" onclick={copy(element.clone(), "Tag copied.")}>
+                <button data-testid="copy-element" onclick={copy(tag.clone(), "Tag copied.")}>
                     { "Copy a tag" }
                 </button>
                 <button data-testid="copy-schedule" onclick={copy(schedule.clone(), "Schedule copied.")}>
                     { "Copy the schedule" }
                 </button>
-                { picture_files(&draw) }
+                { save_picture_buttons(&draw) }
             </div>
-            { copied }
-            <details data-testid="embed"><summary>{ "The tag" }</summary>
-                <p class="hint">{ "Paste this into your page, and put the built playground beside it in a folder named \
-                                   kvs. The tag always shows the picture of the servers. If your site can't host \
-                                   files, use an iframe." }</p>
-                <pre data-testid="embed-element">{ element }</pre>
-                <div class="verbs small">
-                    <button data-testid="copy-frame" title={frame.clone()} onclick={copy(frame, "Frame copied.")}>
-                        { "Copy an <iframe>" }
-                    </button>
-                </div>
-            </details>
-            <details class="exports"><summary>{ "For other tools" }</summary>
-                <div class="verbs small">
-                    <button data-testid="export-jepsen" onclick={export}>{ "Save a Jepsen history" }</button>
-                </div>
-                <p class="hint">{ "The clients' requests and replies up to this moment, for history checkers." }</p>
-            </details>
+            { copy_status }
+            { embed_section(tag, iframe, copy_iframe) }
+            { jepsen_section(props.player.clone()) }
             <details><summary>{ "The schedule" }</summary><pre data-testid="schedule-text">{ schedule }</pre></details>
         </section>
+    }
+}
+
+fn picture_select(selected: &UseStateHandle<PictureChoice>) -> Html {
+    let setter = selected.setter();
+    let onchange = move |event: Event| {
+        let name = value_of(&event);
+        let choice = PICTURE_CHOICES.into_iter().find(|choice| choice.name == name);
+        setter.set(choice.unwrap_or(PICTURE_CHOICES[0]));
+    };
+    html! {
+        <label>{ "Export the run so far, showing: " }
+            <select data-testid="share-pictures" {onchange}>
+                { for PICTURE_CHOICES.map(|choice| html! {
+                    <option value={choice.name} selected={choice.name == selected.name}>{ choice.label }</option>
+                }) }
+            </select>
+        </label>
+    }
+}
+
+fn draw_svg(run: &GuidedPlayer, has_stage: bool, figure: Option<Figure>) -> String {
+    let mut pictures = Vec::new();
+    if has_stage {
+        pictures.push(StillKind::Stage);
+    }
+    if let Some(figure) = figure {
+        pictures.push(StillKind::Figure(figure));
+    }
+    Still::new(&pictures).of_player(&run.player, &run.stage_options())
+}
+
+fn embed_section(tag: String, iframe: String, copy_iframe: Callback<MouseEvent>) -> Html {
+    html! {
+        <details data-testid="embed"><summary>{ "The tag" }</summary>
+            <p class="hint">{ "Paste this into your page, and put the built playground beside it in a folder named \
+                               kvs. The tag always shows the picture of the servers. If your site can't host \
+                               files, use an iframe." }</p>
+            <pre data-testid="embed-element">{ tag }</pre>
+            <div class="verbs small">
+                <button data-testid="copy-frame" title={iframe} onclick={copy_iframe}>
+                    { "Copy an <iframe>" }
+                </button>
+            </div>
+        </details>
+    }
+}
+
+fn jepsen_section(player: SharedPlayer) -> Html {
+    let export = move |_: MouseEvent| download("history.edn", &player.read(jepsen));
+    html! {
+        <details class="exports"><summary>{ "For other tools" }</summary>
+            <div class="verbs small">
+                <button data-testid="export-jepsen" onclick={export}>{ "Save a Jepsen history" }</button>
+            </div>
+            <p class="hint">{ "The clients' requests and replies up to this moment, for history checkers." }</p>
+        </details>
     }
 }
 
 /// Returns the operations of the run as a Jepsen history.
 fn jepsen(player: &Player) -> String {
     let mut text = String::new();
-    // Writing to a string can't fail, but the format may. Then the text ends where it failed.
+    // Writing to a string can't fail, but the exporter itself can. In that case, keep what it has written.
     match export::jepsen(&mut text, player.config(), &history(player)) {
         Ok(()) => text,
         Err(std::fmt::Error) => text + "\n",
     }
 }
 
-/// Returns all operations of the run. A long run no longer has its first ones, so it is replayed.
+/// Returns all operations of the run. The player discards the oldest operations of a long run, so such a run has to be
+/// replayed.
 fn history(player: &Player) -> Cow<'_, History> {
     if let Some(history) = player.history().whole() {
         return Cow::Borrowed(history);
@@ -116,8 +164,8 @@ fn history(player: &Player) -> Cow<'_, History> {
     Cow::Owned(history)
 }
 
-/// The address of the page, without its fragment.
-pub(super) fn address() -> String {
+/// Returns the URL of the page, without its fragment.
+fn page_url() -> String {
     let location = web_sys::window().map(|window| window.location());
     let href = location.and_then(|location| location.href().ok()).unwrap_or_default();
     href.split('#').next().unwrap_or_default().to_owned()

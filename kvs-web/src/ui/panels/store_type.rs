@@ -1,4 +1,7 @@
-//! The choice of a store: the presets, and the type `KVSServer<V, Storage, Router>` with a menu for each part.
+//! The bar in which the user picks a store, or composes one from parts.
+//!
+//! The first row has the presets. The second row shows the store as a Rust type, `KVSServer<V, Storage, Router>`, in
+//! which each type parameter opens a menu of replacements.
 
 use kvs_draw::command::Command;
 use kvs_process::store::{ClusterConfig, Store};
@@ -14,27 +17,28 @@ use crate::ui::library;
 pub struct TypeBarProps {
     pub config: ClusterConfig,
     pub send: Callback<Command>,
-    /// Opens the store of this name. Without it, the presets are links.
+    /// Opens the store with the given name. If `None`, the presets are plain links, so that the browser's Back button
+    /// returns to the previous store.
     pub on_open: Option<Callback<&'static str>>,
 }
 
 impl PartialEq for TypeBarProps {
     fn eq(&self, other: &Self) -> bool {
-        // The callbacks are new in every render, and always do the same.
+        // Ignore the callbacks: they are recreated in every render, but their behavior never changes.
         self.config == other.config
     }
 }
 
-/// Shows the presets, and below them the store's type. A store that has none shows its description.
+/// Shows the presets and the store's type. A store that can't be written as such a type gets a description instead.
 #[component]
 pub fn TypeBar(TypeBarProps { config, send, on_open }: &TypeBarProps) -> Html {
-    let (copied, copy) = use_copied();
-    let contents = if let Some(own) = StoreType::of(config, library().catalog()) {
-        let program = own.program();
+    let (copy_status, copy) = use_copied();
+    let contents = if let Some(store_type) = StoreType::of(config, library().catalog()) {
+        let program = store_type.program();
         let onclick = copy.reform(move |_: MouseEvent| (program.clone(), "Copied."));
         html! { <>
-            { signature(&own, send) }
-            <div class="copy">{ copied }<button data-testid="copy-rust" {onclick}>{ "Copy as Rust" }</button></div>
+            { signature(&store_type, send) }
+            <div class="copy">{ copy_status }<button data-testid="copy-rust" {onclick}>{ "Copy as Rust" }</button></div>
         </> }
     } else {
         html! { <p>{ config.introduction().0 }</p> }
@@ -42,13 +46,35 @@ pub fn TypeBar(TypeBarProps { config, send, on_open }: &TypeBarProps) -> Html {
     html! { <>{ presets(config, on_open.as_ref()) }<div class="type-bar">{ contents }</div></> }
 }
 
-/// Returns the named stores. On the page, each has its own address, so that Back returns to the one before.
-fn presets(shown: &ClusterConfig, on_open: Option<&Callback<&'static str>>) -> Html {
-    // "Sharded Raft" is also the store behind the shards of other protocols.
-    let fits_title = shown.info().protocols.is_none() || shown.protocol.part() == shown.with_defaults().protocol.part();
-    let link = |name: &'static str, label: Html| {
-        let current = (fits_title && name == shown.name()).then_some("true");
-        match on_open {
+/// Renders the presets, and a menu with all other stores.
+fn presets(config: &ClusterConfig, on_open: Option<&Callback<&'static str>>) -> Html {
+    // Sharding another protocol also uses the store "Sharded Raft", but highlighting that title would be misleading.
+    let fits_title =
+        config.info().protocols.is_none() || config.protocol.part() == config.with_defaults().protocol.part();
+    let links = StoreLinks { current: fits_title.then_some(config.name()), on_open };
+    let available = PRESETS.iter().filter(|(name, _)| library().catalog().find(name).is_some());
+    html! {
+        <nav class="presets" aria-label="Stores" data-testid="store" data-shown={config.name()}>
+            { for available.map(|(name, title)| links.link(name, (*title).into())) }
+            if fits_title && !is_preset(config.name()) {
+                { links.link(config.name(), config.info().title.into()) }
+            }
+            { menu("more-stores", "quiet opens", "More stores".into(), links.more_stores()) }
+        </nav>
+    }
+}
+
+/// Renders links or buttons that open stores.
+struct StoreLinks<'a> {
+    /// The name of the store to highlight.
+    current: Option<&'static str>,
+    on_open: Option<&'a Callback<&'static str>>,
+}
+
+impl StoreLinks<'_> {
+    fn link(&self, name: &'static str, label: Html) -> Html {
+        let current = (self.current == Some(name)).then_some("true");
+        match self.on_open {
             Some(on_open) => html! {
                 <button class="button" aria-current={current} data-store={name}
                     onclick={on_open.reform(move |_: MouseEvent| name)}>{ label }</button>
@@ -57,32 +83,32 @@ fn presets(shown: &ClusterConfig, on_open: Option<&Callback<&'static str>>) -> H
                 <a class="button" href={format!("#{name}")} aria-current={current} data-store={name}>{ label }</a>
             },
         }
-    };
-    let (mut built_in, mut others) = (Vec::new(), Vec::new());
-    for store in library().catalog().stores().iter().filter(|store| PRESETS.iter().all(|(name, _)| *name != store.name))
-    {
-        if !store.opening.is_empty() {
-            built_in.push(link(store.name, html! { <><b>{ store.title }</b><small>{ gist(store) }</small></> }));
-        } else {
-            others.push(link(store.name, store.title.into()));
-        }
     }
-    let more = html! { <>
-        { for built_in }
-        if !others.is_empty() && on_open.is_none() {
-            <details><summary>{ "Other stores on this site" }</summary>{ for others }</details>
-        }
-    </> };
-    let first = PRESETS.iter().filter(|(name, _)| library().catalog().find(name).is_some());
-    html! {
-        <nav class="presets" aria-label="Stores" data-testid="store" data-shown={shown.name()}>
-            { for first.map(|(name, title)| link(name, (*title).into())) }
-            if fits_title && PRESETS.iter().all(|(name, _)| *name != shown.name()) {
-                { link(shown.name(), shown.info().title.into()) }
+
+    /// Lists the stores that are not presets.
+    fn more_stores(&self) -> Html {
+        let mut built_in = Vec::new();
+        let mut others = Vec::new();
+        for store in library().catalog().stores().iter().filter(|store| !is_preset(store.name)) {
+            if store.opening.is_empty() {
+                others.push(self.link(store.name, store.title.into()));
+            } else {
+                let label = html! { <><b>{ store.title }</b><small>{ gist(store) }</small></> };
+                built_in.push(self.link(store.name, label));
             }
-            { menu("more-stores", "quiet opens", "More stores".into(), more) }
-        </nav>
+        }
+
+        html! { <>
+            { for built_in }
+            if !others.is_empty() && self.on_open.is_none() {
+                <details><summary>{ "Other stores on this site" }</summary>{ for others }</details>
+            }
+        </> }
     }
+}
+
+fn is_preset(name: &str) -> bool {
+    PRESETS.iter().any(|(preset, _)| *preset == name)
 }
 
 /// Returns the first sentence of a store's summary.
@@ -90,16 +116,19 @@ fn gist(store: &Store) -> &'static str {
     store.summary.split_inclusive(". ").next().unwrap_or_default()
 }
 
-fn signature(own: &StoreType<'_>, send: &Callback<Command>) -> Html {
-    let choices = |slot| own.choices(slot).into_iter().map(|it| choice(it, send)).collect::<Html>();
-    let part = |id, about: &str, name: &str, items: Html, after: &'static str| {
-        let class = if name.starts_with('+') { "part absent" } else { "part opens" };
-        html! { <div>{ menu(id, class, html! { <><small>{ about }</small>{ " " }{ name }</> }, items) }{ after }</div> }
-    };
-    let (sharded, opens, closes, each) =
-        if own.parts.shards.is_some() { ("Sharded", "<", ">,", " each") } else { ("+ shards", "", ",", "") };
-    let shards = own.parts.shards.map(|_| own.name(Slot::Shards)).unwrap_or_default();
-    let replicas = match own.replicas() {
+/// Renders the Rust type, with a menu for each part.
+fn signature(store_type: &StoreType<'_>, send: &Callback<Command>) -> Html {
+    let choices =
+        |slot| store_type.choices(slot).into_iter().map(|choice| choice_button(choice, send)).collect::<Html>();
+
+    // Sharding wraps the storage in another type: `Sharded<Storage>`.
+    let is_sharded = store_type.parts.shards.is_some();
+    let wrapper = if is_sharded { "Sharded" } else { "+ shards" };
+    let (before_storage, after_storage) = if is_sharded { ("<", ">,") } else { ("", ",") };
+    let shards = if is_sharded { store_type.name(Slot::Shards) } else { String::new() };
+
+    let each = if is_sharded { " each" } else { "" };
+    let replicas = match store_type.replicas() {
         1 => format!("1 server{each}"),
         count => format!("{count} replicas{each}"),
     };
@@ -107,27 +136,36 @@ fn signature(own: &StoreType<'_>, send: &Callback<Command>) -> Html {
         <div class="replicas" role="group" aria-label="Replicas">{ choices(Slot::Replicas) }</div>
         { choices(Slot::Storage) }
     </> };
+
     html! {
         <div class="signature" role="group" aria-label="The type of the store" data-testid="type">
             <div>{ "KVSServer<" }</div>
-            { part("values", "values", &own.name(Slot::Values), choices(Slot::Values), ",") }
-            { part("shards", &shards, sharded, choices(Slot::Shards), opens) }
-            { part("storage", &replicas, &own.name(Slot::Storage), storage, closes) }
-            { part("router", "router", &own.name(Slot::Router), choices(Slot::Router), ">") }
+            { part("values", "values", &store_type.name(Slot::Values), choices(Slot::Values), ",") }
+            { part("shards", &shards, wrapper, choices(Slot::Shards), before_storage) }
+            { part("storage", &replicas, &store_type.name(Slot::Storage), storage, after_storage) }
+            { part("router", "router", &store_type.name(Slot::Router), choices(Slot::Router), ">") }
         </div>
     }
 }
 
-/// Returns the button of a part. One that doesn't fit says why, and still takes the focus, so that it is read out.
-fn choice(PartChoice { name, about, is_chosen, store }: PartChoice, send: &Callback<Command>) -> Html {
+/// Renders one part of the type as a menu. A name that starts with `+` offers a part that the store doesn't have yet.
+fn part(id: &'static str, caption: &str, name: &str, items: Html, punctuation: &'static str) -> Html {
+    let class = if name.starts_with('+') { "part absent" } else { "part opens" };
+    let label = html! { <><small>{ caption }</small>{ " " }{ name }</> };
+    html! { <div>{ menu(id, class, label, items) }{ punctuation }</div> }
+}
+
+/// Renders a menu item. If its part doesn't fit the store, the item shows the reason. Such an item is only marked with
+/// `aria-disabled`, so that it stays focusable and screen readers read the reason out.
+fn choice_button(PartChoice { name, about, is_chosen, store }: PartChoice, send: &Callback<Command>) -> Html {
     let is_refused = store.is_err();
-    let (words, onclick) = match store {
+    let (description, onclick) = match store {
         Ok(_) if is_chosen => (about, None),
         Ok(store) => (about, Some(send.reform(move |_: MouseEvent| Command::Compose(Box::new(store.clone()))))),
         Err(why) => (why.to_string(), None),
     };
     html! {
         <button aria-pressed={is_chosen.to_string()} aria-disabled={is_refused.to_string()} data-part={name.clone()}
-            {onclick}><code>{ name }</code><small>{ words }</small></button>
+            {onclick}><code>{ name }</code><small>{ description }</small></button>
     }
 }

@@ -1,10 +1,18 @@
-//! The controls that move through time, in one run or in all runs of a comparison.
+//! The controls that move through simulated time: play, step, speed and seek.
+//!
+//! They only report [`TimeAction`]s to their parent, so they can drive a single run or all runs of a comparison.
 
 use kvs_draw::command::Speed;
 use kvs_process::time::Time;
 use yew::prelude::*;
 
 use super::value_of;
+
+const STEP_ICON: &str = "▶︎❘";
+const STEP_BACK_ICON: &str = "❘◀︎";
+
+/// How many presses of an arrow key move the slider through the whole run.
+const KEY_STEPS: u64 = 100;
 
 /// An action of the reader on the time controls.
 #[derive(Clone, Copy, PartialEq)]
@@ -25,13 +33,13 @@ pub struct TimeControlsProps {
     pub can_step_back: bool,
     pub speed: Speed,
     pub on_action: Callback<TimeAction>,
-    /// Whether a step is one of a request's path, and not a single event.
+    /// Whether the step buttons move along the path of a request, instead of by single events.
     #[prop_or_default]
     pub is_on_path: bool,
     /// The time of a failure, which gets a mark on the slider.
     #[prop_or_default]
     pub failure: Option<Time>,
-    /// Comes before each test ID. A comparison can be on the same page as a run.
+    /// A prefix for the test IDs, which keeps them unique when a comparison and a run are on the same page.
     #[prop_or_default]
     pub id_prefix: &'static str,
     /// More buttons, for the end of the first row.
@@ -39,16 +47,47 @@ pub struct TimeControlsProps {
     pub children: Html,
 }
 
-/// Play, step, speed and seek.
+/// Shows a row of buttons and the time slider.
 #[component]
 pub fn TimeControls(props: &TimeControlsProps) -> Html {
-    let TimeControlsProps { now, end, speed, ref on_action, .. } = *props;
+    let TimeControlsProps { speed, ref on_action, .. } = *props;
     let id = |name: &str| format!("{}{name}", props.id_prefix);
     let on_click = |action: TimeAction| on_action.reform(move |_: MouseEvent| action);
     let on_speed = on_action.reform(|event: Event| {
         let chosen = value_of(&event);
         TimeAction::SetSpeed(Speed::all().find(|speed| speed.label() == chosen).unwrap_or_default())
     });
+    let (icon, word, title) =
+        if props.is_playing { ("❚❚", " Pause", "Pause (Space)") } else { ("▶︎", " Play", "Play (Space)") };
+    let (step_word, step_title) =
+        if props.is_on_path { ("Next", "Next step of the request (→)") } else { ("Step", "One step forward (→)") };
+
+    html! {
+        <section class={classes!("transport", props.is_on_path.then_some("on-path"))} aria-label="Time">
+            <div class="row">
+                <button class="primary play" data-testid={id("play")} {title} aria-label={title}
+                    onclick={on_click(TimeAction::TogglePlay)}>{ icon }<span class="word">{ word }</span></button>
+                <IconButton id={id("step-back")} icon={STEP_BACK_ICON} word="Back" title="One step back (←)"
+                    disabled={!props.can_step_back} onclick={on_click(TimeAction::StepBack)} />
+                <IconButton id={id("step")} icon={STEP_ICON} word={step_word} title={step_title}
+                    onclick={on_click(TimeAction::StepForward)} />
+                <label class="speed">
+                    <select data-testid={id("speed")} aria-label="Speed" onchange={on_speed}>
+                        { for Speed::all().rev().map(|each| html! {
+                            <option value={each.label()} selected={each == speed}>{ each.label() }</option>
+                        }) }
+                    </select>
+                </label>
+                { props.children.clone() }
+            </div>
+            { seek_bar(props) }
+        </section>
+    }
+}
+
+fn seek_bar(props: &TimeControlsProps) -> Html {
+    let TimeControlsProps { now, end, ref on_action, .. } = *props;
+    let id = |name: &str| format!("{}{name}", props.id_prefix);
     let on_slide = on_action.reform(|event: InputEvent| {
         let us = value_of(&event).parse().unwrap_or_default();
         TimeAction::Seek(Time::from_us(us))
@@ -61,62 +100,37 @@ pub fn TimeControls(props: &TimeControlsProps) -> Html {
             }
         }
     };
-    let (icon, word, title) =
-        if props.is_playing { ("❚❚", " Pause", "Pause (Space)") } else { ("▶︎", " Play", "Play (Space)") };
-    let (step_word, step_title) =
-        if props.is_on_path { ("Next", "Next step of the request (→)") } else { ("Step", "One step forward (→)") };
+
     // A slider needs a range, even before anything has happened.
     let end_us = end.as_us().max(1);
     let failure_percent = props.failure.map(|time| time.as_us() as f64 / end_us as f64 * 100.0);
     html! {
-        <section class={classes!("transport", props.is_on_path.then_some("on-path"))} aria-label="Time">
-            <div class="row">
-                <button class="primary play" data-testid={id("play")} {title} aria-label={title}
-                    onclick={on_click(TimeAction::TogglePlay)}>{ icon }<span class="word">{ word }</span></button>
-                <IconButton id={id("step-back")} icon={STEP_BACK} word="Back" title="One step back (←)"
-                    disabled={!props.can_step_back} onclick={on_click(TimeAction::StepBack)} />
-                <IconButton id={id("step")} icon={STEP} word={step_word} title={step_title}
-                    onclick={on_click(TimeAction::StepForward)} />
-                <label class="speed">
-                    <select data-testid={id("speed")} aria-label="Speed" onchange={on_speed}>
-                        { for Speed::all().rev().map(|each| html! {
-                            <option value={each.label()} selected={each == speed}>{ each.label() }</option>
-                        }) }
-                    </select>
-                </label>
-                { props.children.clone() }
+        <div class="row seek">
+            <output class="time" aria-live="off" data-testid={id("now")} data-us={now.as_us().to_string()}>
+                { clock(now) }
+            </output>
+            <div class="bar">
+                <input type="range" data-testid={id("seek")} aria-label="Time in the run"
+                    aria-valuetext={clock(now)} min="0" max={end_us.to_string()} step="1"
+                    value={now.as_us().to_string()} disabled={end == Time::ZERO} oninput={on_slide}
+                    onkeydown={on_key} />
+                if let Some(percent) = failure_percent {
+                    <svg class="ticks" aria-hidden="true">
+                        <rect class="fault" x={format!("{percent:.2}%")} width="3" height="9" />
+                    </svg>
+                }
             </div>
-            <div class="row seek">
-                <output class="time" aria-live="off" data-testid={id("now")} data-us={now.as_us().to_string()}>
-                    { clock(now) }
-                </output>
-                <div class="bar">
-                    <input type="range" data-testid={id("seek")} aria-label="Time in the run"
-                        aria-valuetext={clock(now)} min="0" max={end_us.to_string()} step="1"
-                        value={now.as_us().to_string()} disabled={end == Time::ZERO} oninput={on_slide}
-                        onkeydown={on_key} />
-                    if let Some(percent) = failure_percent {
-                        <svg class="ticks" aria-hidden="true">
-                            <rect class="fault" x={format!("{percent:.2}%")} width="3" height="9" />
-                        </svg>
-                    }
-                </div>
-                <span class="time end" title="End of the run">{ clock(end) }</span>
-            </div>
-        </section>
+            <span class="time end" title="End of the run">{ clock(end) }</span>
+        </div>
     }
 }
-
-/// The icon of a step forward. It differs from the one of Play.
-const STEP: &str = "▶︎❘";
-const STEP_BACK: &str = "❘◀︎";
 
 #[derive(Properties, PartialEq)]
 pub struct IconButtonProps {
     /// The test ID.
     pub id: AttrValue,
     pub icon: &'static str,
-    /// Stands beside the icon where there is room.
+    /// A label that appears beside the icon if there is room.
     pub word: &'static str,
     pub title: &'static str,
     #[prop_or_default]
@@ -135,10 +149,10 @@ pub fn IconButton(props: &IconButtonProps) -> Html {
     }
 }
 
-/// Returns where an arrow key moves a time slider: by 1 % of the run. The browser would move it by its step, a
-/// microsecond.
+/// Handles an arrow key on the slider, and returns the time to seek to. By default, the browser would move the slider
+/// by only one microsecond.
 fn slider_key(event: &KeyboardEvent, now: Time, end: Time) -> Option<Time> {
-    let step = end.as_us() / 100;
+    let step = end.as_us() / KEY_STEPS;
     let to = match event.key().as_str() {
         "ArrowLeft" | "ArrowDown" => now.as_us().saturating_sub(step),
         "ArrowRight" | "ArrowUp" => (now.as_us() + step).min(end.as_us()),

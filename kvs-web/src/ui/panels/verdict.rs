@@ -9,42 +9,41 @@ use kvs_process::store::Guarantee;
 use kvs_sim::check::AnomalyKind;
 use yew::prelude::*;
 
-use super::checking::use_judgement;
+use super::checking::use_verdicts;
 use crate::model::work::{CheckResults, Verdicts};
 use crate::model::zoo::guarantees::{availability, given};
 use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
-pub struct VerdictProps {
-    pub store: SharedPlayer,
-    /// Called with each new judgement.
-    pub on_judged: Callback<Rc<Verdicts>>,
+pub struct VerdictLineProps {
+    pub player: SharedPlayer,
+    /// Called with the results of each check, so that other panels can show them too.
+    pub on_verdicts: Callback<Rc<Verdicts>>,
     /// Called when the reader asks for the explanation of an anomaly that the store allows.
     pub on_why: Callback<MouseEvent>,
 }
 
-/// Judges the run, and shows the result.
+/// Keeps checking the run, and shows the result.
 #[component]
-pub fn Verdict(props: &VerdictProps) -> Html {
-    let judged = use_judgement(&props.store);
-    let on_judged = props.on_judged.clone();
-    use_effect_with(judged.clone(), move |judged| judged.iter().cloned().for_each(|judged| on_judged.emit(judged)));
-    props.store.read(|player| {
-        let checked = judged.as_ref().filter(|judged| judged.applies_to(player)).map(|judged| &judged.results);
-        let (class, sign, words) = match checked {
-            None => ("", "", "Checking this run…".into()),
-            Some(checked) if let Some(words) = trouble(checked, player) => ("trouble", "✕ ", sentence(&words)),
-            Some(checked) if let Some(words) = ended(checked, player) => ("ended", "– ", sentence(&words)),
-            Some(checked) if is_linearizable(checked) => ("fine", "✓ ", "Linearizable so far.".into()),
-            Some(_) => ("fine", "✓ ", "Its guarantees hold so far.".into()),
-        };
+pub fn VerdictLine(props: &VerdictLineProps) -> Html {
+    let verdicts = use_verdicts(&props.player);
+    let on_verdicts = props.on_verdicts.clone();
+    use_effect_with(verdicts.clone(), move |verdicts| {
+        if let Some(verdicts) = verdicts {
+            on_verdicts.emit(verdicts.clone());
+        }
+    });
+
+    props.player.read(|player| {
+        let results =
+            verdicts.as_ref().filter(|verdicts| verdicts.applies_to(player)).map(|verdicts| &verdicts.results);
         html! {
             <p class="verdict">
-                <b {class}><span aria-hidden="true">{ sign }</span><span data-testid="breaches">{ words }</span></b>
-                { " " }<bdi data-testid="latest">{ latest(player) }</bdi>
-                if let Some(words) = remark(player) {
+                { summary(results, player) }
+                { " " }<bdi data-testid="latest">{ describe_latest_request(player) }</bdi>
+                if let Some(remark) = remark(player) {
                     <span data-testid="remark">
-                        { words }
+                        { remark }
                         <button class="quiet" data-testid="why" onclick={props.on_why.clone()}>{ "Why?" }</button>
                     </span>
                 }
@@ -53,43 +52,70 @@ pub fn Verdict(props: &VerdictProps) -> Html {
     })
 }
 
-fn is_linearizable(checked: &CheckResults) -> bool {
-    checked.get(Guarantee::Linearizability).is_some_and(|result| result.is_claimed && result.holds == Some(true))
+fn summary(results: Option<&CheckResults>, player: &Player) -> Html {
+    let line = |class: &'static str, sign: &str, text: &str| {
+        html! { <b {class}><span aria-hidden="true">{ sign }</span><span data-testid="breaches">{ text }</span></b> }
+    };
+    let Some(results) = results else { return line("", "", "Checking this run…") };
+
+    if let Some(breach) = describe_breach(results, player) {
+        line("trouble", "✕ ", &sentence(&breach))
+    } else if let Some(voided) = describe_voided(results, player) {
+        line("ended", "– ", &sentence(&voided))
+    } else if is_linearizable(results) {
+        line("fine", "✓ ", "Linearizable so far.")
+    } else {
+        line("fine", "✓ ", "Its guarantees hold so far.")
+    }
 }
 
-/// Says that a fault has ended guarantees of the store. None if none has.
-fn ended(checked: &CheckResults, player: &Player) -> Option<String> {
+fn is_linearizable(results: &CheckResults) -> bool {
+    results.get(Guarantee::Linearizability).is_some_and(|result| result.is_claimed && result.holds == Some(true))
+}
+
+/// If a fault that the store doesn't tolerate has voided guarantees, names the fault and says how many are affected.
+fn describe_voided(results: &CheckResults, player: &Player) -> Option<String> {
     let claims = given(player.config());
-    let faults: Vec<_> = claims.iter().filter_map(|claim| checked.get(claim.guarantee)?.ended_by.first()).collect();
-    let given = claims.len() + usize::from(availability(player.config()).is_some());
-    let which = match faults.len() {
-        ended if ended < given => "some of its guarantees",
-        1 => "its only guarantee",
-        _ => "all its guarantees",
+    let faults: Vec<_> = claims.iter().filter_map(|claim| results.get(claim.guarantee)?.ended_by.first()).collect();
+    // Availability is listed as a guarantee too, but it never counts as voided.
+    let has_remaining = faults.len() < claims.len() || availability(player.config()).is_some();
+    let which = if has_remaining {
+        "some of its guarantees"
+    } else if faults.len() == 1 {
+        "its only guarantee"
+    } else {
+        "all its guarantees"
     };
     Some(format!("{} voided {which}", faults.first()?))
 }
 
-/// Says what has become of the latest request. Before the first one, it may suggest an experiment.
-fn latest(player: &Player) -> String {
+/// Says what has become of the latest request. Before the first request, suggests an experiment if the store has one.
+fn describe_latest_request(player: &Player) -> String {
     let Some(operation) = player.history().latest(player.now()).next() else {
         let experiment = player.config().introduction().1;
         return experiment.map(|text| format!("Try it: {text}")).unwrap_or_default();
     };
-    let (client, op) = (player.names().name(operation.client()), operation.op());
+
+    let client = player.names().name(operation.client());
+    let op = operation.op();
     match operation.ended.as_ref().filter(|ended| ended.at <= player.now()) {
         Some(ended) => format!("{client}: {op} → {}", ended.outcome),
         None => format!("{client} is waiting for the reply to {op}."),
     }
 }
 
-/// Points out the latest anomaly if the store allows it. Siblings are kept on purpose, and need no remark.
+/// Points out the latest anomaly if the store allows it. A read that returns several concurrent values (siblings) gets
+/// no remark, because the store keeps them on purpose.
 fn remark(player: &Player) -> Option<&'static str> {
+    // An anomaly that the store doesn't allow is already reported as a breach.
+    if player.anomaly().is_some() {
+        return None;
+    }
+
     let anomaly = player.latest_anomaly()?;
     let subject = player.history().operation(anomaly.subject)?;
     let is_latest = player.history().latest(player.now()).next()?.id == subject.id;
     match anomaly.kind {
-        _ if player.anomaly().is_some() => None,
         AnomalyKind::LostWrite => Some("A write is lost, which this store allows."),
         AnomalyKind::WrongAnswer if is_latest && !has_siblings(&subject.ended.as_ref()?.outcome) => {
             Some("An anomaly, which this store allows.")
@@ -98,9 +124,9 @@ fn remark(player: &Player) -> Option<&'static str> {
     }
 }
 
-/// Sums up what is wrong, beginning with what matters most to clients. None if nothing is.
-fn trouble(checked: &CheckResults, player: &Player) -> Option<String> {
-    let breaches = checked.guarantees.iter().filter(|standing| standing.is_breach()).count();
+/// Summarizes which guarantees are broken, if any. A lost write takes priority, since it matters most to clients.
+fn describe_breach(results: &CheckResults, player: &Player) -> Option<String> {
+    let breaches = results.guarantees.iter().filter(|result| result.is_breach()).count();
     match (player.anomaly().map(|anomaly| anomaly.kind), breaches) {
         (Some(AnomalyKind::LostWrite), _) => Some("an acknowledged write is lost".into()),
         (None, 0) => None,

@@ -16,8 +16,9 @@ use yew::prelude::*;
 use super::assistant::Assistant;
 use super::editor::{Editor, EditorEvent, EditorState};
 use crate::ui::fetch::EDITOR;
-use crate::ui::panels::clipboard::{download_from, use_copied, warn_unless_saved};
+use crate::ui::panels::clipboard::use_copied;
 use crate::ui::panels::emphasis::{with_people, with_terms};
+use crate::ui::panels::file::{download_from, warn_unless_saved};
 use crate::ui::panels::with_element::WithElement;
 
 /// The text is checked when the reader hasn't typed for this long.

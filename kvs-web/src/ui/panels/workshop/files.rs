@@ -9,8 +9,7 @@ use yew::prelude::*;
 
 use super::{Msg, Workshop};
 use crate::ui::library;
-use crate::ui::panels::clipboard::download;
-use crate::ui::panels::file::{FileInput, read_text};
+use crate::ui::panels::file::{FileInput, download, read_text};
 use crate::ui::panels::menu::menu;
 use crate::ui::panels::workbench::address;
 use crate::ui::panels::workbench::tools::{ShareButton, button, download_crate};

@@ -1,4 +1,7 @@
-//! The search of a listing: its button, its progress, its result, and the failure that it has found.
+//! The search for a failure below a scene's code listing.
+//!
+//! The reader switches rules of the protocol off in the listing, and then searches random runs to see what breaks. The
+//! state is in [`RuleExperiment`]. [`search_panel`] renders it, and [`Searcher`] runs the workers.
 
 use std::cmp::Ordering;
 use std::rc::Rc;
@@ -12,30 +15,30 @@ use super::emphasis::with_people;
 use super::puzzle;
 use crate::ui::worker::WorkerPool;
 
-/// Renders the button that begins a search, and what that has found.
-pub fn trial(trial: &RuleExperiment, clients: &[String], on_step: &Callback<ExperimentStep>) -> Html {
+/// Renders the button that starts a search, the progress, and the failure if one was found.
+pub fn search_panel(experiment: &RuleExperiment, clients: &[String], on_step: &Callback<ExperimentStep>) -> Html {
     let on_turn = on_step.reform(ExperimentStep::Turn);
     html! { <>
         <div class="scene-result">
-            <button class="primary" data-testid="scene-search" disabled={trial.job().is_some()}
+            <button class="primary" data-testid="scene-search" disabled={experiment.job().is_some()}
                 onclick={on_step.reform(|_: MouseEvent| ExperimentStep::Search)}>{ "Search for a failure" }</button>
             <div>
-                <div role="status" data-testid="trial">{ words(trial) }</div>
-                { trial.outcome().map(grid_of_runs) }
+                <div role="status" data-testid="trial">{ status_text(experiment) }</div>
+                { experiment.outcome().map(grid_of_runs) }
             </div>
         </div>
-        if let Some((found, sheet)) = trial.failure() {
+        if let Some((found, diagram)) = experiment.failure() {
             <div class="scene-box scene-board scene-failure" data-testid="failure">
-                { puzzle::frame(sheet, Some(verdict(&found.what, clients)), None, Vec::new(), clients, &on_turn) }
+                { puzzle::failure_frame(diagram, verdict(&found.what, clients), clients, &on_turn) }
                 if let Some(varied) = &found.varied { <p class="hint">{ varied }</p> }
             </div>
         }
     </> }
 }
 
-fn words(trial: &RuleExperiment) -> Html {
-    let result = match trial.outcome() {
-        None if trial.failure().is_some() => "The search found this failure before your last change.".into(),
+fn status_text(experiment: &RuleExperiment) -> Html {
+    let result = match experiment.outcome() {
+        None if experiment.failure().is_some() => "The search found this failure before your last change.".into(),
         None => "The search tries this code in random runs, with crashes and lost messages.".into(),
         Some(SearchState::Searching(runs)) => {
             html! { <>{ "Searching…" }<span aria-hidden="true">{ format!(" {runs} runs") }</span></> }
@@ -51,7 +54,7 @@ fn words(trial: &RuleExperiment) -> Html {
     html! { <p>{ result }</p> }
 }
 
-/// Renders what is wrong. A stall has further lines, which say what the servers do meanwhile.
+/// Renders what went wrong. If the store has stalled, `what` has extra lines that say what the servers are doing.
 fn verdict(what: &str, clients: &[String]) -> Html {
     let (first, rest) = what.split_once('\n').unwrap_or((what, ""));
     html! {
@@ -62,7 +65,7 @@ fn verdict(what: &str, clients: &[String]) -> Html {
     }
 }
 
-/// Renders the runs of a search as cells, which fill as they pass.
+/// Renders the progress as a grid of cells. A cell is filled once all of its runs have passed.
 fn grid_of_runs(outcome: &SearchState) -> Html {
     const RUNS_IN_CELL: u32 = 5;
     let (passed, has_failed) = match outcome {
@@ -87,20 +90,27 @@ pub struct SearcherProps {
 
 impl PartialEq for SearcherProps {
     fn eq(&self, other: &Self) -> bool {
-        // `on_report` is new in every render, and always does the same.
+        // Ignore `on_report`: it is recreated in every render, but its behavior never changes.
         Rc::ptr_eq(&self.job, &other.job)
     }
 }
 
-/// Runs a search in workers, until it gets another job, even an equal one. It shows nothing.
+/// Runs a search in workers, and renders nothing. Jobs are compared by identity, so a new job restarts the search even
+/// if it equals the old one.
 #[component]
 pub fn Searcher(props: &SearcherProps) -> Html {
-    let (job, on_report) = (props.job.clone(), props.on_report.clone());
+    let job = props.job.clone();
+    let on_report = props.on_report.clone();
     use_effect(move || {
-        let report = on_report.clone();
-        let team =
-            WorkerPool::search(&job, move |said| report.emit(said)).map_err(|error| on_report.emit(error.into()));
-        move || drop(team)
+        let on_error = on_report.clone();
+        let pool = match WorkerPool::search(&job, move |report| on_report.emit(report)) {
+            Ok(pool) => Some(pool),
+            Err(error) => {
+                on_error.emit(error.into());
+                None
+            }
+        };
+        move || drop(pool)
     });
     Html::default()
 }

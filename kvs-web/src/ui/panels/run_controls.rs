@@ -1,4 +1,4 @@
-//! The time controls of the page's run, with the buttons that undo and restart it.
+//! The time controls of the playground's run, with extra buttons to undo, redo and restart.
 
 use kvs_draw::command::Command;
 use yew::prelude::*;
@@ -9,15 +9,16 @@ use crate::ui::frame;
 use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
-pub struct TransportProps {
-    pub store: SharedPlayer,
+pub struct RunControlsProps {
+    pub player: SharedPlayer,
     pub send: Callback<Command>,
 }
 
+/// Shows the controls, and announces the run's events to screen readers.
 #[component]
-pub fn Transport(props: &TransportProps) -> Html {
-    // Here, because this panel is shown before anything has happened. Browsers announce only changes of elements that
-    // exist.
+pub fn RunControls(props: &RunControlsProps) -> Html {
+    // Screen readers only announce changes to existing elements. The announcements are in this panel because it is
+    // already shown before anything has happened.
     let announcer = use_mut_ref(Announcer::default);
     let on_click = |command: Command| props.send.reform(move |_: MouseEvent| command.clone());
     let on_action = props.send.reform(|action| match action {
@@ -27,14 +28,15 @@ pub fn Transport(props: &TransportProps) -> Html {
         TimeAction::Seek(time) => Command::Seek(time),
         TimeAction::SetSpeed(speed) => Command::SetSpeed(speed),
     });
-    props.store.read(|player| {
+
+    props.player.read(|player| {
         let next_seed = player.recording().seed.wrapping_add(1);
-        let said = announcer.borrow_mut().say(player, frame::elapsed_ms()).to_owned();
+        let announcement = announcer.borrow_mut().say(player, frame::elapsed_ms()).to_owned();
         html! {
             <TimeControls now={player.now()} end={player.horizon()} is_playing={player.is_playing()}
                 can_step_back={player.can_step_back()} speed={player.speed()} {on_action}
                 is_on_path={player.followed().is_some()}>
-                <p class="sr-only" aria-live="polite" data-testid="said">{ said }</p>
+                <p class="sr-only" aria-live="polite" data-testid="said">{ announcement }</p>
                 <span class="grow"></span>
                 <IconButton id="undo" icon="↶" word="Undo" title="Undo your last action (u)"
                     disabled={!player.can_undo()} onclick={on_click(Command::Undo)} />

@@ -1,0 +1,251 @@
+//! The card that explains an anomaly, such as a stale read or a lost write.
+//!
+//! The card appears right away with a partial explanation. A worker then replays the run to find the steps that led to
+//! the anomaly, and a fix that prevents it. The user can continue, rewind, or compare the run with its fixed variant.
+
+use std::rc::Rc;
+
+use kvs_draw::command::Command;
+use kvs_draw::player::Player;
+use kvs_draw::stage::AnomalyHighlight;
+use kvs_lesson::share;
+use kvs_sim::check::Anomaly;
+use kvs_sim::check::explain::HopRole;
+use web_sys::{Element, ScrollLogicalPosition};
+use yew::prelude::*;
+
+use crate::model::anomaly::{AnomalyExplanation, Evidence, ExplainedStep, RunWithFix};
+use crate::model::guide::GuideStep;
+use crate::model::work::{ExplainJob, WorkerJob};
+use crate::ui::compare::fix_dialog::FixDialog;
+use crate::ui::focus::{focus_near, scroll_to};
+use crate::ui::panels::emphasis::with_terms;
+use crate::ui::saved::{load_setting, save_setting};
+use crate::ui::shared_player::SharedPlayer;
+use crate::ui::worker::Worker;
+
+/// The name under which the browser saves whether runs stop when a guarantee breaks.
+const STOP_SETTING: &str = "stops";
+
+/// Loads whether runs should stop when a guarantee breaks. By default, they do.
+pub(super) fn load_stop_setting() -> bool {
+    load_setting(STOP_SETTING).unwrap_or(true)
+}
+
+#[derive(Properties, PartialEq)]
+pub(super) struct AnomalyCardProps {
+    pub(super) player: SharedPlayer,
+    pub(super) send: Callback<Command>,
+    pub(super) on_step: Callback<GuideStep>,
+    /// Marks the evidence of a step in the figures.
+    pub(super) on_point: Callback<Evidence>,
+    /// Whether the run is embedded in a chapter, where the card can't link to other runs.
+    pub(super) is_embedded: bool,
+}
+
+/// Explains a broken guarantee, and offers ways to continue.
+///
+/// Without an anomaly, the card is rendered empty, because screen readers only announce changes to existing elements.
+#[component]
+pub(super) fn AnomalyCard(props: &AnomalyCardProps) -> Html {
+    let explanation = props.player.guided(|run| run.explanation.clone());
+    use_explanation_worker(&props.player, explanation.clone(), &props.on_step);
+    let (fix_dialog, on_compare) = use_fix_dialog(explanation.as_ref(), props);
+    let explanation = explanation.as_deref();
+
+    // Don't scroll a chapter before the reader has done anything.
+    let may_scroll = !props.is_embedded || !props.player.guided(|run| run.is_explained_on_arrival);
+    let card = use_scroll_into_view(explanation, may_scroll);
+
+    let is_shown = explanation.is_some();
+    let class = explanation.map(|explanation| if explanation.is_long { "panel long" } else { "panel" });
+    let headline = explanation.map(|explanation| explanation.outcome.clone());
+    html! { <>
+        <div ref={card} class={classes!("anomaly", class)} data-testid={is_shown.then_some("anomaly")}
+            role={is_shown.then_some("region")} aria-label={is_shown.then_some("A guarantee broke")}>
+            <div role="status" class="headline">{ headline }</div>
+            if let Some(explanation) = explanation {
+                if explanation.is_long || !explanation.legs.is_empty() {
+                    <ol class="way">{ for (1..).zip(&explanation.legs).map(hop) }</ol>
+                }
+                { buttons(explanation, props, &on_compare) }
+                { reasons(explanation, props) }
+                <p data-testid="broken-guarantee">{ &explanation.guarantee }</p>
+            }
+        </div>
+        { fix_dialog }
+    </> }
+}
+
+/// Starts a worker to complete the explanation, if it is partial.
+#[hook]
+fn use_explanation_worker(
+    player: &SharedPlayer,
+    explanation: Option<Rc<AnomalyExplanation>>,
+    on_step: &Callback<GuideStep>,
+) {
+    let worker = use_mut_ref(|| None::<Worker>);
+    let player = player.clone();
+    let on_step = on_step.clone();
+    use_effect_with(explanation, move |explanation| {
+        // This drops the worker of the previous explanation, which terminates it.
+        *worker.borrow_mut() = match explanation {
+            Some(explanation) if explanation.is_partial => start_worker(&player, &explanation.anomaly, &on_step),
+            _ => None,
+        };
+    });
+}
+
+fn start_worker(player: &SharedPlayer, anomaly: &Anomaly, on_step: &Callback<GuideStep>) -> Option<Worker> {
+    let job = WorkerJob::Explain(player.read(|player| ExplainJob::new(player, anomaly)));
+    let on_report = on_step.reform(GuideStep::Explained);
+    match Worker::start(job, move |report| on_report.emit(report)) {
+        Ok(worker) => Some(worker),
+        Err(error) => {
+            on_step.emit(GuideStep::Explained(error.into()));
+            None
+        }
+    }
+}
+
+/// Returns the dialog that compares the run with a fix, and a callback that opens it.
+#[hook]
+fn use_fix_dialog(
+    explanation: Option<&Rc<AnomalyExplanation>>,
+    props: &AnomalyCardProps,
+) -> (Html, Callback<Option<RunWithFix>>) {
+    // The fix is stored with its anomaly, so that the dialog disappears when the card shows another anomaly.
+    let opened = use_state(|| None::<(Anomaly, RunWithFix)>);
+
+    let dialog = if let Some(explanation) = explanation.cloned()
+        && let Some((anomaly, fixed)) = (*opened).clone()
+        && anomaly == explanation.anomaly
+    {
+        let opened = opened.clone();
+        let on_close = Callback::from(move |()| opened.set(None));
+        let actual = props.player.read(|player| share::encode(player.recording(), anomaly.at));
+        html! { <FixDialog {explanation} {actual} {fixed} {on_close} may_open={!props.is_embedded} /> }
+    } else {
+        Html::default()
+    };
+
+    let anomaly = explanation.map(|explanation| explanation.anomaly.clone());
+    let open = Callback::from(move |fix: Option<RunWithFix>| opened.set(anomaly.clone().zip(fix)));
+    (dialog, open)
+}
+
+/// Scrolls to each new anomaly, so that the stage, the headline and the buttons are visible together. Returns the
+/// reference to attach to the card.
+#[hook]
+fn use_scroll_into_view(explanation: Option<&AnomalyExplanation>, may_scroll: bool) -> NodeRef {
+    let card = use_node_ref();
+    let card_ref = card.clone();
+    use_effect_with(explanation.map(|explanation| explanation.anomaly.clone()), move |anomaly| {
+        let find = |selector: &str| card_ref.cast::<Element>()?.query_selector(selector).ok()?;
+        if anomaly.is_some()
+            && may_scroll
+            && let Some(buttons) = find(".verbs")
+        {
+            let is_above = find(".headline").is_some_and(|line| line.get_bounding_client_rect().top() < 0.0);
+            let block = if is_above { ScrollLogicalPosition::End } else { ScrollLogicalPosition::Nearest };
+            scroll_to(&buttons, block);
+        }
+    });
+    card
+}
+
+/// Renders the label of a message that is highlighted on the stage.
+fn hop((number, (role, label)): (u32, &(HopRole, String))) -> Html {
+    html! { <li class={AnomalyHighlight::class(*role)} data-number={number.to_string()}>{ label }</li> }
+}
+
+/// Renders how the anomaly came about, and what prevents it.
+fn reasons(explanation: &AnomalyExplanation, props: &AnomalyCardProps) -> Html {
+    html! {
+        <div class="reasons" data-testid="reasons" tabindex="0" role="group" aria-label="The steps">
+            <ol>{ for explanation.steps.iter().map(|step| step_row(step, &props.on_point)) }</ol>
+            if let Some(background) = &explanation.background {
+                <p>{ background }</p>
+            }
+            if let Some(link) = &explanation.small_run && !props.is_embedded {
+                <p>
+                    { "A few of its requests and faults are enough to break the same guarantee. " }
+                    <a href={format!("#{link}")} data-testid="small-run">{ "Open that run, with its explanation" }</a>
+                </p>
+            }
+            <p class="prevention" data-testid={(!explanation.is_partial).then_some("prevention")}>
+                { describe_fix(explanation) }
+            </p>
+        </div>
+    }
+}
+
+/// Renders a step. While it is hovered or focused, the figures mark its evidence.
+fn step_row(step: &ExplainedStep, on_point: &Callback<Evidence>) -> Html {
+    let evidence = step.evidence.clone();
+    let enter = on_point.reform(move |()| evidence.clone());
+    let leave = on_point.reform(|()| Evidence::default());
+    html! {
+        <li tabindex={(step.evidence != Evidence::default()).then_some("0")}
+            onpointerenter={enter.reform(|_| ())} onpointerleave={leave.reform(|_| ())}
+            onfocusin={enter.reform(|_| ())} onfocusout={leave.reform(|_| ())}>
+            { with_terms(&step.text) }
+        </li>
+    }
+}
+
+fn describe_fix(explanation: &AnomalyExplanation) -> String {
+    match &explanation.fix {
+        Some(RunWithFix { advice, outcome, .. }) => format!("{advice} {outcome}"),
+        None if explanation.is_partial => "Replaying the run to find what prevents it…".into(),
+        None => "We found no option or store that prevents it.".into(),
+    }
+}
+
+fn buttons(
+    explanation: &AnomalyExplanation,
+    props: &AnomalyCardProps,
+    on_compare: &Callback<Option<RunWithFix>>,
+) -> Html {
+    let play = send_and_refocus(&props.send, Command::Play);
+    let before = props.player.read(Player::before_broken);
+    let rewind = before.map(|time| send_and_refocus(&props.send, Command::Seek(time)));
+    let stops = props.player.guided(|run| run.stops_at_anomalies);
+
+    // The button is shown even before the worker has found a fix, so that the layout doesn't shift.
+    let fix = explanation.fix.clone();
+    let has_fix = fix.is_some();
+    let compare = on_compare.reform(move |_| fix.clone());
+
+    html! {
+        <div class="verbs">
+            <button class="primary" data-testid="go-on" onclick={play}>{ "Continue" }</button>
+            <button data-testid="rewind" onclick={rewind}>{ "Rewind to just before" }</button>
+            <button data-testid={has_fix.then_some("compare-twin")} disabled={!has_fix} onclick={compare}>
+                { "Compare with the fix" }
+            </button>
+            { stop_switch(stops, &props.on_step) }
+        </div>
+    }
+}
+
+/// Returns a click handler that sends `command`. The card then disappears, so the focus moves to the Play button.
+fn send_and_refocus(send: &Callback<Command>, command: Command) -> Callback<MouseEvent> {
+    send.reform(move |click: MouseEvent| {
+        focus_near(&click, "[data-testid=play]");
+        command.clone()
+    })
+}
+
+/// Renders the switch that sets whether runs stop when a guarantee breaks.
+pub(super) fn stop_switch(stops: bool, on_step: &Callback<GuideStep>) -> Html {
+    let onclick = on_step.reform(move |_: MouseEvent| {
+        save_setting(STOP_SETTING, !stops);
+        GuideStep::StopAtAnomalies(!stops)
+    });
+    html! {
+        <button class="switch" role="switch" aria-checked={stops.to_string()} data-testid="stops" {onclick}>
+            <i aria-hidden="true"></i>{ "Stop when a guarantee breaks" }
+        </button>
+    }
+}

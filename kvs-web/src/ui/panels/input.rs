@@ -1,0 +1,44 @@
+//! Event handlers for form fields.
+
+use wasm_bindgen::JsCast;
+use web_sys::{Event, HtmlInputElement, HtmlSelectElement, HtmlTextAreaElement, InputEvent, KeyboardEvent};
+use yew::{Callback, UseStateHandle};
+
+/// Handles `keydown` on a `<select>` whose choice takes effect immediately, by opening its list.
+///
+/// Some browsers would otherwise change the value of the closed list with each key, so that the user would apply every
+/// choice on the way to the intended one.
+#[expect(clippy::needless_pass_by_value, reason = "Yew passes events by value")]
+pub fn open_list(event: KeyboardEvent) {
+    let key = event.key();
+    let navigates = key.starts_with("Arrow") || key.starts_with("Page") || matches!(&*key, "Home" | "End");
+    let searches = key.chars().count() == 1 && !event.ctrl_key() && !event.meta_key();
+    if !navigates && !searches {
+        return;
+    }
+
+    // A `<select>` has the same JavaScript method as an `<input>`. If the browser lacks it, the key acts as usual.
+    let Some(target) = event.target() else { return };
+    let has_opened = target.unchecked_ref::<HtmlInputElement>().show_picker().is_ok();
+    if has_opened {
+        event.prevent_default();
+    }
+}
+
+/// Returns the value of the form field that an event comes from.
+pub fn value_of(event: &Event) -> String {
+    let Some(target) = event.target() else { return String::new() };
+    if let Some(input) = target.dyn_ref::<HtmlInputElement>() {
+        return input.value();
+    }
+    if let Some(select) = target.dyn_ref::<HtmlSelectElement>() {
+        return select.value();
+    }
+    target.dyn_ref::<HtmlTextAreaElement>().map(HtmlTextAreaElement::value).unwrap_or_default()
+}
+
+/// Returns an `oninput` handler that copies the field's text into `state`.
+pub(super) fn bind(state: &UseStateHandle<String>) -> Callback<InputEvent> {
+    let state = state.clone();
+    Callback::from(move |event: InputEvent| state.set(value_of(&event)))
+}
