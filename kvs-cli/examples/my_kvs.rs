@@ -12,6 +12,7 @@ use kvs_zoo::catalog;
 use kvs_zoo::catalog::StoreInfo;
 use kvs_zoo::prelude::*;
 
+/// S1, the server that keeps the values.
 const KEEPER: NodeId = NodeId(0);
 
 #[derive(Clone, Debug)]
@@ -37,10 +38,12 @@ impl Process for Relay {
         if cx.me() != KEEPER {
             return cx.send(KEEPER, Message::Forward(request));
         }
+
         let reply = self.data.apply_command(&request.op);
         if request.op.is_write() {
             cx.save(&self.data);
         }
+        // Hold the reply back until the data is on disk, so that a crash can't undo what the client was told.
         cx.durably().reply(request.id, reply);
     }
 

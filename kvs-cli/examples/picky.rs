@@ -6,6 +6,7 @@ use kvs_process::store::Catalog;
 use kvs_zoo::catalog::StoreInfo;
 use kvs_zoo::prelude::*;
 
+/// An in-memory store that panics when it restarts after a crash.
 #[derive(Clone, Debug)]
 struct Picky(KeyValue);
 
@@ -27,6 +28,8 @@ impl Process for Picky {
 }
 
 fn main() -> Result<ExitCode, Error> {
-    let store = Servers::<Picky>::new(1).claiming(Claim::new(Guarantee::Linearizability, &[]));
-    Ok(kvs_cli::main(Catalog::new([store.into_store(StoreInfo::named("picky"))?])?))
+    let store = Servers::<Picky>::new(1)
+        .claiming(Claim::new(Guarantee::Linearizability, &[]))
+        .into_store(StoreInfo::named("picky"))?;
+    Ok(kvs_cli::main(Catalog::new([store])?))
 }

@@ -13,7 +13,7 @@ use std::env;
 use std::path::PathBuf;
 
 use kvs_cli::network::Deployment;
-use kvs_cli::server::Server;
+use kvs_cli::server::ProcessSettings;
 use kvs_zoo::disk::StorageFault;
 use kvs_zoo::engine::{Engine, Files, Incarnation, OnDisk};
 use kvs_zoo::prelude::*;
@@ -21,6 +21,7 @@ use kvs_zoo::values::Versioned;
 
 use self::my_engine::{Redb, fault};
 
+/// Returns the data folder, which is the second command-line argument.
 fn folder() -> PathBuf {
     env::args_os().nth(2).unwrap_or_else(|| "data".into()).into()
 }
@@ -33,9 +34,11 @@ impl Engine for Redb {
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let store = KVSServer::<Versioned, _, _>::new(OnDisk::<Redb>::new(), Sticky);
-    let (node, address) = (NodeId(0), env::args().nth(1).unwrap_or_else(|| "127.0.0.1:7000".into()));
+    let node = NodeId(0);
+    let address = env::args().nth(1).unwrap_or_else(|| "127.0.0.1:7000".into());
     let cluster = Deployment { config: store.try_into()?, addresses: [(node, address)].into() };
-    let running = Server::new(cluster, [node].into(), folder()).start()?;
+
+    let running = ProcessSettings::new(cluster, [node].into(), folder()).start()?;
     println!("S1 accepts connections. Try `kvs --server {} put x 1`.", running.address());
     Err(running.wait().into())
 }

@@ -1,5 +1,8 @@
-//! Clients in this process: each runs the [client](kvs_process::client::Client) of the simulator, which retries a
-//! request with the same ID.
+//! Clients for a cluster of real processes.
+//!
+//! Each client runs the simulator's [`ClientNode`](kvs_process::client::ClientNode) on its own thread, so it routes
+//! and retries requests just as in a simulation. The caller talks to that node through messages from and to
+//! [`NodeId::OUTSIDE`]. Start with [`connect`].
 
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, SyncSender, channel, sync_channel};
@@ -11,17 +14,19 @@ use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, ClusterConfig, Node};
 
-use crate::host::{Envelope, Host, Transport};
-use crate::network::{Deployment, Inbox, Network};
-use crate::seal::{Secret, check_addresses};
-use crate::{Result, error, network, random};
+use crate::encryption::{Secret, check_addresses};
+use crate::host::{Inbox, InboxMessage, NodeHost, Transport};
+use crate::network::{Deployment, FaultInjection, PeerInfo, TcpNetwork};
+use crate::{Result, error, network, random_u32};
 
-/// How long the servers that are named first may take to reply before another one is used.
+/// The lowest node ID of a client. Servers are numbered from 0, so they stay well below it.
+const CLIENT_ID_MIN: u32 = 1 << 16;
+/// How long to wait for a server early in the address list before settling for a later one that has replied.
 const HEAD_START: Duration = Duration::from_millis(500);
 
 /// A client of a cluster. It runs one operation after the other.
 pub struct Client {
-    calls: SyncSender<Envelope>,
+    calls: SyncSender<InboxMessage>,
     outcomes: Receiver<Outcome>,
 }
 
@@ -33,61 +38,63 @@ impl Client {
     /// Runs an operation, and returns its outcome when it is known or the client has given up.
     pub fn call(&self, op: KVSOperation) -> Outcome {
         let message = Message::Invoke(Arc::new(Call { op, to: None }));
-        match self.calls.send(Envelope { from: NodeId::OUTSIDE, message }) {
+        match self.calls.send(InboxMessage { from: NodeId::OUTSIDE, message }) {
             Ok(()) => self.outcomes.recv().unwrap_or(Outcome::Maybe),
             Err(_) => Outcome::Maybe,
         }
     }
 
-    /// Lets the client send random requests by itself, as in the simulator, until the result is dropped. `start` and
-    /// `stop` are what a user of the simulator would tell it.
-    pub fn automate(self, start: Message, stop: Message) -> Automatic {
-        let automatic = Automatic { orders: self.calls, stop: Some(stop) };
-        automatic.order(start);
-        automatic
+    /// Makes the client generate random requests. It receives the message `start` now, and `stop` when the returned
+    /// guard is dropped.
+    pub fn start_traffic(self, start: Message, stop: Message) -> TrafficGuard {
+        let guard = TrafficGuard { inbox: self.calls, stop: Some(stop) };
+        guard.send(start);
+        guard
     }
 
-    /// Runs a client node on a thread of its own. `calls` leads to the inbox, and `transport` to the servers.
+    /// Runs a client node on a thread of its own. It reaches the servers through `transport`.
     pub(crate) fn start(
-        (id, node): (NodeId, Node),
-        (calls, inbox): Inbox,
+        id: NodeId,
+        node: Node,
+        inbox: Inbox,
         transport: Arc<dyn Transport>,
-        witness: Witness,
+        history_hook: Witness,
     ) -> Self {
-        let (ended, outcomes) = sync_channel(1);
-        let client_transport = Arc::new(ClientTransport { transport, witness, ended });
-        // Without files, nothing can fail.
-        thread::spawn(move || Host::new(id, node, client_transport).run(&inbox));
-        Self { calls, outcomes }
+        let (outcome_sender, outcomes) = sync_channel(1);
+        let client_transport = Arc::new(ClientTransport { transport, history_hook, outcome_sender });
+        let Inbox { sender, receiver } = inbox;
+        // The result can be ignored: a host fails only on storage faults, and a client has no files.
+        thread::spawn(move || NodeHost::new(id, node, client_transport).run(&receiver));
+        Self { calls: sender, outcomes }
     }
 }
 
-/// A client that sends requests by itself until this is dropped. Those under way still end.
-pub struct Automatic {
-    orders: SyncSender<Envelope>,
+/// Stops a client's random requests when dropped. Requests that are in flight still complete.
+pub struct TrafficGuard {
+    inbox: SyncSender<InboxMessage>,
     stop: Option<Message>,
 }
 
-impl Automatic {
-    fn order(&self, message: Message) {
+impl TrafficGuard {
+    fn send(&self, message: Message) {
         // Fails only if the client has stopped.
-        let _ = self.orders.send(Envelope { from: NodeId::OUTSIDE, message });
+        let _ = self.inbox.send(InboxMessage { from: NodeId::OUTSIDE, message });
     }
 }
 
-impl Drop for Automatic {
+impl Drop for TrafficGuard {
     fn drop(&mut self) {
         if let Some(stop) = self.stop.take() {
-            self.order(stop);
+            self.send(stop);
         }
     }
 }
 
-/// Takes a client's messages: those to its user, and those to servers.
+/// Intercepts the messages that a client node sends to its user, and passes all others on to `transport`.
 struct ClientTransport {
     transport: Arc<dyn Transport>,
-    witness: Witness,
-    ended: SyncSender<Outcome>,
+    history_hook: Witness,
+    outcome_sender: SyncSender<Outcome>,
 }
 
 impl Transport for ClientTransport {
@@ -95,10 +102,10 @@ impl Transport for ClientTransport {
         if to != NodeId::OUTSIDE {
             return self.transport.send(from, to, message);
         }
-        (self.witness)(from, &message);
+        (self.history_hook)(from, &message);
         if let Message::Returned(returned) = message {
             // The caller may be gone.
-            let _ = self.ended.send(returned.outcome.clone());
+            let _ = self.outcome_sender.send(returned.outcome.clone());
         }
     }
 }
@@ -108,71 +115,92 @@ pub fn connect(
     addresses: &[String],
     secret: Option<Secret>,
     clients: usize,
-    witness: &Witness,
+    history_hook: &Witness,
     catalog: &Catalog,
 ) -> Result<Vec<Client>> {
-    let (cluster, _) = find(addresses, secret.as_ref(), catalog)?;
-    let nodes: Vec<_> = (0..clients).map(|_| new_client(&cluster.config, (random() >> 32) as u32)).collect();
-    let (network, inboxes) = Network::join(cluster, nodes.iter().map(|(id, _)| *id), secret, false);
-    let start = |(node, inbox)| Client::start(node, inbox, network.clone(), witness.clone());
-    Ok(nodes.into_iter().zip(inboxes).map(start).collect())
+    let (cluster, _) = discover(addresses, secret.as_ref(), catalog)?;
+    let nodes: Vec<_> = (0..clients).map(|_| new_client(&cluster.config, random_u32())).collect();
+    let ids = nodes.iter().map(|(id, _)| *id);
+    let (network, inboxes) = TcpNetwork::join(cluster, ids, secret, FaultInjection::Refused);
+
+    Ok(nodes
+        .into_iter()
+        .zip(inboxes)
+        .map(|((id, node), inbox)| Client::start(id, node, inbox, network.clone(), history_hook.clone()))
+        .collect())
 }
 
-/// Asks all these servers about their cluster. Returns the reply of the first in the list that is up, with the nodes
-/// of its process.
-pub fn find(addresses: &[String], secret: Option<&Secret>, catalog: &Catalog) -> Result<(Deployment, Vec<NodeId>)> {
+/// Learns about a cluster from the first process in `addresses` that is up. Also returns the nodes of that process.
+pub fn discover(addresses: &[String], secret: Option<&Secret>, catalog: &Catalog) -> Result<(Deployment, Vec<NodeId>)> {
     check_addresses("--server", addresses, secret)?;
-    let (sender, replies) = channel();
-    for (place, address) in addresses.iter().enumerate() {
-        let (address, secret, sender) = (address.clone(), secret.cloned(), sender.clone());
-        // If another server has replied, this reply isn't needed.
-        thread::spawn(move || drop(sender.send((place, network::ask(&address, secret.as_ref())))));
-    }
-    drop(sender);
-    let began = Instant::now();
-    let mut found: Vec<Option<io::Result<_>>> = addresses.iter().map(|_| None).collect();
-    loop {
-        let up = found.iter().position(|reply| matches!(reply, Some(Ok(_))));
-        let is_first = up.is_some_and(|up| found[..up].iter().all(Option::is_some));
-        let patience = if up.is_some() { HEAD_START.saturating_sub(began.elapsed()) } else { Duration::MAX };
-        // A server that is paused accepts the connection, but doesn't reply.
-        let next = if is_first { None } else { replies.recv_timeout(patience).ok() };
-        let Some((place, reply)) = next else { break };
-        found[place] = Some(reply);
-    }
-    let mut complaints = Vec::new();
-    for (address, reply) in addresses.iter().zip(found) {
+
+    let mut failures = Vec::new();
+    for (address, reply) in addresses.iter().zip(query_all(addresses, secret)) {
         match reply {
-            Some(Ok((cluster, nodes))) => {
-                check_addresses("--peers of the server", cluster.addresses.values(), secret)?;
-                let unknown = || {
-                    error(format!(
+            Some(Ok(peer)) => {
+                check_addresses("--peers of the server", peer.addresses.values(), secret)?;
+                let Some(config) = catalog.decode(&peer.config) else {
+                    return Err(error(format!(
                         "{address} runs a store that this program doesn't include: use the same program as the server"
-                    ))
+                    )));
                 };
-                let config = catalog.decode(&cluster.config).ok_or_else(unknown)?;
-                return Ok((Deployment { config, addresses: cluster.addresses }, nodes));
+                return Ok((Deployment { config, addresses: peer.addresses }, peer.nodes));
             }
-            Some(Err(why)) => complaints.push(format!("{address}: {why}")),
+            Some(Err(why)) => failures.push(format!("{address}: {why}")),
             None => {}
         }
     }
-    let complaints = complaints.join("\n  ");
+
+    let failures = failures.join("\n  ");
     Err(error(format!(
-        "no server replied. Start a cluster with `kvs serve raft`, or name one with --server.\n  {complaints}"
+        "no server replied. Start a cluster with `kvs serve raft`, or name one with --server.\n  {failures}"
     )))
 }
 
-/// Creates a client that first asks the server with this index. Its ID is random, so that it differs from those of all
-/// other clients, also in other processes: 32 bits for the node and 31 for the session.
+/// Queries all addresses in parallel, until it is clear which one to use. Returns the result for each address, or
+/// `None` if it is still outstanding.
+fn query_all(addresses: &[String], secret: Option<&Secret>) -> Vec<Option<io::Result<PeerInfo>>> {
+    let (sender, receiver) = channel();
+    for (index, address) in addresses.iter().cloned().enumerate() {
+        let secret = secret.cloned();
+        let sender = sender.clone();
+        thread::spawn(move || {
+            let reply = network::query_peer(&address, secret.as_ref());
+            // The receiver is gone if another server has already been chosen.
+            let _ = sender.send((index, reply));
+        });
+    }
+    drop(sender);
+
+    let began = Instant::now();
+    let mut replies: Vec<_> = addresses.iter().map(|_| None).collect();
+    loop {
+        let first_success = replies.iter().position(|reply| matches!(reply, Some(Ok(_))));
+        let timeout = match first_success {
+            // All earlier addresses have failed, so there is nothing better to wait for.
+            Some(index) if replies[..index].iter().all(Option::is_some) => break,
+            // Don't wait long for the earlier addresses: a paused server accepts connections, but never replies.
+            Some(_) => HEAD_START.saturating_sub(began.elapsed()),
+            None => Duration::MAX,
+        };
+        let Ok((index, reply)) = receiver.recv_timeout(timeout) else { break };
+        replies[index] = Some(reply);
+    }
+    replies
+}
+
+/// Creates a client that first asks the server with this index. Its node ID and session number are random, so clients
+/// in different processes can be told apart without any coordination.
 pub(crate) fn new_client(config: &ClusterConfig, server: u32) -> (NodeId, Node) {
-    (new_id(), Node::Client(config.new_client(server).in_session(new_session())))
+    (random_client_id(), Node::Client(config.new_client(server).in_session(random_session())))
 }
 
-pub(crate) fn new_id() -> NodeId {
-    NodeId(((random() >> 32) as u32).clamp(1 << 16, u32::MAX - 1))
+/// Returns a random ID that is neither a server's nor [`NodeId::OUTSIDE`].
+pub(crate) fn random_client_id() -> NodeId {
+    NodeId(random_u32().clamp(CLIENT_ID_MIN, u32::MAX - 1))
 }
 
-pub(crate) fn new_session() -> u32 {
-    (random() >> 33) as u32
+/// Returns a random 31-bit session number.
+pub(crate) fn random_session() -> u32 {
+    random_u32() >> 1
 }

@@ -1,8 +1,11 @@
-//! A cluster on this machine: one process for each site, which can be paused, killed and cut off.
+//! Runs a whole cluster on this machine, as child processes that can be paused, killed and cut off from each other.
+//!
+//! Each *member* of the cluster is one `kvs serve --id …` process that runs some of the store's nodes, and writes its
+//! output to a log file in the data folder. Methods refer to a member by its index.
 
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::fs::{self, File};
-use std::io::{Read, Seek, SeekFrom};
+use std::io::{self, Read, Seek, SeekFrom};
 use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -13,22 +16,26 @@ use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, ClusterConfig, Names};
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::network::Fault;
-use crate::seal::Secret;
-use crate::{Result, assign, error, network, parse_store};
+use crate::encryption::Secret;
+use crate::network::LinkFault;
+use crate::{Result, assign_servers, error, network, parse_store};
 
 /// How long a process may take to accept connections.
-const START: Duration = Duration::from_secs(20);
+const START_TIMEOUT: Duration = Duration::from_secs(20);
 /// The maximum number of log lines in an error.
-const LINES: usize = 10;
+const ERROR_LINES_MAX: usize = 10;
+/// How often to check whether a starting process accepts connections.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The processes of a cluster. They are killed when it is dropped.
 pub struct Cluster {
+    /// The path of the `kvs` executable.
     program: PathBuf,
+    /// The store and its options as command-line words, such as `raft replicas=5`.
     store: Vec<String>,
     config: ClusterConfig,
     data: PathBuf,
-    members: Vec<Member>,
+    members: Vec<ClusterMember>,
     settings: Settings,
     secret: Option<Secret>,
 }
@@ -40,15 +47,15 @@ pub struct Settings {
     pub secret: Option<PathBuf>,
     /// Whether the processes write protocol events, such as elections, to their logs.
     pub prints_events: bool,
-    /// The port of the first process; the others get the next ones. 0: any free ports.
+    /// The port of the first process; the others get the following ports. With 0, the system picks free ports.
     pub first_port: u16,
 }
 
-struct Member {
+struct ClusterMember {
     nodes: Vec<NodeId>,
     address: String,
     process: Option<Child>,
-    /// How much of the log is from earlier runs, or was returned as news.
+    /// The byte offset of the first output in the log file that belongs to this run and hasn't been reported yet.
     log_start: u64,
 }
 
@@ -64,7 +71,9 @@ impl Cluster {
         catalog: &Catalog,
     ) -> Result<Self> {
         let mut cluster = Self::spawn(program, store, processes, data, settings, catalog)?;
-        (0..cluster.size()).try_for_each(|member| cluster.wait_for(member))?;
+        for member in 0..cluster.size() {
+            cluster.wait_for(member)?;
+        }
         Ok(cluster)
     }
 
@@ -79,20 +88,21 @@ impl Cluster {
     ) -> Result<Self> {
         let secret = settings.secret.as_deref().map(Secret::read).transpose()?;
         let config = parse_store(store, catalog)?;
-        let assigned = assign(&config, processes);
-        // All ports are reserved at the same time, so that they differ.
-        let ports = (0..).take(assigned.len()).map(|place| reserve(settings.first_port, place));
-        let ports = ports.collect::<Result<Vec<_>>>()?;
-        let members = assigned.into_iter().zip(&ports).map(|(nodes, port)| {
-            let address = port.local_addr().map_err(|why| error(why.to_string()))?.to_string();
-            Ok(Member { nodes, address, process: None, log_start: 0 })
-        });
-        let members = members.collect::<Result<Vec<_>>>()?;
-        drop(ports);
+        let members = assign_ports(assign_servers(&config, processes), settings.first_port)?;
         fs::create_dir_all(data).map_err(|why| error(format!("{}: {why}", data.display())))?;
-        let (program, store, data) = (program.to_owned(), store.to_owned(), data.to_owned());
-        let mut cluster = Self { program, store, config, data, members, settings, secret };
-        (0..cluster.members.len()).try_for_each(|member| cluster.run(member))?;
+
+        let mut cluster = Self {
+            program: program.to_owned(),
+            store: store.to_owned(),
+            config,
+            data: data.to_owned(),
+            members,
+            settings,
+            secret,
+        };
+        for member in 0..cluster.size() {
+            cluster.start_process(member)?;
+        }
         Ok(cluster)
     }
 
@@ -121,7 +131,7 @@ impl Cluster {
         &self.members[member].nodes
     }
 
-    /// Whether a process runs or is paused.
+    /// Whether a process is up. A paused process counts as up.
     pub fn is_up(&self, member: usize) -> bool {
         self.members[member].process.is_some()
     }
@@ -130,75 +140,79 @@ impl Cluster {
         self.members[member].process.as_ref().map(Child::id)
     }
 
-    /// Returns the names of a process's nodes.
+    /// Returns the names of a process's nodes, separated by commas.
     pub fn names(&self, member: usize) -> String {
         let names = Names::new(&self.config);
         self.members[member].nodes.iter().map(|node| names.name(*node)).collect::<Vec<_>>().join(",")
     }
 
-    /// Returns the arguments for a process that a user could start, too.
+    /// Returns the arguments that a process always needs, whether the cluster or a user starts it.
     fn arguments(&self, member: usize) -> Vec<OsString> {
         let names = Names::new(&self.config);
-        let address = |member: &Member| {
-            let address = member.address.clone();
-            member.nodes.iter().map(|node| format!("{}={address}", names.name(*node))).collect::<Vec<_>>()
-        };
-        let peers = self.members.iter().flat_map(address).collect::<Vec<_>>().join(",");
-        let mut arguments: Vec<OsString> = vec!["serve".into()];
+        let mut peers = Vec::new();
+        for peer in &self.members {
+            for &node in &peer.nodes {
+                peers.push(format!("{}={}", names.name(node), peer.address));
+            }
+        }
+
+        let mut arguments = vec![OsString::from("serve")];
         arguments.extend(self.store.iter().map(OsString::from));
-        arguments.extend::<[OsString; 4]>(["--id".into(), self.names(member).into(), "--peers".into(), peers.into()]);
-        arguments.extend::<[OsString; 2]>(["--data".into(), self.data.clone().into()]);
+        arguments.extend([OsString::from("--id"), self.names(member).into()]);
+        arguments.extend([OsString::from("--peers"), peers.join(",").into()]);
+        arguments.extend([OsString::from("--data"), self.data.clone().into()]);
         if let Some(secret) = &self.settings.secret {
-            arguments.extend::<[OsString; 2]>(["--secret".into(), secret.into()]);
+            arguments.extend([OsString::from("--secret"), secret.into()]);
         }
         arguments
     }
 
-    /// Returns the command with which a user can start a process that has ended.
+    /// Returns the shell command with which a user can restart a process.
     pub fn command(&self, member: usize) -> String {
-        let words = [self.program.clone().into_os_string()].into_iter().chain(self.arguments(member));
-        let quoted = words.map(|word| {
-            let word = word.to_string_lossy().into_owned();
-            let is_plain = word.chars().all(|it| it.is_ascii_alphanumeric() || "-_./:,=%@+".contains(it));
-            if is_plain { word } else { format!("'{}'", word.replace('\'', "'\\''")) }
-        });
-        quoted.collect::<Vec<_>>().join(" ")
+        let mut words = vec![shell_quote(self.program.as_os_str())];
+        words.extend(self.arguments(member).iter().map(|argument| shell_quote(argument)));
+        words.join(" ")
     }
 
-    /// Starts a process that does not run.
-    pub fn run(&mut self, member: usize) -> Result<()> {
-        let log = File::options().create(true).append(true).open(self.log_path(member));
-        let process = log.and_then(|log| {
-            self.members[member].log_start = log.metadata()?.len();
-            let mut command = Command::new(&self.program);
-            command
-                .args(self.arguments(member))
-                .args(["--allow-faults", "--until-eof", "--quiet"])
-                .stdin(Stdio::piped())
-                .stdout(log.try_clone()?)
-                .stderr(log);
-            if self.settings.prints_events {
-                command.arg("--events");
-            }
-            command.spawn()
-        });
-        let process = process.map_err(|why| error(format!("can't start {}: {why}", self.program.display())))?;
+    /// Starts a process that is not up, without waiting for it to accept connections.
+    pub fn start_process(&mut self, member: usize) -> Result<()> {
+        let process =
+            self.spawn_child(member).map_err(|why| error(format!("can't start {}: {why}", self.program.display())))?;
         self.members[member].process = Some(process);
         Ok(())
     }
 
-    /// Waits until a process accepts connections. If it doesn't, it is no longer [up](Self::is_up).
+    fn spawn_child(&mut self, member: usize) -> io::Result<Child> {
+        let log = File::options().create(true).append(true).open(self.log_path(member))?;
+        self.members[member].log_start = log.metadata()?.len();
+
+        // With `--until-eof` and a pipe as its input, the child exits when this process does, even after a crash.
+        let mut command = Command::new(&self.program);
+        command
+            .args(self.arguments(member))
+            .args(["--allow-faults", "--until-eof", "--quiet"])
+            .stdin(Stdio::piped())
+            .stdout(log.try_clone()?)
+            .stderr(log);
+        if self.settings.prints_events {
+            command.arg("--events");
+        }
+        command.spawn()
+    }
+
+    /// Waits until a process accepts connections. Fails if it exits or takes too long, in which case it is no longer
+    /// [up](Self::is_up).
     pub fn wait_for(&mut self, member: usize) -> Result<()> {
         let began = Instant::now();
-        let Member { address, process, .. } = &mut self.members[member];
-        while let Err(why) = network::ask(address, self.secret.as_ref()) {
-            let has_ended = process.as_mut().is_none_or(|process| !matches!(process.try_wait(), Ok(None)));
-            if has_ended || began.elapsed() > START {
-                let why = if has_ended { self.take_log(member) } else { why.to_string() };
+        let ClusterMember { address, process, .. } = &mut self.members[member];
+        while let Err(why) = network::query_peer(address, self.secret.as_ref()) {
+            let has_ended = process.as_mut().is_none_or(has_exited);
+            if has_ended || began.elapsed() > START_TIMEOUT {
+                let why = if has_ended { self.take_log_tail(member) } else { why.to_string() };
                 self.kill(member);
                 return Err(error(format!("{} did not start:\n{why}", self.names(member))));
             }
-            thread::sleep(Duration::from_millis(20));
+            thread::sleep(POLL_INTERVAL);
         }
         Ok(())
     }
@@ -206,7 +220,7 @@ impl Cluster {
     /// Kills a process, which gets no chance to write anything.
     pub fn kill(&mut self, member: usize) {
         if let Some(mut process) = self.members[member].process.take() {
-            // An error means that it has ended.
+            // An error means that the process has already exited.
             let _ = process.kill();
             let _ = process.wait();
         }
@@ -227,64 +241,63 @@ impl Cluster {
         kill_process(Pid::from_child(process), signal).map_err(|why| error(why.to_string()))
     }
 
-    /// Cuts the links from some processes to others. A link in the other direction stays.
+    /// Cuts the links from some processes to others. Messages in the opposite direction still arrive.
     pub fn cut(&self, from: &[usize], to: &[usize]) -> Result<()> {
         let senders: Vec<NodeId> = from.iter().flat_map(|member| self.members[*member].nodes.clone()).collect();
         for member in to {
             let receivers = &self.members[*member].nodes;
-            let cuts = receivers.iter().flat_map(|to| senders.iter().map(|from| Fault::Cut(*from, *to)));
-            self.inflict(*member, &cuts.collect::<Vec<_>>())?;
+            let cuts = receivers.iter().flat_map(|to| senders.iter().map(|from| LinkFault::Cut(*from, *to)));
+            self.inject_faults(*member, &cuts.collect::<Vec<_>>())?;
         }
         Ok(())
     }
 
     /// Heals all links.
     pub fn heal(&self) -> Result<()> {
-        (0..self.members.len()).try_for_each(|member| self.inflict(member, &[Fault::HealAll]))
+        (0..self.members.len()).try_for_each(|member| self.inject_faults(member, &[LinkFault::HealAll]))
     }
 
-    fn inflict(&self, member: usize, faults: &[Fault]) -> Result<()> {
+    fn inject_faults(&self, member: usize, faults: &[LinkFault]) -> Result<()> {
         let address = &self.members[member].address;
-        network::inflict(address, self.secret.as_ref(), faults).map_err(|why| error(format!("{address}: {why}")))
+        network::inject_faults(address, self.secret.as_ref(), faults).map_err(|why| error(format!("{address}: {why}")))
     }
 
-    /// Returns a process that has ended by itself, if there is one. It can be started again.
-    pub fn take_ended(&mut self) -> Option<usize> {
-        let ended = self.ended()?;
-        self.kill(ended);
-        Some(ended)
+    /// Returns a process that has exited on its own, if any, and marks it as down so that it can be started again.
+    pub fn take_exited(&mut self) -> Option<usize> {
+        let member = self.find_exited()?;
+        self.kill(member);
+        Some(member)
     }
 
-    /// Returns the number and the log of a process that has ended by itself, if there is one.
+    /// Describes a process that has exited on its own, if any, including the end of its log.
     pub fn failure(&mut self) -> Option<String> {
-        let ended = self.ended()?;
-        Some(format!("process {} has exited:\n{}", ended + 1, self.take_log(ended)))
+        let member = self.find_exited()?;
+        Some(format!("process {} has exited:\n{}", member + 1, self.take_log_tail(member)))
     }
 
-    /// Returns the lines that the processes have written to their logs since the last call, except those about
-    /// connections.
-    pub fn take_news(&mut self) -> Vec<String> {
-        let mut news = Vec::new();
+    /// Returns the complete lines that the processes have logged since the last call, except connection errors.
+    pub fn take_log_lines(&mut self) -> Vec<String> {
+        let mut lines = Vec::new();
         for member in 0..self.members.len() {
-            let text = self.unread(member);
-            let whole_lines = text.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
-            self.members[member].log_start += whole_lines as u64;
-            let text = String::from_utf8_lossy(&text[..whole_lines]);
-            news.extend(text.lines().filter(|line| !line.starts_with("connection ")).map(String::from));
+            let text = self.unread_log(member);
+            let complete_bytes = text.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
+            self.members[member].log_start += complete_bytes as u64;
+            let text = String::from_utf8_lossy(&text[..complete_bytes]);
+            lines.extend(without_connection_errors(&text).map(String::from));
         }
-        news
+        lines
     }
 
-    /// Returns the last new lines of a process's log. They are no news afterwards.
-    fn take_log(&mut self, member: usize) -> String {
-        let text = self.unread(member);
+    /// Returns the last few unread lines of a process's log, and marks the whole log as read.
+    fn take_log_tail(&mut self, member: usize) -> String {
+        let text = self.unread_log(member);
         self.members[member].log_start += text.len() as u64;
         let text = String::from_utf8_lossy(&text);
-        let lines: Vec<&str> = text.lines().filter(|line| !line.starts_with("connection ")).collect();
-        lines[lines.len().saturating_sub(LINES)..].join("\n")
+        let lines: Vec<&str> = without_connection_errors(&text).collect();
+        lines[lines.len().saturating_sub(ERROR_LINES_MAX)..].join("\n")
     }
 
-    fn unread(&self, member: usize) -> Vec<u8> {
+    fn unread_log(&self, member: usize) -> Vec<u8> {
         let mut text = Vec::new();
         // Without a log, there is nothing to show.
         let _ = File::open(self.log_path(member)).and_then(|mut log| {
@@ -298,23 +311,52 @@ impl Cluster {
         self.data.join(format!("process-{}.log", member + 1))
     }
 
-    fn ended(&mut self) -> Option<usize> {
-        self.members
-            .iter_mut()
-            .position(|member| member.process.as_mut().is_some_and(|process| !matches!(process.try_wait(), Ok(None))))
+    fn find_exited(&mut self) -> Option<usize> {
+        self.members.iter_mut().position(|member| member.process.as_mut().is_some_and(has_exited))
     }
 }
 
-fn reserve(first_port: u16, place: u16) -> Result<TcpListener> {
-    let port = if first_port == 0 { Some(0) } else { first_port.checked_add(place) };
+impl Drop for Cluster {
+    fn drop(&mut self) {
+        for member in 0..self.size() {
+            self.kill(member);
+        }
+    }
+}
+
+/// Creates a member with a free port for each group of nodes.
+fn assign_ports(groups: Vec<Vec<NodeId>>, first_port: u16) -> Result<Vec<ClusterMember>> {
+    // Keep all ports bound until the end, so that the system can't hand out the same port twice.
+    let mut listeners = Vec::new();
+    let mut members = Vec::new();
+    for (nodes, offset) in groups.into_iter().zip(0..) {
+        let listener = reserve_port(first_port, offset)?;
+        let address = listener.local_addr().map_err(|why| error(why.to_string()))?.to_string();
+        members.push(ClusterMember { nodes, address, process: None, log_start: 0 });
+        listeners.push(listener);
+    }
+    Ok(members)
+}
+
+fn reserve_port(first_port: u16, offset: u16) -> Result<TcpListener> {
+    let port = if first_port == 0 { Some(0) } else { first_port.checked_add(offset) };
     let port = port.ok_or_else(|| error(format!("--port {first_port} leaves too few ports: choose a lower one")))?;
     TcpListener::bind(SocketAddr::from(([127, 0, 0, 1], port))).map_err(|why| {
         error(format!("can't use port {port}: {why}. Stop the process that is using it, or choose another --port"))
     })
 }
 
-impl Drop for Cluster {
-    fn drop(&mut self) {
-        (0..self.members.len()).for_each(|member| self.kill(member));
-    }
+fn has_exited(process: &mut Child) -> bool {
+    !matches!(process.try_wait(), Ok(None))
+}
+
+fn without_connection_errors(log: &str) -> impl Iterator<Item = &str> {
+    log.lines().filter(|line| !line.starts_with("connection "))
+}
+
+/// Quotes a word for a POSIX shell, if necessary.
+fn shell_quote(word: &OsStr) -> String {
+    let word = word.to_string_lossy();
+    let is_plain = word.chars().all(|c| c.is_ascii_alphanumeric() || "-_./:,=%@+".contains(c));
+    if is_plain { word.into_owned() } else { format!("'{}'", word.replace('\'', "'\\''")) }
 }

@@ -15,37 +15,40 @@ use kvs_process::disk::{Disk, DiskWrite, Honesty, StorageFault};
 use kvs_process::store::ClusterConfig;
 
 /// The file that says which node of which store wrote the others. Nodes don't see it.
-const STORE: &str = "written-by";
-/// The name of that file until it is complete.
-const NEW_STORE: &str = "written-by.new";
-/// The extension of the file beside a node's directory that shows that the node has run.
-const USED: &str = "used";
+const OWNER_FILE: &str = "written-by";
+/// The temporary name under which [`OWNER_FILE`] is written.
+const OWNER_TEMP_FILE: &str = "written-by.new";
+/// The extension of a marker file that shows that a node has run before. The marker is next to the node's directory
+/// (`S1.used` for `S1/`), so it survives if the directory is lost.
+const MARKER_EXTENSION: &str = "used";
 /// The options that decide which files a store writes, and what they contain.
-const OPTIONS: [&str; 4] = ["values", "journal", "engine", "file-lines"];
+const FORMAT_OPTIONS: [&str; 4] = ["values", "journal", "engine", "file-lines"];
 
 /// The files of a node at its start.
-pub(crate) struct Opened {
+pub(crate) struct NodeFiles {
     pub directory: Directory,
-    /// Their content, and what they are known to have lost.
+    /// The contents of the files, with a note of any synced data that is missing.
     pub disk: Disk,
-    /// What the operator should know about them, one sentence each.
+    /// Problems that the operator should know about, one sentence each.
     pub warnings: Vec<String>,
 }
 
 /// Opens the directory of the node with this name, and loads its files. Creates the directory if necessary. Fails if
 /// another node or store wrote the files, or if the directory was used and has lost all of them.
 ///
-/// Syncs them, because the process that wrote them may have ended before it could do so.
-pub(crate) fn open(path: &Path, name: &str, config: &ClusterConfig) -> Result<Opened, StorageFault> {
-    let used = mark_of_use(path)?;
+/// Also syncs the files, because the previous process may have died between writing and syncing them.
+pub(crate) fn open(path: &Path, name: &str, config: &ClusterConfig) -> Result<NodeFiles, StorageFault> {
+    let marker = check_marker(path)?;
     let mut directory = Directory::open(path)?;
-    check_store(&mut directory, &format!("{}, node {name}", store(config)))?;
-    if !used.exists() {
-        create_durably(&used)
-            .map_err(|why| StorageFault::Io { file: used.display().to_string(), why: why.to_string() })?;
+    claim_directory(&mut directory, &format!("{}, node {name}", describe_format(config)))?;
+    if !marker.exists() {
+        create_durably(&marker)
+            .map_err(|why| StorageFault::Io { file: marker.display().to_string(), why: why.to_string() })?;
     }
-    let (mut disk, mut warnings) = (Disk::new(Honesty::Honest), Vec::new());
-    let files: Vec<String> = directory.list()?.into_iter().filter(|file| file != STORE).collect();
+
+    let mut disk = Disk::new(Honesty::Honest);
+    let mut warnings = Vec::new();
+    let files: Vec<String> = directory.list()?.into_iter().filter(|file| file != OWNER_FILE).collect();
     if directory.has_lost_ledger() {
         warnings.push("the file `synced` is missing or damaged, so data loss in other files can't be detected".into());
     }
@@ -53,10 +56,11 @@ pub(crate) fn open(path: &Path, name: &str, config: &ClusterConfig) -> Result<Op
         warnings.push(synced.fault(file, directory.length(file)?).to_string());
         disk.note_loss(file.clone(), synced.clone());
     }
+
     for file in files {
         let content = directory.read(&file)?.unwrap_or_default();
-        let is_beyond_sync = content.len() as u64 > directory.synced_length(&file);
-        let torn = if is_beyond_sync { unreadable_bytes(&file, &content, config) } else { 0 };
+        let has_unsynced_tail = content.len() as u64 > directory.synced_length(&file);
+        let torn = if has_unsynced_tail { unreadable_bytes(&file, &content, config) } else { 0 };
         if torn > 0 {
             warnings
                 .push(format!("drops the last {torn} bytes of {file}: they look like a write that a crash cut short"));
@@ -66,77 +70,84 @@ pub(crate) fn open(path: &Path, name: &str, config: &ClusterConfig) -> Result<Op
     }
     directory.sync_directory()?;
     disk.reach_medium(disk.last_write());
-    Ok(Opened { directory, disk, warnings })
+    Ok(NodeFiles { directory, disk, warnings })
 }
 
+/// Whether a node has ever used the directory at `path`.
 pub(crate) fn has_run(path: &Path) -> bool {
-    path.with_extension(USED).exists()
+    path.with_extension(MARKER_EXTENSION).exists()
 }
 
-/// Returns the path of the file beside a node's directory that shows that the node has run. Fails if it has, but its
-/// directory is missing or empty.
-fn mark_of_use(path: &Path) -> Result<PathBuf, StorageFault> {
-    let used = path.with_extension(USED);
-    if used.exists() && !path.join(STORE).exists() {
+/// Returns the path of a node's marker file. Fails if the marker exists, but the node's files are gone.
+fn check_marker(path: &Path) -> Result<PathBuf, StorageFault> {
+    let marker = path.with_extension(MARKER_EXTENSION);
+    if marker.exists() && !path.join(OWNER_FILE).exists() {
         let why = format!(
             "this file is missing, but the node has run before. Without its files, it could lose confirmed writes. \
              Restore them; or, to start it empty, remove its folder and {}",
-            used.display()
+            marker.display()
         );
-        return Err(StorageFault::Io { file: STORE.into(), why });
+        return Err(StorageFault::Io { file: OWNER_FILE.into(), why });
     }
-    Ok(used)
+    Ok(marker)
 }
 
+/// Creates an empty file, and syncs both the file and its directory.
 fn create_durably(path: &Path) -> io::Result<()> {
     File::create(path)?.sync_all()?;
     File::open(path.with_file_name("."))?.sync_all()
 }
 
+/// Returns how many bytes at the end of a file aren't part of an intact record, or 0 if its format is unknown.
 fn unreadable_bytes(file: &str, content: &[u8], config: &ClusterConfig) -> u64 {
-    match config.protocol.downcast_ref::<ConditionalPuts>().map(|protocol| &protocol.server.engine) {
-        Some(EngineOptions::FlatFile(options)) if file == engine::STORE => {
-            engine::unreadable_bytes(options.format, content)
-        }
-        _ if file.starts_with("journal-") || file.starts_with("wal-") => records(content).1.len() as u64,
-        _ => 0,
+    if let Some(protocol) = config.protocol.downcast_ref::<ConditionalPuts>()
+        && let EngineOptions::FlatFile(options) = &protocol.server.engine
+        && file == engine::STORE
+    {
+        engine::unreadable_bytes(options.format, content)
+    } else if file.starts_with("journal-") || file.starts_with("wal-") {
+        let (_, tail) = records(content);
+        tail.len() as u64
+    } else {
+        0
     }
 }
 
-/// Describes a store as far as its files depend on it.
-fn store(config: &ClusterConfig) -> String {
+/// Describes everything that the format of the files depends on: the release, the store, and some of its options.
+fn describe_format(config: &ClusterConfig) -> String {
     let release = concat!(env!("CARGO_PKG_VERSION_MAJOR"), ".", env!("CARGO_PKG_VERSION_MINOR"));
-    let mut words = format!("kvs {release}: {}", config.name());
-    for name in OPTIONS {
+    let mut description = format!("kvs {release}: {}", config.name());
+    for name in FORMAT_OPTIONS {
         if let Some(value) = config.option(name) {
-            words += &format!(" {name}={value}");
+            description += &format!(" {name}={value}");
         }
     }
-    words
+    description
 }
 
 /// Fails if another node or store wrote the files of this directory. A new directory belongs to the first store that
 /// opens it.
-fn check_store(directory: &mut Directory, store: &str) -> Result<(), StorageFault> {
-    if let Some(synced) = directory.losses().get(STORE) {
-        return Err(synced.fault(STORE, directory.length(STORE)?));
+fn claim_directory(directory: &mut Directory, store: &str) -> Result<(), StorageFault> {
+    if let Some(synced) = directory.losses().get(OWNER_FILE) {
+        return Err(synced.fault(OWNER_FILE, directory.length(OWNER_FILE)?));
     }
-    match directory.read(STORE)? {
-        Some(wrote) if *wrote == *store.as_bytes() => directory.sync(STORE),
-        Some(wrote) if !wrote.is_empty() => {
-            let wrote = String::from_utf8_lossy(&wrote);
+
+    match directory.read(OWNER_FILE)? {
+        Some(owner) if *owner == *store.as_bytes() => directory.sync(OWNER_FILE),
+        Some(owner) if !owner.is_empty() => {
+            let owner = String::from_utf8_lossy(&owner);
             let why = format!(
-                "the files here are from `{wrote}`, which `{store}` can't read: start the former, or choose another \
+                "the files here are from `{owner}`, which `{store}` can't read: start the former, or choose another \
                  folder"
             );
-            Err(StorageFault::Io { file: STORE.into(), why })
+            Err(StorageFault::Io { file: OWNER_FILE.into(), why })
         }
         _ => {
-            // A part of the text would look like the name of another store.
-            directory.truncate(NEW_STORE)?;
-            directory.append(NEW_STORE, store.as_bytes())?;
-            directory.sync(NEW_STORE)?;
-            directory.rename(NEW_STORE, STORE)?;
+            // Write the file atomically. If a crash cut it short, it would seem to name a different store.
+            directory.truncate(OWNER_TEMP_FILE)?;
+            directory.append(OWNER_TEMP_FILE, store.as_bytes())?;
+            directory.sync(OWNER_TEMP_FILE)?;
+            directory.rename(OWNER_TEMP_FILE, OWNER_FILE)?;
             directory.sync_directory()
         }
     }
@@ -144,15 +155,16 @@ fn check_store(directory: &mut Directory, store: &str) -> Result<(), StorageFaul
 
 /// Carries out all pending writes in the directory. When this returns, they survive a power failure.
 ///
-/// Syncs where the node has asked for it, and each time that the next write concerns another file.
+/// Syncs where the node has asked for it, and also before switching to another file.
 pub(crate) fn write_out(disk: &mut Disk, directory: &mut Directory) -> Result<(), StorageFault> {
-    let mut unsynced = Unsynced::default();
+    let mut unsynced = UnsyncedChanges::default();
     for (write, is_synced) in disk.pending_with_syncs() {
         match write {
             DiskWrite::Append { file, .. } | DiskWrite::Truncate { file } => {
-                if unsynced.content != Some(file) {
+                if unsynced.file != Some(file) {
                     unsynced.sync(directory)?;
-                    unsynced = Unsynced { content: Some(file), names: directory.length(file)?.is_none() };
+                    unsynced =
+                        UnsyncedChanges { file: Some(file), has_changed_names: directory.length(file)?.is_none() };
                 }
                 match write {
                     DiskWrite::Append { bytes, .. } => directory.append(file, bytes)?,
@@ -162,17 +174,17 @@ pub(crate) fn write_out(disk: &mut Disk, directory: &mut Directory) -> Result<()
             DiskWrite::Remove { file } => {
                 unsynced.sync(directory)?;
                 directory.remove(file)?;
-                unsynced = Unsynced { content: None, names: true };
+                unsynced = UnsyncedChanges { file: None, has_changed_names: true };
             }
             DiskWrite::Rename { from, to } => {
                 unsynced.sync(directory)?;
                 directory.rename(from, to)?;
-                unsynced = Unsynced { content: None, names: true };
+                unsynced = UnsyncedChanges { file: None, has_changed_names: true };
             }
         }
         if is_synced {
             unsynced.sync(directory)?;
-            unsynced = Unsynced::default();
+            unsynced = UnsyncedChanges::default();
         }
     }
     unsynced.sync(directory)?;
@@ -180,19 +192,21 @@ pub(crate) fn write_out(disk: &mut Disk, directory: &mut Directory) -> Result<()
     Ok(())
 }
 
+/// The changes to a directory since the last sync.
 #[derive(Default)]
-struct Unsynced<'a> {
-    content: Option<&'a String>,
+struct UnsyncedChanges<'a> {
+    /// The file whose content has changed, if any.
+    file: Option<&'a String>,
     /// Whether a file was created, renamed or removed.
-    names: bool,
+    has_changed_names: bool,
 }
 
-impl Unsynced<'_> {
+impl UnsyncedChanges<'_> {
     fn sync(&self, directory: &mut Directory) -> Result<(), StorageFault> {
-        if let Some(file) = self.content {
+        if let Some(file) = self.file {
             directory.sync(file)?;
         }
-        if self.names {
+        if self.has_changed_names {
             directory.sync_directory()?;
         }
         Ok(())
@@ -201,7 +215,6 @@ impl Unsynced<'_> {
 
 #[cfg(test)]
 mod tests {
-
     use super::*;
 
     #[test]
@@ -209,7 +222,8 @@ mod tests {
         let data = tempfile::tempdir()?;
         let folder = data.path().join("S1");
         let config = kvs_core::catalog::built_in().find("raft").ok_or("it is in the catalog")?.config();
-        let Opened { mut directory, mut disk, .. } = open(&folder, "S1", &config)?;
+        let NodeFiles { mut directory, mut disk, .. } = open(&folder, "S1", &config)?;
+
         disk.append("log", b"one");
         disk.append("temp", b"old");
         disk.append("gone", b"!");
@@ -223,10 +237,11 @@ mod tests {
         disk.append("log", b"lost");
         drop((directory, disk));
 
-        let Opened { directory, disk, .. } = open(&folder, "S1", &config)?;
+        let NodeFiles { directory, disk, .. } = open(&folder, "S1", &config)?;
         assert_eq!(directory.incarnation(), 1);
         assert_eq!(disk.files().collect::<Vec<_>>(), ["log", "store"]);
-        assert_eq!((disk.read("log"), disk.read("store")), (Some(&b"onetwo"[..]), Some(&b"new"[..])));
+        assert_eq!(disk.read("log"), Some(&b"onetwo"[..]));
+        assert_eq!(disk.read("store"), Some(&b"new"[..]));
         Ok(())
     }
 
@@ -239,8 +254,10 @@ mod tests {
         drop(open(&folder, "S1", &config)?);
         config.set("retries", "3")?;
         drop(open(&folder, "S1", &config)?);
+
         let why = open(&folder, "S2", &config).err().ok_or("it would have the votes of S1")?.to_string();
         assert!(why.contains("node S1`, which"), "{why}");
+
         config.set("journal", "off")?;
         let why = open(&folder, "S1", &config).err().ok_or("it would ignore the journal")?.to_string();
         assert!(why.contains("start the former, or choose another folder"), "{why}");

@@ -1,10 +1,13 @@
-//! Runs one node: passes it events, and carries out its effects with a real clock and disk.
+//! Runs one node: passes events to it, and carries out its effects with a real clock and disk.
+//!
+//! The event loop handles a batch of messages, fires the timers that are due, and then syncs the disk if necessary.
+//! Messages that depend on unsynced writes are held back until then, so a whole batch shares one sync (group commit).
 
-use std::mem;
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::mpsc::{Receiver, RecvTimeoutError};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::time::{Duration, Instant, SystemTime};
+use std::{iter, mem};
 
 use kvs_core::storage::engine::Directory;
 use kvs_process::disk::{Disk, Honesty, StorageFault};
@@ -15,21 +18,38 @@ use kvs_process::store::{ClusterConfig, Names, Node};
 use kvs_process::time::{Span, Time};
 use kvs_process::{process, time};
 
-use crate::files::Opened;
-use crate::{files, log, print, random};
+use crate::files::NodeFiles;
+use crate::{files, log, print, random_u64};
 
 /// How many messages a node handles before it looks at its timers and syncs its disk. One sync serves all of them.
-const BATCH: usize = 256;
-/// After this time, writes that no message waits for are written out, too.
-const WRITE_BACK: Duration = Duration::from_secs(1);
+const BATCH_MAX: usize = 256;
+/// How many messages can wait for a node. The network drops further messages.
+const INBOX_CAPACITY: usize = 4_096;
+/// How long a write may stay in memory if nothing is waiting for it to become durable.
+const WRITE_BACK_DELAY: Duration = Duration::from_secs(1);
 
 /// A message to a node.
 #[derive(Debug)]
-pub struct Envelope {
+pub struct InboxMessage {
     /// The sender.
     pub from: NodeId,
     /// The content.
     pub message: Message,
+}
+
+/// Both ends of the bounded queue in which messages wait for a node.
+pub struct Inbox {
+    /// The end that the network and the node's user write to.
+    pub sender: SyncSender<InboxMessage>,
+    /// The end that the node's host reads from.
+    pub receiver: Receiver<InboxMessage>,
+}
+
+impl Default for Inbox {
+    fn default() -> Self {
+        let (sender, receiver) = sync_channel(INBOX_CAPACITY);
+        Self { sender, receiver }
+    }
 }
 
 /// Delivers the messages that nodes send. Messages may get lost.
@@ -40,22 +60,24 @@ pub trait Transport: Send + Sync {
 }
 
 /// A node with its clock, disk and timers.
-pub struct Host {
+pub struct NodeHost {
     me: NodeId,
     node: Node,
     incarnation: u32,
-    booted: Instant,
+    booted_at: Instant,
     choices: Stream,
     disk: Arc<Disk>,
-    /// None: the node forgets everything when it ends. Clients do.
+    /// Where the disk is persisted. `None` for a node without files, such as a client.
     directory: Option<Directory>,
+    /// The running timers with their deadlines.
     timers: Vec<(Timer, Instant)>,
     /// Messages that wait until the node's writes are durable.
     parked: Vec<(NodeId, Message)>,
-    /// Timers that wait for the same.
+    /// Timers that fire as soon as the node's writes are durable.
     after_sync: Vec<Timer>,
-    /// When writes are written out even if no message waits for them.
+    /// The deadline for syncing writes that nothing is waiting for.
     write_back: Option<Instant>,
+    /// A buffer that is reused for the effects of each step.
     effects: Vec<Effect>,
     /// Why the node refuses to start.
     fault: Option<StorageFault>,
@@ -63,17 +85,18 @@ pub struct Host {
     has_booted: bool,
     /// Whether no other node can have a copy of what this one writes.
     is_alone: bool,
-    /// The marks of a node that starts with damaged files, and needs the others to recover.
+    /// The protocol events by which a booting node signals that its files are damaged, and that it needs other nodes
+    /// to recover.
     damage_marks: &'static [Mark],
-    /// What is wrong with the files, until the node has booted.
+    /// Problems with the files, which are logged once the node has booted.
     warnings: Vec<String>,
     name: String,
     prints_events: bool,
 }
 
-impl Host {
-    /// Creates a node that keeps its files in a directory. `node` has not started. Fails if another process uses the
-    /// directory, or if it belongs to another node or store.
+impl NodeHost {
+    /// Creates a host that keeps the files of a fresh `node` in the directory at `path`. Fails if another process uses
+    /// the directory, or if it belongs to another node or store.
     pub fn with_files(
         me: NodeId,
         node: Node,
@@ -82,18 +105,15 @@ impl Host {
         transport: Arc<dyn Transport>,
     ) -> Result<Self, StorageFault> {
         let name = Names::new(config).name(me).to_owned();
-        let Opened { directory, disk, warnings } = files::open(path, &name, config)?;
-        let (incarnation, disk, directory) = (directory.incarnation(), disk.into(), Some(directory));
-        let is_alone = is_alone(me, config);
-        let damage_marks = config.protocol.vocabulary().damage_marks;
+        let NodeFiles { directory, disk, warnings } = files::open(path, &name, config)?;
         Ok(Self {
-            incarnation,
-            disk,
-            directory,
+            incarnation: directory.incarnation(),
+            disk: disk.into(),
+            directory: Some(directory),
             name,
             warnings,
-            is_alone,
-            damage_marks,
+            is_alone: is_alone(me, config),
+            damage_marks: config.protocol.vocabulary().damage_marks,
             ..Self::new(me, node, transport)
         })
     }
@@ -104,8 +124,8 @@ impl Host {
             me,
             node,
             incarnation: 0,
-            booted: Instant::now(),
-            choices: Stream::new(random(), Purpose::Node { node: me.0, incarnation: 0 }),
+            booted_at: Instant::now(),
+            choices: Stream::new(random_u64(), Purpose::Node { node: me.0, incarnation: 0 }),
             disk: Disk::new(Honesty::Honest).into(),
             directory: None,
             timers: Vec::new(),
@@ -130,13 +150,17 @@ impl Host {
         Self { prints_events, ..self }
     }
 
-    /// Lets the node read its files, unless it has done so. Fails if they are damaged and the node can't start without
-    /// the lost part. If it can, prints warnings about the damage to standard error.
+    /// Boots the node from its files, unless it has already booted. Fails if the files are too damaged for the node to
+    /// start, and logs warnings about lesser damage.
     pub fn boot(&mut self) -> Result<(), StorageFault> {
-        if !mem::replace(&mut self.has_booted, true) {
+        if !self.has_booted {
+            self.has_booted = true;
             self.step(Event::Boot);
         }
-        self.fault.clone().map_or(Ok(()), Err)?;
+        if let Some(fault) = &self.fault {
+            return Err(fault.clone());
+        }
+
         for warning in self.warnings.drain(..) {
             log(format_args!("warning: {}: {warning}", self.name));
         }
@@ -144,25 +168,30 @@ impl Host {
     }
 
     /// [Boots](Self::boot) the node and runs it, until all senders of the inbox are gone or the disk fails.
-    pub fn run(self, inbox: &Receiver<Envelope>) -> Result<(), StorageFault> {
+    pub fn run(self, inbox: &Receiver<InboxMessage>) -> Result<(), StorageFault> {
         self.run_until(inbox, || false).map(drop)
     }
 
-    /// Like [`run`](Self::run), but also ends when `is_over`. Returns the node.
-    pub fn run_until(mut self, inbox: &Receiver<Envelope>, is_over: impl Fn() -> bool) -> Result<Node, StorageFault> {
+    /// Like [`run`](Self::run), but also stops once `is_over` returns true. Returns the node.
+    pub fn run_until(
+        mut self,
+        inbox: &Receiver<InboxMessage>,
+        is_over: impl Fn() -> bool,
+    ) -> Result<Node, StorageFault> {
         self.boot()?;
         while !is_over() {
-            self.work_disk()?;
-            let next = self.timers.iter().map(|(_, due)| *due).chain(self.write_back).min();
-            let envelope = match next {
-                Some(next) => inbox.recv_timeout(next.saturating_duration_since(Instant::now())),
+            self.sync_if_due()?;
+
+            let deadline = self.timers.iter().map(|(_, due)| *due).chain(self.write_back).min();
+            let received = match deadline {
+                Some(deadline) => inbox.recv_timeout(deadline.saturating_duration_since(Instant::now())),
                 None => inbox.recv().map_err(|_| RecvTimeoutError::Disconnected),
             };
-            match envelope {
-                // Messages come first: after a pause, a heartbeat that has arrived must count before the timer that it
-                // restarts.
+            match received {
+                // Handle messages before timers. After the process was paused, a heartbeat in the inbox must get the
+                // chance to reset a timeout that has expired in the meantime.
                 Ok(first) => {
-                    for Envelope { from, message } in [first].into_iter().chain(inbox.try_iter()).take(BATCH) {
+                    for InboxMessage { from, message } in iter::once(first).chain(inbox.try_iter()).take(BATCH_MAX) {
                         self.step(Event::Receive { from, message });
                     }
                 }
@@ -181,9 +210,9 @@ impl Host {
 
     fn fire_timers(&mut self) {
         let now = Instant::now();
-        // One by one, because each may restart or cancel others.
-        while let Some(index) = (0..self.timers.len()).min_by_key(|index| self.timers[*index].1)
-            && self.timers[index].1 <= now
+        // Look for the earliest timer again each time, because a handler may restart or cancel other timers.
+        while let Some((index, &(_, due))) = self.timers.iter().enumerate().min_by_key(|(_, (_, due))| *due)
+            && due <= now
         {
             let (timer, _) = self.timers.swap_remove(index);
             self.step(Event::Timer(timer));
@@ -193,26 +222,23 @@ impl Host {
     fn step(&mut self, event: Event) {
         let is_boot = matches!(event, Event::Boot);
         let clocks = ClockReadings {
-            now: time::Instant::START + Span::from(self.booted.elapsed()),
+            now: time::Instant::START + Span::from(self.booted_at.elapsed()),
             wall: Time::ZERO + Span::from(SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default()),
         };
-        let (effects, disk, choices) = (&mut self.effects, &mut self.disk, &mut self.choices);
-        let host = process::Host { me: self.me, incarnation: self.incarnation, clocks, effects, disk, choices };
+        let host = process::Host {
+            me: self.me,
+            incarnation: self.incarnation,
+            clocks,
+            effects: &mut self.effects,
+            disk: &mut self.disk,
+            choices: &mut self.choices,
+        };
         self.node.step(event, host);
+
         let mut effects = mem::take(&mut self.effects);
         for effect in effects.drain(..) {
             match effect {
-                Effect::Send { to, message, leaves, .. } => {
-                    let needs = match leaves {
-                        SendWhen::AtOnce => self.disk.durable(),
-                        SendWhen::WhenWritten => self.disk.last_write(),
-                        SendWhen::WhenSynced(write) => write,
-                    };
-                    match self.disk.admits(needs) {
-                        true => self.transport.send(self.me, to, message),
-                        false => self.parked.push((to, message)),
-                    }
-                }
+                Effect::Send { to, message, leaves, .. } => self.send_or_park(to, message, leaves),
                 Effect::SetTimer { timer, after } => self.set_timer(timer, Duration::from_micros(after.as_us())),
                 Effect::Sync(timer) if self.disk.admits(self.disk.last_write()) => {
                     self.set_timer(timer, Duration::ZERO);
@@ -226,8 +252,9 @@ impl Host {
                         self.note_damage(mark);
                     }
                     if self.prints_events {
-                        let (name, seconds) = (&self.name, self.booted.elapsed().as_secs_f32());
-                        // A node must continue when no program reads its output any more.
+                        let name = &self.name;
+                        let seconds = self.booted_at.elapsed().as_secs_f32();
+                        // The node must keep running even if its output pipe is closed.
                         let _ = print(format_args!("{seconds:>10.3} s  {name}: {} ({subject})\n", mark.0));
                     }
                 }
@@ -236,8 +263,22 @@ impl Host {
         self.effects = effects;
     }
 
-    /// Warns that the node needs the others to recover. If there are none, it must not start: it would wait forever,
-    /// and replace the files that its operator could still repair.
+    /// Sends a message, or holds it back if it depends on a write that isn't durable yet.
+    fn send_or_park(&mut self, to: NodeId, message: Message, when: SendWhen) {
+        let required_write = match when {
+            SendWhen::AtOnce => self.disk.durable(),
+            SendWhen::WhenWritten => self.disk.last_write(),
+            SendWhen::WhenSynced(write) => write,
+        };
+        if self.disk.admits(required_write) {
+            self.transport.send(self.me, to, message);
+        } else {
+            self.parked.push((to, message));
+        }
+    }
+
+    /// Records a warning that the node has to recover its data from other nodes. A node without peers must not start
+    /// at all: it would wait forever, and overwrite files that its operator could still repair.
     fn note_damage(&mut self, mark: Mark) {
         if self.is_alone {
             let details: String = self.warnings.iter().map(|warning| format!("\n  {warning}")).collect();
@@ -247,25 +288,27 @@ impl Host {
         self.warnings.push(mark.0.to_owned());
     }
 
-    /// Makes the node's writes durable if a message or a timer waits for them or they have waited for long, then
-    /// releases the messages and timers.
-    fn work_disk(&mut self) -> Result<(), StorageFault> {
+    /// Makes the node's writes durable if something is waiting for them or the write-back deadline has passed, and then
+    /// releases the waiting messages and timers.
+    fn sync_if_due(&mut self) -> Result<(), StorageFault> {
         if self.disk.durable() == self.disk.last_write() {
             return Ok(());
         }
-        let now = Instant::now();
-        if self.parked.is_empty()
-            && self.after_sync.is_empty()
-            && *self.write_back.get_or_insert(now + WRITE_BACK) > now
-        {
-            return Ok(());
+        if self.parked.is_empty() && self.after_sync.is_empty() {
+            let now = Instant::now();
+            let deadline = *self.write_back.get_or_insert(now + WRITE_BACK_DELAY);
+            if now < deadline {
+                return Ok(());
+            }
         }
+
         let disk = Arc::make_mut(&mut self.disk);
         match &mut self.directory {
             Some(directory) => files::write_out(disk, directory)?,
             None => disk.reach_medium(disk.last_write()),
         }
         self.write_back = None;
+
         for timer in mem::take(&mut self.after_sync) {
             self.set_timer(timer, Duration::ZERO);
         }

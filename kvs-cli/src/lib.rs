@@ -7,14 +7,17 @@
 //! |---|---|---|
 //! | clocks, timers, randomness | `world` | [`host`] |
 //! | disk | `world` | `files`: a real directory, synced before a message leaves that needs it |
-//! | messages | `world` | [`network`]: TCP, limited by `connection` and encrypted by [`seal`] |
-//! | clients | `server::Client` | the same node, behind [`client`] |
+//! | messages | `world` | [`network`]: TCP, limited by `connection` and protected by [`encryption`] |
+//! | clients | `ClientNode` | the same node, behind [`client`] |
 //!
-//! [`server`] puts these together as one process, and [`cluster`] starts, pauses and kills such processes on one
-//! machine. `survival` says which of them must not die. `session` sends single requests, and [`load`] random ones,
-//! whose history the checkers judge. `maelstrom` replaces the network by standard input and output, for the test
-//! program of that name. `text` decodes the files that users write. [`stress`] simulates the versioned store under
-//! packet loss.
+//! The remaining modules build on these:
+//!
+//! - [`server`] puts them together as one process.
+//! - [`cluster`] starts, pauses and kills such processes on one machine.
+//! - `survival` predicts which processes a store can't do without.
+//! - `session` sends single requests, and [`load`] sends random ones and records their history.
+//! - `maelstrom` replaces the network with standard input and output, for the test tool of that name.
+//! - [`stress`] simulates the versioned store under packet loss.
 
 use std::fmt::Display;
 use std::io::{self, Write};
@@ -23,12 +26,12 @@ pub mod client;
 pub mod cluster;
 mod command;
 mod connection;
+pub mod encryption;
 mod files;
 pub mod host;
 pub mod load;
 mod maelstrom;
 pub mod network;
-pub mod seal;
 pub mod server;
 mod session;
 mod store;
@@ -37,10 +40,10 @@ mod survival;
 mod text;
 
 pub use command::main;
-pub use store::{assign, parse_store};
+pub use store::{assign_servers, parse_store};
 use store::{find_store, set_options, suggestion};
 
-/// An error in a sentence, for people.
+/// An error that ends a command. Its message is written for the user.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// Says what is wrong, and how to fix it.
@@ -51,38 +54,48 @@ pub enum Error {
     Output(io::Error),
 }
 
-/// A result whose error is a sentence for the user.
-pub type Result<T> = std::result::Result<T, Error>;
+/// A result whose error type defaults to this crate's [`Error`].
+pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// Creates an error from a sentence.
 pub fn error(sentence: impl Into<String>) -> Error {
     Error::Message(sentence.into())
 }
 
+/// Prints to standard output and flushes it. Unlike `print!`, returns an error instead of panicking.
 fn print(text: impl Display) -> Result<()> {
     let mut output = io::stdout();
     write!(output, "{text}").and_then(|()| output.flush()).map_err(Error::Output)
 }
 
-/// Prints a line to standard error. A node must continue when no program reads its output any more, so errors are
-/// ignored.
+/// Prints a line to standard error. Write errors are ignored, so that a node keeps running if its log pipe is closed.
 fn log(line: impl Display) {
     let _ = writeln!(io::stderr(), "{line}");
 }
 
 /// Ends the process if one of its threads panics. Otherwise, the other threads would continue without it.
-fn end_on_panic() {
-    let usual = std::panic::take_hook();
+fn exit_on_panic() {
+    /// The code with which Rust exits when the main thread panics.
+    const PANIC_EXIT_CODE: i32 = 101;
+
+    let previous_hook = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {
-        usual(info);
-        std::process::exit(101);
+        previous_hook(info);
+        std::process::exit(PANIC_EXIT_CODE);
     }));
 }
 
-fn random() -> u64 {
-    // Without it, nodes with equal delays could block each other, and clients could share request IDs.
+/// Returns a random number from the operating system, or exits the process if that fails.
+///
+/// A fixed fallback would not be safe: clients could share request IDs, and nodes with identical timeouts could keep
+/// blocking each other.
+fn random_u64() -> u64 {
     getrandom::u64().unwrap_or_else(|why| {
         log(format_args!("can't get random numbers from the operating system: {why}"));
         std::process::exit(1);
     })
+}
+
+fn random_u32() -> u32 {
+    (random_u64() >> u32::BITS) as u32
 }

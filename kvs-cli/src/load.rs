@@ -1,4 +1,10 @@
-//! Random requests by many clients, recorded as a history that the checkers of [`kvs_check`] judge.
+//! Sends random requests to a real cluster, and records their history for the checkers in [`kvs_check`].
+//!
+//! Connect the clients with [`Load::history_hook`], and then run one of three workloads:
+//!
+//! - [`Load::send`]: puts and gets, whose history can be checked for linearizability.
+//! - [`Load::transfer`]: bank transfers, which must keep the total balance constant.
+//! - [`Load::measure`]: requests at a fixed rate, to measure throughput and latency.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -21,23 +27,34 @@ use kvs_sim::explore::{Percentiles, load_curve};
 use kvs_sim::world::Observer;
 use kvs_sim::{History, HistoryEvent, export};
 
-use crate::client::{Automatic, Client, Witness};
-use crate::{Result, error, random};
+use crate::client::{Client, TrafficGuard, Witness};
+use crate::{Result, error, random_u32, random_u64};
 
-/// How many keys are in use at a time. New ones replace them, so that a write whose outcome stays unknown concerns only
-/// a few other operations.
-const KEYS: u32 = 5;
-const KEYS_LAST: Duration = Duration::from_secs(2);
-/// Each client moves money between accounts, and sometimes reads all of them.
+/// How many keys are in use at a time.
+const ACTIVE_KEYS: u32 = 5;
+/// How long a set of keys is used before fresh keys replace it. This limits the number of operations that a write with
+/// an unknown outcome can affect.
+const KEY_LIFETIME: Duration = Duration::from_secs(2);
+/// The upper bound for a client's random pause between two operations.
+const PAUSE_MAX_MS: u32 = 20;
+/// The bank workload: each client moves money between accounts, and sometimes reads all of them.
 const BANK: Traffic = Traffic { every: Span::from_ms(20), keys: 8, reads_percent: 25 };
-/// How long requests arrive at a rate before the measurement begins. Meanwhile, the client finds the leader.
-const GROWS: Duration = Duration::from_secs(1);
+/// How long requests are sent before the measurement begins. This gives the clients time to find the leader.
+const WARM_UP: Duration = Duration::from_secs(1);
 
-/// A load and its history.
+/// The result of [`Load::measure`].
+pub struct LoadMeasurement {
+    /// The throughput of all clients together.
+    pub replies_per_second: u32,
+    /// How long the replies took. `None` if there were no replies.
+    pub latency: Option<Percentiles>,
+}
+
+/// A load test, with the history of all its clients.
 pub struct Load {
-    /// A random part of all keys. Otherwise, a second load would read values of the first, which its history doesn't
-    /// contain.
-    run: u32,
+    /// A random prefix for the keys, so that this test doesn't read values that an earlier test has left behind. The
+    /// checker would find no write for them in the history.
+    key_prefix: u32,
     began: Instant,
     is_over: AtomicBool,
     replies: AtomicU64,
@@ -47,7 +64,7 @@ pub struct Load {
 impl Default for Load {
     fn default() -> Self {
         Self {
-            run: (random() >> 32) as u32,
+            key_prefix: random_u32(),
             began: Instant::now(),
             is_over: AtomicBool::new(false),
             replies: AtomicU64::new(0),
@@ -58,8 +75,9 @@ impl Default for Load {
 
 impl Load {
     /// Returns the function that records the calls and outcomes of the clients.
-    pub fn witness(&self) -> Witness {
-        let (history, began) = (self.history.clone(), self.began);
+    pub fn history_hook(&self) -> Witness {
+        let history = self.history.clone();
+        let began = self.began;
         Arc::new(move |node: NodeId, message: &Message| {
             // The time is read under the lock, so that times and events have the same order.
             let mut history = history.lock().unwrap_or_else(PoisonError::into_inner);
@@ -67,20 +85,21 @@ impl Load {
         })
     }
 
-    /// Sends puts and gets until the load is [over](Self::stop). All values differ, so that each read shows which write
-    /// it saw.
+    /// Sends puts and gets until the test is [stopped](Self::stop). Give each client a different `number`: that makes
+    /// all values unique, so each read shows which write it saw.
     pub fn send(&self, client: &Client, number: usize) {
-        let mut luck = Stream::new(random(), Purpose::Workload);
-        let mut place = 0;
+        let mut random = Stream::new(random_u64(), Purpose::Workload);
+        let mut sequence = 0;
         while !self.is_over.load(Ordering::Relaxed) {
-            place += 1;
-            let key = self.key(self.generation(), luck.choose(KEYS));
-            let value = Value::abridged(&format!("{number}.{place}"));
-            let op = if luck.choose(2) == 0 { KVSOperation::Get(key) } else { KVSOperation::Put(key, value) };
+            sequence += 1;
+            let key = self.key(self.generation(), random.choose(ACTIVE_KEYS));
+            let value = Value::abridged(&format!("{number}.{sequence}"));
+            let op = if random.choose(2) == 0 { KVSOperation::Get(key) } else { KVSOperation::Put(key, value) };
+
             if matches!(client.call(op), Outcome::Ok(_)) {
                 self.replies.fetch_add(1, Ordering::Relaxed);
             }
-            thread::sleep(Duration::from_millis(luck.choose(20).into()));
+            thread::sleep(Duration::from_millis(random.choose(PAUSE_MAX_MS).into()));
         }
     }
 
@@ -95,17 +114,17 @@ impl Load {
     }
 
     /// Reads every key that was in use. If a write is lost, the read shows it. Fails if the store does not reply within
-    /// `patience`.
-    pub fn read_all(&self, client: &Client, patience: Duration) -> Result<()> {
+    /// `timeout`.
+    pub fn read_all(&self, client: &Client, timeout: Duration) -> Result<()> {
         for generation in 0..=self.generation() {
-            for place in 0..KEYS {
-                insist(client, &KVSOperation::Get(self.key(generation, place)), patience)?;
+            for index in 0..ACTIVE_KEYS {
+                call_until_answered(client, &KVSOperation::Get(self.key(generation, index)), timeout)?;
             }
         }
         Ok(())
     }
 
-    /// Writes the history as Jepsen does. `kvs check` and the page read it.
+    /// Returns the history in Jepsen's format, which `kvs check` and the playground can read.
     pub fn to_jepsen(&self) -> String {
         let mut text = String::new();
         // The load has only puts and gets, so the model of the single server fits the histories of all stores.
@@ -116,23 +135,32 @@ impl Load {
     }
 
     /// Lets a client move money between accounts until the result is dropped.
-    pub fn transfer(client: Client) -> Automatic {
-        client.automate(Message::Traffic(Some(BANK)), Message::Traffic(None))
+    pub fn transfer(client: Client) -> TrafficGuard {
+        client.start_traffic(Message::Traffic(Some(BANK)), Message::Traffic(None))
     }
 
-    /// Returns the sum of all balances as each transaction has seen it that has read all accounts.
+    /// Returns the total balance seen by each committed transaction that read all accounts.
     pub fn sums(&self) -> Vec<u32> {
         let history = self.history();
-        let (mut balances, mut sums) = (BTreeMap::<NodeId, Vec<u32>>::new(), Vec::new());
+        // The balances that each client has read in its current transaction.
+        let mut reads_by_client = BTreeMap::<NodeId, Vec<u32>>::new();
+        let mut sums = Vec::new();
         for event in history.events() {
-            let HistoryEvent::Returned(place) = event else { continue };
-            let operation = &history.operations()[*place];
-            let found = balances.entry(operation.client()).or_default();
+            let HistoryEvent::Returned(index) = event else { continue };
+            let operation = &history.operations()[*index];
+            let balances = reads_by_client.entry(operation.client()).or_default();
             match (operation.op(), operation.ended.as_ref().map(|ended| &ended.outcome)) {
-                (KVSOperation::Get(_), Some(Outcome::Ok(response))) => found.extend(balance(response)),
-                (KVSOperation::Transaction(TransactionOp::Begin), _) => found.clear(),
+                (KVSOperation::Get(_), Some(Outcome::Ok(response))) => {
+                    if let Some(balance) = balance(response) {
+                        balances.push(balance);
+                    }
+                }
+                (KVSOperation::Transaction(TransactionOp::Begin), _) => balances.clear(),
                 (KVSOperation::Transaction(TransactionOp::Commit), Some(outcome)) if outcome.is_success() => {
-                    sums.extend((found.len() == BANK.keys as usize).then(|| found.iter().sum::<u32>()));
+                    let has_read_all = balances.len() == BANK.keys as usize;
+                    if has_read_all {
+                        sums.push(balances.iter().sum());
+                    }
                 }
                 _ => {}
             }
@@ -140,42 +168,51 @@ impl Load {
         sums
     }
 
-    /// Judges the isolation that the store claims. None: it claims none.
+    /// Checks the history against the isolation level that the store claims. Returns `None` if it claims none.
     pub fn judge_isolation(&self, config: &ClusterConfig) -> Option<Verdict<Proof>> {
         judge_isolation(config, &self.history())
     }
 
-    /// Sends requests at a rate until `wait` returns, whether or not earlier ones were answered. Half of them are
-    /// reads. Returns how many replies came a second, and how long they took. The clients must report to this load.
-    /// They share the work, because timers of the operating system are late: one client alone would send fewer
-    /// requests.
-    pub fn measure(&self, clients: Vec<Client>, rate: u32, wait: impl FnOnce()) -> (u32, Option<Percentiles>) {
+    /// Sends `rate` requests per second until `wait` returns, whether or not earlier requests were answered. Half of
+    /// them are reads. The clients must have been connected with this test's [`history_hook`](Self::history_hook).
+    ///
+    /// The clients share the work. A single client would fall short of the rate, because system timers fire late.
+    pub fn measure(&self, clients: Vec<Client>, rate: u32, wait: impl FnOnce()) -> LoadMeasurement {
         let traffic = OpenTraffic { rate, keys: 100, reads_percent: 50, popular_percent: 0 };
         let count = u32::try_from(clients.len()).unwrap_or(u32::MAX);
-        let start = |client: Client| {
-            let start = open_traffic::Message::Start { traffic, clients: count, seed: random() };
-            client.automate(start.into(), open_traffic::Message::Stop.into())
-        };
-        let requests: Vec<Automatic> = clients.into_iter().map(start).collect();
-        thread::sleep(GROWS);
+        let mut guards = Vec::new();
+        for client in clients {
+            let start = open_traffic::Message::Start { traffic, clients: count, seed: random_u64() };
+            guards.push(client.start_traffic(start.into(), open_traffic::Message::Stop.into()));
+        }
+        thread::sleep(WARM_UP);
+
         let from = since(self.began);
         wait();
-        let (latencies, measured) = (load_curve::latencies(&self.history(), from), since(self.began).since(from));
-        drop(requests);
-        let a_second = latencies.len() as u64 * 1_000_000 / measured.as_us().max(1);
-        (u32::try_from(a_second).unwrap_or(u32::MAX), Percentiles::of(latencies))
+        let history = self.history();
+        let latencies = load_curve::latencies(&history, from);
+        let period = since(self.began).since(from);
+        drop(history);
+        drop(guards);
+
+        let per_second = latencies.len() as u64 * Span::from_secs(1).as_us() / period.as_us().max(1);
+        LoadMeasurement {
+            replies_per_second: u32::try_from(per_second).unwrap_or(u32::MAX),
+            latency: Percentiles::of(latencies),
+        }
     }
 
     fn history(&self) -> MutexGuard<'_, History> {
         self.history.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Returns how many times the keys have been replaced so far.
     fn generation(&self) -> u64 {
-        self.began.elapsed().as_secs() / KEYS_LAST.as_secs()
+        self.began.elapsed().as_secs() / KEY_LIFETIME.as_secs()
     }
 
-    fn key(&self, generation: u64, place: u32) -> Key {
-        Key::abridged(&format!("{:08x}.{generation}.{place}", self.run))
+    fn key(&self, generation: u64, index: u32) -> Key {
+        Key::abridged(&format!("{:08x}.{generation}.{index}", self.key_prefix))
     }
 }
 
@@ -183,6 +220,7 @@ fn since(began: Instant) -> Time {
     Time::from_us(u64::try_from(began.elapsed().as_micros()).unwrap_or(u64::MAX))
 }
 
+/// Parses the reply to a read of an account. An account that was never written has the initial balance.
 fn balance(response: &KVSResponse) -> Option<u32> {
     match response.values()? {
         [] => Some(Traffic::FIRST_BALANCE),
@@ -190,12 +228,12 @@ fn balance(response: &KVSResponse) -> Option<u32> {
     }
 }
 
-/// Repeats an operation until it succeeds.
-pub fn insist(client: &Client, op: &KVSOperation, patience: Duration) -> Result<()> {
+/// Repeats an operation until the store answers it. Fails if that takes longer than `timeout`.
+pub fn call_until_answered(client: &Client, op: &KVSOperation, timeout: Duration) -> Result<()> {
     let began = Instant::now();
     while !matches!(client.call(op.clone()), Outcome::Ok(_)) {
-        if began.elapsed() > patience {
-            return Err(error(format!("no reply to {op} for {} seconds", patience.as_secs())));
+        if began.elapsed() > timeout {
+            return Err(error(format!("no reply to {op} for {} seconds", timeout.as_secs())));
         }
     }
     Ok(())

@@ -1,15 +1,15 @@
-//! Speaks the protocol of [Maelstrom](https://github.com/jepsen-io/maelstrom), a program that tests distributed systems
-//! with its own clients, network and faults: one JSON object a line, on standard input and output.
+//! Runs a store under [Maelstrom](https://github.com/jepsen-io/maelstrom), which tests distributed systems with its own
+//! clients, network and faults. Its protocol is one JSON object per line, on standard input and output.
 //!
-//! Each process runs its share of the store's servers, and one client node for each client of Maelstrom. Messages
-//! between our nodes travel through Maelstrom's network, so that it can lose and delay them. Their `type` is the one
-//! that the page shows.
+//! Each process runs its share of the store's servers, and one client node for each Maelstrom client. Messages between
+//! processes travel through Maelstrom's network, so that it can drop and delay them. The field `kvs` of such a message
+//! holds the encoded content, and `type` holds the name that the playground shows for it.
 
 use std::collections::BTreeMap;
-use std::io::{BufRead, BufReader, Write, stdin, stdout};
+use std::io::{self, BufRead, BufReader, Write, stdin, stdout};
 use std::path::Path;
 use std::str::FromStr;
-use std::sync::mpsc::{Sender, SyncSender, channel, sync_channel};
+use std::sync::mpsc::{Sender, SyncSender, channel};
 use std::sync::{Arc, PoisonError, RwLock};
 use std::thread;
 
@@ -20,15 +20,13 @@ use kvs_process::store::{ClusterConfig, Names};
 use serde_json::{Value, json};
 
 use crate::client::{Client, new_client};
-use crate::host::{Envelope, Host, Transport};
-use crate::{Result, assign, error, log, text};
+use crate::host::{Inbox, InboxMessage, NodeHost, Transport};
+use crate::{Error, Result, assign_servers, error, log, text};
 
-const QUEUE: usize = 4_096;
-
-/// The workload of Maelstrom's clients. The user must name it, because the protocol doesn't, and `read` has another
-/// meaning in each workload.
+/// What Maelstrom's clients test. The user has to name the workload, because the protocol doesn't, and `read` means
+/// something different in each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Workload {
+pub(crate) enum MaelstromWorkload {
     /// A map of registers: `read`, `write` and `cas`. Must be linearizable.
     LinKv,
     /// Messages that all nodes must get in the end: `broadcast` and `read`.
@@ -39,227 +37,273 @@ pub(crate) enum Workload {
     PnCounter,
 }
 
-impl FromStr for Workload {
-    type Err = String;
+impl FromStr for MaelstromWorkload {
+    type Err = Error;
 
-    fn from_str(name: &str) -> std::result::Result<Self, String> {
+    fn from_str(name: &str) -> Result<Self> {
         match name {
             "lin-kv" => Ok(Self::LinKv),
             "broadcast" => Ok(Self::Broadcast),
             "g-set" => Ok(Self::GSet),
             "pn-counter" => Ok(Self::PnCounter),
-            _ => Err("expected lin-kv, broadcast, g-set or pn-counter".into()),
+            _ => Err(error("expected lin-kv, broadcast, g-set or pn-counter")),
         }
     }
 }
 
-/// A refusal with one of Maelstrom's error codes.
-type Refusal = (u32, String);
+/// The error codes that Maelstrom defines, as far as we use them.
+#[derive(Clone, Copy)]
+enum ErrorCode {
+    Timeout = 0,
+    NotSupported = 10,
+    Unavailable = 11,
+    Malformed = 12,
+    NoSuchKey = 20,
+    PreconditionFailed = 22,
+}
 
-const TIMEOUT: u32 = 0;
-const NOT_SUPPORTED: u32 = 10;
-const UNAVAILABLE: u32 = 11;
-const MALFORMED: u32 = 12;
-const NO_SUCH_KEY: u32 = 20;
-const NO_MATCH: u32 = 22;
+/// The reply to a request that has failed.
+struct ErrorReply {
+    code: ErrorCode,
+    text: String,
+}
 
-/// Runs this process's share of a store, until the input ends. `data`: where its nodes keep their files; without it,
-/// they forget all in a crash.
-pub(crate) fn run(config: &ClusterConfig, workload: Workload, data: Option<&Path>) -> Result<()> {
-    let unreadable = |why| error(format!("standard input: {why}"));
-    let mut lines = BufReader::new(text::decode(stdin()).map_err(unreadable)?).lines();
-    let mut next = || {
-        let line = lines.next()?.map_err(unreadable);
-        let parse = |line: String| {
-            serde_json::from_str::<Value>(&line).map_err(|why| error(format!("{line:?} is not valid JSON: {why}")))
-        };
-        Some(line.and_then(parse))
-    };
-    let first: Value = next().ok_or_else(|| error("the input ended before the message `init`"))??;
-    let (router, me) = Router::new(config, &first)?;
-    let router = Arc::new(router);
-    let names = Names::new(config);
-    let built = config.build();
-    for node in &router.nodes[me] {
-        let (sender, inbox) = sync_channel(QUEUE);
-        router.add(*node, sender);
-        let (node, program, post) = (*node, built[node.index()].clone(), router.clone());
-        let host = match data {
-            Some(data) => Host::with_files(node, program, &data.join(names.name(node)), config, post),
-            None => Ok(Host::new(node, program, post)),
-        };
-        let host = host.map_err(|why| error(why.to_string()))?;
-        thread::spawn(move || {
-            if let Err(why) = host.run(&inbox) {
-                log(why);
-                std::process::exit(1);
-            }
-        });
+impl ErrorReply {
+    fn new(code: ErrorCode, text: impl Into<String>) -> Self {
+        Self { code, text: text.into() }
     }
-    router.reply(&first, json!({ "type": "init_ok" }));
+
+    fn into_body(self) -> Value {
+        json!({ "type": "error", "code": self.code as u32, "text": self.text })
+    }
+}
+
+impl From<KVStoreError> for ErrorReply {
+    fn from(why: KVStoreError) -> Self {
+        let code = match why {
+            KVStoreError::KeyNotFound => ErrorCode::NoSuchKey,
+            KVStoreError::ValueMismatch => ErrorCode::PreconditionFailed,
+            KVStoreError::Unsupported => ErrorCode::NotSupported,
+            _ => ErrorCode::Unavailable,
+        };
+        Self::new(code, why.to_string())
+    }
+}
+
+/// Runs this process's share of a store until the input ends. The nodes keep their files in the folder `data`. Without
+/// a folder, they lose everything in a crash.
+pub(crate) fn run(config: &ClusterConfig, workload: MaelstromWorkload, data: Option<&Path>) -> Result<()> {
+    let input = text::decode(stdin()).map_err(|why| input_error(&why))?;
+    let mut lines = BufReader::new(input).lines();
+
+    let first_line = lines.next().ok_or_else(|| error("the input ended before the message `init`"))?;
+    let init = parse_message(first_line)?;
+    let router = Arc::new(MaelstromRouter::new(config, &init)?);
+    start_servers(config, data, &router)?;
+    router.reply(&init, json!({ "type": "init_ok" }));
 
     let mut clients: BTreeMap<String, Sender<Value>> = BTreeMap::new();
-    while let Some(message) = next() {
-        let message = message?;
+    for line in lines {
+        let message = parse_message(line)?;
         if message["body"]["kvs"].is_string() {
             router.receive(&message)?;
             continue;
         }
         let name = message["src"].as_str().unwrap_or_default().to_owned();
-        let client = clients.entry(name).or_insert_with(|| start_client(config, workload, me, &router));
-        // The client runs as long as this process.
+        let client = clients.entry(name).or_insert_with(|| start_client(config, workload, &router));
+        // Sending can't fail, because the client's thread runs as long as this process.
         let _ = client.send(message);
     }
     Ok(())
 }
 
-/// Starts a client node for a client of Maelstrom. It handles one message after the other.
-fn start_client(config: &ClusterConfig, workload: Workload, me: usize, router: &Arc<Router>) -> Sender<Value> {
-    let (sender, messages) = channel::<Value>();
+fn parse_message(line: io::Result<String>) -> Result<Value> {
+    let line = line.map_err(|why| input_error(&why))?;
+    serde_json::from_str(&line).map_err(|why| error(format!("{line:?} is not valid JSON: {why}")))
+}
+
+fn input_error(why: &io::Error) -> Error {
+    error(format!("standard input: {why}"))
+}
+
+/// Starts a thread for each server of this process. A storage fault in any of them ends the process.
+fn start_servers(config: &ClusterConfig, data: Option<&Path>, router: &Arc<MaelstromRouter>) -> Result<()> {
+    let names = Names::new(config);
+    let nodes = config.build();
+    for &id in &router.nodes[router.me] {
+        let Inbox { sender, receiver } = Inbox::default();
+        router.add(id, sender);
+
+        let node = nodes[id.index()].clone();
+        let host = match data {
+            Some(data) => NodeHost::with_files(id, node, &data.join(names.name(id)), config, router.clone())
+                .map_err(|why| error(why.to_string()))?,
+            None => NodeHost::new(id, node, router.clone()),
+        };
+        thread::spawn(move || {
+            if let Err(why) = host.run(&receiver) {
+                log(why);
+                std::process::exit(1);
+            }
+        });
+    }
+    Ok(())
+}
+
+/// Starts a client node for a Maelstrom client. Requests sent to the returned channel are handled one at a time.
+fn start_client(config: &ClusterConfig, workload: MaelstromWorkload, router: &Arc<MaelstromRouter>) -> Sender<Value> {
+    // Prefer a server in this process, because a partition can't cut the client off from it.
+    let (id, node) = new_client(config, u32::try_from(router.me).unwrap_or(0));
+    let id = router.local_client_id(id);
+    let inbox = Inbox::default();
+    router.add(id, inbox.sender.clone());
+    let client = Client::start(id, node, inbox, router.clone(), Arc::new(|_, _| {}));
+
+    let (sender, requests) = channel();
     let router = router.clone();
-    // If possible with a server of this process, which a partition can't cut off.
-    let (id, node) = new_client(config, u32::try_from(me).unwrap_or(0));
-    let id = router.own(id);
-    let (calls, inbox) = sync_channel(QUEUE);
-    router.add(id, calls.clone());
-    let client = Client::start((id, node), (calls, inbox), router.clone(), Arc::new(|_, _| {}));
     thread::spawn(move || {
-        for message in messages {
-            let body = serve(workload, &client, &message)
-                .unwrap_or_else(|(code, text)| json!({ "type": "error", "code": code, "text": text }));
-            router.reply(&message, body);
+        for request in requests {
+            let body = serve(workload, &client, &request).unwrap_or_else(ErrorReply::into_body);
+            router.reply(&request, body);
         }
     });
     sender
 }
 
 /// Handles a request of one of Maelstrom's clients. Returns the body of the reply.
-fn serve(workload: Workload, client: &Client, message: &Value) -> std::result::Result<Value, Refusal> {
+fn serve(workload: MaelstromWorkload, client: &Client, message: &Value) -> Result<Value, ErrorReply> {
     let body = &message["body"];
     let request = body["type"].as_str().unwrap_or_default();
-    let done = |outcome: &KVSResponse| match outcome.refusal() {
+    let write = |op| match call(client, op)?.refusal() {
         None => Ok(json!({ "type": format!("{request}_ok") })),
-        Some(why) => Err((code(why), why.to_string())),
+        Some(why) => Err(ErrorReply::from(why)),
     };
+
     match (workload, request) {
-        (Workload::Broadcast, "topology") => Ok(json!({ "type": "topology_ok" })),
-        (Workload::LinKv, "read") => {
-            let response = call(client, KVSOperation::Get(key(&body["key"])?))?;
-            match (response.refusal(), response.values()) {
-                (Some(why), _) => Err((code(why), why.to_string())),
-                (None, Some([value])) => Ok(json!({ "type": "read_ok", "value": parse(value.as_str()) })),
-                (None, Some([])) => Err((NO_SUCH_KEY, "there is no such key".into())),
-                _ => Err((NOT_SUPPORTED, "the key has several values, and this workload expects one".into())),
-            }
+        (MaelstromWorkload::LinKv, "read") => {
+            let value = read_register(client, &body["key"])?;
+            Ok(json!({ "type": "read_ok", "value": value }))
         }
-        (Workload::LinKv, "write") => {
-            done(&call(client, KVSOperation::Put(key(&body["key"])?, value(&body["value"])?))?)
+        (MaelstromWorkload::LinKv, "write") => write(put(&body["key"], &body["value"])?),
+        (MaelstromWorkload::LinKv, "cas") => {
+            write(KVSOperation::Cas(to_key(&body["key"])?, to_value(&body["from"])?, to_value(&body["to"])?))
         }
-        (Workload::LinKv, "cas") => {
-            let op = KVSOperation::Cas(key(&body["key"])?, value(&body["from"])?, value(&body["to"])?);
-            done(&call(client, op)?)
+
+        // Each message or element is stored as a key, so adding it twice changes nothing.
+        (MaelstromWorkload::Broadcast, "broadcast") => write(put(&body["message"], &Value::Null)?),
+        (MaelstromWorkload::Broadcast, "read") => Ok(json!({ "type": "read_ok", "messages": read_keys(client)? })),
+        (MaelstromWorkload::Broadcast, "topology") => Ok(json!({ "type": "topology_ok" })),
+        (MaelstromWorkload::GSet, "add") => write(put(&body["element"], &Value::Null)?),
+        (MaelstromWorkload::GSet, "read") => Ok(json!({ "type": "read_ok", "value": read_keys(client)? })),
+
+        // Each addition gets a unique key, and the counter is the sum of all values.
+        (MaelstromWorkload::PnCounter, "add") => write(put(&json!([message["src"], body["msg_id"]]), &body["delta"])?),
+        (MaelstromWorkload::PnCounter, "read") => {
+            let sum: i64 = read_all(client)?
+                .iter()
+                .flat_map(|entry| &entry.values)
+                .filter_map(|value| to_json(value.as_str()).as_i64())
+                .sum();
+            Ok(json!({ "type": "read_ok", "value": sum }))
         }
-        // A key for each element: adding it twice changes nothing.
-        (Workload::Broadcast, "broadcast") => done(&put(client, &body["message"], &Value::Null)?),
-        (Workload::GSet, "add") => done(&put(client, &body["element"], &Value::Null)?),
-        // A key for each addition.
-        (Workload::PnCounter, "add") => done(&put(client, &json!([message["src"], body["msg_id"]]), &body["delta"])?),
-        (Workload::Broadcast, "read") => {
-            let messages: Vec<Value> = all(client)?.iter().map(|kept| parse(kept.key.as_str())).collect();
-            Ok(json!({ "type": "read_ok", "messages": messages }))
-        }
-        (Workload::GSet, "read") => {
-            let elements: Vec<Value> = all(client)?.iter().map(|kept| parse(kept.key.as_str())).collect();
-            Ok(json!({ "type": "read_ok", "value": elements }))
-        }
-        (Workload::PnCounter, "read") => {
-            let deltas = all(client)?;
-            let deltas = deltas.iter().flat_map(|kept| &kept.values).filter_map(|value| parse(value.as_str()).as_i64());
-            Ok(json!({ "type": "read_ok", "value": deltas.sum::<i64>() }))
-        }
-        _ => Err((NOT_SUPPORTED, format!("this workload has no request {request:?}"))),
+
+        _ => Err(ErrorReply::new(ErrorCode::NotSupported, format!("this workload has no request {request:?}"))),
     }
 }
 
-fn code(why: KVStoreError) -> u32 {
-    match why {
-        KVStoreError::KeyNotFound => NO_SUCH_KEY,
-        KVStoreError::ValueMismatch => NO_MATCH,
-        KVStoreError::Unsupported => NOT_SUPPORTED,
-        _ => UNAVAILABLE,
+fn read_register(client: &Client, key: &Value) -> Result<Value, ErrorReply> {
+    let response = call(client, KVSOperation::Get(to_key(key)?))?;
+    if let Some(why) = response.refusal() {
+        return Err(why.into());
+    }
+    match response.values() {
+        Some([value]) => Ok(to_json(value.as_str())),
+        Some([]) => Err(ErrorReply::new(ErrorCode::NoSuchKey, "there is no such key")),
+        _ => Err(ErrorReply::new(ErrorCode::NotSupported, "the key has several values, and this workload expects one")),
     }
 }
 
-fn call(client: &Client, op: KVSOperation) -> std::result::Result<KVSResponse, Refusal> {
-    match client.call(op) {
-        Outcome::Ok(response) => Ok(response),
-        Outcome::Unavailable => Err((UNAVAILABLE, "no server replied".into())),
-        Outcome::Maybe | Outcome::MaybeClosed => {
-            Err((TIMEOUT, "no server replied; the request may still take effect".into()))
-        }
-    }
+fn read_keys(client: &Client) -> Result<Vec<Value>, ErrorReply> {
+    Ok(read_all(client)?.iter().map(|entry| to_json(entry.key.as_str())).collect())
 }
 
-fn put(client: &Client, name: &Value, content: &Value) -> std::result::Result<KVSResponse, Refusal> {
-    call(client, KVSOperation::Put(key(name)?, value(content)?))
-}
-
-fn all(client: &Client) -> std::result::Result<Arc<[KeyEntry]>, Refusal> {
+fn read_all(client: &Client) -> Result<Arc<[KeyEntry]>, ErrorReply> {
     match call(client, KVSOperation::GetAll)? {
         KVSResponse::All { items, .. } => Ok(items),
-        other => Err((NOT_SUPPORTED, format!("unexpected reply from the store: {other}"))),
+        other => Err(ErrorReply::new(ErrorCode::NotSupported, format!("unexpected reply from the store: {other}"))),
     }
 }
 
-fn key(name: &Value) -> std::result::Result<Key, Refusal> {
-    Key::new(&name.to_string()).map_err(|why| (MALFORMED, why.to_string()))
+fn call(client: &Client, op: KVSOperation) -> Result<KVSResponse, ErrorReply> {
+    match client.call(op) {
+        Outcome::Ok(response) => Ok(response),
+        Outcome::Unavailable => Err(ErrorReply::new(ErrorCode::Unavailable, "no server replied")),
+        Outcome::Maybe | Outcome::MaybeClosed => {
+            Err(ErrorReply::new(ErrorCode::Timeout, "no server replied; the request may still take effect"))
+        }
+    }
 }
 
-fn value(content: &Value) -> std::result::Result<StoreValue, Refusal> {
-    StoreValue::new(&content.to_string()).map_err(|why| (MALFORMED, why.to_string()))
+fn put(key: &Value, value: &Value) -> Result<KVSOperation, ErrorReply> {
+    Ok(KVSOperation::Put(to_key(key)?, to_value(value)?))
 }
 
-/// Reads what [`key`] and [`value`] have written.
-fn parse(text: &str) -> Value {
+fn to_key(json: &Value) -> Result<Key, ErrorReply> {
+    Key::new(&json.to_string()).map_err(|why| ErrorReply::new(ErrorCode::Malformed, why.to_string()))
+}
+
+fn to_value(json: &Value) -> Result<StoreValue, ErrorReply> {
+    StoreValue::new(&json.to_string()).map_err(|why| ErrorReply::new(ErrorCode::Malformed, why.to_string()))
+}
+
+/// The inverse of [`to_key`] and [`to_value`].
+fn to_json(text: &str) -> Value {
     serde_json::from_str(text).unwrap_or(Value::Null)
 }
 
-/// Carries messages between the nodes of this process, and over Maelstrom's network to those of others.
-struct Router {
-    /// The names of all processes, and their servers.
+/// Delivers messages directly within this process, and over Maelstrom's network to other processes.
+struct MaelstromRouter {
+    /// The names that Maelstrom has given to the processes, such as `n1`.
     processes: Vec<String>,
+    /// The servers of each process, in the order of `processes`.
     nodes: Vec<Vec<NodeId>>,
-    servers: u32,
+    server_count: u32,
+    /// The index of this process in `processes`.
     me: usize,
-    here: RwLock<BTreeMap<NodeId, SyncSender<Envelope>>>,
+    local_inboxes: RwLock<BTreeMap<NodeId, SyncSender<InboxMessage>>>,
 }
 
-impl Router {
-    /// Reads the message `init`. Returns the router and this process's place among all.
-    fn new(config: &ClusterConfig, init: &Value) -> Result<(Self, usize)> {
+impl MaelstromRouter {
+    /// Creates a router for the processes that Maelstrom's `init` message lists.
+    fn new(config: &ClusterConfig, init: &Value) -> Result<Self> {
         let body = &init["body"];
-        let processes = body["node_ids"].as_array().into_iter().flatten().filter_map(Value::as_str);
-        let processes: Vec<String> = processes.map(str::to_owned).collect();
-        let me = processes.iter().position(|process| body["node_id"] == **process);
-        let me = me.ok_or_else(|| error(format!("the first message is not a valid `init`: {init}")))?;
-        let mut nodes = assign(config, processes.len());
+        let processes: Vec<String> =
+            body["node_ids"].as_array().into_iter().flatten().filter_map(Value::as_str).map(str::to_owned).collect();
+        let me = processes
+            .iter()
+            .position(|process| body["node_id"] == **process)
+            .ok_or_else(|| error(format!("the first message is not a valid `init`: {init}")))?;
+
+        let mut nodes = assign_servers(config, processes.len());
         nodes.resize(processes.len(), Vec::new());
-        Ok((Self { processes, nodes, servers: config.servers, me, here: RwLock::default() }, me))
+        Ok(Self { processes, nodes, server_count: config.servers, me, local_inboxes: RwLock::default() })
     }
 
-    fn add(&self, node: NodeId, inbox: SyncSender<Envelope>) {
-        self.here.write().unwrap_or_else(PoisonError::into_inner).insert(node, inbox);
+    fn add(&self, node: NodeId, inbox: SyncSender<InboxMessage>) {
+        self.local_inboxes.write().unwrap_or_else(PoisonError::into_inner).insert(node, inbox);
     }
 
-    /// Changes a client's ID so that it names this process: any server can then reply to it.
-    fn own(&self, client: NodeId) -> NodeId {
+    /// Lowers a client's ID so that, modulo the number of processes, it is the index of this process. Any server can
+    /// then tell from the ID where to send its reply.
+    fn local_client_id(&self, client: NodeId) -> NodeId {
         let count = self.processes.len();
         let id = client.index() / count * count - count + self.me;
         NodeId(u32::try_from(id).unwrap_or(client.0))
     }
 
+    /// Returns the index of the process that runs a node.
     fn process(&self, node: NodeId) -> Option<usize> {
-        if node.0 < self.servers {
+        if node.0 < self.server_count {
             return self.nodes.iter().position(|nodes| nodes.contains(&node));
         }
         Some(node.index() % self.processes.len())
@@ -273,9 +317,9 @@ impl Router {
     }
 
     fn deliver(&self, from: NodeId, to: NodeId, message: Message) {
-        if let Some(inbox) = self.here.read().unwrap_or_else(PoisonError::into_inner).get(&to) {
-            // Lost if the node can't keep up.
-            let _ = inbox.try_send(Envelope { from, message });
+        if let Some(inbox) = self.local_inboxes.read().unwrap_or_else(PoisonError::into_inner).get(&to) {
+            // The message is dropped if the node can't keep up.
+            let _ = inbox.try_send(InboxMessage { from, message });
         }
     }
 
@@ -286,12 +330,12 @@ impl Router {
 
     fn print(&self, to: &Value, body: &Value) {
         let line = json!({ "src": self.processes[self.me], "dest": to, "body": body });
-        // Without a reader, the process ends soon: its input ends, too.
+        // If the write fails, Maelstrom is gone. Our input then ends too, which stops the process.
         let _ = writeln!(stdout().lock(), "{line}");
     }
 }
 
-impl Transport for Router {
+impl Transport for MaelstromRouter {
     fn send(&self, from: NodeId, to: NodeId, message: Message) {
         match self.process(to) {
             Some(process) if process == self.me => self.deliver(from, to, message),
@@ -305,7 +349,8 @@ impl Transport for Router {
     }
 }
 
-/// Writes a message in hexadecimal digits. JSON itself has no maps with keys other than text.
+/// Encodes a sender, a receiver and a message as hexadecimal digits. Plain JSON won't do, because messages may contain
+/// maps whose keys aren't strings.
 fn encode(envelope: &(NodeId, NodeId, Message)) -> String {
     let bytes = postcard::to_allocvec(envelope).unwrap_or_default();
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()

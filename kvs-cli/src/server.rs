@@ -6,15 +6,15 @@ use std::sync::mpsc::{Receiver, channel};
 use std::thread;
 
 use kvs_process::process::NodeId;
-use kvs_process::store::{ClusterConfig, Names, Node};
+use kvs_process::store::{ClusterConfig, Names};
 
-use crate::host::Host;
-use crate::network::{Deployment, Network};
-use crate::seal::{Secret, check_addresses};
+use crate::encryption::{Secret, check_addresses};
+use crate::host::NodeHost;
+use crate::network::{Addresses, Deployment, FaultInjection, TcpNetwork};
 use crate::{Error, Result, error};
 
 /// The settings of a process. `kvs serve --id …` fills them from its arguments.
-pub struct Server {
+pub struct ProcessSettings {
     /// The store, and the addresses of all its servers.
     pub cluster: Deployment,
     /// The nodes that this process runs. They must have the same address.
@@ -31,47 +31,50 @@ pub struct Server {
     pub prints_events: bool,
 }
 
-impl Server {
+impl ProcessSettings {
     /// Returns the settings for these nodes, without encryption.
     pub fn new(cluster: Deployment, nodes: BTreeSet<NodeId>, data: PathBuf) -> Self {
         Self { cluster, nodes, data, listen: None, secret: None, allows_faults: false, prints_events: false }
     }
 
-    /// Starts the nodes that the configuration describes. See [`Self::start_with`] for errors.
-    pub fn start(self) -> Result<Running> {
-        let built = self.cluster.config.build();
-        self.start_with(|node| built[node.index()].clone())
-    }
-
-    /// Starts the nodes that `build` returns, and accepts connections.
+    /// Starts the nodes, and accepts connections.
     ///
     /// Fails if an address is missing or in use, or if a node can't use its folder: another process or store has it, or
     /// its files are damaged.
-    pub fn start_with(self, mut build: impl FnMut(NodeId) -> Node) -> Result<Running> {
+    pub fn start(self) -> Result<RunningServer> {
+        let fresh_nodes = self.cluster.config.build();
         check_encoding(&self.cluster.config)?;
-        let address = self.address()?;
+        let address = self.listen_address()?;
+
         let Self { cluster, nodes, data, secret, allows_faults, prints_events, .. } = self;
-        let (config, names) = (cluster.config.clone(), Names::new(&cluster.config));
-        let (network, inboxes) = Network::join(cluster, nodes.iter().copied(), secret, allows_faults);
-        let (ended, ends) = channel();
-        for (node, (_, inbox)) in nodes.into_iter().zip(inboxes) {
+        let config = cluster.config.clone();
+        let names = Names::new(&config);
+        let fault_injection = if allows_faults { FaultInjection::Allowed } else { FaultInjection::Refused };
+        let (network, inboxes) = TcpNetwork::join(cluster, nodes.iter().copied(), secret, fault_injection);
+
+        let (exit_sender, exits) = channel();
+        for (node, inbox) in nodes.into_iter().zip(inboxes) {
             let folder = data.join(names.name(node));
-            let host = Host::with_files(node, build(node), &folder, &config, network.clone());
-            let fail = move |why| error(format!("{}: {why}", folder.display()));
-            let mut host = host.map_err(&fail)?.printing_events(prints_events);
-            host.boot().map_err(&fail)?;
-            let ended = ended.clone();
+            let host = NodeHost::with_files(node, fresh_nodes[node.index()].clone(), &folder, &config, network.clone());
+            let storage_error = move |why| error(format!("{}: {why}", folder.display()));
+            let mut host = host.map_err(&storage_error)?.printing_events(prints_events);
+            // Boot on this thread, so that damaged files are reported before the process accepts connections.
+            host.boot().map_err(&storage_error)?;
+
+            let exit_sender = exit_sender.clone();
             thread::spawn(move || {
-                // Only the first end is awaited.
-                let _ = ended.send(host.run(&inbox).map_err(fail));
+                let result = host.run(&inbox.receiver).map_err(storage_error);
+                // The receiver may be gone, because it waits only for the first node that stops.
+                let _ = exit_sender.send(result);
             });
         }
+
         network.listen(&address).map_err(|why| error(format!("can't accept connections at {address}: {why}")))?;
-        Ok(Running { address, ends })
+        Ok(RunningServer { address, exits })
     }
 
     /// Checks all addresses. Returns the one to accept connections at.
-    fn address(&self) -> Result<String> {
+    fn listen_address(&self) -> Result<String> {
         let Deployment { config, addresses } = &self.cluster;
         let names = Names::new(config);
         if let Some(missing) = config.server_ids().find(|node| !addresses.contains_key(node)) {
@@ -79,15 +82,20 @@ impl Server {
             return Err(error(format!("--peers has no address for {name}: add {name}=HOST:PORT")));
         }
         check_addresses("--peers", addresses.values(), self.secret.as_ref())?;
-        let own = self.nodes.first().and_then(|node| addresses.get(node));
-        let there = addresses.iter().filter(|(_, address)| Some(*address) == own).map(|(node, _)| node);
-        let Some(own) = own.filter(|_| there.eq(&self.nodes)) else {
+
+        let own_address = self.nodes.first().and_then(|node| addresses.get(node));
+        let Some(own_address) = own_address.filter(|address| nodes_at(addresses, address) == self.nodes) else {
             return Err(error("the nodes of --id, and no others, must have the same address in --peers"));
         };
-        let listen = self.listen.as_ref().unwrap_or(own);
+
+        let listen = self.listen.as_ref().unwrap_or(own_address);
         check_addresses("--listen", [listen], self.secret.as_ref())?;
         Ok(listen.clone())
     }
+}
+
+fn nodes_at(addresses: &Addresses, wanted: &str) -> BTreeSet<NodeId> {
+    addresses.iter().filter(|(_, address)| *address == wanted).map(|(node, _)| *node).collect()
 }
 
 /// Checks that the messages of a store can travel over a real network.
@@ -98,13 +106,14 @@ pub(crate) fn check_encoding(config: &ClusterConfig) -> Result<()> {
     Ok(())
 }
 
-/// The nodes of a process after their start. They run until the process ends.
-pub struct Running {
+/// A handle to the running nodes. They keep running until the process exits, even if the handle is dropped.
+pub struct RunningServer {
     address: String,
-    ends: Receiver<Result<()>>,
+    /// Receives the result of each node that stops.
+    exits: Receiver<Result<()>>,
 }
 
-impl Running {
+impl RunningServer {
     /// Returns the address at which the process accepts connections.
     pub fn address(&self) -> &str {
         &self.address
@@ -112,6 +121,9 @@ impl Running {
 
     /// Waits until a node fails, for example because its disk is full, and returns why. The process should then end.
     pub fn wait(self) -> Error {
-        self.ends.recv().ok().and_then(Result::err).unwrap_or_else(|| error("a node has stopped"))
+        match self.exits.recv() {
+            Ok(Err(why)) => why,
+            _ => error("a node has stopped"),
+        }
     }
 }

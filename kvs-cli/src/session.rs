@@ -1,10 +1,9 @@
-//! The client behind `kvs put` and the other requests.
+//! The client behind `kvs put`, `kvs get` and the other single requests.
 //!
-//! Each call of the command is a new client with a random ID, and keeps nothing. But some stores need to know what a
-//! write replaces: the conflicting versions that its client has read, or the version of the key. There, the client
-//! reads a key before it writes it.
+//! Each invocation of `kvs` is a new client with a random ID and no memory of earlier requests. But some stores need to
+//! know what a write replaces: either the conflicting versions that the client has seen, or the key's version number.
+//! With those stores, the client reads a key before writing it.
 
-use std::sync::mpsc::{Receiver, SyncSender};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -15,38 +14,39 @@ use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, ClusterConfig, Node};
 use kvs_sim::{Input, Refusal, Sim};
 
-use crate::client::{find, new_id, new_session};
-use crate::host::{Envelope, Host, Transport};
-use crate::network::Network;
-use crate::seal::Secret;
+use crate::client::{discover, random_client_id, random_session};
+use crate::encryption::Secret;
+use crate::host::{Inbox, InboxMessage, NodeHost, Transport};
+use crate::network::{FaultInjection, TcpNetwork};
 use crate::{Error, Result, error};
 
-/// How long servers may take to accept the client's connections. It doesn't send requests to those that take longer.
-const PATIENCE: Duration = Duration::from_millis(300);
+/// How long a server may take to accept the client's connection. Slower servers are treated as down.
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// A client that runs on the thread of its caller, and asks only servers that are up.
-pub(crate) struct Session {
+pub(crate) struct ClientSession {
     config: ClusterConfig,
     id: NodeId,
     client: ClientNode,
-    network: Arc<Network>,
-    calls: SyncSender<Envelope>,
-    inbox: Receiver<Envelope>,
+    network: Arc<TcpNetwork>,
+    inbox: Inbox,
 }
 
-impl Session {
+impl ClientSession {
     /// Connects to the cluster of these servers. Requests go to the first of them that is up, if it has the key.
     pub(crate) fn open(addresses: &[String], secret: Option<Secret>, catalog: &Catalog) -> Result<Self> {
-        let (cluster, contacted) = find(addresses, secret.as_ref(), catalog)?;
-        let (config, id) = (cluster.config.clone(), new_id());
-        let (network, inboxes) = Network::join(cluster, [id], secret, false);
-        let (calls, inbox) = inboxes.into_iter().next().ok_or_else(stopped)?;
-        let reachable = network.reachable(PATIENCE);
-        // The contacted server is up, even if the connection takes longer.
+        let (cluster, contacted) = discover(addresses, secret.as_ref(), catalog)?;
+        let config = cluster.config.clone();
+        let id = random_client_id();
+        let (network, inboxes) = TcpNetwork::join(cluster, [id], secret, FaultInjection::Refused);
+        let inbox = inboxes.into_iter().next().ok_or_else(stopped_error)?;
+
+        let reachable = network.reachable(CONNECT_TIMEOUT);
+        // The process that just described the cluster is up, even if the new connection to it is slow.
         let is_up = |node| reachable.contains(&node) || contacted.contains(&node);
         let first = config.asked_ids().find(|node| contacted.contains(node)).unwrap_or(NodeId(0));
-        let client = config.new_client(0).in_session(new_session()).asking(first, is_up);
-        Ok(Self { config, id, client, network, calls, inbox })
+        let client = config.new_client(0).in_session(random_session()).asking(first, is_up);
+        Ok(Self { config, id, client, network, inbox })
     }
 
     pub(crate) fn config(&self) -> &ClusterConfig {
@@ -59,40 +59,51 @@ impl Session {
         if op == KVSOperation::GetAll {
             return self.read_all();
         }
+
         let servers = self.servers_to_read_before(&op);
         if let Some(key) = op.written()
             && !servers.is_empty()
         {
-            let read = |server: &NodeId| Call { op: KVSOperation::Get(key.clone()), to: Some(*server) };
-            // A write that doesn't know what it replaces could succeed without effect.
-            if !self.run(servers.iter().map(read).collect())?.iter().any(|read| matches!(read, Outcome::Ok(_))) {
+            let reads = servers.iter().map(|&server| Call { op: KVSOperation::Get(key.clone()), to: Some(server) });
+            let outcomes = self.run(reads.collect())?;
+            // Give up if no read was answered: a write that doesn't know what it replaces could succeed without effect.
+            if !outcomes.iter().any(|outcome| matches!(outcome, Outcome::Ok(_))) {
                 return Ok(Outcome::Unavailable);
             }
         }
-        self.run(vec![Call { op, to: servers.first().copied() }])?.pop().ok_or_else(stopped)
+
+        self.run(vec![Call { op, to: servers.first().copied() }])?.pop().ok_or_else(stopped_error)
     }
 
-    /// Runs operations as they are, one after the other, such as those of a transaction. Runs none if the store doesn't
-    /// support one of them.
+    /// Runs operations in order, such as the steps of a transaction, without adding any reads. Runs nothing unless the
+    /// store supports all of them.
     pub(crate) fn call_all(&mut self, operations: Vec<KVSOperation>) -> Result<Vec<Outcome>> {
         operations.iter().try_for_each(|op| self.check_call(op))?;
         self.run(operations.into_iter().map(|op| Call { op, to: None }).collect())
     }
 
-    /// Subscribes to changes of the keys with this prefix, and passes each notice to `act` until that fails.
+    /// Subscribes to changes of the keys with this prefix, and passes each notice to `on_notice` until it fails.
     pub(crate) fn subscribe(
         self,
         prefix: Key,
-        act: impl Fn(String) -> Result<()> + Send + Sync + 'static,
+        on_notice: impl Fn(String) -> Result<()> + Send + Sync + 'static,
     ) -> Result<()> {
-        let watch =
-            Arc::new(Watch { server: self.client.router().server(0).ok_or_else(stopped)?, prefix, is_on: true });
+        let server = self.client.router().server(0).ok_or_else(stopped_error)?;
+        let watch = Arc::new(Watch { server, prefix, is_on: true });
         self.check("subscribe", |client| Input::Watch { client, watch: watch.clone() })?;
-        let reports = Arc::new(Reports { network: self.network, ended: Mutex::default(), act: Box::new(act) });
-        self.calls.send(Envelope { from: NodeId::OUTSIDE, message: Message::Watch(watch) }).map_err(|_| stopped())?;
-        let host = Host::new(self.id, Node::Client(self.client), reports.clone());
-        host.run_until(&self.inbox, || reports.ended().failure.is_some()).map_err(|why| error(why.to_string()))?;
-        reports.ended().failure.take().map_or(Ok(()), Err)
+        self.inbox
+            .sender
+            .send(InboxMessage { from: NodeId::OUTSIDE, message: Message::Watch(watch) })
+            .map_err(|_| stopped_error())?;
+
+        let transport = SessionTransport::new(self.network, Box::new(on_notice));
+        let host = NodeHost::new(self.id, Node::Client(self.client), transport.clone());
+        host.run_until(&self.inbox.receiver, || transport.results().failure.is_some())
+            .map_err(|why| error(why.to_string()))?;
+        match transport.results().failure.take() {
+            Some(failure) => Err(failure),
+            None => Ok(()),
+        }
     }
 
     /// Returns the servers from which a write must read its key first. The write goes to the first of them.
@@ -102,12 +113,17 @@ impl Session {
         if !has_siblings && !self.config.takes(OperationKind::ConditionalPut) {
             return Vec::new();
         }
-        let (router, is_delete) = (self.client.router(), matches!(op, KVSOperation::Delete(_)));
+
+        let router = self.client.router();
         let shard = router.shard(key);
         let first = router.server(shard);
-        // A deletion would do nothing if the first replica hasn't got the value yet.
-        let others = router.map().view().shards[shard].nodes.iter().filter(|node| is_delete && Some(**node) != first);
-        first.into_iter().chain(others.copied()).collect()
+        let mut servers = Vec::from_iter(first);
+        if matches!(op, KVSOperation::Delete(_)) {
+            // A delete removes only the versions that the client has seen, and the first replica may not have them yet.
+            let replicas = &router.map().view().shards[shard].nodes;
+            servers.extend(replicas.iter().copied().filter(|&node| Some(node) != first));
+        }
+        servers
     }
 
     fn check_call(&self, op: &KVSOperation) -> Result<()> {
@@ -115,9 +131,10 @@ impl Session {
         self.check(&op.to_string(), |client| Input::Call { client, call })
     }
 
-    /// Refuses what the simulator refuses. Servers rely on that: they could say ok, and do nothing.
+    /// Rejects a request that the simulator would reject for this store. Servers rely on this check: they might
+    /// acknowledge an unsupported request without doing anything.
     fn check(&self, request: &str, input: impl FnOnce(NodeId) -> Input) -> Result<()> {
-        let client = self.config.client_ids().next().ok_or_else(stopped)?;
+        let client = self.config.client_ids().next().ok_or_else(stopped_error)?;
         Sim::new(&self.config, 0, &mut ()).check(&input(client)).map_err(|refusal| {
             let why = match refusal {
                 Refusal::NoKeys => "it keeps a counter or a set: use add and read".into(),
@@ -132,72 +149,91 @@ impl Session {
         })
     }
 
+    /// Reads all keys from every shard, and merges the results.
     fn read_all(&mut self) -> Result<Outcome> {
         let shards = self.client.router().map().view().shards.len();
         let server = |shard| if shards > 1 { self.client.router().server(shard) } else { None };
         let calls = (0..shards).map(|shard| Call { op: KVSOperation::GetAll, to: server(shard) }).collect();
+
         let mut all = Vec::new();
         for outcome in self.run(calls)? {
             match outcome {
                 Outcome::Ok(KVSResponse::All { items, .. }) if shards > 1 => all.extend(items.iter().cloned()),
-                // The reply of the only shard, or the failure of one without which the result would be wrong.
+                // Either there is only one shard and nothing to merge, or a shard has failed, which fails the read.
                 other => return Ok(other),
             }
         }
+
         all.sort_by(|one, other| one.key.cmp(&other.key));
         Ok(Outcome::Ok(KVSResponse::Items(all.into())))
     }
 
+    /// Runs the client node on this thread until each of the calls has an outcome.
     fn run(&mut self, calls: Vec<Call>) -> Result<Vec<Outcome>> {
         let count = calls.len();
         for call in calls {
-            let envelope = Envelope { from: NodeId::OUTSIDE, message: Message::Invoke(Arc::new(call)) };
-            self.calls.try_send(envelope).map_err(|_| error(format!("{count} steps are too many for one command")))?;
+            let envelope = InboxMessage { from: NodeId::OUTSIDE, message: Message::Invoke(Arc::new(call)) };
+            self.inbox
+                .sender
+                .try_send(envelope)
+                .map_err(|_| error(format!("{count} steps are too many for one command")))?;
         }
-        let reports = Reports { network: self.network.clone(), ended: Mutex::default(), act: Box::new(|_| Ok(())) };
-        let reports = Arc::new(reports);
-        let host = Host::new(self.id, Node::Client(self.client.clone()), reports.clone());
-        let end = host.run_until(&self.inbox, || reports.ended().outcomes.len() == count);
-        if let Node::Client(client) = end.map_err(|why| error(why.to_string()))? {
+
+        let transport = SessionTransport::new(self.network.clone(), Box::new(|_| Ok(())));
+        let host = NodeHost::new(self.id, Node::Client(self.client.clone()), transport.clone());
+        let node = host
+            .run_until(&self.inbox.receiver, || transport.results().outcomes.len() == count)
+            .map_err(|why| error(why.to_string()))?;
+        // Keep what the client has learned, such as the versions that it has read.
+        if let Node::Client(client) = node {
             self.client = client;
         }
-        Ok(std::mem::take(&mut reports.ended().outcomes))
+        Ok(std::mem::take(&mut transport.results().outcomes))
     }
 }
 
-fn stopped() -> Error {
+fn stopped_error() -> Error {
     error("the client has stopped")
 }
 
 #[derive(Default)]
-struct Ended {
+struct SessionResults {
     outcomes: Vec<Outcome>,
     /// The error that ends a subscription.
     failure: Option<Error>,
 }
 
 /// Sends a client's requests, and collects what it reports to its user.
-struct Reports {
-    network: Arc<Network>,
-    ended: Mutex<Ended>,
-    /// Handles a notice about a change.
-    act: Box<dyn Fn(String) -> Result<()> + Send + Sync>,
+struct SessionTransport {
+    network: Arc<TcpNetwork>,
+    results: Mutex<SessionResults>,
+    on_notice: NoticeHandler,
 }
 
-impl Reports {
-    fn ended(&self) -> MutexGuard<'_, Ended> {
-        self.ended.lock().unwrap_or_else(PoisonError::into_inner)
+/// Called with the description of each change to a subscribed key.
+type NoticeHandler = Box<dyn Fn(String) -> Result<()> + Send + Sync>;
+
+impl SessionTransport {
+    fn new(network: Arc<TcpNetwork>, on_notice: NoticeHandler) -> Arc<Self> {
+        Arc::new(Self { network, results: Mutex::default(), on_notice })
+    }
+
+    fn results(&self) -> MutexGuard<'_, SessionResults> {
+        self.results.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Transport for Reports {
+impl Transport for SessionTransport {
     fn send(&self, from: NodeId, to: NodeId, message: Message) {
+        if to != NodeId::OUTSIDE {
+            self.network.send(from, to, message);
+            return;
+        }
         match message {
-            _ if to != NodeId::OUTSIDE => self.network.send(from, to, message),
-            Message::Returned(returned) => self.ended().outcomes.push(returned.outcome.clone()),
+            Message::Returned(returned) => self.results().outcomes.push(returned.outcome.clone()),
             Message::Noticed(noticed) => {
-                if let Err(why) = (self.act)(noticed.notice.to_string()) {
-                    self.ended().failure = Some(why);
+                if let Err(why) = (self.on_notice)(noticed.notice.to_string()) {
+                    self.results().failure = Some(why);
                 }
             }
             _ => {}

@@ -1,4 +1,4 @@
-use std::collections::BTreeMap;
+//! Turns command-line words such as `raft replicas=5` into a cluster configuration, with hints for mistyped names.
 
 use kvs_lesson::author::is_rust;
 use kvs_process::process::NodeId;
@@ -6,7 +6,7 @@ use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, OptionError, R
 
 use crate::{Result, error};
 
-/// Returns the store with this name. The error lists all names.
+/// Looks up a store by name. The error suggests a similar name, or else lists all stores.
 pub(crate) fn find_store(name: &str, catalog: &Catalog) -> Result<Store> {
     catalog.find(name).ok_or_else(|| {
         let hint = suggestion(name, store_names(catalog));
@@ -16,15 +16,20 @@ pub(crate) fn find_store(name: &str, catalog: &Catalog) -> Result<Store> {
     })
 }
 
-/// Returns all names of all stores.
+/// Returns the names and aliases of all stores.
 pub(crate) fn store_names(catalog: &Catalog) -> impl Iterator<Item = &'static str> {
     catalog.stores().iter().flat_map(|store| store.other_names.iter().copied().chain([store.name]))
 }
 
-/// Asks whether a mistyped name stands for the closest known one. None if all differ from it by more than a third.
+/// Returns a "did you mean" hint with the known name that is closest to `typed`. Only names whose edit distance is at
+/// most a third of their length are considered.
 pub(crate) fn suggestion<'a>(typed: &str, known: impl IntoIterator<Item = &'a str>) -> Option<String> {
-    let distances = known.into_iter().map(|name| (strsim::osa_distance(&typed.to_lowercase(), name), name));
-    let (_, name) = distances.filter(|(distance, name)| *distance <= name.len() / 3).min()?;
+    let typed = typed.to_lowercase();
+    let (_, name) = known
+        .into_iter()
+        .map(|name| (strsim::osa_distance(&typed, name), name))
+        .filter(|(distance, name)| *distance <= name.len() / 3)
+        .min()?;
     Some(format!("did you mean `{name}`?"))
 }
 
@@ -37,12 +42,13 @@ pub(crate) fn set_options(mut config: ClusterConfig, words: &[String]) -> Result
         let (option, value) = word.split_once('=').ok_or_else(malformed)?;
         given.take(option, value).and_then(|()| config.set(option, value)).map_err(|why| match why {
             OptionError::Unknown { .. } => {
-                let close = suggestion(option, config.options().map(|(option, _)| option.name));
-                error(format!("{why}; {}", close.as_ref().unwrap_or(&hint)))
+                let did_you_mean = suggestion(option, config.options().map(|(option, _)| option.name));
+                error(format!("{why}; {}", did_you_mean.as_ref().unwrap_or(&hint)))
             }
             _ => error(why.to_string()),
         })?;
     }
+
     given.check_effects(&config).and_then(|()| config.validate()).map_err(|why| error(why.to_string()))?;
     Ok(config)
 }
@@ -54,24 +60,20 @@ pub fn parse_store(words: &[String], catalog: &Catalog) -> Result<ClusterConfig>
         return Err(error(format!("{name} runs only in the simulator: real processes need a compiled store")));
     }
     let mut config = find_store(name, catalog)?.config();
-    // In a cluster of three real processes, any of them may die. So each process has a proxy. The view service has a
-    // process of its own, because no server can be replaced without it.
-    let default = if config.has_role(Role::Proxy) && config.proxy().is_none() {
-        Some(("proxies", "3"))
-    } else {
-        config.has_view_service().then_some(("replicas", "2"))
-    };
-    if let Some((option, value)) = default {
-        config.set(option, value).map_err(|why| error(why.to_string()))?;
+
+    // The default cluster has three processes, and should survive the loss of any one of them.
+    if config.has_role(Role::Proxy) && config.proxy().is_none() {
+        // Give each process a proxy.
+        config.set("proxies", "3").map_err(|why| error(why.to_string()))?;
+    } else if config.has_view_service() {
+        // Leave the third process to the view service, which has to be up to replace a failed replica.
+        config.set("replicas", "2").map_err(|why| error(why.to_string()))?;
     }
     set_options(config, options)
 }
 
 /// Distributes the servers of each role evenly over at most this many processes. Returns the servers of each process.
-pub fn assign(config: &ClusterConfig, processes: usize) -> Vec<Vec<NodeId>> {
+pub fn assign_servers(config: &ClusterConfig, processes: usize) -> Vec<Vec<NodeId>> {
     let sites = Sites::new(config, processes);
     sites.servers().iter().filter(|nodes| !nodes.is_empty()).cloned().collect()
 }
-
-/// The address of each server. Several servers can share one, and then run in one process.
-pub(crate) type Addresses = BTreeMap<NodeId, String>;

@@ -1,7 +1,10 @@
-//! Finds out which processes of a cluster must not die, by killing each of them in the simulator.
+//! Predicts which processes a cluster can't do without, so that `kvs serve` can warn about them.
+//!
+//! Instead of reasoning about each protocol, this module runs the store in the simulator, crashes the nodes of a
+//! process, and checks whether each shard still accepts a write.
 
 use kvs_process::message::Call;
-use kvs_process::model::{KVSOperation, Key, Keyless, Outcome, Value};
+use kvs_process::model::{KVSOperation, KVSResponse, Key, Keyless, Outcome, Value};
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, LinkOptions, Names};
 use kvs_process::time::Span;
@@ -20,17 +23,18 @@ const KEYS_MAX: u32 = 1_000;
 /// each process.
 pub(crate) fn warnings(config: &ClusterConfig, processes: &[Vec<NodeId>]) -> Vec<String> {
     let names = Names::new(config);
-    let warning = |nodes: &Vec<NodeId>| {
-        let Loss { is_total, loses_data } = Experiment::new(config).kill(nodes)?;
+    let mut warnings = Vec::new();
+    for nodes in processes {
+        let Some(ProcessOutage { is_total, loses_data }) = CrashExperiment::new(config).kill(nodes) else { continue };
         let nodes = nodes.iter().map(|node| names.name(*node)).collect::<Vec<_>>().join(",");
-        let stops = if is_total { "the store stops" } else { "some keys are unavailable" };
-        let end = if loses_data { ", and its data is lost" } else { "" };
-        Some(format!("if the process of {nodes} dies, {stops} until it runs again{end}"))
-    };
-    processes.iter().filter_map(warning).collect()
+        let effect = if is_total { "the store stops" } else { "some keys are unavailable" };
+        let data_loss = if loses_data { ", and its data is lost" } else { "" };
+        warnings.push(format!("if the process of {nodes} dies, {effect} until it runs again{data_loss}"));
+    }
+    warnings
 }
 
-/// How much of a store takes writes.
+/// How many of a store's shards accept writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Availability {
     All,
@@ -38,134 +42,178 @@ pub(crate) enum Availability {
     Stopped,
 }
 
-/// Finds out what is left of a store if all its processes have ended, and these nodes don't start again.
-pub(crate) fn without(config: &ClusterConfig, absent: &[NodeId]) -> Availability {
-    let (mut experiment, mut probes) = (Experiment::new(config), probes(config));
+/// Predicts the availability of a store after all its servers have crashed, and all but the `absent` ones restarted.
+pub(crate) fn availability_without(config: &ClusterConfig, absent: &[NodeId]) -> Availability {
+    let mut experiment = CrashExperiment::new(config);
+    let mut probes = probes(config);
     let mut servers: Vec<NodeId> = config.server_ids().collect();
     experiment.fill(&probes);
-    // A write that fails even now says nothing about the restart.
-    probes.retain(|(write, _)| experiment.call(write).is_some());
+    // A write that fails even before the crash says nothing about the restart.
+    probes.retain(|probe| experiment.call(&probe.write).is_some());
+
     experiment.act(&servers, Input::Crash);
     servers.retain(|server| !absent.contains(server));
-    experiment.asked.retain(|server| !absent.contains(server));
+    experiment.live_servers.retain(|server| !absent.contains(server));
     experiment.act(&servers, Input::Restart);
-    match experiment.stopped(&probes).len() {
+
+    match experiment.stopped_shards(&probes).len() {
         0 => Availability::All,
         stopped if stopped < probes.len() => Availability::Partial,
         _ => Availability::Stopped,
     }
 }
 
-struct Loss {
+/// The damage that the death of one process does.
+struct ProcessOutage {
     /// Whether no shard takes writes.
     is_total: bool,
     /// Whether values are missing after the process has started again.
     loses_data: bool,
 }
 
-struct Experiment {
+/// A simulated copy of the cluster.
+struct CrashExperiment {
     runner: Runner,
-    /// The servers that clients ask and that are up.
-    asked: Vec<NodeId>,
+    /// The running servers that take requests from clients.
+    live_servers: Vec<NodeId>,
 }
 
-impl Experiment {
+impl CrashExperiment {
     fn new(config: &ClusterConfig) -> Self {
-        // The options for links are about the simulated network, not the real one.
+        // Ignore the user's link options, because they have no effect on real processes.
         let config = ClusterConfig { links: LinkOptions::default(), ..config.clone() };
-        let asked = config.asked_ids().collect();
-        Self { runner: Runner::new(Recording::new(config, 1), &mut ()), asked }
+        let live_servers = config.asked_ids().collect();
+        Self { runner: Runner::new(Recording::new(config, 1), &mut ()), live_servers }
     }
 
-    /// Writes to each shard before and after these nodes crash. None if all writes succeed afterwards.
-    fn kill(mut self, nodes: &[NodeId]) -> Option<Loss> {
+    /// Crashes these nodes, and reports the resulting outage. Returns `None` if every shard still accepts writes.
+    fn kill(mut self, nodes: &[NodeId]) -> Option<ProcessOutage> {
         let probes = probes(self.runner.config());
         self.fill(&probes);
-        let before: Vec<_> = probes.iter().map(|(_, read)| self.read(read)).collect();
-        let all = self.asked.clone();
-        self.asked.retain(|server| !nodes.contains(server));
+        let before: Vec<_> = probes.iter().map(|probe| self.read(&probe.read)).collect();
+
+        let all = self.live_servers.clone();
+        self.live_servers.retain(|server| !nodes.contains(server));
         self.act(nodes, Input::Crash);
-        let stopped = self.stopped(&probes);
+        let stopped = self.stopped_shards(&probes);
         if stopped.is_empty() {
             return None;
         }
-        self.asked = all;
+
+        self.live_servers = all;
         self.act(nodes, Input::Restart);
-        let loses_data = stopped.iter().any(|shard| self.read(&probes[*shard].1) != before[*shard]);
-        Some(Loss { is_total: stopped.len() == probes.len(), loses_data })
+        let loses_data = stopped.iter().any(|shard| self.read(&probes[*shard].read) != before[*shard]);
+        Some(ProcessOutage { is_total: stopped.len() == probes.len(), loses_data })
     }
 
     /// Writes to each shard of a new store.
-    fn fill(&mut self, probes: &[Probe]) {
-        self.wait();
-        for (write, _) in probes {
-            self.call(write);
+    fn fill(&mut self, probes: &[ShardProbe]) {
+        self.settle();
+        for probe in probes {
+            self.call(&probe.write);
         }
-        self.wait();
+        self.settle();
     }
 
-    fn stopped(&mut self, probes: &[Probe]) -> Vec<usize> {
-        (0..probes.len()).filter(|shard| self.call(&probes[*shard].0).is_none()).collect()
+    /// Returns the indices of the shards that don't answer a write.
+    fn stopped_shards(&mut self, probes: &[ShardProbe]) -> Vec<usize> {
+        (0..probes.len()).filter(|shard| self.call(&probes[*shard].write).is_none()).collect()
     }
 
+    /// Crashes or restarts each of the nodes, and lets the cluster settle.
     fn act(&mut self, nodes: &[NodeId], input: fn(NodeId) -> Input) {
         for node in nodes {
             // Every server of a built-in store can crash and restart.
             let _ = self.runner.act(input(*node), &mut ());
         }
-        self.wait();
+        self.settle();
     }
 
-    fn wait(&mut self) {
+    /// Runs the simulation long enough for the store to notice a failure and recover from it.
+    fn settle(&mut self) {
         let reaction = self.runner.config().reacts_within().unwrap_or_default();
         self.runner.advance_to(self.runner.now() + RECOVERY_MIN + reaction + reaction, &mut ());
     }
 
     fn read(&mut self, read: &KVSOperation) -> Option<Vec<Value>> {
-        let Outcome::Ok(response) = self.call(read)? else { return None };
-        Some(response.values()?.to_vec())
+        Some(self.call(read)?.values()?.to_vec())
     }
 
-    /// Asks one server after the other. Returns the first reply.
-    fn call(&mut self, op: &KVSOperation) -> Option<Outcome> {
+    /// Tries an operation on one server after another, and returns the first response.
+    fn call(&mut self, op: &KVSOperation) -> Option<KVSResponse> {
+        for server in self.live_servers.repeat(ATTEMPTS) {
+            if let Some(Outcome::Ok(response)) = self.call_server(server, op) {
+                return Some(response);
+            }
+        }
+        None
+    }
+
+    /// Sends an operation to one server, and simulates until it ends. Returns `None` if the simulator refuses the
+    /// operation, or if it takes more than [`STEPS_MAX`] steps.
+    fn call_server(&mut self, server: NodeId, op: &KVSOperation) -> Option<Outcome> {
         let client = self.runner.config().client_ids().next()?;
-        self.asked.repeat(ATTEMPTS).into_iter().find_map(|server| {
-            let (index, call) = (self.runner.history().operations().len(), Call { op: op.clone(), to: Some(server) });
-            self.runner.act(Input::Call { client, call: call.into() }, &mut ()).ok()?;
-            let outcome = (0..STEPS_MAX).find_map(|_| {
-                self.runner.step(&mut ());
-                Some(self.runner.history().operations().get(index)?.ended.as_ref()?.outcome.clone())
-            });
-            outcome.filter(|outcome| matches!(outcome, Outcome::Ok(_)))
-        })
+        let index = self.runner.history().operations().len();
+        let call = Call { op: op.clone(), to: Some(server) };
+        self.runner.act(Input::Call { client, call: call.into() }, &mut ()).ok()?;
+
+        for _ in 0..STEPS_MAX {
+            self.runner.step(&mut ());
+            if let Some(operation) = self.runner.history().operations().get(index)
+                && let Some(ended) = &operation.ended
+            {
+                return Some(ended.outcome.clone());
+            }
+        }
+        None
     }
 }
 
-/// A write and a read of the same key.
-type Probe = (KVSOperation, KVSOperation);
+/// A write and a read of the same key, which test the shard that holds the key.
+struct ShardProbe {
+    write: KVSOperation,
+    read: KVSOperation,
+}
 
-fn probes(config: &ClusterConfig) -> Vec<Probe> {
+/// Returns one probe for each shard.
+fn probes(config: &ClusterConfig) -> Vec<ShardProbe> {
     let value = Value::abridged("1");
     if let Some(object) = config.workload().object() {
-        return vec![(object.updates[0].request(value), KVSOperation::Keyless(Keyless::Read))];
+        // This store holds a single object, such as a counter, instead of keys.
+        return vec![ShardProbe {
+            write: object.updates[0].request(value),
+            read: KVSOperation::Keyless(Keyless::Read),
+        }];
     }
+
     let client = config.new_client(0);
     let mut keys: Vec<Key> = (0..KEYS_MAX).map(|number| Key::abridged(&format!("k{number}"))).collect();
     keys.sort_by_key(|key| client.router().shard(key));
     keys.dedup_by_key(|key| client.router().shard(key));
-    keys.into_iter().map(|key| (KVSOperation::Put(key.clone(), value.clone()), KVSOperation::Get(key))).collect()
+    keys.into_iter()
+        .map(|key| ShardProbe { write: KVSOperation::Put(key.clone(), value.clone()), read: KVSOperation::Get(key) })
+        .collect()
 }
 
 #[cfg(test)]
 mod tests {
-
     use super::*;
-    use crate::{Result, assign, parse_store};
+    use crate::{Result, assign_servers, parse_store};
+
+    fn parse(store: &str) -> Result<ClusterConfig> {
+        let words: Vec<String> = store.split(' ').map(String::from).collect();
+        parse_store(&words, &kvs_core::catalog::built_in())
+    }
+
+    fn warnings_for(store: &str, processes: usize) -> Result<Vec<String>> {
+        let config = parse(store)?;
+        Ok(warnings(&config, &assign_servers(&config, processes)))
+    }
 
     #[test]
     fn what_is_left_after_a_restart_without_some_nodes() -> Result<()> {
         use Availability::{All, Partial, Stopped};
-        for (store, absent, left) in [
+        for (store, absent, expected) in [
             ("raft", &["S1"][..], All),
             ("raft", &["S1", "S2"], Stopped),
             ("paxos", &["R1", "L1", "A1", "P1"], All),
@@ -176,30 +224,29 @@ mod tests {
             ("sharded journal=on", &["S2"], Partial),
             ("transactions", &["T1"], Stopped),
         ] {
-            let config =
-                parse_store(&store.split(' ').map(String::from).collect::<Vec<_>>(), &kvs_core::catalog::built_in())?;
+            let config = parse(store)?;
             let names = Names::new(&config);
             let nodes: Vec<NodeId> = absent.iter().map(|name| names.node(name).expect(name)).collect();
-            assert_eq!(without(&config, &nodes), left, "{store} without {absent:?}");
+            assert_eq!(availability_without(&config, &nodes), expected, "{store} without {absent:?}");
         }
+
         for name in kvs_core::catalog::built_in().stores().iter().map(|store| store.name) {
-            let left = if name == "primary-backup" { Stopped } else { All };
-            assert_eq!(without(&parse_store(&[name.into()], &kvs_core::catalog::built_in())?, &[]), left, "{name}");
+            let expected = if name == "primary-backup" { Stopped } else { All };
+            assert_eq!(availability_without(&parse(name)?, &[]), expected, "{name}");
         }
         Ok(())
     }
 
     #[test]
     fn exactly_the_processes_that_must_not_die_are_named() -> Result<()> {
-        let of = |store: &str, processes| {
-            let store =
-                parse_store(&store.split(' ').map(String::from).collect::<Vec<_>>(), &kvs_core::catalog::built_in())?;
-            Ok(warnings(&store, &assign(&store, processes)))
-        };
         for store in ["raft", "paxos", "rabia", "abd", "gossip", "primary-backup", "sharded-raft replicas=3"] {
-            assert_eq!(of(store, 3)?, [""; 0], "{store}");
+            assert_eq!(warnings_for(store, 3)?, [""; 0], "{store}");
         }
-        assert_eq!(of("local journal=on", 3)?, ["if the process of S1 dies, the store stops until it runs again"]);
+        assert_eq!(
+            warnings_for("local journal=on", 3)?,
+            ["if the process of S1 dies, the store stops until it runs again"]
+        );
+
         for (store, processes, count, piece) in [
             ("local journal=off", 3, 1, "the store stops until it runs again, and its data is lost"),
             ("gossip replicas=1 values=counter", 3, 1, "its data is lost"),
@@ -208,9 +255,10 @@ mod tests {
             ("transactions replicas=3 shards=2", 3, 1, "T1 dies, the store stops"),
             ("sharded", 3, 3, "some keys are unavailable"),
         ] {
-            let found = of(store, processes)?;
-            assert!(found.len() == count && found.iter().all(|it| it.contains(piece)), "{store}: {found:?}");
+            let found = warnings_for(store, processes)?;
+            assert_eq!(found.len(), count, "{store}: {found:?}");
+            assert!(found.iter().all(|warning| warning.contains(piece)), "{store}: {found:?}");
         }
-        Ok::<_, crate::Error>(())
+        Ok(())
     }
 }

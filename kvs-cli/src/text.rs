@@ -2,33 +2,46 @@
 
 use std::io::{Cursor, Error, ErrorKind, Read, Result};
 
-/// Returns a text as UTF-8, without a byte order mark. It may be in UTF-16, as Windows PowerShell writes it.
+/// The byte order mark, in UTF-8.
+const BOM: &[u8] = "\u{feff}".as_bytes();
+/// The number of leading bytes that identify the encoding: one character in UTF-32.
+const PREFIX_BYTES: u64 = 4;
+
+/// Returns a reader that yields `source` as UTF-8, without a byte order mark.
 ///
-/// Ends of lines stay as they are: every parser takes CRLF. UTF-8 is passed on as it arrives, and is not validated.
+/// UTF-8 is streamed without validation. UTF-16, which Windows PowerShell writes, is read to the end and converted.
+/// UTF-32 is rejected. Line endings are left alone, because all our parsers accept CRLF.
 pub(crate) fn decode(mut source: impl Read + 'static) -> Result<Box<dyn Read>> {
     let mut bytes = Vec::new();
-    source.by_ref().take(4).read_to_end(&mut bytes)?;
-    // Without a mark, the zeros in the first character show the encoding: all our formats begin with ASCII.
-    let unit: fn([u8; 2]) -> u16 = match bytes[..] {
-        [0xff, 0xfe, 0, 0] | [0, 0, 0xfe, 0xff] | [1..=0x7f, 0, 0, 0] | [0, 0, 0, 1..=0x7f] => return Err(unreadable()),
+    source.by_ref().take(PREFIX_BYTES).read_to_end(&mut bytes)?;
+
+    // All our formats begin with an ASCII character, so its zero bytes reveal the encoding even without a mark.
+    let to_code_unit: fn([u8; 2]) -> u16 = match bytes[..] {
+        // UTF-32, in either byte order.
+        [0xff, 0xfe, 0, 0] | [0, 0, 0xfe, 0xff] | [1..=0x7f, 0, 0, 0] | [0, 0, 0, 1..=0x7f] => {
+            return Err(encoding_error());
+        }
         [0xff, 0xfe, ..] | [1..=0x7f, 0, ..] => u16::from_le_bytes,
         [0xfe, 0xff, ..] | [0, 1..=0x7f, ..] => u16::from_be_bytes,
-        _ => return Ok(Box::new(without_mark(bytes).chain(source))),
+        _ => return Ok(Box::new(strip_bom(bytes).chain(source))),
     };
+
     source.read_to_end(&mut bytes)?;
-    let (pairs, []) = bytes.as_chunks::<2>() else { return Err(unreadable()) };
-    let text = char::decode_utf16(pairs.iter().copied().map(unit)).map(|decoded| decoded.map_err(|_| unreadable()));
-    Ok(Box::new(without_mark(text.collect::<Result<String>>()?.into_bytes())))
+    let (pairs, []) = bytes.as_chunks::<2>() else { return Err(encoding_error()) };
+    let mut text = String::new();
+    for character in char::decode_utf16(pairs.iter().copied().map(to_code_unit)) {
+        text.push(character.map_err(|_| encoding_error())?);
+    }
+    Ok(Box::new(strip_bom(text.into_bytes())))
 }
 
-fn without_mark(mut utf8: Vec<u8>) -> Cursor<Vec<u8>> {
-    const MARK: &[u8] = "\u{feff}".as_bytes();
-    if utf8.starts_with(MARK) {
-        utf8.drain(..MARK.len());
+fn strip_bom(mut utf8: Vec<u8>) -> Cursor<Vec<u8>> {
+    if utf8.starts_with(BOM) {
+        utf8.drain(..BOM.len());
     }
     Cursor::new(utf8)
 }
 
-fn unreadable() -> Error {
+fn encoding_error() -> Error {
     Error::new(ErrorKind::InvalidData, "this is not text in UTF-8 or UTF-16: save it as UTF-8")
 }

@@ -68,7 +68,7 @@ impl Zoo {
             // A server that has stopped with the request can leave the outcome unknown, but only once.
             let write = format!("put x {}", member + 1);
             assert!(self.kvs(&write)?.0 == 0 || self.kvs(&write)?.0 == 0, "{write} after the death of {names}");
-            self.cluster.run(member)?;
+            self.cluster.start_process(member)?;
             self.cluster.wait_for(member)?;
             // Some stores keep all in memory: the process gets its data back from the others first.
             thread::sleep(Duration::from_secs(2));

@@ -13,7 +13,7 @@ use kvs_check::foreign::{CheckOptions, Reader};
 use kvs_check::{Budget, Verdict};
 use kvs_cli::client::{Client, connect};
 use kvs_cli::cluster::{Cluster, Settings};
-use kvs_cli::load::{Load, insist};
+use kvs_cli::load::{Load, call_until_answered};
 use kvs_process::model::{KVSOperation, Key};
 use kvs_process::random::{Choose, Purpose, Stream};
 
@@ -76,7 +76,7 @@ fn start(store: &[&str], folder: &Path, load: &Load) -> Result<(Cluster, Vec<Cli
     let program = Path::new(env!("CARGO_BIN_EXE_kvs"));
     let catalog = kvs_core::catalog::built_in();
     let cluster = Cluster::start(program, &words, PROCESSES_MAX, folder, Settings::default(), &catalog)?;
-    let mut clients = connect(&cluster.addresses(), None, CLIENTS + 1, &load.witness(), &catalog)?;
+    let mut clients = connect(&cluster.addresses(), None, CLIENTS + 1, &load.history_hook(), &catalog)?;
     let probe = clients.pop().ok_or("there is no client")?;
     Ok((cluster, clients, probe))
 }
@@ -143,7 +143,7 @@ fn inflict(cluster: &mut Cluster, probe: &Client, until: Instant, kills: u32) ->
             0 | 2 => {
                 cluster.kill(process);
                 thread::sleep(wait);
-                cluster.run(process)?;
+                cluster.start_process(process)?;
                 cluster.wait_for(process)?;
                 faults.kills += 1;
             }
@@ -171,7 +171,7 @@ fn inflict(cluster: &mut Cluster, probe: &Client, until: Instant, kills: u32) ->
                 faults.cuts += 1;
             }
         }
-        insist(probe, &KVSOperation::Get(Key::new("probe")?), RECOVERY)
+        call_until_answered(probe, &KVSOperation::Get(Key::new("probe")?), RECOVERY)
             .map_err(|why| format!("{why} after {faults:?}, the last of process {}", process + 1))?;
     }
     Ok(faults)

@@ -20,7 +20,7 @@ fn stress_runs_are_linearizable_and_reproducible_on_every_engine() {
         let run = || ServerRunner::new(&config, engine, 7).expect("an engine").run(|_| {});
         let report = run();
         assert_eq!(report.linearizable, Verdict::Holds, "{engine}");
-        assert!(report.kept.iter().all(|(_, kept)| kept.is_some()));
+        assert!(report.final_values.iter().all(|(_, kept)| kept.is_some()));
         for client in &report.clients {
             assert!(client.reads > 20 && client.puts > 20 && client.refused > 0, "{engine}: {client:?}");
         }
@@ -43,7 +43,7 @@ fn stress_runs_are_linearizable_and_reproducible_on_every_engine() {
 fn stress_run_with_false_recovery_is_not_linearizable() {
     let text = CONFIG.replace("\"server_packet_loss_rate\": 2.0", "\"server_packet_loss_rate\": 20.0");
     let config = StressConfig::parse(&text).expect("it is right");
-    let report = ServerRunner::new(&config, "memory", 1).expect("an engine").with("recovery", "false-recovery");
+    let report = ServerRunner::new(&config, "memory", 1).expect("an engine").with_option("recovery", "false-recovery");
     let found = report.expect("an option").run(|_| {}).counterexample().expect("it is broken");
     // The shrunk run is a schedule that anybody can open.
     let schedule = shrink(&found, &mut |_| true).schedule();
@@ -94,7 +94,7 @@ fn all_configuration_errors_are_reported_with_their_paths() {
     let twice = StressConfig::parse(&twice).expect_err("it is ambiguous");
     assert!(twice[0].to_string().contains("`server_packet_loss_rate` is given twice at line 3"), "{twice:?}");
     let broken = StressConfig::parse("{ \"clients\": [").expect_err("it is no JSON");
-    assert!(broken.len() == 1 && broken[0].what.contains("line 1"), "{broken:?}");
+    assert!(broken.len() == 1 && broken[0].message.contains("line 1"), "{broken:?}");
 }
 
 #[test]

@@ -7,8 +7,12 @@ use kvs_check::transactions::IsolationLevel;
 use kvs_check::{Budget, Verdict};
 use serde_json::json;
 
-use super::output::{self, BAD, Format, GOOD, Status, UNSURE, paint, progress, say};
+use super::input;
+use super::output::{BAD, GOOD, OutputFormat, Status, UNSURE, paint, progress, say};
 use crate::Result;
+
+/// How much of a history is read and parsed at a time.
+const CHUNK_BYTES: usize = 64 * 1024;
 
 const AFTER_HELP: &str = "\
 Reads the histories of Jepsen, Maelstrom and Porcupine, and those of `kvs load` and `kvs run --export jepsen`.
@@ -49,19 +53,20 @@ pub(super) struct Arguments {
 }
 
 impl Arguments {
-    pub(super) fn execute(self, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, format: OutputFormat) -> Result<Status> {
         let mut worst = Status::Success;
         for file in &self.files {
-            worst = worst.max(match self.judge(file) {
-                Ok(found) => print(&found, file, format)?,
+            let status = match self.judge(file) {
+                Ok(report) => print_report(&report, file, format)?,
                 Err(why) => format.fail(Some(file), format_args!("{file}: {why}")),
-            });
+            };
+            worst = worst.max(status);
         }
         Ok(worst)
     }
 
-    fn judge(&self, file: &str) -> std::result::Result<HistoryReport, Box<dyn Error>> {
-        let history = read(file)?;
+    fn judge(&self, file: &str) -> Result<HistoryReport, Box<dyn Error>> {
+        let history = read_history(file)?;
         let spinner = progress(0, "{spinner} checking, {elapsed}{msg}");
         let Self { model, level, keys, .. } = *self;
         let options = CheckOptions { model, level, keys, initial: self.initial.clone() };
@@ -70,34 +75,42 @@ impl Arguments {
     }
 }
 
-fn print(report: &HistoryReport, file: &str, format: Format) -> Result<Status> {
+/// Prints the report about one file, and returns the exit status for its verdict.
+fn print_report(report: &HistoryReport, file: &str, format: OutputFormat) -> Result<Status> {
     let (status, verdict, style) = match report.verdict {
         Verdict::Holds => (Status::Success, "holds", GOOD),
         Verdict::Broken(_) => (Status::Failure, "broken", BAD),
         Verdict::Undecided(_) => (Status::Error, "undecided", UNSURE),
     };
-    if format == Format::Json {
-        let result = |Paragraph { title, lines }: &Paragraph| json!({ "result": title, "proof": lines });
-        let results: Vec<_> = report.paragraphs.iter().map(result).collect();
-        let (model, headline) = (report.model.name(), &report.headline);
-        say!(
-            "{}",
-            json!({ "file": file, "model": model, "verdict": verdict, "headline": headline, "results": results })
-        )?;
+
+    if format == OutputFormat::Json {
+        let results: Vec<_> = report
+            .paragraphs
+            .iter()
+            .map(|Paragraph { title, lines }| json!({ "result": title, "proof": lines }))
+            .collect();
+        let object = json!({
+            "file": file,
+            "model": report.model.name(),
+            "verdict": verdict,
+            "headline": report.headline,
+            "results": results,
+        });
+        say!("{object}")?;
     } else {
         say!("{file}: {}", HistoryReport { headline: paint(style, &report.headline), ..report.clone() })?;
     }
     Ok(status)
 }
 
-fn read(file: &str) -> std::result::Result<ForeignHistory, Box<dyn Error>> {
-    let mut source = output::open(file)?;
+fn read_history(file: &str) -> Result<ForeignHistory, Box<dyn Error>> {
+    let mut source = input::open(file)?;
     let mut reader = Reader::default();
-    let mut piece = vec![0; 1 << 16];
+    let mut chunk = vec![0; CHUNK_BYTES];
     loop {
-        match source.read(&mut piece)? {
+        match source.read(&mut chunk)? {
             0 => return Ok(reader.finish()?),
-            length => reader.read(&piece[..length])?,
+            length => reader.read(&chunk[..length])?,
         }
     }
 }

@@ -5,10 +5,10 @@ use kvs_lesson::library::Library;
 use kvs_lesson::scene::{Moments, Scene, Still, StillKind};
 use kvs_process::options::parse_span;
 use kvs_process::time::Time;
-use kvs_sim::schedule::{ParseError, Schedule};
+use kvs_sim::schedule::RunLimits;
 use serde_json::json;
 
-use super::output::{Format, Status, report, say};
+use super::output::{OutputFormat, Status, print_error, say};
 use super::schedules;
 use crate::{Result, error};
 
@@ -29,7 +29,7 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "PICTURES", value_delimiter = ',')]
     show: Vec<StillKind>,
     /// The moment, such as 1.5s or `end` [default: the end, but each step if the pictures show only the present]
-    #[arg(long, value_name = "TIME", value_parser = moment)]
+    #[arg(long, value_name = "TIME", value_parser = parse_moment)]
     at: Option<Moments>,
     /// Draw one picture per caption, showing the state after its statements
     #[arg(long, conflicts_with = "at")]
@@ -45,49 +45,48 @@ pub(super) struct Arguments {
     height: u16,
 }
 
-fn moment(text: &str) -> std::result::Result<Moments, &'static str> {
+fn parse_moment(text: &str) -> Result<Moments> {
     match parse_span(text).map(|span| Time::ZERO + span) {
-        Some(time) if time <= kvs_sim::schedule::RunLimits::PAGE.time => Ok(Moments::At(time)),
+        Some(time) if time <= RunLimits::PAGE.time => Ok(Moments::At(time)),
         None if text == "end" => Ok(Moments::End),
-        _ => Err("expected a time of at most an hour, such as 1.5s, or `end`"),
+        _ => Err(error("expected a time of at most an hour, such as 1.5s, or `end`")),
     }
 }
 
 impl Arguments {
-    pub(super) fn execute(self, format: Format, library: &Library) -> Result<Status> {
+    pub(super) fn execute(self, format: OutputFormat, library: &Library) -> Result<Status> {
         let name = &self.schedule;
-        let text = schedules::linked(name, library)?;
-        let schedule = parse(&text, library).map_err(|why| error(format!("{name}: {why}")))?;
+        let text = schedules::read_and_link(name, library)?;
+        let schedule =
+            schedules::parse_with_plain_names(&text, library).map_err(|why| error(format!("{name}: {why}")))?;
+        // Building the scene runs the schedule, and fails if one of its expectations doesn't hold.
         let scene = match Scene::new(&schedule, library) {
             Ok(scene) => scene,
             Err(failure) => {
-                report(format_args!("{name}: {failure}"));
+                print_error(format_args!("{name}: {failure}"));
                 return Ok(Status::Failure);
             }
         };
         check_opening(&schedule, &scene, &text)
             .map_err(|why| error(format!("{name}:{}:{}: {}", why.line, why.column, why.message)))?;
-        let part = scene.parts.get(usize::from(self.part) - 1);
-        let part = part.ok_or_else(|| error(format!("{name}: there is no part 2, because there is no `fix`")))?;
-        let usual = [scene.main_picture()];
+
+        let part = scene
+            .parts
+            .get(usize::from(self.part) - 1)
+            .ok_or_else(|| error(format!("{name}: there is no part 2, because there is no `fix`")))?;
+        let default_pictures = [scene.main_picture()];
         let still = Still {
-            pictures: if self.show.is_empty() { &usual } else { &self.show },
+            pictures: if self.show.is_empty() { &default_pictures } else { &self.show },
             width: self.width.into(),
             height: self.height.into(),
         };
         let moments = if self.steps { Moments::Steps } else { self.at.unwrap_or(Moments::Story) };
         let svg = still.of_scene(&scene, part, moments);
+
         match format {
-            Format::Text => say!("{svg}")?,
-            Format::Json => say!("{}", json!({ "file": name, "svg": svg }))?,
+            OutputFormat::Text => say!("{svg}")?,
+            OutputFormat::Json => say!("{}", json!({ "file": name, "svg": svg }))?,
         }
         Ok(Status::Success)
     }
-}
-
-/// Parses a schedule as the page does, with Alice and Berlin in place of `C1` and `S1`.
-pub(super) fn parse(text: &str, library: &Library) -> std::result::Result<Schedule, ParseError> {
-    let mut config = Schedule::parse(text, library.catalog())?.config;
-    config.store = config.store.map(|store| store.with_plain_names());
-    Schedule::parse_for(text, &config)
 }

@@ -1,4 +1,8 @@
 //! `kvs hunt`: searches for a run that breaks a guarantee.
+//!
+//! There are two kinds of search, each with its own group of options: random runs ([`RandomOptions`]), and every order
+//! of the messages in a given schedule ([`ExhaustiveOptions`]). Both produce a [`HuntResult`]. A failing run is printed
+//! as a schedule with the explanation in comments, so that the output can be saved and replayed.
 
 use std::io::{IsTerminal, stdout};
 use std::num::NonZeroUsize;
@@ -11,15 +15,15 @@ use kvs_lesson::library::Library;
 use kvs_process::message::{Call, Traffic};
 use kvs_process::process::NodeId;
 use kvs_process::store::{Claim, ClusterConfig, Fault, Faults, Guarantee};
-use kvs_sim::explore::exhaustive::{Bounds, explore};
+use kvs_sim::explore::exhaustive::{Bounds, Exploration, explore};
 use kvs_sim::explore::{CheckTarget, Counterexample, RequestMix, shrink};
-use kvs_sim::schedule::{Line, Schedule, Statement};
+use kvs_sim::schedule::{Schedule, Statement};
 use kvs_sim::search::{Limits, Search, SearchProgress, SearchVerdict, Summary, parse_time, setting};
 use kvs_sim::story::Report;
 use serde_json::{Value, json};
 
-use super::output::{BAD, Format, Status, paint, progress, say};
-use super::{run, source};
+use super::output::{BAD, OutputFormat, Status, paint, progress, say};
+use super::{schedules, source};
 use crate::{Result, error, log, print, set_options};
 
 const AFTER_HELP: &str = "\
@@ -36,6 +40,8 @@ KVS_HUNT_RUNS, KVS_HUNT_TIME, KVS_HUNT_SEED and KVS_HUNT_THREADS replace the def
 The result is the same with any number of threads. Exits with 1 if it finds a violation.";
 
 const DEFAULT_RUNS: u32 = 10_000;
+/// A lower bound for the measured time, which avoids a division by zero in the rate of runs.
+const ELAPSED_SECONDS_MIN: f64 = 1e-3;
 
 /// Search random runs for one that breaks a guarantee, and shrink it
 #[derive(clap::Args)]
@@ -50,14 +56,14 @@ pub(super) struct Arguments {
     #[arg(long)]
     keep: bool,
     #[command(flatten, next_help_heading = "Random runs")]
-    random: RandomRuns,
+    random: RandomOptions,
     #[command(flatten, next_help_heading = "Every order")]
-    exhaustive: EveryOrder,
+    exhaustive: ExhaustiveOptions,
 }
 
 #[derive(clap::Args)]
 #[group(conflicts_with = "exhaustive")]
-struct RandomRuns {
+struct RandomOptions {
     /// Check this guarantee, such as linearizable or durable, whether or not the store gives it [default: all that
     /// it gives]
     #[arg(long, value_name = "NAME", value_parser = parse_guarantee)]
@@ -102,7 +108,7 @@ struct RandomRuns {
 
 #[derive(clap::Args)]
 #[group(requires = "exhaustive")]
-struct EveryOrder {
+struct ExhaustiveOptions {
     /// Send the requests of FILE.kvs, and try every order in which messages can arrive
     #[arg(long)]
     exhaustive: bool,
@@ -123,41 +129,69 @@ struct EveryOrder {
     states: u64,
 }
 
+/// The store to search.
+struct HuntTarget {
+    config: ClusterConfig,
+    /// The requests of each client, if the store was given as a schedule. Only the exhaustive search uses them.
+    calls: Vec<(NodeId, Call)>,
+}
+
+struct HuntResult {
+    /// The failing run, if one was found.
+    counterexample: Option<Counterexample>,
+    /// Why the failing run may not repeat, if the store turned out to be nondeterministic.
+    nondeterminism: Option<String>,
+    /// Statistics about the search, as an object for `--json`.
+    summary: Value,
+}
+
 impl Arguments {
-    pub(super) fn execute(self, format: Format, library: &Library) -> Result<Status> {
-        let (config, calls) = self.target(library)?;
-        let (verdict, search, mut summary) = if self.exhaustive.exhaustive {
+    pub(super) fn execute(self, format: OutputFormat, library: &Library) -> Result<Status> {
+        let HuntTarget { config, calls } = self.target(library)?;
+        if self.exhaustive.exhaustive {
             let search = Search::new(config.clone(), CheckTarget::Claims, &[]);
             search.start().map_err(|why| error(format!("{why} (--guarantee NAME, without --exhaustive)")))?;
-            let (found, summary) = self.exhaustive.search(&config, &calls)?;
-            (found.map(|found| (if self.keep { found } else { shrink(&found, &mut |_| true) }, None)), search, summary)
+            let mut result = self.exhaustive.run(&config, &calls)?;
+            if !self.keep {
+                result.counterexample = result.counterexample.map(|found| shrink(&found, &mut |_| true));
+            }
+            self.print_result(result, &search, format)
         } else {
-            let search = self.search(config, library);
-            let (found, summary) = self.random.run(&search)?;
-            (found, search, summary)
-        };
-        let Some((found, nondeterminism)) = verdict else {
-            if format == Format::Json {
+            let search = self.random_search(config, library);
+            let result = self.random.run(&search)?;
+            self.print_result(result, &search, format)
+        }
+    }
+
+    fn print_result(&self, result: HuntResult, search: &Search, format: OutputFormat) -> Result<Status> {
+        let HuntResult { counterexample, nondeterminism, mut summary } = result;
+        let Some(found) = counterexample else {
+            if format == OutputFormat::Json {
                 summary["violation"] = Value::Null;
                 say!("{summary}")?;
             }
             return Ok(Status::Success);
         };
-        let told = match nondeterminism {
+
+        let explanation = match nondeterminism {
             Some(why) => format!("{}\nThe run may not repeat, because {why}.", found.describe()),
-            None => self.report(&found, &search).to_string(),
+            None => self.report(&found, search).to_string(),
         };
-        // Schedules have no words for the requests of a user's type.
+        // The schedule language can't express the requests of a user-defined data type.
         let has_schedule = found.recording.config.custom.specification.is_none();
         let schedule = has_schedule.then(|| found.schedule().to_string());
-        if format == Format::Json {
-            let run = json!({ "seed": found.recording.seed, "inputs": found.recording.inputs() });
-            summary["violation"] =
-                json!({ "name": found.violation.name(), "explanation": told, "schedule": schedule, "run": run });
+        if format == OutputFormat::Json {
+            summary["violation"] = json!({
+                "name": found.violation.name(),
+                "explanation": explanation,
+                "schedule": schedule,
+                "run": { "seed": found.recording.seed, "inputs": found.recording.inputs() },
+            });
             say!("{summary}")?;
             return Ok(Status::Failure);
         }
-        let (headline, rest) = told.split_at(told.find('\n').unwrap_or(told.len()));
+
+        let (headline, rest) = explanation.split_at(explanation.find('\n').unwrap_or(explanation.len()));
         say!("# {}{}", paint(BAD, headline), rest.replace('\n', "\n# "))?;
         if let Some(schedule) = schedule {
             print(format_args!("#\n# In real time, it fails at {}:\n{schedule}", found.at))?;
@@ -169,23 +203,29 @@ impl Arguments {
     }
 
     fn report(&self, found: &Counterexample, search: &Search) -> Report {
-        let mut report = match (self.keep, search.allows_moves()) {
-            (true, _) => Report::of_run(found),
-            (false, true) => Report::reduced(found),
-            (false, false) => Report::in_full(found),
+        let mut report = if self.keep {
+            Report::of_run(found)
+        } else if search.allows_moves() {
+            Report::reduced(found)
+        } else {
+            Report::in_full(found)
         };
-        report.conclusion.extend(search.hunt.varied_in(found));
+        if let Some(varied_options) = search.hunt.varied_in(found) {
+            report.conclusion.push(varied_options);
+        }
         report
     }
 
+    /// Whether the first argument is a schedule, rather than the name or the source file of a store.
     fn names_schedule(&self) -> bool {
         self.store == "-" || (self.store.contains(['.', '/']) && !is_rust(&self.store))
     }
 
-    fn search(&self, config: ClusterConfig, library: &Library) -> Search {
-        let RandomRuns { guarantee, moves, keys, reads, deletes, .. } = self.random;
+    fn random_search(&self, config: ClusterConfig, library: &Library) -> Search {
+        let RandomOptions { guarantee, moves, keys, reads, deletes, .. } = self.random;
         let set_by_user: Vec<&str> = self.options.iter().filter_map(|option| option.split('=').next()).collect();
         let mut search = Search::new(config, guarantee.into(), &set_by_user);
+
         let hunt = &mut search.hunt;
         if let Some(names) = &self.random.faults {
             hunt.faults =
@@ -194,38 +234,39 @@ impl Arguments {
         let deletes_percent = deletes.unwrap_or(hunt.workload.deletes_percent);
         let keys = keys.unwrap_or(hunt.workload.keys);
         hunt.workload = RequestMix { moves, keys, reads_percent: reads, deletes_percent };
-        (hunt.watches_inside, hunt.checks_progress) = (!self.random.claims_only, !self.random.safety_only);
-        // A file is slower, and gets the runs that it has under `cargo test`.
+        hunt.watches_inside = !self.random.claims_only;
+        hunt.checks_progress = !self.random.safety_only;
+
+        // An interpreted store is slow, so it keeps the smaller number of runs that `cargo test` would use.
         let runs = if library.file(hunt.config.name()).is_some() { search.runs } else { DEFAULT_RUNS };
         Search { runs, shrinks: !self.keep, ..search }
     }
 
-    /// Returns the store, and the requests of its schedule if it has one.
-    fn target(&self, library: &Library) -> Result<(ClusterConfig, Vec<(NodeId, Call)>)> {
+    fn target(&self, library: &Library) -> Result<HuntTarget> {
         let Self { store, options, .. } = self;
         if !self.names_schedule() {
-            return Ok((set_options(source::store(store, library)?.config(), options)?, Vec::new()));
+            let config = set_options(source::store(store, library)?.config(), options)?;
+            return Ok(HuntTarget { config, calls: Vec::new() });
         }
-        let schedule = run::parse(store, options, library)?;
+
+        let schedule = schedules::load(store, options, library)?;
         if library.file(schedule.config.name()).is_some_and(|file| file.running_text() != file.text) {
             return Err(error(format!(
                 "{store} runs the starting code of its hole: use `kvs scenes`, or run `kvs hunt` on its FILE.rs"
             )));
         }
-        Ok((schedule.config.clone(), calls(&schedule)))
+        Ok(HuntTarget { calls: calls(&schedule), config: schedule.config })
     }
 }
 
-/// A run that fails, with the reason if it doesn't repeat.
-type Found = (Counterexample, Option<String>);
-
-impl RandomRuns {
-    /// Returns the violation with the lowest seed, and a summary for `--json`.
-    fn run(&self, search: &Search) -> Result<(Option<Found>, Value)> {
+impl RandomOptions {
+    /// Runs the search on several threads, with a progress bar.
+    fn run(&self, search: &Search) -> Result<HuntResult> {
         search.start().map_err(|why| error(format!("{why} (--guarantee NAME)")))?;
         let Self { seed, runs, time, .. } = *self;
         let given = Limits { seed, runs, time, threads: self.threads.and_then(NonZeroUsize::new) };
         let limits = given.or(Limits::from_environment().map_err(error)?);
+
         let bar = match limits.time {
             Some(_) => progress(0, "{spinner} {human_pos} runs in {elapsed} {msg}"),
             None => {
@@ -238,33 +279,49 @@ impl RandomRuns {
                 bar.set_message(format!("shrinking: {} inputs left", shrinking.inputs));
             }
         });
-        let took = bar.elapsed();
+        let elapsed = bar.elapsed();
         drop(bar);
+
         match verdict {
             SearchVerdict::Invalid(why) => Err(error(why)),
             SearchVerdict::Failed { counterexample, seed, runs, nondeterminism } => {
-                log(format_args!("run {runs} fails; after {took:.1?}, the smallest violation comes from seed {seed}"));
-                Ok((Some((*counterexample, nondeterminism)), json!({ "runs": runs, "seed": seed })))
+                log(format_args!(
+                    "run {runs} fails; after {elapsed:.1?}, the smallest violation comes from seed {seed}"
+                ));
+                let summary = json!({ "runs": runs, "seed": seed });
+                Ok(HuntResult { counterexample: Some(*counterexample), nondeterminism, summary })
             }
             SearchVerdict::Passed(summary) => {
                 if self.faults.is_some() {
                     check_faults(&summary, search.hunt.faults)?;
                 }
-                let undecided: u32 = summary.undecided.values().sum();
-                let per_second = f64::from(summary.runs + summary.unclaimed + undecided) / took.as_secs_f64().max(1e-3);
-                log(format_args!("{summary}\n  that took {took:.1?}: {per_second:.0} runs a second"));
-                let untested: Vec<&str> = summary.untested.iter().map(|untested| untested.what.as_str()).collect();
-                let json = json!({
-                    "runs": summary.runs, "unclaimed": summary.unclaimed, "undecided": undecided, "seed": null,
-                    "setting": summary.setting(), "checked": summary.checked(), "untested": untested,
-                });
-                Ok((None, json))
+                Ok(report_pass(&summary, elapsed))
             }
         }
     }
 }
 
-/// Checks that the runs had the faults that a user has asked for by name. Some can't hit every store.
+/// Logs what a random search has covered without finding a violation, and returns its result.
+fn report_pass(summary: &Summary, elapsed: Duration) -> HuntResult {
+    let undecided: u32 = summary.undecided.values().sum();
+    let total_runs = summary.runs + summary.unclaimed + undecided;
+    let per_second = f64::from(total_runs) / elapsed.as_secs_f64().max(ELAPSED_SECONDS_MIN);
+    log(format_args!("{summary}\n  that took {elapsed:.1?}: {per_second:.0} runs a second"));
+
+    let untested: Vec<&str> = summary.untested.iter().map(|untested| untested.what.as_str()).collect();
+    let summary = json!({
+        "runs": summary.runs,
+        "unclaimed": summary.unclaimed,
+        "undecided": undecided,
+        "seed": null,
+        "setting": summary.setting(),
+        "checked": summary.checked(),
+        "untested": untested,
+    });
+    HuntResult { counterexample: None, nondeterminism: None, summary }
+}
+
+/// Fails if a fault that the user asked for never occurred, such as a partition in a store with only one server.
 fn check_faults(summary: &Summary, faults: Faults) -> Result<()> {
     let Some(missing) = faults.iter().find(|fault| !summary.faults.contains(fault)) else { return Ok(()) };
     let need = match missing {
@@ -278,9 +335,9 @@ fn check_faults(summary: &Summary, faults: Faults) -> Result<()> {
     Err(error(format!("--faults: no run had {missing}, so that was not tested: it needs {need}enough runs")))
 }
 
-impl EveryOrder {
-    /// Returns the first violation, and a summary for `--json`.
-    fn search(&self, config: &ClusterConfig, calls: &[(NodeId, Call)]) -> Result<(Option<Counterexample>, Value)> {
+impl ExhaustiveOptions {
+    /// Explores the states that `calls` can lead to, and stops at the first violation.
+    fn run(&self, config: &ClusterConfig, calls: &[(NodeId, Call)]) -> Result<HuntResult> {
         if !config.testability().can_clone {
             return Err(error("--exhaustive must clone the process: use `Servers::new` or `Servers::with_clone`"));
         }
@@ -288,6 +345,7 @@ impl EveryOrder {
         if writes == 0 {
             return Err(error("--exhaustive needs a schedule FILE.kvs with at least one write, such as `put x=1`"));
         }
+
         let Self { drops, duplicates, crashes, timers, states, .. } = *self;
         let bounds = Bounds { drops, duplicates, crashes, timers, states };
         let bar = progress(states, "{spinner} {human_pos} states");
@@ -296,6 +354,7 @@ impl EveryOrder {
             true
         });
         drop(bar);
+
         if explored.found.is_none() && explored.is_vacuous {
             let hint = if explored.is_complete {
                 "allow more --timers, for example to elect a leader"
@@ -304,54 +363,72 @@ impl EveryOrder {
             };
             return Err(error(format!("no request was answered in any state, so nothing was tested: {hint}")));
         }
-        let faults = [("drops", drops), ("duplicates", duplicates), ("crashes", crashes), ("timers", timers)];
-        let faults =
-            faults.into_iter().filter(|(_, most)| *most > 0).map(|(name, most)| format!("{name} up to {most}"));
-        let setting = setting(config.servers, &faults.collect::<Vec<_>>());
-        let claims: Vec<String> = config.own_claims().iter().map(Claim::title).collect();
-        let checked = [claims, vec!["invariants".into()]].concat().join(", ");
-        let result = match (&explored.found, explored.is_complete) {
-            (Some(_), _) if explored.is_nearest => "found a violation on one of the shortest paths",
-            (Some(_), _) => "found a violation",
-            (None, true) => "explored all reachable states, no violation found",
-            (None, false) => "reached the --states limit, no violation found so far",
-        };
-        let (states, steps, deepest) = (explored.states, explored.steps, explored.deepest);
-        log(format_args!("{states} distinct states, {steps} transitions, at most {deepest} steps deep: {result}"));
+
+        let setting = setting(config.servers, &self.describe_faults());
+        let mut checked: Vec<String> = config.own_claims().iter().map(Claim::title).collect();
+        checked.push("invariants".into());
+        let checked = checked.join(", ");
+        log_exploration(&explored);
         if explored.found.is_none() {
             log(format_args!("{setting}; checked: {checked}"));
             if writes == calls.len() {
                 log("The schedule has no read, so no wrong read could be found: add one, such as `get x`.");
             }
         }
+
         let summary = json!({
-            "states": states, "transitions": steps, "is_complete": explored.is_complete, "setting": setting,
+            "states": explored.states,
+            "transitions": explored.steps,
+            "is_complete": explored.is_complete,
+            "setting": setting,
             "checked": checked,
         });
-        Ok((explored.found, summary))
+        Ok(HuntResult { counterexample: explored.found, nondeterminism: None, summary })
     }
+
+    /// Describes each kind of fault that is allowed, as in `drops up to 2`.
+    fn describe_faults(&self) -> Vec<String> {
+        [("drops", self.drops), ("duplicates", self.duplicates), ("crashes", self.crashes), ("timers", self.timers)]
+            .into_iter()
+            .filter(|(_, limit)| *limit > 0)
+            .map(|(name, limit)| format!("{name} up to {limit}"))
+            .collect()
+    }
+}
+
+fn log_exploration(explored: &Exploration<Counterexample>) {
+    let result = match explored.found {
+        Some(_) if explored.is_nearest => "found a violation on one of the shortest paths",
+        Some(_) => "found a violation",
+        None if explored.is_complete => "explored all reachable states, no violation found",
+        None => "reached the --states limit, no violation found so far",
+    };
+    let Exploration { states, steps, deepest, .. } = explored;
+    log(format_args!("{states} distinct states, {steps} transitions, at most {deepest} steps deep: {result}"));
 }
 
 fn fault_names() -> PossibleValuesParser {
     PossibleValuesParser::new(Faults::INJECTABLE.iter().map(Fault::name).chain(["none"]))
 }
 
-fn parse_guarantee(name: &str) -> std::result::Result<Guarantee, String> {
+fn parse_guarantee(name: &str) -> Result<Guarantee> {
     Guarantee::named(name).ok_or_else(|| {
         let names: Vec<String> = Guarantee::ALL.into_iter().map(Guarantee::name).collect();
-        format!("choose one of {}", names.join(", "))
+        error(format!("choose one of {}", names.join(", ")))
     })
 }
 
-fn parse_percent(text: &str) -> std::result::Result<u32, &'static str> {
+fn parse_percent(text: &str) -> Result<u32> {
     let number = text.strip_suffix('%').unwrap_or(text).parse().ok().filter(|percent| *percent <= 100);
-    number.ok_or("expected a percentage from 0% to 100%")
+    number.ok_or_else(|| error("expected a percentage from 0% to 100%"))
 }
 
 fn calls(schedule: &Schedule) -> Vec<(NodeId, Call)> {
-    let call = |line: &Line| match &line.statement {
-        Statement::Call { client, call, .. } => Some((*client, Call::clone(call))),
-        _ => None,
-    };
-    schedule.lines.iter().filter_map(call).collect()
+    let mut calls = Vec::new();
+    for line in &schedule.lines {
+        if let Statement::Call { client, call, .. } = &line.statement {
+            calls.push((*client, Call::clone(call)));
+        }
+    }
+    calls
 }

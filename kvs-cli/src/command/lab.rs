@@ -1,10 +1,13 @@
-//! `kvs lab`: grades files that students have handed in. It trusts neither their code nor their texts.
+//! `kvs lab`: grades the solutions that students have handed in.
+//!
+//! Solutions are untrusted. Their code is interpreted on a separate thread, which is abandoned at the time limit. Any
+//! text that they control is escaped before it is printed, so that it can't imitate the grader's output.
 
 use std::io::{self, Read};
 use std::process::Command;
 use std::sync::mpsc::{self, Receiver};
 use std::time::{Duration, Instant};
-use std::{env, thread};
+use std::{env, iter, thread};
 
 use clap::Args;
 use kvs_lesson::lab::{LABS, Lab, Test};
@@ -12,13 +15,14 @@ use kvs_process::store::ClusterConfig;
 use serde::Serialize;
 use serde_json::json;
 
-use super::output::{self, BAD, Format, GOOD, Status, paint, say};
+use super::input;
+use super::output::{BAD, GOOD, OutputFormat, Status, paint, say};
 use crate::{Error, Result, error};
 
-/// Ten times the size of a whole Raft.
+/// The size limit for a solution, which is about ten times the size of a complete Raft.
 const FILE_BYTES_MAX: u64 = 200_000;
-/// That of a main thread on Linux and macOS.
-const STACK_BYTES: usize = 8 << 20;
+/// The stack size of the grader's thread, which matches that of a main thread on Linux and macOS.
+const STACK_BYTES: usize = 8 * 1024 * 1024;
 
 const AFTER_HELP: &str = "\
 The files are interpreted, so they can't access anything on this machine.
@@ -52,41 +56,51 @@ pub(super) struct Arguments {
 }
 
 /// A test with the number of its part.
-type Numbered = (usize, &'static Test);
-/// The random runs of a pass, if it has some, or the report of a failure.
-type Verdict = std::result::Result<Option<String>, String>;
+type NumberedTest = (usize, &'static Test);
 
-/// The result of one test.
+enum GraderVerdict {
+    Passed { tested: Option<String> },
+    Failed { report: String },
+}
+
+/// The result of one test, as it appears in the JSON output.
 #[derive(Serialize)]
-struct Graded {
+struct TestGrade {
     part: usize,
     name: &'static str,
+    /// What the test requires of a solution, as a sentence.
     demands: &'static str,
-    /// Relative to the book.
+    /// The section that explains the requirement, as a path within the book.
     link: &'static str,
     passed: bool,
+    /// If a random test has passed, which runs it tried.
     tested: Option<String>,
+    /// If the test has failed, what went wrong.
     report: Option<String>,
 }
 
 impl Arguments {
-    pub(super) fn execute(self, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, format: OutputFormat) -> Result<Status> {
         let tests = self.tests()?;
         let mut worst = Status::Success;
         for file in &self.files {
-            let status = match self.files.len() {
-                1 => self.grade(file, &tests, format),
-                _ => self.grade_in_own_process(file, format),
+            let result = if self.files.len() == 1 {
+                self.grade(file, &tests, format)
+            } else {
+                self.grade_in_own_process(file, format)
             };
-            worst = worst.max(match status {
+            let status = match result {
+                // A problem with one file must not keep the others from being graded.
                 Err(Error::Message(why)) => format.fail(Some(&escaped(file)), escaped(&why)),
-                status => status?,
-            });
+                other => other?,
+            };
+            worst = worst.max(status);
         }
         Ok(worst)
     }
 
-    fn tests(&self) -> Result<Vec<Numbered>> {
+    /// Returns the tests that `--only` selects, or else all tests of the lab.
+    fn tests(&self) -> Result<Vec<NumberedTest>> {
         let mut tests: Vec<_> = self.lab.tests().collect();
         if let Some(only) = &self.only {
             tests.retain(|(part, test)| *only == part.to_string() || only == test.name);
@@ -98,11 +112,11 @@ impl Arguments {
         Ok(tests)
     }
 
-    /// Keeps a file from changing the next one's grade. Only the end of a process stops a grader that has timed out,
-    /// and frees the interpreter's table of names.
-    fn grade_in_own_process(&self, file: &str, format: Format) -> Result<Status> {
-        let no_process = |why| error(format!("{file}: can't start its grader: {why}"));
-        let mut command = Command::new(env::current_exe().map_err(no_process)?);
+    /// Grades a file in a child process, so that it can't affect the grades of later files. Ending the process is the
+    /// only way to stop a grader that has timed out, and to free the interpreter's table of names.
+    fn grade_in_own_process(&self, file: &str, format: OutputFormat) -> Result<Status> {
+        let spawn_error = |why| error(format!("{file}: can't start its grader: {why}"));
+        let mut command = Command::new(env::current_exe().map_err(spawn_error)?);
         command.args(["lab", self.lab.name, "--seed", &self.seed.to_string(), "--timeout", &self.timeout.to_string()]);
         if let Some(only) = &self.only {
             command.args(["--only", only]);
@@ -110,10 +124,11 @@ impl Arguments {
         if let Some(runs) = self.runs {
             command.args(["--runs", &runs.to_string()]);
         }
-        if format == Format::Json {
+        if format == OutputFormat::Json {
             command.arg("--json");
         }
-        let status = command.args(["--", file]).status().map_err(no_process)?;
+
+        let status = command.args(["--", file]).status().map_err(spawn_error)?;
         match status.code() {
             Some(0) => Ok(Status::Success),
             Some(1) => Ok(Status::Failure),
@@ -122,20 +137,23 @@ impl Arguments {
         }
     }
 
-    fn grade(&self, file: &str, tests: &[Numbered], format: Format) -> Result<Status> {
-        let verdicts = self.start_grader(file.into(), tests.to_vec())?;
+    fn grade(&self, file: &str, tests: &[NumberedTest], format: OutputFormat) -> Result<Status> {
+        let receiver = self.start_grader(file.into(), tests.to_vec())?;
         let deadline = Instant::now() + Duration::from_secs(self.timeout.into());
-        let (mut results, mut has_time) = (Vec::new(), true);
+        // After the first timeout, stop receiving for good: a late verdict would be credited to the wrong test.
+        let mut verdicts =
+            iter::from_fn(|| receiver.recv_timeout(deadline.saturating_duration_since(Instant::now())).ok()).fuse();
+
+        let mut results = Vec::new();
         for &test in tests {
-            let mut verdict = Err(format!("not graded: the file used up its {} s", self.timeout));
-            if has_time {
-                match verdicts.recv_timeout(deadline.saturating_duration_since(Instant::now())) {
-                    Ok(graded) => verdict = graded?,
-                    Err(_) => has_time = false,
+            let verdict = match verdicts.next() {
+                Some(verdict) => verdict?,
+                None => {
+                    GraderVerdict::Failed { report: format!("not graded: the file used up its {} s", self.timeout) }
                 }
-            }
-            let result = Graded::new(test, verdict);
-            if format == Format::Text {
+            };
+            let result = TestGrade::new(test, verdict);
+            if format == OutputFormat::Text {
                 if results.is_empty() {
                     say!("== {}", escaped(file))?;
                 }
@@ -143,51 +161,70 @@ impl Arguments {
             }
             results.push(result);
         }
+
         self.print_total(&escaped(file), &results, format)?;
         Ok(Status::success_if(results.iter().all(|result| result.passed)))
     }
 
-    /// Starts a thread that sends the verdict of each test, or why the file is no store.
-    fn start_grader(&self, file: String, tests: Vec<Numbered>) -> Result<Receiver<Result<Verdict>>> {
+    /// Starts a thread that sends the verdict of each test in turn, or a single error if the file can't be loaded.
+    fn start_grader(&self, file: String, tests: Vec<NumberedTest>) -> Result<Receiver<Result<GraderVerdict>>> {
         let (sender, receiver) = mpsc::channel();
         let Self { lab, seed, runs, .. } = *self;
-        let grader = move || match load(&file) {
-            Err(why) => sender.send(Err(why)),
-            Ok(store) => tests.iter().try_for_each(|(_, test)| {
-                sender.send(Ok(match lab.grade(test, &store, seed, runs) {
-                    Ok(summary) => Ok(summary.as_ref().map(kvs_lesson::lab::tested)),
-                    Err(failure) => Err(failure.to_string()),
-                }))
-            }),
+        let grader = move || {
+            let config = match load(&file) {
+                Ok(config) => config,
+                Err(why) => return sender.send(Err(why)),
+            };
+            for (_, test) in tests {
+                let verdict = match lab.grade(test, &config, seed, runs) {
+                    Ok(summary) => GraderVerdict::Passed { tested: summary.as_ref().map(kvs_lesson::lab::tested) },
+                    Err(failure) => GraderVerdict::Failed { report: failure.to_string() },
+                };
+                sender.send(Ok(verdict))?;
+            }
+            Ok(())
         };
-        let thread = thread::Builder::new().stack_size(STACK_BYTES).spawn(grader);
-        thread.map(|_| receiver).map_err(|why| error(format!("can't start the grader: {why}")))
+
+        thread::Builder::new()
+            .stack_size(STACK_BYTES)
+            .spawn(grader)
+            .map_err(|why| error(format!("can't start the grader: {why}")))?;
+        Ok(receiver)
     }
 
-    /// As text, only the first failure follows in full, because later tests build on earlier ones.
-    fn print_total(&self, file: &str, results: &[Graded], format: Format) -> Result<()> {
-        let (lab, seed) = (self.lab.name, self.seed);
+    /// Prints a file's score. The text format explains only the first failure, since later tests build on earlier ones.
+    fn print_total(&self, file: &str, results: &[TestGrade], format: OutputFormat) -> Result<()> {
+        let seed = self.seed;
         let passed = results.iter().filter(|result| result.passed).count();
-        if format == Format::Json {
-            let failed = results.len() - passed;
-            let total =
-                json!({ "file": file, "lab": lab, "seed": seed, "passed": passed, "failed": failed, "tests": results });
+        if format == OutputFormat::Json {
+            let total = json!({
+                "file": file,
+                "lab": self.lab.name,
+                "seed": seed,
+                "passed": passed,
+                "failed": results.len() - passed,
+                "tests": results,
+            });
             return say!("{total}");
         }
-        if let Some(Graded { name, demands, link, report: Some(report), .. }) = results.iter().find(|it| !it.passed) {
+
+        let first_failure = results.iter().find(|result| !result.passed);
+        if let Some(TestGrade { name, demands, link, report: Some(report), .. }) = first_failure {
             say!("\nThe first failure is {name}. {demands} See {link} in the book.\n")?;
-            // The margin keeps a text of the file from looking like a line of the grader.
+            // The report may quote the solution. The prefix keeps such text from passing for the grader's own output.
             report.lines().try_for_each(|line| say!("| {line}"))?;
         }
         say!("\n{file}: {passed} of {} tests pass, with seed {seed}", results.len())
     }
 }
 
-impl Graded {
-    fn new((part, &Test { name, demands, section, .. }): Numbered, verdict: Verdict) -> Self {
+impl TestGrade {
+    fn new((part, &Test { name, demands, section, .. }): NumberedTest, verdict: GraderVerdict) -> Self {
         let (tested, report) = match verdict {
-            Ok(tested) => (tested, None),
-            Err(report) => (None, Some(report.lines().map(escaped).collect::<Vec<_>>().join("\n"))),
+            GraderVerdict::Passed { tested } => (tested, None),
+            GraderVerdict::Failed { report } => {
+                (None, Some(report.lines().map(escaped).collect::<Vec<_>>().join("\n")))
+            }
         };
         Self { part, name, demands, link: section, passed: report.is_none(), tested, report }
     }
@@ -204,8 +241,9 @@ fn find_lab(name: &str) -> Result<&'static Lab> {
 }
 
 fn load(file: &str) -> Result<ClusterConfig> {
-    let text = output::open(file).and_then(|source| io::read_to_string(source.take(FILE_BYTES_MAX + 1)));
-    let text = text.map_err(|why| error(format!("{file}: {why}")))?;
+    let text = input::open(file)
+        .and_then(|source| io::read_to_string(source.take(FILE_BYTES_MAX + 1)))
+        .map_err(|why| error(format!("{file}: {why}")))?;
     if text.len() as u64 > FILE_BYTES_MAX {
         return Err(error(format!("{file}: a solution may have at most {FILE_BYTES_MAX} bytes")));
     }
@@ -215,7 +253,7 @@ fn load(file: &str) -> Result<ClusterConfig> {
     }
 }
 
-/// Writes the characters that a terminal would not simply print as Rust does: `\n`, `\u{1b}`.
+/// Replaces control characters and other unprintable characters with Rust escapes, such as `\n` and `\u{1b}`.
 fn escaped(text: &str) -> String {
     let mut plain = String::new();
     for character in text.chars() {

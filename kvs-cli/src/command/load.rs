@@ -10,10 +10,10 @@ use kvs_process::message::OpenTraffic;
 use kvs_sim::explore::Percentiles;
 use serde_json::json;
 
-use super::output::{Format, Status, progress, say};
-use super::request::Connection;
-use crate::client::{Client, connect, find};
-use crate::load::Load;
+use super::output::{OutputFormat, Status, progress, say};
+use super::request::ConnectionOptions;
+use crate::client::{Client, connect, discover};
+use crate::load::{Load, LoadMeasurement};
 use crate::{Result, error, log, print};
 
 /// The number of clients that send random requests.
@@ -40,27 +40,39 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(1..=i64::from(OpenTraffic::RATE_MAX)))]
     rate: Option<u32>,
     #[command(flatten)]
-    connection: Connection,
+    connection: ConnectionOptions,
 }
 
 impl Arguments {
-    pub(super) fn execute(self, before: Connection, format: Format, library: &Library) -> Result<Status> {
-        let (servers, secret) = self.connection.resolve(before)?;
-        let store = find(&servers, secret.as_ref(), library.catalog())?.0.config;
-        if !store.workload().has_keys() {
+    pub(super) fn execute(
+        self,
+        global_options: ConnectionOptions,
+        format: OutputFormat,
+        library: &Library,
+    ) -> Result<Status> {
+        let (servers, secret) = self.connection.resolve(global_options)?;
+        let (cluster, _) = discover(&servers, secret.as_ref(), library.catalog())?;
+        if !cluster.config.workload().has_keys() {
             return Err(error("load sends puts and gets, but this store keeps a counter or a set"));
         }
-        let (load, duration) = (Load::default(), Duration::from_secs(self.seconds));
-        let mut clients = connect(&servers, secret, CLIENTS, &load.witness(), library.catalog())?;
-        match (self.rate, store.timestamp_server()) {
-            (Some(_), Some(_)) => Err(error("clients of this store send one request at a time: leave out --rate")),
-            (Some(rate), None) => measure(&load, clients, rate, duration, format),
-            (None, Some(_)) => transfer(&load, clients, duration, format),
-            (None, None) => record(&load, &mut clients, duration, format),
+
+        let load = Load::default();
+        let duration = Duration::from_secs(self.seconds);
+        let mut clients = connect(&servers, secret, CLIENTS, &load.history_hook(), library.catalog())?;
+
+        let has_transactions = cluster.config.timestamp_server().is_some();
+        match self.rate {
+            Some(_) if has_transactions => {
+                Err(error("clients of this store send one request at a time: leave out --rate"))
+            }
+            Some(rate) => measure(&load, clients, rate, duration, format),
+            None if has_transactions => transfer(&load, clients, duration, format),
+            None => record(&load, &mut clients, duration, format),
         }
     }
 }
 
+/// Sleeps while showing a progress bar.
 fn wait(duration: Duration) {
     let bar = progress(duration.as_secs(), "{wide_bar} {pos} of {len} seconds");
     for _ in 0..duration.as_secs() {
@@ -69,40 +81,46 @@ fn wait(duration: Duration) {
     }
 }
 
-fn measure(load: &Load, clients: Vec<Client>, rate: u32, duration: Duration, format: Format) -> Result<Status> {
-    let (answered, latency) = load.measure(clients, rate, || wait(duration));
+/// Sends `rate` requests per second, and prints the throughput and the latency.
+fn measure(load: &Load, clients: Vec<Client>, rate: u32, duration: Duration, format: OutputFormat) -> Result<Status> {
+    let LoadMeasurement { replies_per_second: replies, latency } = load.measure(clients, rate, || wait(duration));
     match (format, latency) {
-        (Format::Json, _) => {
-            let latency =
-                latency.map(|it| json!({ "p50": it.p50.as_us(), "p95": it.p95.as_us(), "p99": it.p99.as_us() }));
-            say!("{}", json!({ "replies_per_second": answered, "latency_us": latency }))?;
+        (OutputFormat::Json, _) => {
+            let latency = latency.map(
+                |Percentiles { p50, p95, p99 }| json!({ "p50": p50.as_us(), "p95": p95.as_us(), "p99": p99.as_us() }),
+            );
+            say!("{}", json!({ "replies_per_second": replies, "latency_us": latency }))?;
         }
-        (Format::Text, Some(Percentiles { p50, p95, p99 })) => {
-            say!("{answered} replies a second; half took at most {p50}, 95% at most {p95}, and 99% at most {p99}")?;
+        (OutputFormat::Text, Some(Percentiles { p50, p95, p99 })) => {
+            say!("{replies} replies a second; half took at most {p50}, 95% at most {p95}, and 99% at most {p99}")?;
         }
-        (Format::Text, None) => say!("no request was answered")?,
+        (OutputFormat::Text, None) => say!("no request was answered")?,
     }
     Ok(Status::success_if(latency.is_some()))
 }
 
-fn transfer(load: &Load, clients: Vec<Client>, duration: Duration, format: Format) -> Result<Status> {
+/// Runs bank transfers. Succeeds if every transaction that read all accounts saw the same total.
+fn transfer(load: &Load, clients: Vec<Client>, duration: Duration, format: OutputFormat) -> Result<Status> {
     let transfers: Vec<_> = clients.into_iter().map(Load::transfer).collect();
     wait(duration);
     drop(transfers);
+
     let sums = load.sums();
-    let different: BTreeSet<u32> = sums.iter().copied().collect();
-    if different.is_empty() {
+    let distinct_sums: BTreeSet<u32> = sums.iter().copied().collect();
+    if distinct_sums.is_empty() {
         return Err(error("no transaction could read all accounts"));
     }
-    let found = different.iter().map(u32::to_string).collect::<Vec<_>>().join(" or ");
+
+    let found = distinct_sums.iter().map(u32::to_string).collect::<Vec<_>>().join(" or ");
     match format {
-        Format::Text => say!("{} transactions read all accounts, and found {found} there", sums.len())?,
-        Format::Json => say!("{}", json!({ "reads": sums.len(), "sums": different }))?,
+        OutputFormat::Text => say!("{} transactions read all accounts, and found {found} there", sums.len())?,
+        OutputFormat::Json => say!("{}", json!({ "reads": sums.len(), "sums": distinct_sums }))?,
     }
-    Ok(Status::success_if(different.len() == 1))
+    Ok(Status::success_if(distinct_sums.len() == 1))
 }
 
-fn record(load: &Load, clients: &mut [Client], duration: Duration, format: Format) -> Result<Status> {
+/// Runs puts and gets, reads every key once more, and prints the history.
+fn record(load: &Load, clients: &mut [Client], duration: Duration, format: OutputFormat) -> Result<Status> {
     thread::scope(|scope| {
         for (number, client) in clients.iter_mut().enumerate() {
             scope.spawn(move || load.send(client, number));
@@ -110,11 +128,13 @@ fn record(load: &Load, clients: &mut [Client], duration: Duration, format: Forma
         wait(duration);
         load.stop();
     });
-    let end = clients.first().map_or(Ok(()), |client| load.read_all(client, READ_TIMEOUT));
+
+    // Print the history even if the final reads fail, and report their error afterward.
+    let final_reads = clients.first().map_or(Ok(()), |client| load.read_all(client, READ_TIMEOUT));
     match format {
-        Format::Text => print(load.to_jepsen())?,
-        Format::Json => say!("{}", json!({ "succeeded": load.replies(), "history": load.to_jepsen() }))?,
+        OutputFormat::Text => print(load.to_jepsen())?,
+        OutputFormat::Json => say!("{}", json!({ "succeeded": load.replies(), "history": load.to_jepsen() }))?,
     }
     log(format_args!("{} operations succeeded", load.replies()));
-    end.map(|()| Status::Success)
+    final_reads.map(|()| Status::Success)
 }

@@ -1,12 +1,17 @@
-//! The command `kvs`. Each subcommand has a module; `book/src/reference/cli.md` describes them for users.
+//! The command `kvs`. `book/src/reference/cli.md` describes it for users.
+//!
+//! Each subcommand has a module with its `Arguments` and their `execute` method, except that `put`, `get` and the other
+//! requests share `request`. The doc comments on the arguments are the help text. The modules `input`, `output`,
+//! `outcome`, `schedules` and `source` are helpers for the subcommands.
 
-mod answer;
 mod check;
 mod draw;
 mod hunt;
+mod input;
 mod lab;
 mod load;
 mod mdbook;
+mod outcome;
 mod output;
 mod request;
 mod run;
@@ -25,9 +30,9 @@ use clap::{CommandFactory, Parser, Subcommand};
 use clap_complete::Shell;
 use kvs_lesson::library::Library;
 
-use self::output::{Format, Status};
-use self::request::Connection;
-use crate::{Error, Result, end_on_panic, error, print};
+use self::output::{OutputFormat, Status};
+use self::request::ConnectionOptions;
+use crate::{Error, Result, error, exit_on_panic, print};
 
 /// The exit code that a shell reports for a program whose output pipe was closed.
 const CLOSED_PIPE: u8 = 141;
@@ -52,16 +57,16 @@ Exit codes:
 #[command(name = "kvs", version, after_help = AFTER_HELP, styles = output::HELP_STYLES, max_term_width = 120)]
 struct Arguments {
     #[command(subcommand)]
-    command: Command,
+    command: KvsCommand,
     /// Print results as JSON, one object per line
     #[arg(long, global = true, display_order = 100)]
     json: bool,
     #[command(flatten)]
-    connection: Connection,
+    connection: ConnectionOptions,
 }
 
 #[derive(Subcommand)]
-enum Command {
+enum KvsCommand {
     Stores(stores::Arguments),
     Run(run::Arguments),
     Draw(draw::Arguments),
@@ -74,7 +79,7 @@ enum Command {
     Stress(stress::Arguments),
     Serve(serve::Arguments),
     #[command(flatten)]
-    Request(request::Command),
+    Request(request::RequestCommand),
     Load(load::Arguments),
     /// Print the script that completes `kvs` in a shell
     #[command(after_help = "Example:\n  source <(kvs completions bash)")]
@@ -89,13 +94,19 @@ enum Command {
 /// Call it first in `main`: `kvs serve` starts the same executable again for each process of a cluster. The example
 /// `my_kvs` adds a store of its own to the built-in ones.
 pub fn main(library: impl Into<Library>) -> ExitCode {
-    end_on_panic();
+    exit_on_panic();
     let library = library.into();
     let arguments = Arguments::try_parse();
-    let format = if arguments.as_ref().is_ok_and(|arguments| arguments.json) { Format::Json } else { Format::Text };
-    match arguments.map_or_else(|usage| print_usage(&usage), |arguments| execute(arguments, format, &library)) {
+    let format =
+        if arguments.as_ref().is_ok_and(|arguments| arguments.json) { OutputFormat::Json } else { OutputFormat::Text };
+
+    let result = match arguments {
+        Ok(arguments) => execute(arguments, format, &library),
+        Err(usage) => print_usage(&usage),
+    };
+    match result {
         Ok(status) => status.into(),
-        // As in `kvs … | head`: the reader has what it wanted.
+        // A closed pipe is normal in `kvs … | head`, so exit without a message.
         Err(Error::Output(why)) if why.kind() == ErrorKind::BrokenPipe => ExitCode::from(CLOSED_PIPE),
         Err(why) => format.fail(None, why).into(),
     }
@@ -107,26 +118,34 @@ fn print_usage(usage: &clap::Error) -> Result<Status> {
     Ok(if usage.use_stderr() { Status::Error } else { Status::Success })
 }
 
-fn execute(Arguments { command, connection, .. }: Arguments, format: Format, library: &Library) -> Result<Status> {
+fn execute(
+    Arguments { command, connection, .. }: Arguments,
+    format: OutputFormat,
+    library: &Library,
+) -> Result<Status> {
+    let sends_requests = matches!(command, KvsCommand::Request(_) | KvsCommand::Load(_));
+    if connection.is_given() && !sends_requests {
+        return Err(error(
+            "--server and --secret before a command are for requests, such as put and get: leave them out",
+        ));
+    }
+
     match command {
-        Command::Request(command) => command.execute(connection, format, library),
-        Command::Load(arguments) => arguments.execute(connection, format, library),
-        _ if connection.is_given() => {
-            Err(error("--server and --secret before a command are for requests, such as put and get: leave them out"))
-        }
-        Command::Stores(arguments) => arguments.execute(format, library),
-        Command::Run(arguments) => arguments.execute(format, library),
-        Command::Draw(arguments) => arguments.execute(format, library),
-        Command::Scenes(arguments) => arguments.execute(format, library),
-        Command::Mdbook(arguments) => arguments.execute(library),
-        Command::Hunt(arguments) => arguments.execute(format, library),
-        Command::Check(arguments) => arguments.execute(format),
-        Command::Lab(arguments) => arguments.execute(format),
-        Command::Survey(arguments) => arguments.execute(format, library),
-        Command::Stress(arguments) => arguments.execute(format),
-        Command::Serve(arguments) => arguments.execute(format, library),
-        Command::Completions { shell } => {
-            // Into memory first, because the generator panics if it can't write.
+        KvsCommand::Request(command) => command.execute(connection, format, library),
+        KvsCommand::Load(arguments) => arguments.execute(connection, format, library),
+        KvsCommand::Stores(arguments) => arguments.execute(format, library),
+        KvsCommand::Run(arguments) => arguments.execute(format, library),
+        KvsCommand::Draw(arguments) => arguments.execute(format, library),
+        KvsCommand::Scenes(arguments) => arguments.execute(format, library),
+        KvsCommand::Mdbook(arguments) => arguments.execute(library),
+        KvsCommand::Hunt(arguments) => arguments.execute(format, library),
+        KvsCommand::Check(arguments) => arguments.execute(format),
+        KvsCommand::Lab(arguments) => arguments.execute(format),
+        KvsCommand::Survey(arguments) => arguments.execute(format, library),
+        KvsCommand::Stress(arguments) => arguments.execute(format),
+        KvsCommand::Serve(arguments) => arguments.execute(format, library),
+        KvsCommand::Completions { shell } => {
+            // Generate into a buffer, because the generator panics if it can't write.
             let mut script = Vec::new();
             clap_complete::generate(shell, &mut Arguments::command(), "kvs", &mut script);
             print(String::from_utf8_lossy(&script)).map(|()| Status::Success)

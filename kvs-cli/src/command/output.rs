@@ -1,8 +1,9 @@
-//! What all subcommands share: exit codes, colours, progress bars, and input files.
+//! The output that all subcommands share: exit codes, colors, errors and progress bars.
+//!
+//! Results go to standard output. Warnings and progress go to standard error, so that results can be piped.
 
 use std::fmt::Display;
-use std::fs::File;
-use std::io::{self, Read};
+use std::io;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -12,7 +13,10 @@ use clap::builder::Styles;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::json;
 
-use crate::{Result, error, log, text};
+use crate::log;
+
+/// How often a progress bar is redrawn even without progress, to keep its spinner and clock moving.
+const REDRAW_INTERVAL: Duration = Duration::from_millis(100);
 
 pub(super) const GOOD: Style = AnsiColor::Green.on_default().bold();
 pub(super) const BAD: Style = AnsiColor::Red.on_default().bold();
@@ -30,23 +34,28 @@ macro_rules! say {
 pub(super) use say;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Format {
+pub(super) enum OutputFormat {
     Text,
-    /// One object a line.
+    /// One JSON object per line.
     Json,
 }
 
-impl Format {
-    /// Prints an error in place of a result, which may be that of one file. As text, it goes to standard error.
+impl OutputFormat {
+    /// Prints an error in place of a result. `file` is the input that caused it, if any. JSON goes to standard output
+    /// like any other result; if that fails, or if the format is text, the error goes to standard error.
     pub(super) fn fail(self, file: Option<&str>, why: impl Display) -> Status {
-        match self {
-            Self::Json if say!("{}", json!({ "file": file, "error": why.to_string() })).is_ok() => Status::Error,
-            _ => report(why),
+        if self == Self::Json {
+            let printed = say!("{}", json!({ "file": file, "error": why.to_string() }));
+            if printed.is_ok() {
+                return Status::Error;
+            }
         }
+        print_error(why);
+        Status::Error
     }
 }
 
-/// The exit code. Of several files, the greatest counts.
+/// The exit code. A command that handles several files exits with the highest of their codes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Status {
     Success = 0,
@@ -69,7 +78,7 @@ impl From<Status> for ExitCode {
     }
 }
 
-/// Styles a text for standard output, unless that is no terminal or `NO_COLOR` is set.
+/// Styles a text for standard output, unless that is not a terminal or `NO_COLOR` is set.
 pub(super) fn paint(style: Style, text: impl Display) -> String {
     paint_if(AutoStream::choice(&io::stdout()), style, text)
 }
@@ -79,9 +88,8 @@ fn paint_if(choice: ColorChoice, style: Style, text: impl Display) -> String {
 }
 
 /// Prints an error to standard error.
-pub(super) fn report(why: impl Display) -> Status {
+pub(super) fn print_error(why: impl Display) {
     log(format_args!("{} {why}", paint_if(AutoStream::choice(&io::stderr()), BAD, "error:")));
-    Status::Error
 }
 
 /// Prints a warning to standard error.
@@ -93,16 +101,6 @@ pub(super) fn warn(text: impl Display) {
 pub(super) fn progress(length: u64, template: &str) -> ProgressBar {
     let style = ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar());
     let bar = ProgressBar::new(length).with_style(style);
-    bar.enable_steady_tick(Duration::from_millis(100));
+    bar.enable_steady_tick(REDRAW_INTERVAL);
     bar
-}
-
-/// Opens a text file, or standard input for `-`. The result is in UTF-8.
-pub(super) fn open(file: &str) -> io::Result<Box<dyn Read>> {
-    if file == "-" { text::decode(io::stdin()) } else { text::decode(File::open(file)?) }
-}
-
-/// Reads a text file, or standard input for `-`.
-pub(super) fn read(file: &str) -> Result<String> {
-    open(file).and_then(io::read_to_string).map_err(|why| error(format!("{file}: {why}")))
 }

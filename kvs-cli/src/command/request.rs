@@ -1,4 +1,6 @@
 //! `kvs put`, `kvs get` and the other requests to a cluster of real processes.
+//!
+//! Each subcommand is translated into a [`SessionAction`], which a new [`ClientSession`] then carries out.
 
 use std::path::PathBuf;
 
@@ -11,10 +13,10 @@ use kvs_process::time::Span;
 use kvs_sim::schedule::{Schedule, Statement};
 use serde_json::json;
 
-use super::answer;
-use super::output::{Format, Status, say};
-use crate::seal::Secret;
-use crate::session::Session;
+use super::outcome;
+use super::output::{OutputFormat, Status, say};
+use crate::encryption::Secret;
+use crate::session::ClientSession;
 use crate::{Result, error};
 
 /// The addresses at which `kvs serve` starts its processes by default.
@@ -23,7 +25,7 @@ const DEFAULT_SERVERS: &str = "127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003";
 /// Where the cluster is. These options can stand before or after the command.
 #[derive(Args)]
 #[command(about = None, long_about = None)]
-pub(super) struct Connection {
+pub(super) struct ConnectionOptions {
     /// For requests: addresses of servers, separated by commas; uses the first one that is up [default: $KVS_SERVER, or
     /// those of `kvs serve`]
     #[arg(long, value_name = "HOST:PORT")]
@@ -33,21 +35,23 @@ pub(super) struct Connection {
     secret: Option<PathBuf>,
 }
 
-impl Connection {
+impl ConnectionOptions {
     pub(super) fn is_given(&self) -> bool {
         self.server.is_some() || self.secret.is_some()
     }
 
-    /// Combines the options after the command with those before it. Returns the addresses and the secret.
+    /// Merges these options, which follow the subcommand, with the ones `before` it. Returns the server addresses and
+    /// the secret.
     pub(super) fn resolve(self, before: Self) -> Result<(Vec<String>, Option<Secret>)> {
-        let servers = once("--server", self.server, before.server)?.or_else(|| std::env::var("KVS_SERVER").ok());
+        let servers =
+            at_most_once("--server", self.server, before.server)?.or_else(|| std::env::var("KVS_SERVER").ok());
         let servers = servers.as_deref().unwrap_or(DEFAULT_SERVERS).split(',').map(str::to_owned).collect();
-        let secret = once("--secret", self.secret, before.secret)?;
+        let secret = at_most_once("--secret", self.secret, before.secret)?;
         Ok((servers, secret.as_deref().map(Secret::read).transpose()?))
     }
 }
 
-fn once<T>(option: &str, after: Option<T>, before: Option<T>) -> Result<Option<T>> {
+fn at_most_once<T>(option: &str, after: Option<T>, before: Option<T>) -> Result<Option<T>> {
     match (after, before) {
         (Some(_), Some(_)) => Err(error(format!("{option} is given twice: leave one out"))),
         (after, before) => Ok(after.or(before)),
@@ -57,43 +61,43 @@ fn once<T>(option: &str, after: Option<T>, before: Option<T>) -> Result<Option<T
 /// The arguments of a request, and where to send it.
 #[derive(Args)]
 #[command(about = None, long_about = None)]
-pub(super) struct Request<T: Args> {
+pub(super) struct RequestArgs<T: Args> {
     #[command(flatten)]
     arguments: T,
     #[command(flatten)]
-    connection: Connection,
+    connection: ConnectionOptions,
 }
 
 #[derive(Subcommand)]
-pub(super) enum Command {
+pub(super) enum RequestCommand {
     /// Store a value in a running cluster
-    Put(Request<Put>),
+    Put(RequestArgs<Put>),
     /// Print the value of a key
-    Get(Request<OneKey>),
+    Get(RequestArgs<OneKey>),
     /// Delete a key
-    Delete(Request<OneKey>),
+    Delete(RequestArgs<OneKey>),
     /// Print the values of several keys
-    Mget(Request<Keys>),
+    Mget(RequestArgs<Keys>),
     /// Print all keys with their values
-    All(Connection),
+    All(ConnectionOptions),
     /// Run a transaction, such as `get x, put y=2` (store: transactions)
-    Txn(Request<Steps>),
+    Txn(RequestArgs<StepArgs>),
     /// Run several commands atomically, such as `put a=1, delete b` (store: rabia)
-    Batch(Request<Steps>),
+    Batch(RequestArgs<StepArgs>),
     /// Print whether a key exists (store: rabia)
-    Exists(Request<OneKey>),
+    Exists(RequestArgs<OneKey>),
     /// List the keys (store: rabia)
-    Keys(Connection),
+    Keys(ConnectionOptions),
     /// Count the keys (store: rabia)
-    Size(Connection),
+    Size(ConnectionOptions),
     /// Delete all keys (store: rabia)
-    Clear(Connection),
+    Clear(ConnectionOptions),
     /// Print changes to keys, until Ctrl-C (store: rabia)
-    Subscribe(Request<Prefix>),
+    Subscribe(RequestArgs<Prefix>),
     /// Add to the counter or the set (store: gossip values=counter, or values=set)
-    Add(Request<Addend>),
+    Add(RequestArgs<Addend>),
     /// Print the counter or the set (store: gossip values=counter, or values=set)
-    Read(Connection),
+    Read(ConnectionOptions),
 }
 
 #[derive(Args)]
@@ -126,7 +130,7 @@ pub(super) struct Keys {
 }
 
 #[derive(Args)]
-pub(super) struct Steps {
+pub(super) struct StepArgs {
     /// Steps such as `get x`, `put x=1` and `delete x`, separated by commas
     #[arg(required = true, value_name = "STEP")]
     words: Vec<String>,
@@ -147,53 +151,60 @@ pub(super) struct Addend {
 }
 
 /// What a command asks of the cluster.
-enum Order {
+enum SessionAction {
     Call(KVSOperation),
-    /// A line of a schedule. Its meaning depends on the store, which only the cluster knows.
+    /// A statement in the schedule language. It can't be parsed until the cluster has told us which store it runs.
     Line(String),
     Subscribe(Key),
 }
 
-impl Command {
-    pub(super) fn execute(self, before: Connection, format: Format, library: &Library) -> Result<Status> {
-        let (order, connection) = self.into_order()?;
-        let (servers, secret) = connection.resolve(before)?;
-        let mut session = Session::open(&servers, secret, library.catalog())?;
-        let outcomes = match order {
-            Order::Call(op) => vec![session.call(op)?],
-            Order::Line(line) => {
+impl RequestCommand {
+    pub(super) fn execute(
+        self,
+        global_options: ConnectionOptions,
+        format: OutputFormat,
+        library: &Library,
+    ) -> Result<Status> {
+        let (action, connection) = self.into_action()?;
+        let (servers, secret) = connection.resolve(global_options)?;
+        let mut session = ClientSession::open(&servers, secret, library.catalog())?;
+
+        let outcomes = match action {
+            SessionAction::Call(op) => vec![session.call(op)?],
+            SessionAction::Line(line) => {
                 let operations = parse_line(&line, session.config())?;
                 session.call_all(operations)?
             }
-            Order::Subscribe(prefix) => {
+            SessionAction::Subscribe(prefix) => {
                 session.subscribe(prefix, move |notice| match format {
-                    Format::Text => say!("{notice}"),
-                    Format::Json => say!("{}", json!({ "change": notice })),
+                    OutputFormat::Text => say!("{notice}"),
+                    OutputFormat::Json => say!("{}", json!({ "change": notice })),
                 })?;
                 return Ok(Status::Success);
             }
         };
+
         for outcome in &outcomes {
             match format {
-                Format::Text => say!("{outcome}")?,
-                Format::Json => say!("{}", answer::to_json(outcome))?,
+                OutputFormat::Text => say!("{outcome}")?,
+                OutputFormat::Json => say!("{}", outcome::to_json(outcome))?,
             }
         }
         Ok(match &outcomes[..] {
-            [only] if answer::is_missing(only) => Status::KeyNotFound,
+            [only] if outcome::is_missing(only) => Status::KeyNotFound,
             all => Status::success_if(all.iter().all(Outcome::is_success)),
         })
     }
 
-    fn into_order(self) -> Result<(Order, Connection)> {
+    fn into_action(self) -> Result<(SessionAction, ConnectionOptions)> {
         use KVSOperation as Op;
-        use Order::{Call, Line, Subscribe};
+        use SessionAction::{Call, Line, Subscribe};
         Ok(match self {
-            Self::Put(Request { arguments, connection }) => (Call(arguments.operation()?), connection),
-            Self::Get(Request { arguments, connection }) => (Call(Op::Get(arguments.key)), connection),
-            Self::Delete(Request { arguments, connection }) => (Call(Op::Delete(arguments.key)), connection),
-            Self::Exists(Request { arguments, connection }) => (Call(Op::Exists(arguments.key)), connection),
-            Self::Mget(Request { arguments: Keys { mut keys }, connection }) => {
+            Self::Put(RequestArgs { arguments, connection }) => (Call(arguments.operation()?), connection),
+            Self::Get(RequestArgs { arguments, connection }) => (Call(Op::Get(arguments.key)), connection),
+            Self::Delete(RequestArgs { arguments, connection }) => (Call(Op::Delete(arguments.key)), connection),
+            Self::Exists(RequestArgs { arguments, connection }) => (Call(Op::Exists(arguments.key)), connection),
+            Self::Mget(RequestArgs { arguments: Keys { mut keys }, connection }) => {
                 keys.sort();
                 keys.dedup();
                 (Call(Op::MGet(keys.into())), connection)
@@ -203,20 +214,20 @@ impl Command {
             Self::Size(connection) => (Call(Op::Size), connection),
             Self::Clear(connection) => (Call(Op::Clear), connection),
             Self::Read(connection) => (Call(Op::Keyless(Keyless::Read)), connection),
-            Self::Add(Request { arguments, connection }) => {
+            Self::Add(RequestArgs { arguments, connection }) => {
                 (Call(Op::Keyless(Keyless::update("add", arguments.value))), connection)
             }
-            Self::Txn(Request { arguments, connection }) => {
+            Self::Txn(RequestArgs { arguments, connection }) => {
                 (Line(format!("txn {}", arguments.words.join(" "))), connection)
             }
-            Self::Batch(Request { arguments, connection }) => {
+            Self::Batch(RequestArgs { arguments, connection }) => {
                 let steps = arguments.words.join(" ");
                 // Schedules put the steps in braces.
                 let line =
                     if steps.starts_with('{') { format!("batch {steps}") } else { format!("batch {{ {steps} }}") };
                 (Line(line), connection)
             }
-            Self::Subscribe(Request { arguments, connection }) => {
+            Self::Subscribe(RequestArgs { arguments, connection }) => {
                 (Subscribe(arguments.prefix.unwrap_or_default()), connection)
             }
         })
@@ -236,6 +247,7 @@ impl Put {
                 )));
             }
         };
+
         let key = Key::new(key).map_err(|why| error(why.to_string()))?;
         let value = Value::new(value).map_err(|why| error(why.to_string()))?;
         Ok(match (self.ttl, self.if_version) {
@@ -246,13 +258,13 @@ impl Put {
     }
 }
 
-fn parse_ttl(text: &str) -> std::result::Result<Span, &'static str> {
-    parse_span(text).filter(|ttl| *ttl > Span::ZERO).ok_or("expected a time, such as 200ms or 10s")
+fn parse_ttl(text: &str) -> Result<Span> {
+    parse_span(text).filter(|ttl| *ttl > Span::ZERO).ok_or_else(|| error("expected a time, such as 200ms or 10s"))
 }
 
-fn parse_version(text: &str) -> std::result::Result<Version, &'static str> {
+fn parse_version(text: &str) -> Result<Version> {
     Version::parse(text.strip_prefix('v').unwrap_or(text))
-        .ok_or("expected a version that `kvs get` has printed, such as v3")
+        .ok_or_else(|| error("expected a version that `kvs get` has printed, such as v3"))
 }
 
 /// Returns the operations of a line of a schedule. A transaction has several.
@@ -260,10 +272,17 @@ fn parse_line(line: &str, config: &ClusterConfig) -> Result<Vec<KVSOperation>> {
     if line.starts_with("txn") && !config.has_transactions() {
         return Err(error("this store has no transactions: start one with `kvs serve transactions`"));
     }
-    let parsed = Schedule::parse_for(line, config).map_err(|why| error(format!("{line}: {}", why.problem)))?;
-    let operations = parsed.lines.into_iter().map(|parsed| match parsed.statement {
-        Statement::Call { call, expect: None, .. } if parsed.number == 1 && call.to.is_none() => Ok(call.op.clone()),
-        _ => Err(error(format!("{line}: this works only in a schedule; see kvs run --help"))),
-    });
-    operations.collect()
+    let schedule = Schedule::parse_for(line, config).map_err(|why| error(format!("{line}: {}", why.problem)))?;
+
+    let mut operations = Vec::new();
+    for parsed in schedule.lines {
+        match parsed.statement {
+            // Accept only plain requests: no expectation, no explicit server, and no further lines.
+            Statement::Call { call, expect: None, .. } if parsed.number == 1 && call.to.is_none() => {
+                operations.push(call.op.clone());
+            }
+            _ => return Err(error(format!("{line}: this works only in a schedule; see kvs run --help"))),
+        }
+    }
+    Ok(operations)
 }

@@ -1,4 +1,8 @@
 //! `kvs run`: replays schedules, and explains what went wrong in them.
+//!
+//! The output lists the steps of the run, then the findings of the checkers, and finally whether the schedule's
+//! expectations hold. A finding is a *violation* if it breaks a guarantee of the store, and an *anomaly* if it is
+//! surprising but allowed, such as a stale read in an eventually consistent store.
 
 use std::path::Path;
 
@@ -17,12 +21,12 @@ use kvs_sim::{Runner, Trace, describe, export};
 use serde::Serialize;
 use serde_json::json;
 
-use super::output::{BAD, BOLD, DIM, Format, GOOD, Status, UNSURE, paint, progress, report, say};
+use super::output::{BAD, BOLD, DIM, GOOD, OutputFormat, Status, UNSURE, paint, print_error, progress, say};
 use super::schedules;
-use crate::{Result, error, print, set_options};
+use crate::{Result, error, print};
 
-/// The most operations of a run whose whole history is judged after each of them. Longer runs are judged key by key.
-const SHORT_MAX: usize = 200;
+/// Up to this many operations, the whole history is checked after each operation. Longer runs are checked key by key.
+const SHORT_RUN_OPERATIONS_MAX: usize = 200;
 
 const AFTER_HELP: &str = "\
 A schedule is a text file that says what clients do, what fails, and what to expect:
@@ -69,28 +73,32 @@ enum Export {
 }
 
 impl Arguments {
-    pub(super) fn execute(self, format: Format, library: &Library) -> Result<Status> {
+    pub(super) fn execute(self, format: OutputFormat, library: &Library) -> Result<Status> {
         let is_option = |word: &String| word.contains('=') && !Path::new(word).exists();
         let (options, schedules): (Vec<_>, Vec<_>) = self.schedules.iter().cloned().partition(is_option);
         if schedules.is_empty() || (self.source && !options.is_empty()) {
             return Err(error(format!("`{}` needs a schedule to run, as in: kvs run raft reads=lease", options[0])));
         }
+
         if self.export.is_some() || self.source {
             let option = if self.source { "--source" } else { "--export" };
-            let ([name], Format::Text) = (&schedules[..], format) else {
+            if schedules.len() != 1 || format == OutputFormat::Json {
                 return Err(error(format!("{option} takes one schedule, and no --json")));
-            };
+            }
+            let name = &schedules[0];
             return match self.export {
                 Some(export) => print_export(name, &options, export, library),
                 None => print(schedules::read(name, library)?).map(|()| Status::Success),
             };
         }
+
         let mut worst = Status::Success;
         for name in &schedules {
-            match parse(name, &options, library) {
+            match schedules::load(name, &options, library) {
                 Ok(schedule) => {
-                    for half in schedule.halves() {
-                        worst = worst.max(self.replay(name, half, format, library)?);
+                    // A schedule may have a second part, which shows a fix.
+                    for part in schedule.halves() {
+                        worst = worst.max(self.replay(name, part, format, library)?);
                     }
                 }
                 Err(why) => worst = worst.max(format.fail(Some(name), why)),
@@ -99,35 +107,42 @@ impl Arguments {
         Ok(worst)
     }
 
-    fn replay(&self, name: &str, schedule: &Schedule, format: Format, library: &Library) -> Result<Status> {
+    fn replay(&self, name: &str, schedule: &Schedule, format: OutputFormat, library: &Library) -> Result<Status> {
         let schedule = &mut schedule.clone();
+        // Make a panic in the store fail the run instead of ending the program.
         kvs_process::store::guard::protect(&mut schedule.config);
+
         let spinner = progress(0, "{spinner} simulating, {elapsed}");
         let mut trace = Trace::default();
         let outcome = if self.quiet { verify(schedule, &mut ()) } else { verify(schedule, &mut trace) };
         let steps = if self.quiet { Vec::new() } else { self.steps(schedule, &trace, &outcome) };
         drop(spinner);
-        let store = store_words(&schedule.config, library);
-        if format == Format::Json {
+
+        let store = describe_store(&schedule.config, library);
+        if format == OutputFormat::Json {
             let findings = findings(&outcome, library);
             let failure = outcome.failure.as_ref().map(ToString::to_string);
             let object = json!({
-                "schedule": name, "store": store, "steps": steps, "findings": findings, "failure": failure,
+                "schedule": name,
+                "store": store,
+                "steps": steps,
+                "findings": findings,
+                "failure": failure,
                 "end_us": outcome.end.as_us(),
             });
             say!("{object}")?;
             return Ok(Status::success_if(failure.is_none()));
         }
+
         if !self.quiet {
             say!("{}", paint(BOLD, format_args!("== {name}: zoo {store}")))?;
         }
-        for Step { at_us, is_caption, text } in steps {
-            match is_caption {
-                true => say!("    {}", paint(BOLD, text))?,
-                false => say!("{}  {text}", paint(DIM, format_args!("{:>12}", Time::from_us(at_us).to_string())))?,
-            }
+        for step in &steps {
+            step.print()?;
         }
-        findings(&outcome, library).iter().try_for_each(|finding| finding.print(name))?;
+        for finding in findings(&outcome, library) {
+            finding.print(name)?;
+        }
         match &outcome.failure {
             None => say!("{name}: {}; ended at {}", paint(GOOD, "all expectations hold"), outcome.end)?,
             Some(failure) => say!("{name}: {}", paint(BAD, failure))?,
@@ -136,13 +151,19 @@ impl Arguments {
     }
 
     /// Returns the events and captions of a run, in order.
-    fn steps(&self, schedule: &Schedule, trace: &Trace, outcome: &ScheduleOutcome) -> Vec<Step> {
+    fn steps(&self, schedule: &Schedule, trace: &Trace, outcome: &ScheduleOutcome) -> Vec<PrintedStep> {
         let names = schedule.names();
-        let captions = outcome.words.iter().map(|(at, words)| Step::new(*at, true, caption(words)));
-        let events = trace.entries().iter().filter(|entry| self.all || entry.is_key_event());
-        let events =
-            events.filter_map(|entry| Some(Step::new(entry.time, false, describe(entry, &names)?.to_string())));
-        let mut steps: Vec<Step> = captions.chain(events).collect();
+        let mut steps = Vec::new();
+        for (at, narration) in &outcome.words {
+            steps.push(PrintedStep { at_us: at.as_us(), is_caption: true, text: caption(narration) });
+        }
+        for entry in trace.entries().iter().filter(|entry| self.all || entry.is_key_event()) {
+            if let Some(description) = describe(entry, &names) {
+                steps.push(PrintedStep { at_us: entry.time.as_us(), is_caption: false, text: description.to_string() });
+            }
+        }
+
+        // The sort is stable, so a caption stays ahead of the events that happen at the same time.
         steps.sort_by_key(|step| step.at_us);
         steps
     }
@@ -150,45 +171,57 @@ impl Arguments {
 
 /// An event or a caption.
 #[derive(Serialize)]
-struct Step {
+struct PrintedStep {
     at_us: u64,
     is_caption: bool,
     text: String,
 }
 
-impl Step {
-    fn new(at: Time, is_caption: bool, text: String) -> Self {
-        Self { at_us: at.as_us(), is_caption, text }
+impl PrintedStep {
+    fn print(&self) -> Result<()> {
+        if self.is_caption {
+            return say!("    {}", paint(BOLD, &self.text));
+        }
+        let time = Time::from_us(self.at_us).to_string();
+        say!("{}  {}", paint(DIM, format_args!("{time:>12}")), self.text)
     }
 }
 
-/// Something that went wrong in a run, in the sentences of the page.
+#[derive(Clone, Copy, Serialize)]
+#[serde(rename_all = "lowercase")]
+enum FindingKind {
+    Violation,
+    Anomaly,
+    /// A checker ran out of steps before it reached a verdict.
+    Undecided,
+}
+
+/// Something that went wrong in a run, explained in the same words as in the playground.
 #[derive(Serialize)]
-struct Explained {
-    /// `violation` if the store should have prevented it, `undecided` if a check ran out of steps, otherwise `anomaly`.
-    kind: &'static str,
+struct RunFinding {
+    kind: FindingKind,
     at_us: u64,
-    /// The lines of its report: what is wrong, the steps, and what prevents it.
+    /// The lines of the report: what is wrong, which steps led to it, and what prevents it.
     sentences: Vec<String>,
-    /// The store and options that prevent it.
+    /// A store, with its options, in which the problem doesn't occur.
     prevented_by: Option<String>,
-    /// The same requests and faults in that store, as a schedule.
+    /// A schedule that runs the same requests and faults on the store in `prevented_by`.
     replay: Option<String>,
-    /// If the run is too long to tell its steps: a small one that breaks the same guarantee.
+    /// A shorter run that breaks the same guarantee, if the original is too long to explain step by step.
     small_run: Option<SmallRun>,
 }
 
 #[derive(Serialize)]
 struct SmallRun {
     schedule: String,
-    /// The lines of its report.
+    /// The lines of the report about this run.
     sentences: Vec<String>,
 }
 
-impl Explained {
-    fn new(kind: &'static str, report: &Report, library: &Library) -> Self {
+impl RunFinding {
+    fn new(kind: FindingKind, report: &Report, library: &Library) -> Self {
         let lines = |report: &Report| report.to_string().lines().map(String::from).collect();
-        let fixed = report.remedy.as_ref().map(|remedy| &remedy.experiment);
+        let fixed = report.remedy.as_ref().map(|fix| &fix.experiment);
         let small = match (&report.story, report.counterexample.anomaly()) {
             (None, Some(anomaly)) => shrink_anomaly(&report.counterexample.recording, &anomaly),
             _ => None,
@@ -197,7 +230,7 @@ impl Explained {
             kind,
             at_us: report.counterexample.at.as_us(),
             sentences: lines(report),
-            prevented_by: fixed.map(|fixed| store_words(&fixed.recording.config, library)),
+            prevented_by: fixed.map(|fixed| describe_store(&fixed.recording.config, library)),
             replay: fixed
                 .map(|Experiment { recording, at, .. }| format!("{}at {at}\n", Schedule::from_recording(recording))),
             small_run: small.map(|small| SmallRun {
@@ -208,17 +241,28 @@ impl Explained {
     }
 
     fn undecided(at: Time, sentence: String) -> Self {
-        let sentences = vec![sentence];
-        Self { kind: UNDECIDED, at_us: at.as_us(), sentences, prevented_by: None, replay: None, small_run: None }
+        Self {
+            kind: FindingKind::Undecided,
+            at_us: at.as_us(),
+            sentences: vec![sentence],
+            prevented_by: None,
+            replay: None,
+            small_run: None,
+        }
     }
 
     fn print(&self, name: &str) -> Result<()> {
-        let style = if self.kind == VIOLATION { BAD } else { UNSURE };
-        let title = paint(style, format_args!("{} at {}", self.kind, Time::from_us(self.at_us)));
+        let (kind, style) = match self.kind {
+            FindingKind::Violation => ("violation", BAD),
+            FindingKind::Anomaly => ("anomaly", UNSURE),
+            FindingKind::Undecided => ("undecided", UNSURE),
+        };
+        let title = paint(style, format_args!("{kind} at {}", Time::from_us(self.at_us)));
         say!("{name}: {title}: {}", self.sentences.join("\n    "))?;
         if let Some(store) = &self.prevented_by {
             say!("    Try it: zoo {store}")?;
         }
+
         let Some(SmallRun { schedule, sentences }) = &self.small_run else { return Ok(()) };
         say!("    A few of its requests and faults are enough to break the same guarantee:")?;
         say!("        {}", schedule.trim_end().replace('\n', "\n        "))?;
@@ -226,35 +270,41 @@ impl Explained {
     }
 }
 
-const VIOLATION: &str = "violation";
-const ANOMALY: &str = "anomaly";
-const UNDECIDED: &str = "undecided";
-
-/// Explains the first violation of what the store guarantees, and the first anomaly unless that is the same.
-fn findings(outcome: &ScheduleOutcome, library: &Library) -> Vec<Explained> {
+/// Explains the first violation and the first anomaly of a run. If both are the same problem, it is reported once.
+fn findings(outcome: &ScheduleOutcome, library: &Library) -> Vec<RunFinding> {
     let _spinner = progress(0, "{spinner} checking the guarantees, {elapsed}");
     let mut check = RunCheck::new(&outcome.recording.config, true);
     let violation = first_found(&mut check, &outcome.recording, outcome.end);
-    let explained = violation.as_ref().and_then(Counterexample::anomaly).map(|anomaly| anomaly.subject);
-    let mut findings =
-        Vec::from_iter(violation.iter().map(|found| Explained::new(VIOLATION, &Report::of_run(found), library)));
-    if let Some(anomaly) = first_anomaly(outcome).filter(|anomaly| Some(anomaly.subject) != explained) {
-        findings.push(Explained::new(ANOMALY, &Report::of_anomaly(&outcome.recording, &anomaly), library));
+    let violation_subject = violation.as_ref().and_then(Counterexample::anomaly).map(|anomaly| anomaly.subject);
+
+    let mut findings = Vec::new();
+    if let Some(violation) = &violation {
+        findings.push(RunFinding::new(FindingKind::Violation, &Report::of_run(violation), library));
+    }
+    if let Some(anomaly) = first_anomaly(outcome)
+        && Some(anomaly.subject) != violation_subject
+    {
+        let report = Report::of_anomaly(&outcome.recording, &anomaly);
+        findings.push(RunFinding::new(FindingKind::Anomaly, &report, library));
     }
     if violation.is_none() && !check.out_of_budget().is_empty() {
-        let open: Vec<&str> = check.out_of_budget().iter().map(|guarantee| guarantee.title()).collect();
-        let sentence = format!("No violation was found, but the search ran out of steps for: {}.", open.join(", "));
-        findings.push(Explained::undecided(outcome.end, sentence));
+        let undecided: Vec<&str> = check.out_of_budget().iter().map(|guarantee| guarantee.title()).collect();
+        let sentence =
+            format!("No violation was found, but the search ran out of steps for: {}.", undecided.join(", "));
+        findings.push(RunFinding::undecided(outcome.end, sentence));
     }
+
     findings.sort_by_key(|finding| finding.at_us);
     findings
 }
 
-/// Finds the first anomaly as the page does: in a short run as for a scene, in a long one as while it plays.
+/// Finds the first anomaly with the same checks as the playground: a thorough one for short runs, and an incremental
+/// one for long runs.
 fn first_anomaly(ScheduleOutcome { recording, history, end, .. }: &ScheduleOutcome) -> Option<Anomaly> {
-    if history.operations().len() <= SHORT_MAX {
+    if history.operations().len() <= SHORT_RUN_OPERATIONS_MAX {
         return Anomaly::first(recording, *end, Budget::GLANCE);
     }
+
     let mut check = LiveCheck::new(&recording.config);
     let mut runner = Runner::new(recording.clone(), &mut check);
     while runner.has_step_by(*end) && runner.step(&mut check) {
@@ -268,45 +318,33 @@ fn first_anomaly(ScheduleOutcome { recording, history, end, .. }: &ScheduleOutco
     None
 }
 
-/// Parses the schedule in a file, or a built-in one, and sets these options of its store.
-pub(super) fn parse(name: &str, options: &[String], library: &Library) -> Result<Schedule> {
-    let text = schedules::linked(name, library)?;
-    let invalid = |why| error(format!("{name}: {why}"));
-    let mut config = Schedule::parse(&text, library.catalog()).map_err(invalid)?.config;
-    if schedules::store_named(name, library).is_some_and(|store| !store.opening.is_empty()) {
-        // Its captions use the names of the page.
-        config.store = config.store.map(|store| store.with_plain_names());
-        config.name_by_site();
-    }
-    if !options.is_empty() {
-        config = set_options(config, options)?;
-    }
-    Schedule::parse_for(&text, &config).map_err(invalid)
-}
-
 /// Returns a store with the options that differ from its defaults, as in the first line of a schedule.
-fn store_words(config: &ClusterConfig, library: &Library) -> String {
+fn describe_store(config: &ClusterConfig, library: &Library) -> String {
     let options = config.changes().map(|(option, value)| format!(" {}={value}", option.name));
     let name = library.file(config.name()).map_or(config.info().common_name(), |file| &file.path);
     quoted(name).into_owned() + &options.collect::<String>()
 }
 
 fn print_export(name: &str, options: &[String], export: Export, library: &Library) -> Result<Status> {
-    let ScheduleOutcome { recording, history, failure, .. } = play(&parse(name, options, library)?, &mut ());
+    let schedule = schedules::load(name, options, library)?;
+    let ScheduleOutcome { recording, history, failure, .. } = play(&schedule, &mut ());
+
     let mut text = String::new();
     let written = match export {
         Export::Jepsen => export::jepsen(&mut text, &recording.config, &history),
     };
     written.map_err(|why| error(format!("{name}: can't export this run: {why}")))?;
     print(text)?;
+
     if let Some(failure) = &failure {
-        report(format_args!("{name}: {failure}"));
+        print_error(format_args!("{name}: {failure}"));
     }
     Ok(Status::success_if(failure.is_none()))
 }
 
-fn caption(words: &Narration) -> String {
-    match words {
+/// Returns the text of a caption. A quiz question is followed by its right answer.
+fn caption(narration: &Narration) -> String {
+    match narration {
         Narration::Caption(caption) => caption.clone(),
         Narration::Question { question, answers, .. } => {
             let right = answers.iter().find(|answer| answer.is_right);

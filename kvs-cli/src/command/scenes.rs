@@ -1,4 +1,7 @@
-//! `kvs scenes`: checks scenes as a reader will meet them. `kvs mdbook` does the same.
+//! `kvs scenes`: checks an author's scenes by playing them as a reader would. `kvs mdbook` runs the same checks.
+//!
+//! A scene is a schedule with captions and a task for the reader. It may have a *hole*, which is a piece of the store's
+//! code that the reader fills in, and *suggestions* for that hole, each marked as right or wrong.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -8,8 +11,8 @@ use kvs_lesson::author::{Mistake, Review, SearchEffort};
 use kvs_lesson::library::Library;
 use serde_json::json;
 
-use super::output::{Format, GOOD, Status, paint, progress, report, say, warn};
-use super::source::{Located, Source};
+use super::output::{GOOD, OutputFormat, Status, paint, print_error, progress, say, warn};
+use super::source::{LocatedMistake, ScheduleSource};
 use crate::{Result, error};
 
 const AFTER_HELP: &str = "\
@@ -29,11 +32,11 @@ pub(super) struct Arguments {
     #[arg(required = true, value_name = "PATH")]
     paths: Vec<PathBuf>,
     #[command(flatten)]
-    checks: Checks,
+    checks: SceneChecks,
 }
 
 #[derive(clap::Args)]
-pub(super) struct Checks {
+pub(super) struct SceneChecks {
     /// Only type-check the suggestions, and don't search for their failures
     #[arg(long)]
     quick: bool,
@@ -44,7 +47,7 @@ pub(super) struct Checks {
 }
 
 impl Arguments {
-    pub(super) fn execute(self, format: Format, library: &Library) -> Result<Status> {
+    pub(super) fn execute(self, format: OutputFormat, library: &Library) -> Result<Status> {
         let mut scenes = Vec::new();
         for path in &self.paths {
             let found = scenes_at(path)?;
@@ -53,28 +56,31 @@ impl Arguments {
             }
             scenes.extend(found);
         }
+
         let mistakes = self.checks.mistakes(&scenes, library);
         match format {
-            Format::Json => say!("{}", json!({ "scenes": scenes.len(), "mistakes": mistakes }))?,
-            Format::Text if mistakes.is_empty() => {
+            OutputFormat::Json => say!("{}", json!({ "scenes": scenes.len(), "mistakes": mistakes }))?,
+            OutputFormat::Text if mistakes.is_empty() => {
                 say!("{}; scenes checked: {}", paint(GOOD, "no mistake"), scenes.len())?;
             }
-            Format::Text => mistakes.iter().for_each(|mistake| _ = report(mistake)),
+            OutputFormat::Text => mistakes.iter().for_each(print_error),
         }
         Ok(Status::success_if(mistakes.is_empty()))
     }
 }
 
-/// Reads a scene, or those below a folder. Leaves out the built page and packages, which have the scenes of our book.
-fn scenes_at(path: &Path) -> Result<Vec<Source>> {
+/// Reads the scene at `path`, or all scenes below it if it is a folder.
+fn scenes_at(path: &Path) -> Result<Vec<ScheduleSource>> {
     if !path.is_dir() {
-        return Ok(vec![Source::read(path)?]);
+        return Ok(vec![ScheduleSource::read(path)?]);
     }
     let entries = fs::read_dir(path).and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect());
     let mut entries: Vec<PathBuf> = entries.map_err(|why| error(format!("{}: {why}", path.display())))?;
     entries.sort();
+
     let mut scenes = Vec::new();
     for entry in entries {
+        // A folder with `kvs-zoo.js` is a copy of the playground or its package, so its scenes aren't the author's.
         let is_own_folder = entry.is_dir() && !entry.is_symlink() && !entry.join("kvs-zoo.js").exists();
         if is_own_folder || entry.extension().is_some_and(|extension| extension == "kvs") {
             scenes.extend(scenes_at(&entry)?);
@@ -83,21 +89,23 @@ fn scenes_at(path: &Path) -> Result<Vec<Source>> {
     Ok(scenes)
 }
 
-/// Returns the scenes with which the page attacks a hole in a store of the book: those that switch something off.
+/// Returns the scenes of our book that switch off an option, such as a safety rule. The playground replays them to
+/// expose wrong answers for a hole.
 fn attacks_of_book() -> Vec<String> {
     static SCENES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../book/src/scenes");
     let is_attack = |text: &&str| text.lines().any(|line| line.starts_with("zoo ") && line.contains("=off"));
     SCENES.dirs().flat_map(Dir::files).filter_map(File::contents_utf8).filter(is_attack).map(String::from).collect()
 }
 
-impl Checks {
+impl SceneChecks {
     /// Returns the mistakes of all scenes, and prints the warnings.
-    pub(super) fn mistakes(&self, scenes: &[Source], library: &Library) -> Vec<Located> {
+    pub(super) fn mistakes(&self, scenes: &[ScheduleSource], library: &Library) -> Vec<LocatedMistake> {
         let attacks = attacks_of_book();
-        let (bar, mut mistakes) = (progress(scenes.len() as u64, "{wide_bar} {pos} of {len} scenes"), Vec::new());
+        let bar = progress(scenes.len() as u64, "{wide_bar} {pos} of {len} scenes");
+        let mut mistakes = Vec::new();
         for scene in bar.wrap_iter(scenes.iter()) {
             for mistake in self.check(scene, &attacks, library).unwrap_or_else(|first| vec![first]) {
-                // A mistake in a store shows in each of its scenes.
+                // A mistake in a store turns up in every scene that uses the store, but should be reported only once.
                 let mistake = scene.locate(mistake);
                 if !mistakes.contains(&mistake) {
                     mistakes.push(mistake);
@@ -107,22 +115,17 @@ impl Checks {
         mistakes
     }
 
-    /// Returns the mistakes of the suggestions, or fails with an earlier one.
-    fn check(
-        &self,
-        scene: &Source,
-        attacks: &[String],
-        library: &Library,
-    ) -> std::result::Result<Vec<Mistake>, Mistake> {
+    /// Plays a scene, and returns the mistakes in its suggestions. Fails if the scene itself has a mistake.
+    fn check(&self, scene: &ScheduleSource, attacks: &[String], library: &Library) -> Result<Vec<Mistake>, Mistake> {
         let review = Review::new(&scene.link(library)?, library)?;
         if let Some(warning) = review.unchecked_listing() {
             warn(scene.locate(warning));
         }
         review.play()?;
-        Ok(if self.quick {
-            Vec::new()
-        } else {
-            review.try_suggestions(SearchEffort { runs: self.runs, scenes: attacks })
-        })
+
+        if self.quick {
+            return Ok(Vec::new());
+        }
+        Ok(review.try_suggestions(SearchEffort { runs: self.runs, scenes: attacks }))
     }
 }

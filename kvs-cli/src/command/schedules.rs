@@ -1,4 +1,7 @@
-//! Finds the schedule that an argument names: a file, or the first run of a store.
+//! Reads and parses the schedule that a command-line argument names.
+//!
+//! The argument is a file, `-` for standard input, or a store. A store stands for its *opening*: the built-in schedule
+//! that the playground plays when the store is selected.
 
 use std::path::{Path, PathBuf};
 
@@ -6,17 +9,42 @@ use kvs_lesson::author::is_rust;
 use kvs_lesson::library::Library;
 use kvs_process::data::quotes::in_quotes;
 use kvs_process::store::Store;
+use kvs_sim::schedule::{ParseError, Schedule};
 
-use super::output;
-use super::source::{self, Source};
+use super::input;
+use super::source::{self, ScheduleSource};
 use crate::store::store_names;
-use crate::{Result, error, suggestion};
+use crate::{Result, error, set_options, suggestion};
 
 /// The steps for a store that has no opening. They expect nothing, because the store may guarantee nothing.
 const PUT_AND_GET: &str = "C1: put x=1\nrun 2s\nC2: get x\nrun 2s\n";
 
-/// Returns the store whose opening an argument names. A file comes before a store with its name.
-pub(super) fn store_named(name: &str, library: &Library) -> Option<Store> {
+/// Reads and parses a schedule, and applies `NAME=VALUE` options to its store.
+pub(super) fn load(name: &str, options: &[String], library: &Library) -> Result<Schedule> {
+    let text = read_and_link(name, library)?;
+    let invalid = |why| error(format!("{name}: {why}"));
+
+    let mut config = Schedule::parse(&text, library.catalog()).map_err(invalid)?.config;
+    if store_named(name, library).is_some_and(|store| !store.opening.is_empty()) {
+        // The captions of an opening use names such as Berlin, so the events have to use them too.
+        config.store = config.store.map(|store| store.with_plain_names());
+        config.name_by_site();
+    }
+    if !options.is_empty() {
+        config = set_options(config, options)?;
+    }
+    Schedule::parse_for(&text, &config).map_err(invalid)
+}
+
+/// Parses a schedule as the playground does, with names such as Alice and Berlin in place of `C1` and `S1`.
+pub(super) fn parse_with_plain_names(text: &str, library: &Library) -> Result<Schedule, ParseError> {
+    let mut config = Schedule::parse(text, library.catalog())?.config;
+    config.store = config.store.map(|store| store.with_plain_names());
+    Schedule::parse_for(text, &config)
+}
+
+/// Returns the store that an argument names, unless there is a file with the same name.
+fn store_named(name: &str, library: &Library) -> Option<Store> {
     if is_file(name) { None } else { library.catalog().find(name) }
 }
 
@@ -24,34 +52,35 @@ fn is_file(name: &str) -> bool {
     name == "-" || name.contains(['.', '/']) || Path::new(name).is_file()
 }
 
-/// Returns the text of a schedule: that of a file, of standard input for `-`, or the opening of a store.
+/// Returns the text of the schedule that an argument names.
 pub(super) fn read(name: &str, library: &Library) -> Result<String> {
     if is_rust(name) {
+        // Fail right away if the store can't be loaded.
         source::store(name, library)?;
         return Ok(format!("zoo {}\n{PUT_AND_GET}", in_quotes(name)));
     }
     if is_file(name) {
-        return output::read(name);
+        return input::read(name);
     }
     match store_named(name, library) {
         Some(store) if store.opening.is_empty() => Ok(format!("zoo {}\n{PUT_AND_GET}", store.name)),
-        Some(store) => Ok(without_clicks(store.opening)),
+        Some(store) => Ok(for_terminal(store.opening)),
         None => {
-            let hint = suggestion(name, store_names(library.catalog()));
-            let hint = hint.unwrap_or_else(|| "each store in `kvs stores` has a built-in one".into());
+            let hint = suggestion(name, store_names(library.catalog()))
+                .unwrap_or_else(|| "each store in `kvs stores` has a built-in one".into());
             Err(error(format!("there is no file or schedule `{name}`; {hint}")))
         }
     }
 }
 
-/// Returns an opening without what only the page can use: its buttons, and its second caption.
-fn without_clicks(opening: &str) -> String {
+/// Strips an opening of what only makes sense in the playground: buttons, bold markup, and all captions but the first.
+fn for_terminal(opening: &str) -> String {
     let mut text = String::new();
     let mut has_caption = false;
     for line in opening.split_inclusive('\n') {
         let is_caption = line.starts_with("say ");
-        let is_for_page = line.starts_with("button ") || (is_caption && has_caption);
-        if !is_for_page {
+        let is_for_playground = line.starts_with("button ") || (is_caption && has_caption);
+        if !is_for_playground {
             text += &line.replace("**", "");
         }
         has_caption |= is_caption;
@@ -59,13 +88,15 @@ fn without_clicks(opening: &str) -> String {
     text
 }
 
-/// Like [`read`], and loads the files that the schedule names.
-pub(super) fn linked(name: &str, library: &Library) -> Result<String> {
-    let mut source = Source::new(Path::new(name), read(name, library)?);
+/// Like [`read`], but also loads the files that the schedule refers to, so that the result can be parsed.
+pub(super) fn read_and_link(name: &str, library: &Library) -> Result<String> {
+    let mut source = ScheduleSource::new(Path::new(name), read(name, library)?);
     if is_rust(name) {
+        // The generated schedule contains the whole path, which must not be resolved against the file's own folder.
         source.folders.clear();
     }
-    // A counterexample names its store as the command line did, wherever it is saved.
+    // Also look in the working directory: a schedule from `kvs hunt` refers to its store by the path that was given on
+    // the command line, no matter where the schedule is saved.
     source.folders.push(PathBuf::new());
     source.link(library).map_err(|mistake| error(source.locate(mistake).to_string()))
 }

@@ -1,4 +1,7 @@
 //! `kvs serve`: runs the nodes of a store as real processes. See `book/src/reference/node.md`.
+//!
+//! With `--id`, this process runs the given nodes itself. With `--maelstrom`, it takes part in a Maelstrom test.
+//! Otherwise, it starts a whole cluster of `kvs serve --id …` child processes, and relays their logs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -11,16 +14,18 @@ use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, ClusterConfig, Names};
 use serde_json::json;
 
-use super::output::{BOLD, Format, Status, paint, say, warn};
+use super::output::{BOLD, OutputFormat, Status, paint, say, warn};
 use crate::cluster::{Cluster, Settings};
-use crate::maelstrom::{self, Workload};
-use crate::network::Deployment;
-use crate::seal::Secret;
-use crate::server::{Server, check_encoding};
+use crate::encryption::Secret;
+use crate::maelstrom::{self, MaelstromWorkload};
+use crate::network::{Addresses, Deployment};
+use crate::server::{ProcessSettings, check_encoding};
 use crate::survival::Availability;
-use crate::{Result, assign, error, files, log, parse_store, survival};
+use crate::{Result, assign_servers, error, files, log, parse_store, survival};
 
 const DEFAULT_PORT: u16 = 7001;
+/// How often to check the child processes for new log lines and exits.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 const AFTER_HELP: &str = "\
 Examples:
@@ -50,17 +55,18 @@ pub(super) struct Arguments {
     #[arg(long)]
     until_eof: bool,
     /// Run as a node of a Maelstrom test: lin-kv, broadcast, g-set or pn-counter
-    #[arg(long, value_name = "WORKLOAD", conflicts_with_all = ["secret", "events", "until_eof", "Local", "Member"])]
-    maelstrom: Option<Workload>,
+    #[arg(long, value_name = "WORKLOAD")]
+    #[arg(conflicts_with_all = ["secret", "events", "until_eof", "ClusterArgs", "MemberArgs"])]
+    maelstrom: Option<MaelstromWorkload>,
     #[command(flatten, next_help_heading = "A whole cluster on this machine")]
-    local: Local,
+    local: ClusterArgs,
     #[command(flatten, next_help_heading = "One process of a cluster")]
-    member: Member,
+    member: MemberArgs,
 }
 
 #[derive(clap::Args)]
-#[group(conflicts_with = "Member")]
-struct Local {
+#[group(conflicts_with = "MemberArgs")]
+struct ClusterArgs {
     /// The number of processes
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = value_parser!(u8).range(1..))]
     cluster: u8,
@@ -71,7 +77,7 @@ struct Local {
 
 #[derive(clap::Args)]
 #[group(requires_all = ["id", "peers"])]
-struct Member {
+struct MemberArgs {
     /// The nodes that this process runs, such as S1 or A1,R1
     #[arg(long, value_name = "NODES")]
     id: Option<String>,
@@ -90,94 +96,107 @@ struct Member {
 }
 
 impl Arguments {
-    pub(super) fn execute(self, format: Format, library: &Library) -> Result<Status> {
+    pub(super) fn execute(self, format: OutputFormat, library: &Library) -> Result<Status> {
         let words = [std::slice::from_ref(&self.store), &self.options].concat();
         let config = parse_store(&words, library.catalog())?;
         check_encoding(&config)?;
+
         if let Some(workload) = self.maelstrom {
             return maelstrom::run(&config, workload, self.data.as_deref()).map(|()| Status::Success);
         }
         if self.until_eof {
             thread::spawn(|| {
-                // An error ends the input, too.
+                // Treat a read error like the end of the input.
                 let _ = io::copy(&mut io::stdin(), &mut io::sink());
                 std::process::exit(0);
             });
         }
+
         let data = self.data.clone().unwrap_or_else(|| Path::new("kvs-data").join(&self.store));
-        match self.member.id.as_deref().zip(self.member.peers.as_deref()) {
-            Some((id, peers)) => self.run_member(&config, id, peers, data),
-            None => {
-                check_restart(&config, &data).and_then(|()| self.run_cluster(&words, &data, format, library.catalog()))
-            }
+        if let Some(id) = &self.member.id
+            && let Some(peers) = &self.member.peers
+        {
+            return self.run_member(&config, id, peers, data);
         }
+        check_restart(&config, &data)?;
+        self.run_cluster(&words, &data, format, library.catalog())
     }
 
+    /// Runs the nodes listed in `id` in this process, until one of them fails.
     fn run_member(&self, config: &ClusterConfig, id: &str, peers: &str, data: PathBuf) -> Result<Status> {
-        let nodes = id.split(',').map(|name| node(config, "--id", name)).collect::<Result<BTreeSet<_>>>()?;
+        let nodes = id.split(',').map(|name| parse_server(config, "--id", name)).collect::<Result<BTreeSet<_>>>()?;
         let addresses = parse_peers(config, peers)?;
         let mut processes = BTreeMap::<String, Vec<NodeId>>::new();
         for (node, address) in &addresses {
             processes.entry(address.clone()).or_default().push(*node);
         }
-        let running = Server {
+
+        let settings = ProcessSettings {
             listen: self.member.listen.clone(),
             secret: self.secret.as_deref().map(Secret::read).transpose()?,
             allows_faults: self.member.allow_faults,
             prints_events: self.events,
-            ..Server::new(Deployment { config: config.clone(), addresses }, nodes, data)
-        }
-        .start()?;
+            ..ProcessSettings::new(Deployment { config: config.clone(), addresses }, nodes, data)
+        };
+        let running = settings.start()?;
+
         if !self.member.quiet {
             log(format_args!("{id} accepts connections at {}", running.address()));
-            survival::warnings(config, &processes.into_values().collect::<Vec<_>>()).iter().for_each(warn);
+            let processes: Vec<_> = processes.into_values().collect();
+            survival::warnings(config, &processes).iter().for_each(warn);
         }
         Err(running.wait())
     }
 
-    fn run_cluster(&self, words: &[String], data: &Path, format: Format, catalog: &Catalog) -> Result<Status> {
+    /// Starts the child processes, and relays their logs until all of them have exited.
+    fn run_cluster(&self, words: &[String], data: &Path, format: OutputFormat, catalog: &Catalog) -> Result<Status> {
         let program = std::env::current_exe().map_err(|why| error(why.to_string()))?;
         let settings =
             Settings { secret: self.secret.clone(), prints_events: self.events, first_port: self.local.port };
         let mut cluster = Cluster::spawn(&program, words, self.local.cluster.into(), data, settings, catalog)?;
         wait_for_start(&mut cluster)?;
         self.announce(&cluster, data, format)?;
+
         while (0..cluster.size()).any(|member| cluster.is_up(member)) {
-            cluster.take_news().iter().for_each(log);
-            if let Some(member) = cluster.take_ended() {
-                let (names, command) = (cluster.names(member), cluster.command(member));
+            cluster.take_log_lines().iter().for_each(log);
+            if let Some(member) = cluster.take_exited() {
+                let names = cluster.names(member);
+                let command = cluster.command(member);
                 log(format_args!("{names} has exited. To start it again:\n  {command}"));
             }
-            thread::sleep(Duration::from_millis(100));
+            thread::sleep(POLL_INTERVAL);
         }
-        cluster.take_news().iter().for_each(log);
+        cluster.take_log_lines().iter().for_each(log);
         Err(error("all processes have exited"))
     }
 
     /// Prints where the processes run, which of them must not die, and how to send a request.
-    fn announce(&self, cluster: &Cluster, data: &Path, format: Format) -> Result<()> {
-        let (store, addresses) = (cluster.config(), cluster.addresses());
+    fn announce(&self, cluster: &Cluster, data: &Path, format: OutputFormat) -> Result<()> {
+        let config = cluster.config();
+        let addresses = cluster.addresses();
         for (member, address) in addresses.iter().enumerate() {
             let Some(process) = cluster.process_id(member) else { continue };
             let names = cluster.names(member);
             match format {
-                Format::Text => say!("{} runs at {address}, process {process}", paint(BOLD, names))?,
-                Format::Json => {
+                OutputFormat::Text => say!("{} runs at {address}, process {process}", paint(BOLD, names))?,
+                OutputFormat::Json => {
                     let nodes: Vec<&str> = names.split(',').collect();
                     say!("{}", json!({ "nodes": nodes, "address": address, "process": process }))?;
                 }
             }
         }
-        let warnings = survival::warnings(store, &assign(store, self.local.cluster.into()));
+
+        let warnings = survival::warnings(config, &assign_servers(config, self.local.cluster.into()));
         warnings.iter().for_each(warn);
-        let more = usize::from(self.local.cluster) + 1;
-        if !warnings.is_empty() && survival::warnings(store, &assign(store, more)).is_empty() {
-            log(format_args!("With --cluster {more}, any one process may die."));
+        let larger_size = usize::from(self.local.cluster) + 1;
+        if !warnings.is_empty() && survival::warnings(config, &assign_servers(config, larger_size)).is_empty() {
+            log(format_args!("With --cluster {larger_size}, any one process may die."));
         }
-        if format == Format::Json {
+
+        if format == OutputFormat::Json {
             return Ok(());
         }
-        let mut request = String::from(if store.workload().has_keys() { "put x 1" } else { "add 1" });
+        let mut request = String::from(if config.workload().has_keys() { "put x 1" } else { "add 1" });
         if self.local.port != DEFAULT_PORT {
             request += &format!(" --server {}", addresses.join(","));
         }
@@ -188,11 +207,11 @@ impl Arguments {
     }
 }
 
-/// Fails if the store has run in this folder, and would never answer again.
+/// Fails if the store has already run in this folder, but can't recover from a restart of all its servers.
 fn check_restart(config: &ClusterConfig, data: &Path) -> Result<()> {
     let names = Names::new(config);
     let has_run = config.server_ids().all(|node| files::has_run(&data.join(names.name(node))));
-    if has_run && survival::without(config, &[]) == Availability::Stopped {
+    if has_run && survival::availability_without(config, &[]) == Availability::Stopped {
         return Err(error(format!(
             "this store already ran in {}. It keeps its data only in memory, so it stops for good once all its \
              processes exit. Remove that folder, or choose another --data",
@@ -202,33 +221,35 @@ fn check_restart(config: &ClusterConfig, data: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Waits for all processes. If some don't start, says why, and what is left of the store. Fails if nothing is.
+/// Waits for all processes to start. If some don't, warns about them, or fails if the store can't run without them.
 fn wait_for_start(cluster: &mut Cluster) -> Result<()> {
-    let refusals: Vec<_> = (0..cluster.size()).filter_map(|member| cluster.wait_for(member).err()).collect();
-    if refusals.is_empty() {
+    let failures: Vec<_> = (0..cluster.size()).filter_map(|member| cluster.wait_for(member).err()).collect();
+    if failures.is_empty() {
         return Ok(());
     }
-    let refusals = refusals.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n");
+
+    let failures = failures.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n");
     let absent: Vec<usize> = (0..cluster.size()).filter(|member| !cluster.is_up(*member)).collect();
     let nodes: Vec<NodeId> = absent.iter().flat_map(|member| cluster.nodes(*member)).copied().collect();
     let names = absent.iter().map(|member| cluster.names(*member)).collect::<Vec<_>>().join(" and ");
-    let rest = match survival::without(cluster.config(), &nodes) {
+    let consequence = match survival::availability_without(cluster.config(), &nodes) {
         Availability::All => "the store keeps running",
         Availability::Partial => "some keys are unavailable",
         Availability::Stopped => {
             return Err(error(format!(
-                "{refusals}\nThe store can't run without {names}. For an empty store, choose another --data."
+                "{failures}\nThe store can't run without {names}. For an empty store, choose another --data."
             )));
         }
     };
-    warn(format_args!("{refusals}\nWithout {names}, {rest}."));
+
+    warn(format_args!("{failures}\nWithout {names}, {consequence}."));
     for member in absent {
         log(format_args!("To start {} after a repair:\n  {}", cluster.names(member), cluster.command(member)));
     }
     Ok(())
 }
 
-fn node(config: &ClusterConfig, option: &str, name: &str) -> Result<NodeId> {
+fn parse_server(config: &ClusterConfig, option: &str, name: &str) -> Result<NodeId> {
     let names = Names::new(config);
     names.node(name).filter(|node| config.is_server(*node)).ok_or_else(|| {
         let servers: Vec<_> = config.server_ids().map(|node| names.name(node)).collect();
@@ -236,12 +257,14 @@ fn node(config: &ClusterConfig, option: &str, name: &str) -> Result<NodeId> {
     })
 }
 
-fn parse_peers(config: &ClusterConfig, peers: &str) -> Result<BTreeMap<NodeId, String>> {
+fn parse_peers(config: &ClusterConfig, peers: &str) -> Result<Addresses> {
     let mut addresses = BTreeMap::new();
     for peer in peers.split(',') {
         let malformed = || error(format!("--peers: expected NODE=HOST:PORT, not `{peer}`"));
         let (name, address) = peer.split_once('=').ok_or_else(malformed)?;
-        if addresses.insert(node(config, "--peers", name)?, address.to_owned()).is_some() {
+        let node = parse_server(config, "--peers", name)?;
+        let previous = addresses.insert(node, address.to_owned());
+        if previous.is_some() {
             return Err(error(format!("--peers has two addresses for {name}: leave one out")));
         }
     }

@@ -1,4 +1,5 @@
-//! A schedule or a store with the place that it comes from, for the files that it names and for its mistakes.
+//! Keeps track of where a schedule's text came from, in order to resolve the relative paths in it and to report its
+//! mistakes as `FILE:LINE:COLUMN`.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -8,73 +9,77 @@ use kvs_lesson::library::Library;
 use kvs_process::store::Store;
 use serde::Serialize;
 
-use super::output;
+use super::input;
 use crate::{Result, error, find_store};
 
-/// The text of a schedule in a file, or in a chapter.
+/// The text of a schedule, which is either a whole file or a code block in a Markdown file.
 #[derive(Clone, PartialEq, Eq)]
-pub(super) struct Source {
+pub(super) struct ScheduleSource {
     pub(super) text: String,
     pub(super) file: PathBuf,
-    /// The number of lines above it in that file.
+    /// The number of lines in `file` before the text begins.
     pub(super) lines_above: u32,
-    /// The folders at which the paths in it may begin. The first one that has the file counts.
+    /// The folders in which relative paths are looked up, in order.
     pub(super) folders: Vec<PathBuf>,
 }
 
-/// A mistake, with a place that an editor can open.
+/// A mistake with its position in a file. Lines and columns count from 1.
 #[derive(PartialEq, Eq, Serialize)]
-pub(super) struct Located {
+pub(super) struct LocatedMistake {
     file: String,
     line: u32,
     column: u32,
     message: String,
 }
 
-impl fmt::Display for Located {
+impl fmt::Display for LocatedMistake {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}:{}:{}: {}", self.file, self.line, self.column, self.message)
     }
 }
 
-impl Source {
+impl ScheduleSource {
     pub(super) fn new(file: &Path, text: String) -> Self {
         Self { text, file: file.into(), lines_above: 0, folders: vec![file.with_file_name("")] }
     }
 
     pub(super) fn read(file: &Path) -> Result<Self> {
-        Ok(Self::new(file, output::read(&file.to_string_lossy())?))
+        Ok(Self::new(file, input::read(&file.to_string_lossy())?))
     }
 
-    /// Returns the file that a path in the text stands for.
+    /// Resolves a path against the first folder that has such a file. If none does, uses the first folder.
     pub(super) fn resolve(&self, path: &str) -> PathBuf {
-        let mut files = self.folders.iter().map(|folder| folder.join(path));
-        files.clone().find(|file| file.exists()).or_else(|| files.next()).unwrap_or_else(|| path.into())
+        let containing = self.folders.iter().find(|folder| folder.join(path).exists());
+        match containing.or(self.folders.first()) {
+            Some(folder) => folder.join(path),
+            None => path.into(),
+        }
     }
 
-    /// Reads a file that the text names.
-    pub(super) fn read_named(&self, path: &str) -> std::result::Result<String, String> {
-        Self::read(&self.resolve(path)).map(|file| file.text).map_err(|why| why.to_string())
+    /// Reads a file that the text refers to.
+    pub(super) fn read_referenced(&self, path: &str) -> Result<String> {
+        Ok(Self::read(&self.resolve(path))?.text)
     }
 
-    /// Loads the files that the text names, and returns it ready to be parsed.
-    pub(super) fn link(&self, library: &Library) -> std::result::Result<String, Mistake> {
-        author::link(&self.text, &|path| self.read_named(path), library)
+    /// Loads the files that the text refers to, and returns a version of the text that is ready to be parsed.
+    pub(super) fn link(&self, library: &Library) -> Result<String, Mistake> {
+        author::link(&self.text, &|path| self.read_referenced(path).map_err(|why| why.to_string()), library)
     }
 
-    pub(super) fn locate(&self, Mistake { file, line, column, message }: Mistake) -> Located {
+    /// Finds the file and line of a mistake, which may be in the text itself or in a file that it refers to.
+    pub(super) fn locate(&self, Mistake { file, line, column, message }: Mistake) -> LocatedMistake {
         let (file, line) = match file {
             Some(path) => (self.resolve(&path), line),
             None => (self.file.clone(), self.lines_above + line),
         };
-        Located { file: file.display().to_string(), line, column, message }
+        LocatedMistake { file: file.display().to_string(), line, column, message }
     }
 }
 
-/// Returns the store with this name, or that of this file of Rust.
+/// Looks up a store by name, or loads it with the interpreter if `name` is the path of a Rust file.
 pub(super) fn store(name: &str, library: &Library) -> Result<Store> {
     if !author::is_rust(name) {
         return find_store(name, library.catalog());
     }
-    author::load_store(name, &output::read(name)?, library).map_err(|mistake| error(mistake.to_string()))
+    author::load_store(name, &input::read(name)?, library).map_err(|mistake| error(mistake.to_string()))
 }

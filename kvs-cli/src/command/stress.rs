@@ -11,13 +11,17 @@ use kvs_process::random::Probability;
 use kvs_process::time::Span;
 use kvs_sim::explore::shrink;
 use kvs_sim::search::setting;
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::output::{self, BAD, BOLD, DIM, Format, GOOD, Status, UNSURE, paint, progress, report, say};
+use super::input;
+use super::output::{BAD, BOLD, DIM, GOOD, OutputFormat, Status, UNSURE, paint, print_error, progress, say};
 use crate::stress::{ClientReport, ServerRunner, StressConfig, StressReport};
 use crate::{Result, error, print};
 
 const DEFAULT_CONFIG: &str = include_str!("../../stress.json");
+const REPLAY_HINT: &str =
+    "# The smallest run with such a reply. Save it as FILE.kvs, and open it in the playground or with `kvs run`:";
+const MICROS_PER_MILLI: u64 = 1_000;
 
 /// Stress the versioned store with lost requests and replies, and check the history
 #[derive(clap::Args)]
@@ -40,6 +44,7 @@ pub(super) struct Arguments {
     print_config: bool,
 }
 
+/// Returns the names of the storage engines that the versioned store offers.
 fn engines() -> impl Iterator<Item = &'static str> {
     let choices = match versioned::store().config().options().find(|(option, _)| option.name == "engine") {
         Some((OptionSpec { kind: OptionKind::Choice(choices), .. }, _)) => *choices,
@@ -49,31 +54,38 @@ fn engines() -> impl Iterator<Item = &'static str> {
 }
 
 impl Arguments {
-    pub(super) fn execute(self, format: Format) -> Result<Status> {
+    pub(super) fn execute(self, format: OutputFormat) -> Result<Status> {
         if self.print_config {
             return print(DEFAULT_CONFIG).map(|()| Status::Success);
         }
-        let text = self.config.as_deref().map_or(Ok(DEFAULT_CONFIG.into()), output::read)?;
+
+        let text = match &self.config {
+            Some(file) => input::read(file)?,
+            None => DEFAULT_CONFIG.to_owned(),
+        };
         let config = match StressConfig::parse(&text) {
             Ok(config) => config,
             Err(mistakes) => {
                 for mistake in mistakes {
-                    report(format_args!("{}: {mistake}", self.config.as_deref().unwrap_or_default()));
+                    print_error(format_args!("{}: {mistake}", self.config.as_deref().unwrap_or_default()));
                 }
                 return Ok(Status::Error);
             }
         };
+
         let mut worst = Status::Success;
         for engine in engines().filter(|engine| self.engine == "all" || self.engine == *engine) {
             let report = self.simulate(&config, engine)?;
             if report.linearizable == Verdict::Holds && report.clients.iter().all(|client| client.puts == 0) {
                 return Err(error("no put was confirmed, so nothing was tested: lower the loss, or run for longer"));
             }
+
             let setting = describe(&config, &report);
-            let smallest = report.counterexample().map(|found| shrink(&found, &mut |_| true).schedule().to_string());
+            let counterexample =
+                report.counterexample().map(|found| shrink(&found, &mut |_| true).schedule().to_string());
             match format {
-                Format::Text => print_text(engine, &setting, &report, smallest.as_deref())?,
-                Format::Json => print_json(engine, &setting, &report, smallest.as_deref())?,
+                OutputFormat::Text => print_text(engine, &setting, &report, counterexample.as_deref())?,
+                OutputFormat::Json => print_json(engine, &setting, &report, counterexample.as_deref())?,
             }
             worst = worst.max(match report.linearizable {
                 Verdict::Holds => Status::Success,
@@ -86,29 +98,34 @@ impl Arguments {
 
     fn simulate(&self, config: &StressConfig, engine: &str) -> Result<StressReport> {
         let runner = ServerRunner::new(config, engine, self.seed).map_err(|why| error(why.to_string()))?;
-        let bar = progress(config.duration.as_us() / 1_000, "{wide_bar} {human_pos} of {human_len} ms");
-        Ok(runner.run(|done: Span| {
+        let bar = progress(config.duration.as_us() / MICROS_PER_MILLI, "{wide_bar} {human_pos} of {human_len} ms");
+        Ok(runner.run(|simulated: Span| {
             if self.real_time {
-                thread::sleep(Duration::from_micros(done.as_us()).saturating_sub(bar.elapsed()));
+                // Wait until real time has caught up with simulated time.
+                thread::sleep(Duration::from_micros(simulated.as_us()).saturating_sub(bar.elapsed()));
             }
-            bar.set_position(done.as_us() / 1_000);
+            bar.set_position(simulated.as_us() / MICROS_PER_MILLI);
         }))
     }
 }
 
 /// Says which servers and faults a run had.
 fn describe(config: &StressConfig, report: &StressReport) -> String {
-    let requests = config.clients.iter().any(|client| client.packet_loss != Probability::NEVER);
-    let faults = [("lost requests", requests), ("lost replies", config.server_packet_loss != Probability::NEVER)];
-    let faults: Vec<_> = faults.into_iter().filter(|(_, is_on)| *is_on).map(|(name, _)| name).collect();
+    let mut faults = Vec::new();
+    if config.clients.iter().any(|client| client.packet_loss != Probability::NEVER) {
+        faults.push("lost requests");
+    }
+    if config.server_packet_loss != Probability::NEVER {
+        faults.push("lost replies");
+    }
     setting(report.recording.config.servers, &faults)
 }
 
 fn mean_latency(client: &ClientReport) -> Span {
-    Span::from_us(client.waited.as_us().checked_div(client.operations()).unwrap_or(0))
+    Span::from_us(client.total_latency.as_us().checked_div(client.operations()).unwrap_or(0))
 }
 
-fn print_text(engine: &str, setting: &str, report: &StressReport, smallest: Option<&str>) -> Result<()> {
+fn print_text(engine: &str, setting: &str, report: &StressReport, counterexample: Option<&str>) -> Result<()> {
     let heading = "client             reads    puts  refused  unknown unknown, final  unanswered  mean latency";
     say!("{}\n{}", paint(BOLD, format_args!("engine {engine}: one run with {setting}")), paint(DIM, heading))?;
     for client in &report.clients {
@@ -116,35 +133,50 @@ fn print_text(engine: &str, setting: &str, report: &StressReport, smallest: Opti
         let latency = mean_latency(client).to_string();
         say!("{name:<16} {reads:>7} {puts:>7} {refused:>8} {unknown:>8} {closed:>14} {unanswered:>11} {latency:>13}")?;
     }
-    for (key, kept) in &report.kept {
-        say!("{key} = {}", kept.as_ref().map_or_else(|| "no reply".into(), ToString::to_string))?;
+
+    for (key, response) in &report.final_values {
+        match response {
+            Some(response) => say!("{key} = {response}")?,
+            None => say!("{key} = no reply")?,
+        }
     }
+
     match &report.linearizable {
         Verdict::Holds => say!("{}: one order of all operations explains every reply\n", paint(GOOD, "linearizable"))?,
         Verdict::Broken(proof) => say!("{}: {}\n", paint(BAD, "not linearizable"), proof.what)?,
         Verdict::Undecided(why) => say!("{}: {why}\n", paint(UNSURE, "undecided"))?,
     }
-    let hint =
-        "# The smallest run with such a reply. Save it as FILE.kvs, and open it in the playground or with `kvs run`:";
-    smallest.map_or(Ok(()), |schedule| say!("{hint}\n{schedule}"))
+    if let Some(schedule) = counterexample {
+        say!("{REPLAY_HINT}\n{schedule}")?;
+    }
+    Ok(())
 }
 
-fn print_json(engine: &str, setting: &str, report: &StressReport, smallest: Option<&str>) -> Result<()> {
-    let clients = report.clients.iter().map(|client| {
-        json!({
-            "name": client.name, "reads": client.reads, "puts": client.puts, "refused": client.refused,
-            "unknown": client.unknown, "unknown_final": client.unknown_closed, "unanswered": client.unanswered,
-            "mean_latency_us": mean_latency(client).as_us(),
-        })
-    });
+fn print_json(engine: &str, setting: &str, report: &StressReport, counterexample: Option<&str>) -> Result<()> {
     let verdict = match report.linearizable {
         Verdict::Holds => "holds",
         Verdict::Broken(_) => "broken",
         Verdict::Undecided(_) => "undecided",
     };
-    let clients: Vec<_> = clients.collect();
-    say!(
-        "{}",
-        json!({ "engine": engine, "setting": setting, "clients": clients, "verdict": verdict, "schedule": smallest })
-    )
+    let object = json!({
+        "engine": engine,
+        "setting": setting,
+        "clients": report.clients.iter().map(client_json).collect::<Vec<_>>(),
+        "verdict": verdict,
+        "schedule": counterexample,
+    });
+    say!("{object}")
+}
+
+fn client_json(client: &ClientReport) -> Value {
+    json!({
+        "name": client.name,
+        "reads": client.reads,
+        "puts": client.puts,
+        "refused": client.refused,
+        "unknown": client.unknown,
+        "unknown_final": client.unknown_closed,
+        "unanswered": client.unanswered,
+        "mean_latency_us": mean_latency(client).as_us(),
+    })
 }

@@ -1,4 +1,4 @@
-//! `kvs survey`: compares stores under the same faults.
+//! `kvs survey`: compares stores under the same faults. Each store gets a table with one row per fault scenario.
 
 use std::ops::Range;
 
@@ -6,9 +6,9 @@ use kvs_lesson::library::Library;
 use kvs_process::store::Store;
 use kvs_sim::explore::survey::{SURVEYED, ScenarioRun, ServedTime, cost, worst};
 use kvs_sim::explore::{FaultScenario, Measurements};
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::output::{BOLD, DIM, Format, Status, paint, progress, say};
+use super::output::{BOLD, DIM, OutputFormat, Status, paint, progress, say};
 use super::source;
 use crate::Result;
 
@@ -34,70 +34,97 @@ pub(super) struct Arguments {
 }
 
 impl Arguments {
-    pub(super) fn execute(self, format: Format, library: &Library) -> Result<Status> {
+    pub(super) fn execute(self, format: OutputFormat, library: &Library) -> Result<Status> {
         let mut stores = self.stores.iter().map(|name| source::store(name, library)).collect::<Result<Vec<_>>>()?;
         if stores.is_empty() {
             stores.extend(library.catalog().stores().iter().cloned());
         }
+
         let seeds = u64::from(self.seed)..u64::from(self.seed) + RUNS;
         let bar = progress(stores.len() as u64, "{wide_bar} {pos} of {len} stores");
         for store in &stores {
-            let measured = Measured::new(store, &seeds);
+            let rows = survey(store, &seeds);
             bar.suspend(|| match format {
-                Format::Text => measured.print(store),
-                Format::Json => measured.print_json(store),
+                OutputFormat::Text => print_table(store, &rows),
+                OutputFormat::Json => print_json(store, &rows),
             })?;
             bar.inc(1);
         }
         drop(bar);
-        if format == Format::Text {
+
+        if format == OutputFormat::Text {
             say!("{}", paint(DIM, LEGEND))?;
         }
         Ok(Status::Success)
     }
 }
 
-struct Measured {
-    trials: Vec<(FaultScenario, ScenarioRun, Measurements)>,
+/// Runs a store through each fault scenario.
+fn survey(store: &Store, seeds: &Range<u64>) -> Vec<SurveyRow> {
+    let config = store.config();
+    let mut rows = Vec::new();
+    for scenario in SURVEYED {
+        if let Some(run) = worst(&config, scenario, seeds.clone()) {
+            rows.push(SurveyRow { scenario, run, cost: cost(&config, scenario, seeds.start) });
+        }
+    }
+    rows
 }
 
-impl Measured {
-    fn new(store: &Store, seeds: &Range<u64>) -> Self {
-        let config = store.config();
-        let trial = |faults| Some((faults, worst(&config, faults, seeds.clone())?, cost(&config, faults, seeds.start)));
-        Self { trials: SURVEYED.into_iter().filter_map(trial).collect() }
+fn print_table(store: &Store, rows: &[SurveyRow]) -> Result<()> {
+    let heading = align_columns(["faults", "consistency", "served", "durable", "messages", "median latency"]);
+    say!("{}\n{}", paint(BOLD, format_args!("{} ({})", store.title, store.common_name())), paint(DIM, heading))?;
+    for row in rows {
+        say!("{}", row.to_text())?;
     }
+    say!("")
+}
 
-    fn print(&self, store: &Store) -> Result<()> {
-        let row = |[faults, level, served, durable, messages, latency]: [&str; 6]| {
-            format!("  {faults:18}{level:15}{served:>18}{durable:>10}{messages:>12}{latency:>16}")
+fn print_json(store: &Store, rows: &[SurveyRow]) -> Result<()> {
+    let trials: Vec<_> = rows.iter().map(SurveyRow::to_json).collect();
+    say!("{}", json!({ "store": store.name, "trials": trials }))
+}
+
+fn align_columns([faults, level, served, durable, messages, latency]: [&str; 6]) -> String {
+    format!("  {faults:18}{level:15}{served:>18}{durable:>10}{messages:>12}{latency:>16}")
+}
+
+/// How a store fared in one fault scenario.
+struct SurveyRow {
+    scenario: FaultScenario,
+    /// The worst result over all seeds.
+    run: ScenarioRun,
+    /// The message count and latency, measured in a separate run with the first seed.
+    cost: Measurements,
+}
+
+impl SurveyRow {
+    fn to_text(&self) -> String {
+        let level = format!("{}{}", self.run.level.title(), if self.run.is_sure { "" } else { "?" });
+        let served = self.run.served.iter().map(ServedTime::to_string).collect::<Vec<_>>().join(" | ");
+        let durable = match self.run.durable {
+            Some(true) => "yes",
+            Some(false) => "no",
+            None => "?",
         };
-        let heading = row(["faults", "consistency", "served", "durable", "messages", "median latency"]);
-        say!("{}\n{}", paint(BOLD, format_args!("{} ({})", store.title, store.common_name())), paint(DIM, heading))?;
-        for (faults, trial, cost) in &self.trials {
-            let level = format!("{}{}", trial.level.title(), if trial.is_sure { "" } else { "?" });
-            let served = trial.served.iter().map(ServedTime::to_string).collect::<Vec<_>>().join(" | ");
-            let durable = trial.durable.map_or("?", |is_durable| if is_durable { "yes" } else { "no" });
-            let tenths = cost.tenths_of_messages_an_operation();
-            let messages = tenths.map_or("–".into(), |tenths| format!("{:.1}", tenths as f64 / 10.0));
-            let latency = cost.latency.map_or("–".into(), |latency| latency.p50.to_string());
-            say!("{}", row([faults.title(), &level, &served, durable, &messages, &latency]))?;
-        }
-        say!("")
+        let messages = self.messages_per_operation().map_or("–".into(), |messages| format!("{messages:.1}"));
+        let latency = self.cost.latency.map_or("–".into(), |latency| latency.p50.to_string());
+        align_columns([self.scenario.title(), &level, &served, durable, &messages, &latency])
     }
 
-    fn print_json(&self, store: &Store) -> Result<()> {
-        let trials = self.trials.iter().map(|(faults, trial, cost)| {
-            json!({
-                "faults": faults.title(),
-                "consistency": trial.level.title(),
-                "is_sure": trial.is_sure,
-                "served_per_mille": trial.served.iter().map(|share| share.per_mille()).collect::<Vec<_>>(),
-                "durable": trial.durable,
-                "messages_per_operation": cost.tenths_of_messages_an_operation().map(|tenths| tenths as f64 / 10.0),
-                "median_latency_us": cost.latency.map(|latency| latency.p50.as_us()),
-            })
-        });
-        say!("{}", json!({ "store": store.name, "trials": trials.collect::<Vec<_>>() }))
+    fn to_json(&self) -> Value {
+        json!({
+            "faults": self.scenario.title(),
+            "consistency": self.run.level.title(),
+            "is_sure": self.run.is_sure,
+            "served_per_mille": self.run.served.iter().map(|served| served.per_mille()).collect::<Vec<_>>(),
+            "durable": self.run.durable,
+            "messages_per_operation": self.messages_per_operation(),
+            "median_latency_us": self.cost.latency.map(|latency| latency.p50.as_us()),
+        })
+    }
+
+    fn messages_per_operation(&self) -> Option<f64> {
+        self.cost.tenths_of_messages_an_operation().map(|tenths| tenths as f64 / 10.0)
     }
 }

@@ -2,6 +2,7 @@
 //! path.
 
 use std::fmt;
+use std::ops::RangeInclusive;
 
 use kvs_process::data::SortedSet;
 use kvs_process::model::Key;
@@ -46,13 +47,13 @@ pub struct ConfigError {
     /// The path of the wrong value, such as `clients[0].keys[2]`; empty for the whole file.
     pub path: String,
     /// The error message.
-    pub what: String,
+    pub message: String,
 }
 
 impl fmt::Display for ConfigError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { path, what } = self;
-        if path.is_empty() { f.write_str(what) } else { write!(f, "{path}: {what}") }
+        let Self { path, message } = self;
+        if path.is_empty() { f.write_str(message) } else { write!(f, "{path}: {message}") }
     }
 }
 
@@ -66,9 +67,11 @@ const SLEEP_MAX_MS: u64 = 60_000;
 impl StressConfig {
     /// Parses a configuration. On error, returns all mistakes in the order of the fields.
     pub fn parse(text: &str) -> Result<Self, Vec<ConfigError>> {
-        let refuse = |error| Vec::from([ConfigError { path: String::new(), what: format!("invalid JSON: {error}") }]);
-        serde_json::from_str::<Unambiguous>(text).map_err(refuse)?;
-        let json: Json = serde_json::from_str(text).map_err(refuse)?;
+        let invalid_json =
+            |error| Vec::from([ConfigError { path: String::new(), message: format!("invalid JSON: {error}") }]);
+        serde_json::from_str::<NoDuplicateFields>(text).map_err(invalid_json)?;
+        let json: Json = serde_json::from_str(text).map_err(invalid_json)?;
+
         let mut reader = ConfigReader::default();
         let config = reader.config(&json);
         match config {
@@ -78,16 +81,17 @@ impl StressConfig {
     }
 }
 
-/// JSON in which no object has a field twice. `serde_json` would silently keep the last one.
-struct Unambiguous;
+/// Deserializes from any JSON in which no object has the same field twice. On its own, `serde_json` would silently keep
+/// the last value.
+struct NoDuplicateFields;
 
-impl<'de> Deserialize<'de> for Unambiguous {
+impl<'de> Deserialize<'de> for NoDuplicateFields {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_any(Self)
     }
 }
 
-impl<'de> Visitor<'de> for Unambiguous {
+impl<'de> Visitor<'de> for NoDuplicateFields {
     type Value = Self;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -135,15 +139,17 @@ impl<'de> Visitor<'de> for Unambiguous {
     }
 }
 
-/// Reads the parts of a configuration and continues after mistakes.
+/// Reads the parts of a configuration. A method that finds a mistake records it and returns `None`. Callers read all
+/// their fields before they apply `?`, so that one mistake doesn't hide the others.
 #[derive(Default)]
 struct ConfigReader {
     mistakes: Vec<ConfigError>,
 }
 
 impl ConfigReader {
-    fn wrong<T>(&mut self, path: &str, what: impl Into<String>) -> Option<T> {
-        self.mistakes.push(ConfigError { path: path.into(), what: what.into() });
+    /// Records a mistake, and returns `None` for the caller to pass on.
+    fn reject<T>(&mut self, path: &str, message: impl Into<String>) -> Option<T> {
+        self.mistakes.push(ConfigError { path: path.into(), message: message.into() });
         None
     }
 
@@ -151,10 +157,11 @@ impl ConfigReader {
         const FIELDS: [&str; 4] =
             ["test_duration_seconds", "server_packet_loss_rate", "max_retries_server_packet_loss", "clients"];
         let fields = self.object("", json, &FIELDS)?;
-        let duration = self.number(fields, "", FIELDS[0], 1, SECONDS_MAX);
-        let server_packet_loss = self.percent(fields, "", FIELDS[1]);
-        let max_retries = self.number(fields, "", FIELDS[2], 0, RETRIES_MAX);
+        let duration = self.number(fields, "", "test_duration_seconds", 1..=SECONDS_MAX);
+        let server_packet_loss = self.percent(fields, "", "server_packet_loss_rate");
+        let max_retries = self.number(fields, "", "max_retries_server_packet_loss", 0..=RETRIES_MAX);
         let clients = self.clients(fields);
+
         Some(StressConfig {
             duration: Span::from_secs(duration?),
             server_packet_loss: server_packet_loss?,
@@ -173,7 +180,7 @@ impl ConfigReader {
             if let Some(name) = json.get("name").and_then(Json::as_str)
                 && !names.insert(name)
             {
-                self.wrong::<()>(&format!("{path}.name"), format!("another client already has the name {name:?}"));
+                self.reject::<()>(&format!("{path}.name"), format!("another client already has the name {name:?}"));
             }
             clients.push(client);
         }
@@ -185,9 +192,10 @@ impl ConfigReader {
         let fields = self.object(path, json, &FIELDS)?;
         let name = self.name(fields, path);
         let keys = self.keys(fields, path);
-        let packet_loss = self.percent(fields, path, FIELDS[2]);
-        let success_sleep = self.number(fields, path, FIELDS[3], 0, SLEEP_MAX_MS);
-        let error_sleep = self.number(fields, path, FIELDS[4], 0, SLEEP_MAX_MS);
+        let packet_loss = self.percent(fields, path, "client_packet_loss_rate");
+        let success_sleep = self.number(fields, path, "success_sleep_ms", 0..=SLEEP_MAX_MS);
+        let error_sleep = self.number(fields, path, "error_sleep_ms", 0..=SLEEP_MAX_MS);
+
         Some(StressClient {
             name: name?,
             keys: keys?,
@@ -198,11 +206,11 @@ impl ConfigReader {
     }
 
     fn name(&mut self, fields: &Map<String, Json>, path: &str) -> Option<String> {
-        let at = below(path, "name");
+        let at = field_path(path, "name");
         match self.field(fields, path, "name")? {
             Json::String(name) if (1..=NAME_MAX).contains(&name.chars().count()) => Some(name.clone()),
-            Json::String(_) => self.wrong(&at, format!("a name must have 1 to {NAME_MAX} characters")),
-            other => self.wrong(&at, format!("expected a name, not {}", shown(other))),
+            Json::String(_) => self.reject(&at, format!("a name must have 1 to {NAME_MAX} characters")),
+            other => self.reject(&at, format!("expected a name, not {}", describe(other))),
         }
     }
 
@@ -210,16 +218,16 @@ impl ConfigReader {
         let list = self.list(fields, path, "keys", KEYS_MAX)?;
         let mut keys = Vec::new();
         for (index, json) in list.iter().enumerate() {
-            let at = format!("{}[{index}]", below(path, "keys"));
+            let at = format!("{}[{index}]", field_path(path, "keys"));
             keys.push(match json {
                 Json::String(text) => match Key::new(text) {
                     Ok(key) if keys.contains(&Some(key.clone())) => {
-                        self.wrong(&at, format!("{text:?} is listed twice"))
+                        self.reject(&at, format!("{text:?} is listed twice"))
                     }
                     Ok(key) => Some(key),
-                    Err(error) => self.wrong(&at, error.to_string()),
+                    Err(error) => self.reject(&at, error.to_string()),
                 },
-                other => self.wrong(&at, format!("expected a key, not {}", shown(other))),
+                other => self.reject(&at, format!("expected a key, not {}", describe(other))),
             });
         }
         keys.into_iter().collect()
@@ -228,10 +236,10 @@ impl ConfigReader {
     /// Returns the fields of an object. Each unknown field is reported as a mistake.
     fn object<'a>(&mut self, path: &str, json: &'a Json, known: &[&str]) -> Option<&'a Map<String, Json>> {
         let Json::Object(fields) = json else {
-            return self.wrong(path, format!("expected an object with {}, not {}", known.join(", "), shown(json)));
+            return self.reject(path, format!("expected an object with {}, not {}", known.join(", "), describe(json)));
         };
         for name in fields.keys().filter(|name| !known.contains(&name.as_str())) {
-            self.wrong::<()>(&below(path, name), format!("unknown field: expected one of {}", known.join(", ")));
+            self.reject::<()>(&field_path(path, name), format!("unknown field: expected one of {}", known.join(", ")));
         }
         Some(fields)
     }
@@ -239,7 +247,7 @@ impl ConfigReader {
     fn field<'a>(&mut self, fields: &'a Map<String, Json>, path: &str, name: &str) -> Option<&'a Json> {
         match fields.get(name) {
             Some(json) => Some(json),
-            None => self.wrong(&below(path, name), "this field is missing"),
+            None => self.reject(&field_path(path, name), "this field is missing"),
         }
     }
 
@@ -248,47 +256,54 @@ impl ConfigReader {
         fields: &'a Map<String, Json>,
         path: &str,
         name: &str,
-        most: usize,
+        max_items: usize,
     ) -> Option<&'a Vec<Json>> {
-        let at = below(path, name);
+        let at = field_path(path, name);
         match self.field(fields, path, name)? {
-            Json::Array(list) if (1..=most).contains(&list.len()) => Some(list),
-            Json::Array(list) => self.wrong(&at, format!("expected 1 to {most} items, not {}", list.len())),
-            other => self.wrong(&at, format!("expected a list, not {}", shown(other))),
+            Json::Array(list) if (1..=max_items).contains(&list.len()) => Some(list),
+            Json::Array(list) => self.reject(&at, format!("expected 1 to {max_items} items, not {}", list.len())),
+            other => self.reject(&at, format!("expected a list, not {}", describe(other))),
         }
     }
 
-    fn number(&mut self, fields: &Map<String, Json>, path: &str, name: &str, least: u64, most: u64) -> Option<u64> {
+    fn number(
+        &mut self,
+        fields: &Map<String, Json>,
+        path: &str,
+        name: &str,
+        range: RangeInclusive<u64>,
+    ) -> Option<u64> {
         let json = self.field(fields, path, name)?;
-        let number = json.as_u64().filter(|number| (least..=most).contains(number));
-        if number.is_none() {
-            let what = format!("expected a whole number from {least} to {most}, not {}", shown(json));
-            return self.wrong(&below(path, name), what);
+        if let Some(number) = json.as_u64()
+            && range.contains(&number)
+        {
+            return Some(number);
         }
-        number
+        let message =
+            format!("expected a whole number from {} to {}, not {}", range.start(), range.end(), describe(json));
+        self.reject(&field_path(path, name), message)
     }
 
     /// Reads a rate in percent: `2.0` means 2 %.
     fn percent(&mut self, fields: &Map<String, Json>, path: &str, name: &str) -> Option<Probability> {
         let json = self.field(fields, path, name)?;
-        let number = matches!(json, Json::Number(_)).then(|| OptionKind::Percent.parse(&format!("{json}%"))).flatten();
-        match number {
-            Some(OptionValue::Percent(probability)) => Some(probability),
-            _ => {
-                let what =
-                    format!("expected a rate in percent, from 0 to 100, with at most 4 decimals, not {}", shown(json));
-                self.wrong(&below(path, name), what)
-            }
+        if json.is_number()
+            && let Some(OptionValue::Percent(probability)) = OptionKind::Percent.parse(&format!("{json}%"))
+        {
+            return Some(probability);
         }
+        let message =
+            format!("expected a rate in percent, from 0 to 100, with at most 4 decimals, not {}", describe(json));
+        self.reject(&field_path(path, name), message)
     }
 }
 
-fn below(path: &str, name: &str) -> String {
+fn field_path(path: &str, name: &str) -> String {
     if path.is_empty() { name.into() } else { format!("{path}.{name}") }
 }
 
 /// Formats a value for an error message: scalars up to 40 characters, lists and objects by their type.
-fn shown(json: &Json) -> String {
+fn describe(json: &Json) -> String {
     const CHARS_MAX: usize = 40;
     match json {
         Json::Array(_) => "a list".into(),

@@ -22,6 +22,10 @@ use kvs_sim::{HistoryEvent, Input, Operation, Recording, Runner};
 const REPLY_TIMEOUT: Span = Span::from_ms(20);
 /// The time limit for the operations that are still open at the end.
 const FINISH_TIMEOUT: Span = Span::from_secs(24 * 3_600);
+/// The simulated time between two reports of progress.
+const PROGRESS_INTERVAL: Span = Span::from_ms(100);
+/// How often the final read of a key is attempted.
+const READ_ATTEMPTS: u32 = 100;
 
 /// The results of one client.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -41,7 +45,7 @@ pub struct ClientReport {
     /// The number of operations that got no reply and had no effect.
     pub unanswered: u64,
     /// The total latency of all operations.
-    pub waited: Span,
+    pub total_latency: Span,
 }
 
 impl ClientReport {
@@ -52,7 +56,7 @@ impl ClientReport {
 
     fn count(&mut self, operation: &Operation) {
         let Some(ended) = &operation.ended else { return };
-        self.waited += ended.at.since(operation.called);
+        self.total_latency += ended.at.since(operation.called);
         let counter = match (&ended.outcome, operation.op().is_write()) {
             (Outcome::Ok(response), _) if response.refusal().is_some() => &mut self.refused,
             (Outcome::Ok(_), false) => &mut self.reads,
@@ -73,7 +77,7 @@ pub struct StressReport {
     /// Whether the history, including the final reads, is linearizable.
     pub linearizable: Verdict<Proof>,
     /// The final value of each key, as read by a client; None if no read was answered.
-    pub kept: Vec<(Key, Option<KVSResponse>)>,
+    pub final_values: Vec<(Key, Option<KVSResponse>)>,
     /// The run, for replay.
     pub recording: Recording,
     /// When the run ended.
@@ -103,36 +107,39 @@ pub struct ServerRunner<'a> {
 struct ClientState {
     node: NodeId,
     /// When the client starts its next operation; None while one is open.
-    next: Option<Time>,
-    values: u64,
+    next_start: Option<Time>,
+    /// The number of puts that the client has started, which makes its values unique.
+    puts_started: u64,
     report: ClientReport,
 }
 
 impl<'a> ServerRunner<'a> {
-    /// Creates the clients and a server with this engine, a value of the option `engine`.
+    /// Creates the clients and a server with the named storage engine, such as `memory`.
     pub fn new(stress: &'a StressConfig, engine: &str, seed: u64) -> Result<Self, OptionError> {
-        Ok(Self::of(stress, cluster_for(stress, engine)?, seed))
+        Ok(Self::from_config(stress, cluster_for(stress, engine)?, seed))
     }
 
-    fn of(stress: &'a StressConfig, config: ClusterConfig, seed: u64) -> Self {
+    fn from_config(stress: &'a StressConfig, config: ClusterConfig, seed: u64) -> Self {
         let nodes = config.client_ids();
         let runner = Runner::new(Recording::new(config, seed), &mut ());
-        let worker = |(node, client): (NodeId, &StressClient)| ClientState {
-            node,
-            next: Some(Time::ZERO),
-            values: 0,
-            report: ClientReport { name: client.name.clone(), ..ClientReport::default() },
-        };
-        let clients = nodes.zip(&stress.clients).map(worker).collect();
+        let clients = nodes
+            .zip(&stress.clients)
+            .map(|(node, client)| ClientState {
+                node,
+                next_start: Some(Time::ZERO),
+                puts_started: 0,
+                report: ClientReport { name: client.name.clone(), ..ClientReport::default() },
+            })
+            .collect();
         let random = Stream::new(seed, Purpose::Workload);
         Self { stress, random, runner, counted: 0, clients }
     }
 
     /// Returns a fresh runner with one more option of the store set.
-    pub fn with(self, name: &str, value: &str) -> Result<Self, OptionError> {
+    pub fn with_option(self, name: &str, value: &str) -> Result<Self, OptionError> {
         let mut config = self.runner.config().clone();
         config.set(name, value)?;
-        Ok(Self::of(self.stress, config, self.runner.recording().seed))
+        Ok(Self::from_config(self.stress, config, self.runner.recording().seed))
     }
 
     /// Lets clients work for the configured duration, reads every key, and checks the history. Calls `progress` with
@@ -141,23 +148,25 @@ impl<'a> ServerRunner<'a> {
         let end = Time::ZERO + self.stress.duration;
         let mut reported = Time::ZERO;
         while self.now() < end {
-            self.begin(end);
+            self.start_operations(end);
             self.step(end);
-            if self.now().since(reported) >= Span::from_ms(100) {
+            if self.now().since(reported) >= PROGRESS_INTERVAL {
                 reported = self.now();
                 progress(reported.since(Time::ZERO));
             }
         }
         progress(self.stress.duration);
+
         self.finish_operations();
-        let kept = self.read_all();
+        let final_values = self.read_all();
+
         let run = CheckedRun::so_far(&self.runner);
-        let judgement = Judge::new(run.config).judge_only(Guarantee::Linearizability, &run, Budget::PATIENT);
-        let linearizable = judgement.map_or(Verdict::Undecided(Undecided::Unknown), |judgement| judgement.verdict);
+        let judgment = Judge::new(run.config).judge_only(Guarantee::Linearizability, &run, Budget::PATIENT);
+        let linearizable = judgment.map_or(Verdict::Undecided(Undecided::Unknown), |judgment| judgment.verdict);
         StressReport {
             clients: self.clients.into_iter().map(|client| client.report).collect(),
             linearizable,
-            kept,
+            final_values,
             end: self.runner.now(),
             recording: self.runner.recording().clone(),
         }
@@ -168,27 +177,30 @@ impl<'a> ServerRunner<'a> {
     }
 
     /// Starts the next operation of each client whose pause is over.
-    fn begin(&mut self, end: Time) {
+    fn start_operations(&mut self, end: Time) {
         let now = self.now();
         for index in 0..self.clients.len() {
-            if now < end && self.clients[index].next.is_some_and(|next| next <= now) {
-                let Some(op) = self.draw(index) else { continue };
-                self.clients[index].next = None;
+            if now < end && self.clients[index].next_start.is_some_and(|next_start| next_start <= now) {
+                let Some(op) = self.random_operation(index) else { continue };
+                self.clients[index].next_start = None;
                 self.call(self.clients[index].node, op);
             }
         }
     }
 
-    fn draw(&mut self, index: usize) -> Option<KVSOperation> {
+    /// Picks a get or a put, with equal probability, on one of the keys of the client at `index`.
+    fn random_operation(&mut self, index: usize) -> Option<KVSOperation> {
         let keys = &self.stress.clients.get(index)?.keys;
-        let key = keys.get(self.random.choose(u32::try_from(keys.len()).ok()?) as usize)?.clone();
+        let key_index = self.random.choose(u32::try_from(keys.len()).ok()?);
+        let key = keys.get(key_index as usize)?.clone();
         if self.random.choose(2) == 0 {
             return Some(KVSOperation::Get(key));
         }
-        let worker = self.clients.get_mut(index)?;
-        worker.values += 1;
+
+        let client = self.clients.get_mut(index)?;
+        client.puts_started += 1;
         // Every value is unique. The client adds the version that it last read or put.
-        let value = Value::new(&format!("{}.{}", index + 1, worker.values)).ok()?;
+        let value = Value::new(&format!("{}.{}", index + 1, client.puts_started)).ok()?;
         Some(KVSOperation::Put(key, value))
     }
 
@@ -200,61 +212,68 @@ impl<'a> ServerRunner<'a> {
 
     /// Runs the next event, or advances time to when the next client starts an operation.
     fn step(&mut self, end: Time) {
-        let wake = self.clients.iter().filter_map(|client| client.next).min().unwrap_or(end).min(end);
+        let wake = self.clients.iter().filter_map(|client| client.next_start).min().unwrap_or(end).min(end);
         if self.runner.has_step_by(wake) {
             self.runner.step(&mut ());
         } else {
             self.runner.advance_to(wake, &mut ());
         }
-        self.count();
+        self.record_finished();
     }
 
     /// Counts the operations that have ended, and starts the pause of each client.
-    fn count(&mut self) {
+    fn record_finished(&mut self) {
         for event in self.runner.history().events().get(self.counted..).unwrap_or_default() {
             let HistoryEvent::Returned(index) = *event else { continue };
             let operation = &self.runner.history().operations()[index];
-            let Some(at) = self.clients.iter().position(|client| client.node == operation.client()) else { continue };
-            let (worker, client) = (&mut self.clients[at], &self.stress.clients[at]);
-            let (ended, failed) = match &operation.ended {
-                Some(ended) => (ended.at, !ended.outcome.is_success()),
-                None => continue,
+            let Some(ended) = &operation.ended else { continue };
+            let Some(client_index) = self.clients.iter().position(|client| client.node == operation.client()) else {
+                continue;
             };
-            worker.report.count(operation);
-            worker.next = Some(ended + if failed { client.error_sleep } else { client.success_sleep });
+
+            let settings = &self.stress.clients[client_index];
+            let pause = if ended.outcome.is_success() { settings.success_sleep } else { settings.error_sleep };
+            let client = &mut self.clients[client_index];
+            client.report.count(operation);
+            client.next_start = Some(ended.at + pause);
         }
         self.counted = self.runner.history().events().len();
     }
 
+    /// Keeps simulating until no client has an open operation.
     fn finish_operations(&mut self) {
         let until = self.now() + FINISH_TIMEOUT;
-        while self.clients.iter().any(|client| client.next.is_none()) && self.now() < until {
+        while self.clients.iter().any(|client| client.next_start.is_none()) && self.now() < until {
             if !self.runner.step(&mut ()) {
                 break;
             }
-            self.count();
+            self.record_finished();
         }
     }
 
-    /// Reads every key with the first client, and retries each read up to 100 times.
+    /// Reads every key with the first client.
     fn read_all(&mut self) -> Vec<(Key, Option<KVSResponse>)> {
-        const TRIES: u32 = 100;
         let mut keys: Vec<Key> = self.stress.clients.iter().flat_map(|client| client.keys.iter().cloned()).collect();
         keys.sort_unstable();
         keys.dedup();
         let Some(reader) = self.clients.first().map(|client| client.node) else { return Vec::new() };
-        let mut read =
-            |key: &Key| match self.runner.call(reader, KVSOperation::Get(key.clone()), FINISH_TIMEOUT, &mut ())? {
-                Outcome::Ok(response) => Some(response),
-                _ => None,
-            };
-        keys.iter().map(|key| (key.clone(), (0..TRIES).find_map(|_| read(key)))).collect()
+        keys.iter().map(|key| (key.clone(), self.read_with_retries(reader, key))).collect()
+    }
+
+    fn read_with_retries(&mut self, client: NodeId, key: &Key) -> Option<KVSResponse> {
+        for _ in 0..READ_ATTEMPTS {
+            let outcome = self.runner.call(client, KVSOperation::Get(key.clone()), FINISH_TIMEOUT, &mut ());
+            if let Some(Outcome::Ok(response)) = outcome {
+                return Some(response);
+            }
+        }
+        None
     }
 }
 
 fn cluster_for(stress: &StressConfig, engine: &str) -> Result<ClusterConfig, OptionError> {
     let defaults = versioned::store().config();
-    let of_client = |client: &StressClient| ClientOptions {
+    let client_options = |client: &StressClient| ClientOptions {
         retry_after: REPLY_TIMEOUT + client.error_sleep,
         retries: stress.max_retries,
         ..defaults.client.clone()
@@ -264,9 +283,10 @@ fn cluster_for(stress: &StressConfig, engine: &str) -> Result<ClusterConfig, Opt
         own_request_loss: stress.clients.iter().map(|client| client.packet_loss).collect(),
         ..ConditionalPuts::default()
     };
+
     let mut config = ClusterConfig {
         clients: u32::try_from(stress.clients.len()).unwrap_or(u32::MAX),
-        own_clients: stress.clients.iter().map(of_client).collect(),
+        own_clients: stress.clients.iter().map(client_options).collect(),
         protocol: AnyProtocol::new(protocol),
         links: LinkOptions { latency_min: Span::from_ms(1), latency_max: Span::from_ms(5), ..defaults.links },
         ..defaults

@@ -1,9 +1,12 @@
-//! `kvs mdbook`: a preprocessor that turns each fenced block `kvs` into a scene with its still picture. It checks those
-//! scenes, and the files that tags name.
+//! `kvs mdbook`: an mdBook preprocessor that embeds scenes in a book.
+//!
+//! mdBook passes the book as JSON on standard input, and reads the changed book from standard output. Each fenced `kvs`
+//! block becomes a `<kvs-zoo>` element, with a still picture as its fallback. These scenes, and the files that
+//! handwritten `<kvs-zoo>` tags refer to, are checked as in `kvs scenes`. Any mistake fails the build.
 
 mod markdown;
 
-use std::fmt::Write;
+use std::fmt::{Display, Write};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -12,15 +15,17 @@ use kvs_lesson::library::Library;
 use kvs_lesson::scene::{Moments, PassageText, Scene, Still, StillKind};
 use serde_json::{Map, Value};
 
-use self::markdown::{Block, attribute, continuation, find_blocks, find_tags};
-use super::draw::parse;
-use super::output::{self, Status, report, say};
-use super::scenes::Checks;
-use super::source::{Located, Source};
+use self::markdown::{SceneBlock, attribute, continuation_prefix, find_blocks, find_tags};
+use super::input;
+use super::output::{Status, print_error, say};
+use super::scenes::SceneChecks;
+use super::schedules::parse_with_plain_names;
+use super::source::{LocatedMistake, ScheduleSource};
 use crate::{Result, error};
 
+/// The line in `book.toml` that enables this preprocessor.
 const SETUP: &str = r#"preprocessor.kvs = { command = "kvs mdbook", after = ["links"] }"#;
-/// The element of the same release as this program.
+/// The default URL of the script that defines `<kvs-zoo>`, pinned to the version of this program.
 const SCRIPT: &str = concat!("https://cdn.jsdelivr.net/npm/kvs-zoo@", env!("CARGO_PKG_VERSION"), "/kvs-zoo.js");
 
 /// Turn an mdBook's `kvs` code blocks into scenes, and check them; mdBook calls this
@@ -28,13 +33,13 @@ const SCRIPT: &str = concat!("https://cdn.jsdelivr.net/npm/kvs-zoo@", env!("CARG
 #[command(after_help = format!("Example, as the first line of book.toml:\n  {SETUP}"))]
 pub(super) struct Arguments {
     #[command(subcommand)]
-    question: Option<Question>,
+    query: Option<MdbookQuery>,
     #[command(flatten)]
-    checks: Checks,
+    checks: SceneChecks,
 }
 
 #[derive(clap::Subcommand)]
-enum Question {
+enum MdbookQuery {
     /// Exit with 0 if the output of this renderer can have scenes
     Supports {
         /// The renderer, such as html
@@ -44,20 +49,24 @@ enum Question {
 
 impl Arguments {
     pub(super) fn execute(self, library: &Library) -> Result<Status> {
-        if let Some(Question::Supports { renderer }) = self.question {
+        if let Some(MdbookQuery::Supports { renderer }) = self.query {
             return Ok(Status::success_if(renderer == "html"));
         }
-        let (context, mut book): (Value, Value) = serde_json::from_str(&output::read("-")?)
+
+        let (context, mut book): (Value, Value) = serde_json::from_str(&input::read("-")?)
             .map_err(|why| error(format!("expected a book from mdBook ({why}); put this into book.toml: {SETUP}")))?;
         let script = context["config"]["preprocessor"]["kvs"]["script"].as_str().unwrap_or(SCRIPT);
         let root = Path::new(context["root"].as_str().unwrap_or_default());
         let folder = root.join(context["config"]["book"]["src"].as_str().unwrap_or("src"));
-        let mut pass = Pass { library, folder, script, scenes: Vec::new(), mistakes: Vec::new() };
-        pass.visit(&mut book["items"]);
-        pass.mistakes.extend(self.checks.mistakes(&pass.scenes, library));
-        pass.mistakes.dedup();
-        if let Some(status) = pass.mistakes.iter().map(report).max() {
-            return Ok(status);
+
+        let mut preprocessor = Preprocessor { library, folder, script, scenes: Vec::new(), mistakes: Vec::new() };
+        preprocessor.visit(&mut book["items"]);
+        preprocessor.mistakes.extend(self.checks.mistakes(&preprocessor.scenes, library));
+        preprocessor.mistakes.dedup();
+
+        if !preprocessor.mistakes.is_empty() {
+            preprocessor.mistakes.iter().for_each(print_error);
+            return Ok(Status::Error);
         }
         say!("{book}")?;
         Ok(Status::Success)
@@ -65,84 +74,102 @@ impl Arguments {
 }
 
 /// A walk through the chapters of a book.
-struct Pass<'a> {
+struct Preprocessor<'a> {
     library: &'a Library,
     /// The folder that has the chapters.
     folder: PathBuf,
     /// The address of the element's script. Empty if the book loads it by itself.
     script: &'a str,
     /// The scenes that are yet to be checked.
-    scenes: Vec<Source>,
-    mistakes: Vec<Located>,
+    scenes: Vec<ScheduleSource>,
+    mistakes: Vec<LocatedMistake>,
 }
 
-impl Pass<'_> {
+impl Preprocessor<'_> {
+    /// Rewrites the chapters in a list of book items, including all their subchapters.
     fn visit(&mut self, items: &mut Value) {
-        for item in items.as_array_mut().into_iter().flatten() {
-            let Some(chapter) = item.get_mut("Chapter") else { continue };
+        let Some(items) = items.as_array_mut() else { return };
+        for chapter in items.iter_mut().filter_map(|item| item.get_mut("Chapter")) {
             let content = chapter["content"].as_str().unwrap_or_default();
-            let file =
-                self.folder.join(chapter["source_path"].as_str().or(chapter["path"].as_str()).unwrap_or_default());
-            // mdBook has included files, which moves lines. Another preprocessor may have made the chapter up.
-            let mut written = Source::new(&file, fs::read_to_string(&file).unwrap_or_else(|_| content.into()));
-            let replaced = self.replace_blocks(content, &written);
-            // The element looks for the file of a tag in the top folder first.
-            written.folders.insert(0, self.folder.clone());
-            for tag in find_tags(content) {
-                if let Err(mistake) = self.follow_tag(tag, &written) {
-                    let lines_above = written.text.find(tag).map_or(0, |start| line_breaks(&written.text[..start]));
-                    self.mistakes.push(Source { lines_above, ..written.clone() }.locate(mistake));
-                }
-            }
+            let path = chapter["source_path"].as_str().or(chapter["path"].as_str()).unwrap_or_default();
+            let file = self.folder.join(path);
+            // mdBook has already expanded includes in `content`, so take line numbers from the file on disk. There may
+            // be no such file if another preprocessor has generated the chapter.
+            let original = ScheduleSource::new(&file, fs::read_to_string(&file).unwrap_or_else(|_| content.into()));
+
+            let replaced = self.replace_blocks(content, &original);
+            self.follow_tags(content, original);
             chapter["content"] = replaced.into();
             self.visit(&mut chapter["sub_items"]);
         }
     }
 
-    /// Loads the file that a tag names, if that is one of the book.
-    fn follow_tag(&mut self, tag: &str, chapter: &Source) -> std::result::Result<(), Mistake> {
-        let local =
+    fn follow_tags(&mut self, content: &str, mut original: ScheduleSource) {
+        // Resolve paths as `<kvs-zoo>` does in the browser, where it tries the book's top folder first.
+        original.folders.insert(0, self.folder.clone());
+        for tag in find_tags(content) {
+            if let Err(mistake) = self.follow_tag(tag, &original) {
+                let lines_above = original.text.find(tag).map_or(0, |start| line_breaks(&original.text[..start]));
+                self.mistakes.push(ScheduleSource { lines_above, ..original.clone() }.locate(mistake));
+            }
+        }
+    }
+
+    /// Loads the scene or store that a tag refers to, unless its path is absolute or a URL.
+    fn follow_tag(&mut self, tag: &str, chapter: &ScheduleSource) -> Result<(), Mistake> {
+        let local_path =
             |name| attribute(tag, name).filter(|path| !path.starts_with('/') && !path.contains([':', '?', '%']));
-        if let Some(path) = local("src") {
-            let scene = Source::read(&chapter.resolve(path)).map_err(|why| Mistake::new(1, why))?;
-            // With these attributes, readers get another run than that of the file.
+        if let Some(path) = local_path("src") {
+            let scene = ScheduleSource::read(&chapter.resolve(path)).map_err(at_first_line)?;
+            // These attributes change the run, so checking the file would say nothing about what readers see.
             if ["at", "options", "seed"].iter().all(|name| attribute(tag, name).is_none()) {
                 self.scenes.push(scene);
             }
-        } else if let Some(path) = local("store").filter(|name| is_rust(name)) {
-            load_store(path, &chapter.read_named(path).map_err(|why| Mistake::new(1, why))?, self.library)?;
+        } else if let Some(path) = local_path("store")
+            && is_rust(path)
+        {
+            let code = chapter.read_referenced(path).map_err(at_first_line)?;
+            load_store(path, &code, self.library)?;
         }
         Ok(())
     }
 
-    /// Replaces the blocks of a chapter. If there are any, adds the script.
-    fn replace_blocks(&mut self, markdown: &str, written: &Source) -> String {
-        let (blocks, mut origins) = (find_blocks(markdown), sources_of_blocks(written));
-        let (mut replaced, mut copied) = (String::new(), 0);
-        for Block { place, words, schedule } in &blocks {
-            let source = match origins.iter().position(|it| it.text.trim_end().lines().eq(schedule.trim_end().lines()))
-            {
-                Some(index) => origins.remove(index),
-                None => Source {
+    /// Replaces the `kvs` blocks of a chapter with HTML, and appends the script tag if there are any.
+    fn replace_blocks(&mut self, markdown: &str, original: &ScheduleSource) -> String {
+        let blocks = find_blocks(markdown);
+        let mut sources = sources_of_blocks(original);
+        let mut replaced = String::new();
+        let mut copied_up_to = 0;
+        for SceneBlock { range, words, schedule } in &blocks {
+            let source = match sources.iter().position(|source| has_same_lines(&source.text, schedule)) {
+                Some(index) => sources.remove(index),
+                None => ScheduleSource {
                     text: schedule.clone(),
-                    file: format!("{} (with its includes)", written.file.display()).into(),
-                    lines_above: line_breaks(&markdown[..place.start]) + 1,
-                    folders: written.folders.clone(),
+                    file: format!("{} (with its includes)", original.file.display()).into(),
+                    lines_above: line_breaks(&markdown[..range.start]) + 1,
+                    folders: original.folders.clone(),
                 },
             };
-            replaced.push_str(&markdown[copied..place.start]);
-            copied = place.end;
-            match to_html(&source, &words.iter().map(String::as_str).collect::<Vec<_>>(), self.library) {
-                Ok(html) => {
-                    let new_line = format!("\n{}", continuation(&markdown[..place.start]));
-                    // An empty line ends a block of HTML.
-                    replaced.push_str(&(html + "\n").replace('\n', &new_line));
-                    self.scenes.extend(words.is_empty().then_some(source));
+            replaced.push_str(&markdown[copied_up_to..range.start]);
+            copied_up_to = range.end;
+
+            let words: Vec<&str> = words.iter().map(String::as_str).collect();
+            match to_html(&source, &words, self.library) {
+                Ok(mut html) => {
+                    // Markdown needs an empty line to end a block of HTML.
+                    html.push('\n');
+                    let new_line = format!("\n{}", continuation_prefix(&markdown[..range.start]));
+                    replaced.push_str(&html.replace('\n', &new_line));
+                    // `kvs still` and `kvs steps` are only pictures, so they need no further checks.
+                    if words.is_empty() {
+                        self.scenes.push(source);
+                    }
                 }
                 Err(mistake) => self.mistakes.push(source.locate(mistake)),
             }
         }
-        replaced.push_str(&markdown[copied..]);
+        replaced.push_str(&markdown[copied_up_to..]);
+
         if !blocks.is_empty() && !self.script.is_empty() {
             replaced.push_str(&format!("\n\n<script type=\"module\" src=\"{}\"></script>\n", escape(self.script)));
         }
@@ -150,17 +177,30 @@ impl Pass<'_> {
     }
 }
 
-/// Returns the blocks of a chapter as its author has written them. One that only includes a file stands for that.
-fn sources_of_blocks(chapter: &Source) -> Vec<Source> {
-    let included = |text: &str| {
-        let path = text.trim().strip_prefix("{{#include")?.strip_suffix("}}")?;
-        Source::read(&chapter.resolve(path.trim())).ok()
-    };
-    let source = |Block { place, schedule, .. }| {
-        let lines_above = line_breaks(&chapter.text[..place.start]) + 1;
-        included(&schedule).unwrap_or_else(|| Source { text: schedule, lines_above, ..chapter.clone() })
-    };
-    find_blocks(&chapter.text).into_iter().map(source).collect()
+/// Returns the source of each `kvs` block in a chapter whose includes aren't expanded. If a block consists of a single
+/// `{{#include}}`, its source is the included file.
+fn sources_of_blocks(chapter: &ScheduleSource) -> Vec<ScheduleSource> {
+    let mut sources = Vec::new();
+    for SceneBlock { range, schedule, .. } in find_blocks(&chapter.text) {
+        let lines_above = line_breaks(&chapter.text[..range.start]) + 1;
+        let included = read_include(&schedule, chapter);
+        sources.push(included.unwrap_or_else(|| ScheduleSource { text: schedule, lines_above, ..chapter.clone() }));
+    }
+    sources
+}
+
+fn read_include(block: &str, chapter: &ScheduleSource) -> Option<ScheduleSource> {
+    let path = block.trim().strip_prefix("{{#include")?.strip_suffix("}}")?;
+    ScheduleSource::read(&chapter.resolve(path.trim())).ok()
+}
+
+fn has_same_lines(left: &str, right: &str) -> bool {
+    left.trim_end().lines().eq(right.trim_end().lines())
+}
+
+/// Creates a mistake that concerns a block or a tag as a whole.
+fn at_first_line(message: impl Display) -> Mistake {
+    Mistake::new(1, message)
 }
 
 fn line_breaks(text: &str) -> u32 {
@@ -168,67 +208,76 @@ fn line_breaks(text: &str) -> u32 {
 }
 
 /// Returns the HTML for a block with these words after `kvs`.
-fn to_html(source: &Source, words: &[&str], library: &Library) -> std::result::Result<String, Mistake> {
+fn to_html(source: &ScheduleSource, words: &[&str], library: &Library) -> Result<String, Mistake> {
     if source.text.contains("{{#include") {
-        return Err(Mistake::new(
-            1,
-            format!("this file is not included; check the path, and that book.toml has: {SETUP}"),
-        ));
+        return Err(at_first_line(format!(
+            "this file is not included; check the path, and that book.toml has: {SETUP}"
+        )));
     }
-    let schedule = parse(&source.link(library)?, library)?;
+    let schedule = parse_with_plain_names(&source.link(library)?, library)?;
     let scene = Scene::new(&schedule, library)?;
     check_opening(&schedule, &scene, &source.text)?;
-    let image = |pictures: &[StillKind], moments| {
-        image_attributes(&Still::new(pictures).of_scene(&scene, &scene.parts[0], moments))
-    };
-    match words {
-        [] => {}
-        ["still"] => return Ok(format!("<p><img {}></p>", image(&[scene.main_picture()], Moments::Story))),
-        ["steps"] => return Ok(format!("<p><img {}></p>", image(&[scene.main_picture()], Moments::Steps))),
+
+    let moments = match words {
+        [] => return scene_element(&scene, source, library),
+        ["still"] => Moments::Story,
+        ["steps"] => Moments::Steps,
         _ => {
-            return Err(Mistake::new(
-                1,
-                format!("expected `kvs`, `kvs still` or `kvs steps`, not `kvs {}`", words.join(" ")),
-            ));
+            let message = format!("expected `kvs`, `kvs still` or `kvs steps`, not `kvs {}`", words.join(" "));
+            return Err(at_first_line(message));
         }
-    }
-    let image = image(&scene.pictures(), Moments::End);
-    let asks = scene.parts[0]
+    };
+    Ok(format!("<p><img {}></p>", image_attributes(&scene, &[scene.main_picture()], moments)))
+}
+
+/// Returns the `<kvs-zoo>` element for an interactive scene, with a picture of the end of the run as its fallback.
+fn scene_element(scene: &Scene, source: &ScheduleSource, library: &Library) -> Result<String, Mistake> {
+    let image = image_attributes(scene, &scene.pictures(), Moments::End);
+    let asks_reader = scene.parts[0]
         .passages
         .iter()
         .any(|passage| matches!(passage.text, PassageText::Ask(_) | PassageText::Task(_)));
-    // The picture shows how the run ends, so it must not appear while the scene is loading.
-    let content =
-        if asks { format!("<noscript><img {image}></noscript><img hidden {image}>") } else { format!("<img {image}>") };
-    Ok(format!(
-        "<kvs-zoo schedule=\"{}\"{}>\n{content}\n</kvs-zoo>",
-        escape(&source.text),
-        files_attribute(source, library)?
-    ))
+    let content = if asks_reader {
+        // The picture would give away the answer, so it must not appear while the scene is loading.
+        format!("<noscript><img {image}></noscript><img hidden {image}>")
+    } else {
+        format!("<img {image}>")
+    };
+
+    let files = files_attribute(source, library)?;
+    Ok(format!("<kvs-zoo schedule=\"{}\"{files}>\n{content}\n</kvs-zoo>", escape(&source.text)))
 }
 
-/// Returns the attribute with the files of a scene. No path would lead to them from each page that shows the chapter.
-fn files_attribute(source: &Source, library: &Library) -> std::result::Result<String, Mistake> {
+/// Returns an attribute that embeds the files that a scene refers to. A chapter can appear on several pages of the
+/// book, and no relative path would work from all of them.
+fn files_attribute(source: &ScheduleSource, library: &Library) -> Result<String, Mistake> {
     let mut files = Map::new();
     for path in named_files(&source.text, library) {
-        let text = source.read_named(&path).map_err(|why| Mistake::new(1, why))?;
+        let text = source.read_referenced(&path).map_err(at_first_line)?;
         files.insert(path, text.into());
     }
-    Ok(if files.is_empty() { String::new() } else { format!(" files=\"{}\"", escape(&Value::from(files).to_string())) })
+    if files.is_empty() {
+        return Ok(String::new());
+    }
+    Ok(format!(" files=\"{}\"", escape(&Value::from(files).to_string())))
 }
 
-/// Returns the attributes of an image that contains this file. A preprocessor can't add files to a book.
-fn image_attributes(svg: &str) -> String {
-    let mut address = String::from("data:image/svg+xml,");
+/// Draws the first part of a scene, and returns the `src` and `alt` attributes for the image. The image is a data URL,
+/// because a preprocessor can't add files to a book.
+fn image_attributes(scene: &Scene, pictures: &[StillKind], moments: Moments) -> String {
+    let svg = Still::new(pictures).of_scene(scene, &scene.parts[0], moments);
+
+    let mut url = String::from("data:image/svg+xml,");
     for byte in svg.bytes() {
         if byte.is_ascii_alphanumeric() || b"-.,:;=/()".contains(&byte) {
-            address.push(byte.into());
+            url.push(byte.into());
         } else {
-            let _infallible = write!(address, "%{byte:02X}");
+            let _infallible = write!(url, "%{byte:02X}");
         }
     }
+
     let label = svg.split("aria-label=\"").nth(1).and_then(|rest| rest.split('"').next()).unwrap_or_default();
-    format!("src=\"{address}\" alt=\"{}\"", label.replace('\n', " "))
+    format!("src=\"{url}\" alt=\"{}\"", label.replace('\n', " "))
 }
 
 /// Escapes the value of an attribute, and keeps it on one line.

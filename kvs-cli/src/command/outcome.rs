@@ -1,4 +1,4 @@
-//! The outcome of an operation as JSON.
+//! Interprets the outcome of a request such as `kvs get`, for the exit code and for `--json`.
 
 use kvs_process::model::{BatchData, BatchResult, KVSResponse, KeyEntry, Outcome, Value};
 use serde_json::{Map, Value as Json, json};
@@ -6,14 +6,14 @@ use serde_json::{Map, Value as Json, json};
 /// Whether a read found that its key does not exist.
 pub(super) fn is_missing(outcome: &Outcome) -> bool {
     match outcome {
-        Outcome::Ok(KVSResponse::Exists(is_there)) => !is_there,
+        Outcome::Ok(KVSResponse::Exists(exists)) => !exists,
         Outcome::Ok(response) => response.values().is_some_and(<[Value]>::is_empty),
         _ => false,
     }
 }
 
-/// Returns an outcome as JSON. `outcome` says whether the operation has taken effect; the other fields depend on the
-/// operation.
+/// Converts an outcome to a JSON object. Its field `outcome` says whether the operation took effect, and the other
+/// fields depend on the operation.
 pub(super) fn to_json(outcome: &Outcome) -> Json {
     let name = match outcome {
         Outcome::Ok(_) if outcome.is_refused() => "refused",
@@ -22,14 +22,14 @@ pub(super) fn to_json(outcome: &Outcome) -> Json {
         Outcome::MaybeClosed => "unknown-closed",
         Outcome::Unavailable => "unavailable",
     };
-    let mut fields = if let Outcome::Ok(response) = outcome { fields(response) } else { Map::new() };
+    let mut fields = if let Outcome::Ok(response) = outcome { response_fields(response) } else { Map::new() };
     fields.insert("outcome".into(), name.into());
     fields.into()
 }
 
-fn fields(response: &KVSResponse) -> Map<String, Json> {
+fn response_fields(response: &KVSResponse) -> Map<String, Json> {
     let fields = match response {
-        // Only servers give the answers of the transaction protocol.
+        // `Transaction` replies are internal to the transaction protocol, so they have nothing to show to a user.
         KVSResponse::PutOk | KVSResponse::DeleteOk | KVSResponse::Cleared | KVSResponse::Transaction(_) => Vec::new(),
         KVSResponse::Custom(data) => vec![("values", json!([data.text]))],
         KVSResponse::PutAt(version) => vec![("version", version.to_string().into())],
@@ -41,21 +41,21 @@ fn fields(response: &KVSResponse) -> Map<String, Json> {
             let items = items.iter().map(|KeyEntry { key, values, .. }| (key.as_str().to_owned(), json!(values)));
             vec![("items", items.collect::<Map<_, _>>().into())]
         }
-        KVSResponse::Exists(is_there) => vec![("exists", (*is_there).into())],
+        KVSResponse::Exists(exists) => vec![("exists", (*exists).into())],
         KVSResponse::Keys(keys) => vec![("keys", json!(keys))],
         KVSResponse::Size(size) => vec![("size", (*size).into())],
-        KVSResponse::Batch(results) => vec![("results", results.iter().map(result).collect())],
+        KVSResponse::Batch(results) => vec![("results", results.iter().map(batch_result_to_json).collect())],
         KVSResponse::Refused(error) => vec![("error", error.to_string().into())],
     };
     fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
 }
 
-/// Returns the result of a command in a batch.
-fn result(result: &BatchResult) -> Json {
+/// Converts the result of one command in a batch.
+fn batch_result_to_json(result: &BatchResult) -> Json {
     match result {
         BatchResult::Success(BatchData::Done) => json!({}),
         BatchResult::Success(BatchData::Value(value)) => json!({ "values": [value] }),
-        BatchResult::Success(BatchData::Answer(is_there)) => json!({ "exists": is_there }),
+        BatchResult::Success(BatchData::Answer(exists)) => json!({ "exists": exists }),
         BatchResult::Success(BatchData::Keys(keys)) => json!({ "keys": keys }),
         BatchResult::Success(BatchData::Count(count)) => json!({ "size": count }),
         BatchResult::NotFound => json!({ "values": [] }),

@@ -1,0 +1,381 @@
+//! Carries messages between processes over TCP.
+//!
+//! Each process opens one connection to every server address, and sends its messages there. Clients have no address,
+//! so they receive their replies on the connections that they opened. Messages are lost if a connection breaks or its
+//! queue is full; it is up to the store's protocol to resend them.
+//!
+//! [`TcpNetwork`] routes the messages and runs the threads of each connection. `wire` defines the frames and the
+//! handshake, and `error_log` keeps repeated errors out of the log.
+
+mod error_log;
+mod wire;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, Write};
+use std::net::{TcpListener, TcpStream};
+use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
+use std::sync::{Arc, Condvar, Mutex, PoisonError, RwLock, RwLockWriteGuard};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use kvs_process::message::Message;
+use kvs_process::process::NodeId;
+use kvs_process::store::{ClusterConfig, EncodedConfig};
+
+use self::error_log::ErrorLog;
+pub(crate) use self::wire::Addresses;
+use self::wire::{
+    FRAME_BYTES_MAX, Frame, HANDSHAKE_BYTES_MAX, PeerConnection, protocol_error, read_frame, write_frame,
+};
+pub use self::wire::{LinkFault, PeerInfo, inject_faults, query_peer};
+use crate::connection::{ConnectionLimiter, PEER_TIMEOUT, TcpConnection};
+use crate::encryption::{HandshakeRole, Incoming, Outgoing, Secret, secure};
+use crate::host::{Inbox, InboxMessage, Transport};
+
+/// How many frames can wait to be sent on a connection. Further frames are dropped.
+const QUEUE_CAPACITY: usize = 4_096;
+/// The pause before a failed attempt to connect, bind or accept is repeated.
+const RETRY_DELAY: Duration = Duration::from_millis(100);
+
+/// What every process of a cluster knows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Deployment {
+    /// The store and its options.
+    pub config: ClusterConfig,
+    /// The addresses of the servers.
+    pub addresses: Addresses,
+}
+
+/// Whether other processes may cut links in this process, which is useful in tests.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FaultInjection {
+    /// Each incoming [`LinkFault`] is applied.
+    Allowed,
+    /// A connection that sends a [`LinkFault`] is closed.
+    Refused,
+}
+
+/// The frames that wait to be sent on a connection. `None` tells the writing thread that the connection is lost.
+type FrameQueue = SyncSender<Option<Frame>>;
+
+/// Routes the messages of this process's nodes, both among themselves and to other processes.
+pub struct TcpNetwork {
+    cluster: Deployment,
+    secret: Option<Secret>,
+    fault_injection: FaultInjection,
+    /// The inboxes of the nodes in this process.
+    local_nodes: BTreeMap<NodeId, SyncSender<InboxMessage>>,
+    /// The connections to the nodes of other processes.
+    remote_nodes: RwLock<BTreeMap<NodeId, Arc<FrameQueue>>>,
+    /// The links that are cut, as (sender, receiver). Their messages are dropped on arrival.
+    cuts: RwLock<BTreeSet<(NodeId, NodeId)>>,
+    error_log: ErrorLog,
+    /// For each address, whether the first attempt to connect has succeeded.
+    first_attempts: Mutex<BTreeMap<String, bool>>,
+    /// Wakes the threads that wait for new entries in `first_attempts`.
+    attempt_finished: Condvar,
+}
+
+impl TcpNetwork {
+    /// Creates the network of a process that runs `nodes`, and starts connecting to all other servers. Also returns an
+    /// inbox for each of the nodes, in the same order.
+    pub fn join(
+        cluster: Deployment,
+        nodes: impl IntoIterator<Item = NodeId>,
+        secret: Option<Secret>,
+        fault_injection: FaultInjection,
+    ) -> (Arc<Self>, Vec<Inbox>) {
+        let mut local_nodes = BTreeMap::new();
+        let mut inboxes = Vec::new();
+        for node in nodes {
+            let inbox = Inbox::default();
+            local_nodes.insert(node, inbox.sender.clone());
+            inboxes.push(inbox);
+        }
+
+        let mut by_address: BTreeMap<String, Vec<NodeId>> = BTreeMap::new();
+        for (node, address) in cluster.addresses.iter().filter(|(node, _)| !local_nodes.contains_key(node)) {
+            by_address.entry(address.clone()).or_default().push(*node);
+        }
+
+        let network = Arc::new(Self {
+            cluster,
+            secret,
+            fault_injection,
+            local_nodes,
+            remote_nodes: RwLock::default(),
+            cuts: RwLock::default(),
+            error_log: ErrorLog::default(),
+            first_attempts: Mutex::default(),
+            attempt_finished: Condvar::new(),
+        });
+
+        for (address, nodes) in by_address {
+            let (queue, frames) = sync_channel(QUEUE_CAPACITY);
+            let queue = Arc::new(queue);
+            write_lock(&network.remote_nodes).extend(nodes.iter().map(|node| (*node, queue.clone())));
+            let network = network.clone();
+            thread::spawn(move || network.keep_connected(&address, &nodes, &queue, &frames));
+        }
+        (network, inboxes)
+    }
+
+    /// Returns the servers that were reached at the first attempt to connect. Waits up to `timeout` for attempts that
+    /// are still in progress.
+    pub fn reachable(&self, timeout: Duration) -> BTreeSet<NodeId> {
+        let addresses: BTreeSet<&String> = self.cluster.addresses.values().collect();
+        let attempts = self.first_attempts.lock().unwrap_or_else(PoisonError::into_inner);
+        let (attempts, _) = self
+            .attempt_finished
+            .wait_timeout_while(attempts, timeout, |attempts| attempts.len() < addresses.len())
+            .unwrap_or_else(PoisonError::into_inner);
+
+        self.cluster
+            .addresses
+            .iter()
+            .filter(|(_, address)| attempts.get(*address) == Some(&true))
+            .map(|(node, _)| *node)
+            .collect()
+    }
+
+    /// Binds to `address`, and accepts connections in the background. Each connection gets its own thread.
+    pub fn listen(self: &Arc<Self>, address: &str) -> io::Result<()> {
+        let listener = bind_with_retries(address)?;
+        let network = self.clone();
+        let mut limiter = ConnectionLimiter::default();
+        thread::spawn(move || {
+            loop {
+                let Ok((stream, from)) = listener.accept() else {
+                    // If we are out of file descriptors, the connection stays pending, so retrying at once would spin.
+                    thread::sleep(RETRY_DELAY);
+                    continue;
+                };
+                let name = format!("connection from {}", from.ip());
+                if let Err(why) = network.spawn_handler(stream, &name, &mut limiter) {
+                    network.error_log.print(&name, &why);
+                }
+            }
+        });
+        Ok(())
+    }
+
+    /// Starts the thread that serves an incoming connection. `name` identifies the connection in the log.
+    fn spawn_handler(
+        self: &Arc<Self>,
+        stream: TcpStream,
+        name: &str,
+        limiter: &mut ConnectionLimiter,
+    ) -> io::Result<()> {
+        let connection = TcpConnection::new(stream)?;
+        limiter.admit(&connection)?;
+
+        let network = self.clone();
+        let name = name.to_owned();
+        thread::Builder::new().spawn(move || {
+            if let Err(why) = network.run_incoming(&connection, &name)
+                && why.kind() != io::ErrorKind::UnexpectedEof
+            {
+                network.error_log.print(&name, &why);
+            }
+            connection.shut_down();
+        })?;
+        Ok(())
+    }
+
+    /// Answers the handshake of an incoming connection, and then serves it until it ends.
+    fn run_incoming(self: &Arc<Self>, connection: &TcpConnection, name: &str) -> io::Result<()> {
+        let (mut incoming, mut outgoing) = secure(connection, self.secret.as_ref(), HandshakeRole::Responder)?;
+        let Frame::Hello(nodes) = read_frame(&mut incoming, HANDSHAKE_BYTES_MAX)? else { return Err(protocol_error()) };
+        let info = PeerInfo {
+            config: EncodedConfig::from(&self.cluster.config),
+            addresses: self.cluster.addresses.clone(),
+            nodes: self.local_nodes.keys().copied().collect(),
+        };
+        write_frame(&mut outgoing, &Frame::Welcome(Box::new(info)))?;
+        outgoing.flush()?;
+        connection.establish()?;
+        self.error_log.forget(name);
+
+        let clients: Vec<NodeId> = nodes.into_iter().filter(|node| !self.cluster.config.is_server(*node)).collect();
+        if clients.is_empty() {
+            return self.read_frames(&mut incoming);
+        }
+
+        // Clients have no address that we could connect to, so their replies go back over this connection.
+        let (queue, frames) = sync_channel(QUEUE_CAPACITY);
+        let queue = Arc::new(queue);
+        let network = self.clone();
+        thread::Builder::new().spawn(move || network.write_frames(outgoing, &frames))?;
+        write_lock(&self.remote_nodes).extend(clients.into_iter().map(|client| (client, queue.clone())));
+        let result = self.read_frames(&mut incoming);
+        // Remove only the routes over this connection, because a client may have reconnected in the meantime.
+        write_lock(&self.remote_nodes).retain(|_, other| !Arc::ptr_eq(other, &queue));
+        result
+    }
+
+    /// Sends the queued frames to the process at `address`, and reconnects whenever necessary. Never returns.
+    fn keep_connected(
+        self: &Arc<Self>,
+        address: &str,
+        nodes: &[NodeId],
+        queue: &FrameQueue,
+        frames: &Receiver<Option<Frame>>,
+    ) {
+        let name = format!("connection to {address}");
+        let mut pause = RETRY_DELAY;
+        loop {
+            let attempt = self.connect(address, nodes);
+            self.first_attempts
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .entry(address.to_owned())
+                .or_insert(attempt.is_ok());
+            self.attempt_finished.notify_all();
+            if attempt.is_ok() {
+                self.error_log.forget(&name);
+                pause = RETRY_DELAY;
+            }
+
+            let result = attempt.and_then(|peer| self.run_outgoing(peer, queue, frames));
+            if let Err(why) = result {
+                // Only servers log the error. A client tries another server, and tells its user if none replies.
+                if self.local_nodes.keys().any(|node| self.cluster.config.is_server(*node)) {
+                    self.error_log.print(&name, &why);
+                }
+                // Errors of kind `Other` come from our own checks, such as for a wrong secret. They are likely to last
+                // until an operator steps in, so back off.
+                pause = if why.kind() == io::ErrorKind::Other { PEER_TIMEOUT.min(pause * 2) } else { RETRY_DELAY };
+            }
+
+            thread::sleep(pause);
+            // The frames that piled up while we were disconnected are stale.
+            frames.try_iter().for_each(drop);
+        }
+    }
+
+    /// Connects to a process, and checks that it runs our store and the given `nodes`.
+    fn connect(&self, address: &str, nodes: &[NodeId]) -> io::Result<PeerConnection> {
+        let local_nodes = self.local_nodes.keys().copied().collect();
+        let peer = wire::connect(address, self.secret.as_ref(), local_nodes)?;
+        if peer.info.config != EncodedConfig::from(&self.cluster.config) {
+            return Err(io::Error::other("it runs a different store: start all nodes with the same STORE and options"));
+        }
+        if !nodes.iter().all(|node| peer.info.nodes.contains(node)) {
+            return Err(io::Error::other("it doesn't run the nodes in --peers: start all nodes with the same --peers"));
+        }
+        Ok(peer)
+    }
+
+    /// Writes to an outgoing connection on this thread and reads from it on another, until either direction ends.
+    fn run_outgoing(
+        &self,
+        peer: PeerConnection,
+        queue: &FrameQueue,
+        frames: &Receiver<Option<Frame>>,
+    ) -> io::Result<()> {
+        let PeerConnection { connection, mut incoming, outgoing, .. } = peer;
+        thread::scope(|scope| {
+            let reader = thread::Builder::new().spawn_scoped(scope, || {
+                let result = self.read_frames(&mut incoming);
+                // Tell the writer to stop. If the queue is full, it will notice the lost connection at its next write.
+                let _ = queue.try_send(None);
+                result
+            })?;
+            let write_result = self.write_frames(outgoing, frames);
+            connection.shut_down();
+
+            let read_result = match reader.join() {
+                Ok(Err(why)) if why.kind() != io::ErrorKind::UnexpectedEof => Err(why),
+                _ => Ok(()),
+            };
+            write_result.and(read_result)
+        })
+    }
+
+    /// Writes queued frames until the connection is lost, and flushes whenever the queue runs empty.
+    fn write_frames(&self, mut outgoing: Outgoing, frames: &Receiver<Option<Frame>>) -> io::Result<()> {
+        while let Ok(Some(first)) = frames.recv() {
+            self.write_or_drop(&mut outgoing, &first)?;
+            for frame in frames.try_iter() {
+                let Some(frame) = frame else { return Ok(()) };
+                self.write_or_drop(&mut outgoing, &frame)?;
+            }
+            outgoing.flush()?;
+        }
+        Ok(())
+    }
+
+    /// Writes a frame. An oversized message is logged and dropped, so that the connection stays up for other messages.
+    fn write_or_drop(&self, outgoing: &mut Outgoing, frame: &Frame) -> io::Result<()> {
+        match (write_frame(outgoing, frame), frame) {
+            (Err(why), Frame::Envelope { message, .. }) if why.kind() == io::ErrorKind::FileTooLarge => {
+                self.error_log.print(&message.kind(), &why);
+                Ok(())
+            }
+            (result, _) => result,
+        }
+    }
+
+    /// Delivers what arrives on a connection, until it ends.
+    fn read_frames(&self, incoming: &mut Incoming) -> io::Result<()> {
+        loop {
+            match read_frame(incoming, FRAME_BYTES_MAX)? {
+                // `OUTSIDE` is the user of this process, so no other process may send in its name.
+                Frame::Envelope { from: NodeId::OUTSIDE, .. } | Frame::Hello(_) | Frame::Welcome(..) => {
+                    return Err(protocol_error());
+                }
+                Frame::Envelope { from, to, message } => self.deliver(from, to, message),
+                Frame::Fault(fault) => self.apply_fault(fault)?,
+            }
+        }
+    }
+
+    fn apply_fault(&self, fault: LinkFault) -> io::Result<()> {
+        if self.fault_injection == FaultInjection::Refused {
+            return Err(io::Error::other("to cut links, start `kvs serve` with --allow-faults"));
+        }
+        match fault {
+            LinkFault::Cut(from, to) => {
+                write_lock(&self.cuts).insert((from, to));
+            }
+            LinkFault::HealAll => write_lock(&self.cuts).clear(),
+        }
+        Ok(())
+    }
+
+    fn deliver(&self, from: NodeId, to: NodeId, message: Message) {
+        let Some(inbox) = self.local_nodes.get(&to) else { return };
+        if !self.cuts.read().unwrap_or_else(PoisonError::into_inner).contains(&(from, to)) {
+            // The message is dropped if the node can't keep up.
+            let _ = inbox.try_send(InboxMessage { from, message });
+        }
+    }
+}
+
+impl Transport for TcpNetwork {
+    fn send(&self, from: NodeId, to: NodeId, message: Message) {
+        if self.local_nodes.contains_key(&to) {
+            self.deliver(from, to, message);
+        } else if let Some(queue) = self.remote_nodes.read().unwrap_or_else(PoisonError::into_inner).get(&to) {
+            // The message is dropped if the connection can't keep up.
+            let _ = queue.try_send(Some(Frame::Envelope { from, to, message }));
+        }
+    }
+}
+
+/// Binds to an address. Retries for a while if it is in use, because a process that was just killed may still hold it.
+fn bind_with_retries(address: &str) -> io::Result<TcpListener> {
+    let began = Instant::now();
+    loop {
+        match TcpListener::bind(address) {
+            Err(why) if why.kind() == io::ErrorKind::AddrInUse && began.elapsed() < PEER_TIMEOUT => {
+                thread::sleep(RETRY_DELAY);
+            }
+            result => return result,
+        }
+    }
+}
+
+fn write_lock<T>(lock: &RwLock<T>) -> RwLockWriteGuard<'_, T> {
+    lock.write().unwrap_or_else(PoisonError::into_inner)
+}
