@@ -8,7 +8,7 @@ use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 use kvs_process::routing::hash::{HashOf, position_of};
 use kvs_process::routing::map::ShardMap;
-use kvs_process::routing::ring::RingRouter;
+use kvs_process::routing::ring::{RingRouter, VirtualNode};
 use kvs_process::routing::view::ShardName;
 use kvs_sim::Input;
 
@@ -163,13 +163,13 @@ fn stored_keys(player: &Player) -> SortedSet<Key> {
 /// Returns the arcs of the ring. Adjacent arcs of the same shard are merged.
 fn ring_arcs(map: &ShardMap) -> Vec<RingArc> {
     let Some(points) = map.ring().map(RingRouter::points) else { return Vec::new() };
-    let Some(&(_, first_shard)) = points.first() else { return Vec::new() };
+    let Some(first) = points.first() else { return Vec::new() };
     // Each point owns the arc before it. The ring wraps around, so the first point also owns the arc after the last.
-    let end_of_ring = (u64::MAX, first_shard);
+    let end_of_ring = VirtualNode { position: u64::MAX, member: first.member };
 
     let mut arcs: Vec<RingArc> = Vec::new();
     let mut from = 0.0;
-    for (hash, shard) in points.iter().copied().chain([end_of_ring]) {
+    for VirtualNode { position: hash, member: shard } in points.iter().copied().chain([end_of_ring]) {
         let to = if hash == u64::MAX { 1.0 } else { ring_position(hash) };
         let shard = shard as usize;
         match arcs.last_mut() {

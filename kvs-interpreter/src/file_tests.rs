@@ -6,7 +6,7 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::store::FileNotes;
+use kvs_process::store::{FileNotes, SkippedTest};
 
 use crate::check::TypeChecker;
 use crate::error::{Error, Result, Trap, TrapResult};
@@ -60,8 +60,8 @@ pub(crate) fn file_notes(library: &[File], text: &str, program: &CheckedProgram)
     let mut suite = match file.and_then(|file| TestSuite::new(library, file)) {
         Ok(suite) => suite,
         Err(error) => {
-            let why = format!("the interpreter can't run them; {error}");
-            notes.skipped_tests.push(("the file's tests".into(), why));
+            let reason = format!("the interpreter can't run them; {error}");
+            notes.skipped_tests.push(SkippedTest { description: "the file's tests".into(), reason });
             return Ok(notes);
         }
     };
@@ -71,7 +71,9 @@ pub(crate) fn file_notes(library: &[File], text: &str, program: &CheckedProgram)
         match suite.run(&test, function) {
             Ok(()) => notes.passed_tests += 1,
             Err(TestFailure::Failed(error)) => errors.push(error),
-            Err(TestFailure::Skipped(why)) => notes.skipped_tests.push((format!("the test `{}`", test.name), why)),
+            Err(TestFailure::Skipped(reason)) => {
+                notes.skipped_tests.push(SkippedTest { description: format!("the test `{}`", test.name), reason });
+            }
         }
     }
     Error::first_of(errors).map_or(Ok(notes), Err)

@@ -1,6 +1,7 @@
 //! Checks the safety of a run as it proceeds.
 
 use alloc::boxed::Box;
+use alloc::string::ToString;
 
 use kvs_check::{Budget, Undecided, Verdict};
 use kvs_process::store::invariant::WorldEvent;
@@ -235,7 +236,9 @@ pub(super) fn check_for_panic(runner: &Runner) -> Result<(), Violation> {
 pub(super) fn guarded(runner: &Runner, mut check: impl FnMut() -> Result<(), Violation>) -> Result<(), Violation> {
     let Some(guard) = &runner.config().custom.guard else { return check() };
     let mut checked = Ok(());
-    guard.catch(None, &mut || checked = check()).map_err(|what| Violation::in_users_words(PANIC, what))?;
+    guard
+        .catch(None, &mut || checked = check())
+        .map_err(|panic| Violation::in_users_words(PANIC, panic.to_string()))?;
     checked
 }
 

@@ -206,8 +206,8 @@ fn untested(hunt: &RandomRuns, tally: &Tally) -> Vec<Untested> {
     let config = &hunt.config;
     let mut untested = Vec::new();
     let mut add = |what: &str, hint: &str| untested.push(Untested::new(what, hint));
-    for (tests, why) in &config.custom.file.skipped_tests {
-        add(tests, why);
+    for test in &config.custom.file.skipped_tests {
+        add(&test.description, &test.reason);
     }
     if tally.served_without.is_none() {
         let hint = match hunt.demanded_progress() {

@@ -422,7 +422,7 @@ fn transactions_over_primaries_keep_their_invariants() {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn transactions_keep_their_invariants() {
-    assert_seen(run("Transactions"), &[kvs_core::stores::transactions::RESERVED]);
+    assert_seen(run("Transactions"), &[kvs_core::transactions::RESERVED]);
     run("Transactions, serializable");
 }
 

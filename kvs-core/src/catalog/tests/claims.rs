@@ -1,4 +1,5 @@
 use crate::catalog;
+use kvs_process::store::Introduction;
 
 /// A lease is safe only if clocks run at nearly the same speed, so each store that offers leases must say so.
 #[test]
@@ -23,7 +24,7 @@ fn promise_of_a_store_with_leases_is_about_clocks() {
 fn shards_with_another_protocol_are_not_described_as_raft() {
     let mut config = catalog::built_in().find("sharded-raft").expect("a store").config();
     config.set("ordering", "multi-paxos").expect("an option");
-    let (summary, experiment) = config.introduction();
+    let Introduction { summary, experiment } = config.introduction();
     assert!(summary.ends_with("the shards use “Multi-Paxos” instead of Raft.") && experiment.is_none(), "{summary}");
     assert_eq!(config.promise(), "With these options: Linearizable, Durable, as long as no disk is lost.");
 }

@@ -16,7 +16,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
-use kvs_process::disk::frame::{HEAD, LogEnd, UNREADABLE, frame, read_log, sealed, take_frame};
+use kvs_process::disk::frame::{HEAD, LogEnd, SealedRecord, UNREADABLE, frame, read_log, sealed, take_frame};
 use kvs_process::model::Key;
 use serde::{Deserialize, Serialize};
 
@@ -162,7 +162,7 @@ impl EmbeddedDbStorage {
     /// Appends the effect of a batch to the log, applies it in memory, and flushes if the log is full.
     fn write(&mut self, files: &mut dyn Files, effect: BatchEffect) -> Result<(), StorageFault> {
         let synced_length = if self.options.sync { self.log_length } else { 0 };
-        let (bytes, record_size) = sealed(&effect, self.log_length, synced_length, []);
+        let SealedRecord { bytes, frame_length } = sealed(&effect, self.log_length, synced_length, []);
         let name = log_name(self.manifest.log);
         files.append(&name, &bytes)?;
         if self.options.sync {
@@ -174,7 +174,7 @@ impl EmbeddedDbStorage {
         }
 
         self.log_length += bytes.len();
-        self.log_bytes += record_size as u64;
+        self.log_bytes += frame_length as u64;
         self.apply_in_memory(effect);
         if self.log_bytes >= u64::from(self.options.log_bytes)
             && let Err(fault) = self.flush(files)

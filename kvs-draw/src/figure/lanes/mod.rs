@@ -299,7 +299,7 @@ fn is_clock_behind(faults: &[Fault<'_>], client: NodeId) -> bool {
 /// the store may never have claimed that level.
 fn verdict(run: Run<'_>, anomaly: &Anomaly) -> String {
     let contradiction = run.player.run().map(|whole| Contradiction::of(&whole, anomaly));
-    let Some(Contradiction::NotIsolated(phenomenon, ..)) = contradiction else { return "Not isolated".into() };
+    let Some(Contradiction::NotIsolated { phenomenon, .. }) = contradiction else { return "Not isolated".into() };
     let title = phenomenon.title();
     let name = title.split_once(" (").map_or(title, |(name, _code)| name);
     format!("Not isolated: {name}")

@@ -9,6 +9,7 @@ use alloc::vec::Vec;
 use kvs_process::message::Notice;
 use kvs_process::model::{ChangePosition, Key, Queued, SubscriptionId};
 use kvs_process::process::{Context, NodeId, Protocol, StoreContext};
+use kvs_process::status::SubscriberStatus;
 use serde::Serialize;
 
 use super::{Message, NoticeNumber};
@@ -50,12 +51,13 @@ impl Notifier {
         self.0.is_empty()
     }
 
-    /// Returns the subscriptions: the client, the key prefix, the ID, and whether the last notice is still
-    /// unacknowledged.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (NodeId, &Key, SubscriptionId, bool)> {
-        self.0
-            .iter()
-            .map(|recipient| (recipient.client, &recipient.prefix, recipient.subscription, recipient.unheard.is_some()))
+    pub(crate) fn iter(&self) -> impl Iterator<Item = SubscriberStatus<'_>> {
+        self.0.iter().map(|recipient| SubscriberStatus {
+            client: recipient.client,
+            prefix: &recipient.prefix,
+            id: recipient.subscription,
+            is_unacknowledged: recipient.unheard.is_some(),
+        })
     }
 
     pub(crate) fn on_message(
