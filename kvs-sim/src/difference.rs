@@ -1,3 +1,5 @@
+//! Finds the point at which two runs diverge, by comparing their traces.
+
 use kvs_process::client::ClientTimer;
 use kvs_process::message::Message;
 use kvs_process::time::Time;
@@ -15,28 +17,33 @@ pub struct Divergence<'a> {
     pub other: Option<&'a TraceEntry>,
 }
 
-/// Finds the first entry that is in one trace and not in the other. Ignores message IDs, because one additional message
-/// shifts all later ones. Also ignores when a message is due: a different delay shows when the message arrives. A
-/// request is the same whether the user or random traffic made it.
+/// Finds the first entry that is in one trace but not in the other.
+///
+/// Message IDs are ignored, because one additional message shifts all later IDs. So is the time at which a message is
+/// due, because a different delay shows up when the message arrives. It also makes no difference whether a request came
+/// from the user or from random traffic.
 pub fn first_difference<'a>(one: &'a [TraceEntry], other: &'a [TraceEntry]) -> Option<Divergence<'a>> {
-    let mut one = one.iter().filter(|entry| !orders_requests(&entry.what));
-    let mut other = other.iter().filter(|entry| !orders_requests(&entry.what));
-    let (mut one, mut other) = loop {
+    let mut one = one.iter().filter(|entry| !triggers_requests(&entry.what));
+    let mut other = other.iter().filter(|entry| !triggers_requests(&entry.what));
+    let (one, other) = loop {
         match (one.next(), other.next()) {
-            (Some(one), Some(other)) if is_same_event(one, other) => {}
-            rest => break rest,
+            (Some(one), Some(other)) if one.time == other.time && is_same_event(&one.what, &other.what) => {}
+            mismatch => break mismatch,
         }
     };
+
+    // The earlier of the two entries is the difference. If both traces have ended, they are equal.
     let time = one.into_iter().chain(other).map(|entry| entry.time).min()?;
-    // If one trace continues only later, it has no entry at this time.
-    one = one.filter(|entry| entry.time == time);
-    other = other.filter(|entry| entry.time == time);
-    Some(Divergence { time, one, other })
+    Some(Divergence {
+        time,
+        one: one.filter(|entry| entry.time == time),
+        other: other.filter(|entry| entry.time == time),
+    })
 }
 
-/// Whether this makes a client send requests, now or later.
-fn orders_requests(what: &TraceEvent) -> bool {
-    match what {
+/// Whether an event makes a client send requests, now or later.
+fn triggers_requests(event: &TraceEvent) -> bool {
+    match event {
         TraceEvent::Did(input) => input.makes_requests(),
         TraceEvent::Asked { message, .. } => {
             matches!(message, Message::Invoke(_) | Message::Traffic(_) | Message::Fill(_) | Message::OpenTraffic(_))
@@ -48,21 +55,21 @@ fn orders_requests(what: &TraceEvent) -> bool {
     }
 }
 
-fn is_same_event(one: &TraceEntry, other: &TraceEntry) -> bool {
-    one.time == other.time
-        && match (&one.what, &other.what) {
-            (
-                TraceEvent::Sent { from, to, message, .. },
-                TraceEvent::Sent { from: other_from, to: other_to, message: other_message, .. },
-            )
-            | (
-                TraceEvent::Delivered { from, to, message, .. },
-                TraceEvent::Delivered { from: other_from, to: other_to, message: other_message, .. },
-            ) => (from, to, message) == (other_from, other_to, other_message),
-            (
-                TraceEvent::Lost { from, to, message, why, .. },
-                TraceEvent::Lost { from: other_from, to: other_to, message: other_message, why: other_why, .. },
-            ) => (from, to, message, why) == (other_from, other_to, other_message, other_why),
-            (one, other) => one == other,
-        }
+/// Whether two events are equal, apart from message IDs and due times.
+fn is_same_event(one: &TraceEvent, other: &TraceEvent) -> bool {
+    match (one, other) {
+        (
+            TraceEvent::Sent { from, to, message, .. },
+            TraceEvent::Sent { from: other_from, to: other_to, message: other_message, .. },
+        )
+        | (
+            TraceEvent::Delivered { from, to, message, .. },
+            TraceEvent::Delivered { from: other_from, to: other_to, message: other_message, .. },
+        ) => (from, to, message) == (other_from, other_to, other_message),
+        (
+            TraceEvent::Lost { from, to, message, why, .. },
+            TraceEvent::Lost { from: other_from, to: other_to, message: other_message, why: other_why, .. },
+        ) => (from, to, message, why) == (other_from, other_to, other_message, other_why),
+        (one, other) => one == other,
+    }
 }

@@ -4,13 +4,15 @@ use kvs_process::message::PacketLoss;
 use kvs_process::store::Fault;
 use kvs_process::time::Span;
 
+use crate::world::NORMAL_CLOCK_SPEED;
 use crate::{Fate, Input};
 
 impl Input {
-    /// Returns the kind of fault. An input counts as one fault, however many links or messages it affects. None for
-    /// requests, repairs and view changes.
+    /// Returns the kind of fault that this input injects, or `None` for requests, repairs and view changes. An input
+    /// counts as one fault, however many links or messages it affects.
     pub fn fault(&self) -> Option<Fault> {
         Some(match self {
+            // A single link has two directions. Cutting more than that counts as a partition.
             Self::Cut(links) if links.directions().len() <= 2 => Fault::CutLink,
             Self::Cut(_) => Fault::Partition,
             Self::Crash(_) => Fault::Crash,
@@ -20,7 +22,7 @@ impl Input {
             Self::Pause(_) => Fault::Pause,
             Self::Slow { by, .. } if *by > Span::ZERO => Fault::Overload,
             Self::Clock { offset_us, .. } if *offset_us != 0 => Fault::Skew,
-            Self::ClockSpeed { percent, .. } if *percent != 100 => Fault::Drift,
+            Self::ClockSpeed { percent, .. } if *percent != NORMAL_CLOCK_SPEED => Fault::Drift,
             Self::DropNext(_) | Self::Message { fate: Fate::Drop, .. } => Fault::Loss,
             Self::Message { fate: Fate::Duplicate, .. } => Fault::Duplicate,
             Self::Hold(_) | Self::Message { fate: Fate::Hold | Fate::Deliver, .. } => Fault::Delay,

@@ -1,3 +1,8 @@
+//! The history of a run: which operations the clients called, and what those returned.
+//!
+//! This is all that clients can see of a store, and it is the input of the consistency checkers. A [`History`] collects
+//! it by observing a world. A [`RecentHistory`] can also forget old operations and rewind, for long interactive runs.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -35,7 +40,7 @@ pub struct Ended {
 }
 
 impl Operation {
-    /// Whether it got a reply that is no refusal.
+    /// Whether the client got a response other than a refusal.
     pub fn is_answered(&self) -> bool {
         self.ended.as_ref().is_some_and(|ended| ended.outcome.is_success())
     }
@@ -50,11 +55,11 @@ impl Operation {
         &self.request.op
     }
 
-    /// Whether the operation begins a transaction. A second `begin` doesn't, if it is refused.
+    /// Whether the operation begins a transaction. A `begin` that was refused, for example because a transaction was
+    /// already open, doesn't count.
     pub fn begins_transaction(&self) -> bool {
-        let is_refused =
-            |ended: &Ended| matches!(&ended.outcome, Outcome::Ok(response) if response.refusal().is_some());
-        *self.op() == KVSOperation::Transaction(TransactionOp::Begin) && !self.ended.as_ref().is_some_and(is_refused)
+        let is_refused = self.ended.as_ref().is_some_and(|ended| ended.outcome.is_refused());
+        *self.op() == KVSOperation::Transaction(TransactionOp::Begin) && !is_refused
     }
 }
 
@@ -73,19 +78,21 @@ pub enum HistoryEvent {
 pub struct History {
     operations: Vec<Operation>,
     events: Vec<HistoryEvent>,
-    /// The number of operations before the first one in `operations`. Only a [`RecentHistory`] lacks some.
+    /// The number of operations that precede `operations`. Always zero, except within a [`RecentHistory`].
     #[serde(skip)]
     operations_before: usize,
     /// The number of calls and returns before the first one in `events`.
     #[serde(skip)]
     events_before: usize,
+    /// The numbers of the operations that have not ended.
     #[serde(skip)]
-    under_way: SortedMap<RequestId, usize>,
+    pending: SortedMap<RequestId, usize>,
 }
 
-/// The latest part of a history. For a long run, [`forget`](Self::forget) removes the first operations; the others keep
-/// their numbers, which count from the beginning of the run. So a number is no index here. Only a
-/// [`whole`](Self::whole) history can be judged.
+/// The latest part of a history.
+///
+/// Operations are numbered from the beginning of the run, and keep their numbers when [`forget`](Self::forget) removes
+/// older ones, so a number can't be used as an index. The checkers need the [`whole`](Self::whole) history.
 #[derive(Clone, Debug)]
 pub struct RecentHistory(History);
 
@@ -117,7 +124,7 @@ impl RecentHistory {
         Self(History { operations_before: operations, ..History::default() })
     }
 
-    /// Returns the history if it still has its beginning.
+    /// Returns the complete history, or `None` if its beginning is missing.
     pub fn whole(&self) -> Option<&History> {
         (self.0.operations_before == 0 && self.0.events_before == 0).then_some(&self.0)
     }
@@ -128,7 +135,7 @@ impl RecentHistory {
         self.0.operations.iter().enumerate().map(move |(index, operation)| (before + index, operation))
     }
 
-    /// Iterates over the stored operations that were called by a time, latest first.
+    /// Iterates over the stored operations that were called at or before `until`, latest first.
     pub fn latest(&self, until: Time) -> impl Iterator<Item = &Operation> {
         self.0.operations.iter().rev().skip_while(move |operation| operation.called > until)
     }
@@ -143,18 +150,19 @@ impl RecentHistory {
         self.0.events_before + self.0.events.len()
     }
 
-    /// Removes the first events, up to number `events`, and the operations called in them.
+    /// Forgets the first `events` calls and returns of the run, along with the operations that those calls began.
     pub fn forget(&mut self, events: usize) {
         let history = &mut self.0;
-        let events = events.saturating_sub(history.events_before).min(history.events.len());
-        history.events_before += events;
-        let gone = history.events.drain(..events);
-        let calls = gone.filter(|event| matches!(event, HistoryEvent::Called(_))).count();
+        let count = events.saturating_sub(history.events_before).min(history.events.len());
+        history.events_before += count;
+        let removed = history.events.drain(..count);
+        let calls = removed.filter(|event| matches!(event, HistoryEvent::Called(_))).count();
         history.operations.drain(..calls);
         history.operations_before += calls;
     }
 
-    /// Removes all events after number `events`. Operations that ended after it are pending again.
+    /// Undoes all but the first `events` calls and returns of the run. An operation whose return is undone is pending
+    /// again.
     pub fn rewind(&mut self, events: usize) {
         while self.events() > events
             && let Some(event) = self.0.events.pop()
@@ -162,14 +170,14 @@ impl RecentHistory {
             match event {
                 HistoryEvent::Called(_) => {
                     if let Some(operation) = self.0.operations.pop() {
-                        self.0.under_way.remove(&operation.id);
+                        self.0.pending.remove(&operation.id);
                     }
                 }
                 HistoryEvent::Returned(number) => {
                     if let Some(operation) = self.0.operation_mut(number) {
                         operation.ended = None;
                         let id = operation.id;
-                        self.0.under_way.insert(id, number);
+                        self.0.pending.insert(id, number);
                     }
                 }
             }
@@ -191,13 +199,13 @@ impl Observer for History {
         match message {
             Message::Called(request) => {
                 let number = self.operations_before + self.operations.len();
-                self.under_way.insert(request.id, number);
+                self.pending.insert(request.id, number);
                 self.events.push(HistoryEvent::Called(number));
                 self.operations.push(Operation { id: request.id, request: request.clone(), called: now, ended: None });
             }
             Message::Returned(returned) => {
-                // The operation was called before this history begins.
-                let Some(number) = self.under_way.remove(&returned.id) else { return };
+                // Ignore the return of an operation that was called before this history began.
+                let Some(number) = self.pending.remove(&returned.id) else { return };
                 self.events.push(HistoryEvent::Returned(number));
                 if let Some(operation) = self.operation_mut(number) {
                     operation.ended = Some(Ended { at: now, outcome: returned.outcome.clone() });

@@ -1,4 +1,8 @@
 //! What a user can do to a simulation, and why that may be refused.
+//!
+//! Every request, fault and repair is an [`Input`], whether it comes from a click, a test or a random search. Inputs
+//! are plain data, so they can be recorded and replayed. [`Links`] and [`Pattern`] select the links and messages that
+//! an input affects.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -55,10 +59,10 @@ pub enum Input {
     Fire {
         /// The node.
         node: NodeId,
-        /// The timer.
+        /// The name of the timer or action.
         timer: Arc<str>,
     },
-    /// Something happens to one message.
+    /// A single message is dropped, duplicated, held, released or delivered.
     Message {
         /// The message.
         id: Sequence,
@@ -95,23 +99,24 @@ pub enum Input {
     },
     /// Clients and servers drop messages with these probabilities from now on.
     PacketLoss(PacketLoss),
-    /// The speed of a server's monotonic clock changes, and that of its timers.
+    /// The speed of a server's monotonic clock changes, which also affects its timers.
     ClockSpeed {
         /// The server.
         node: NodeId,
         /// The speed in percent of true time, within [`SPEEDS`].
         percent: u32,
     },
-    /// A bit flips on a server's disk. The server notices when it reads the disk, which most do only when they start.
+    /// A bit flips on a server's disk. Most servers read their disk only when they boot, and don't notice until then.
     FlipBit {
         /// The server.
         node: NodeId,
-        /// The number of the byte: see [`Disk::rot_anywhere`](kvs_process::disk::Disk::rot_anywhere).
+        /// The offset of the byte, counted across all files. See
+        /// [`Disk::rot_anywhere`](kvs_process::disk::Disk::rot_anywhere).
         byte: u32,
     },
-    /// Clients start or stop sending requests at a rate.
+    /// Clients start or stop open-loop traffic: they send requests at a given rate, without waiting for replies.
     OpenTraffic(Option<OpenTraffic>),
-    /// A server becomes slower, or as fast as before.
+    /// A server is slowed down, or returns to its normal speed if `by` is zero.
     Slow {
         /// The server.
         node: NodeId,
@@ -124,15 +129,25 @@ pub enum Input {
         node: NodeId,
         /// What happens to the file.
         how: FileDamage,
-        /// The number of a byte in it, as for [`Self::FlipBit`].
+        /// Selects the file and the position in it, by an offset across all files as in [`Self::FlipBit`].
         byte: u32,
     },
 }
 
+impl Input {
+    /// Whether clients make requests because of this input, now or later.
+    pub fn makes_requests(&self) -> bool {
+        matches!(self, Self::Call { .. } | Self::Traffic(_) | Self::OpenTraffic(_) | Self::Fill(_))
+    }
+}
+
+/// The maximum number of keys in an [`Input::Fill`].
+pub(crate) const FILL_MAX: u32 = 1_000;
+
 /// The possible speeds of a clock, in percent of true time.
 pub const SPEEDS: RangeInclusive<u32> = 1..=10_000;
 
-/// The maximum of [`Input::Slow`].
+/// The longest delay that [`Input::Slow`] can add to each message.
 pub const SLOWEST: Span = Span::from_secs(1);
 
 /// A set of links.
@@ -155,18 +170,20 @@ impl Links {
         Self::Between(vec![vec![one], vec![other]])
     }
 
-    /// Returns the links, each in one direction.
+    /// Returns a `(from, to)` pair for each direction of each link, without links from a node to itself.
     pub fn directions(&self) -> Vec<(NodeId, NodeId)> {
         let mut directions = Vec::new();
         match self {
             Self::OneWay { from, to } => {
-                directions.extend(from.iter().flat_map(|&from| to.iter().map(move |&to| (from, to))));
+                directions.extend(all_pairs(from, to));
             }
             Self::Between(groups) => {
                 for (index, group) in groups.iter().enumerate() {
                     for other in groups.iter().skip(index + 1) {
-                        let pairs = group.iter().flat_map(|&a| other.iter().flat_map(move |&b| [(a, b), (b, a)]));
-                        directions.extend(pairs);
+                        for (from, to) in all_pairs(group, other) {
+                            directions.push((from, to));
+                            directions.push((to, from));
+                        }
                     }
                 }
             }
@@ -183,18 +200,22 @@ impl Links {
     }
 }
 
+fn all_pairs(senders: &[NodeId], receivers: &[NodeId]) -> impl Iterator<Item = (NodeId, NodeId)> {
+    senders.iter().flat_map(move |&from| receivers.iter().map(move |&to| (from, to)))
+}
+
 /// What happens to a single message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Fate {
-    /// It is dropped.
+    /// The message is dropped.
     Drop,
-    /// It is duplicated.
+    /// The message is duplicated.
     Duplicate,
-    /// It is held on its link.
+    /// The message is held on its link.
     Hold,
-    /// It is released.
+    /// The message is released.
     Release,
-    /// It is delivered now.
+    /// The message is delivered now.
     Deliver,
 }
 
@@ -225,16 +246,19 @@ impl Pattern {
 
     /// Returns the matching messages that have not arrived, oldest first.
     pub fn find(&self, world: &World) -> Vec<(Sequence, MessageStatus)> {
-        let envelopes = world.in_flight().into_iter();
-        let matching = envelopes.filter(|(_, _, envelope)| self.matches(envelope.from, envelope.to, &envelope.message));
-        matching.map(|(id, status, _)| (id, status)).collect()
+        world
+            .in_flight()
+            .into_iter()
+            .filter(|(_, _, envelope)| self.matches(envelope.from, envelope.to, &envelope.message))
+            .map(|(id, status, _)| (id, status))
+            .collect()
     }
 }
 
 /// Why an input was refused. A refused input changes nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    /// It names a node that does not exist.
+    /// The input names a node that does not exist.
     #[error("there is no such node")]
     NoSuchNode,
     /// The node is a server.
@@ -267,10 +291,10 @@ pub enum Refusal {
     /// The message is not in flight, or not held.
     #[error("that message isn't in flight")]
     NoSuchMessage,
-    /// The link keeps the order of messages, and this one is not the next.
+    /// The message can't be delivered yet, because an earlier message is still ahead of it on a FIFO link.
     #[error("with fifo=on, that message can't overtake an earlier one on its link: deliver or drop that one first")]
     Overtakes,
-    /// The latencies contradict each other, or a number is out of range.
+    /// A number is out of range, the minimum latency exceeds the maximum, or a set of links has an empty side.
     #[error("a number is out of range, or the minimum exceeds the maximum")]
     Contradiction,
     /// The store has no shards.
@@ -282,24 +306,24 @@ pub enum Refusal {
     /// The views of this store come from its view service.
     #[error("the view service announces the views here: set views=external to do it yourself")]
     ViewService,
-    /// With causal delivery, only the log tells which updates a replica has applied, and a handoff does not include the
-    /// log.
+    /// Shards can't change under causal delivery, which needs a replica's log to know which updates it has applied. A
+    /// handoff of keys does not include that log.
     #[error("shards can't change with causal delivery: set delivery=eventual")]
     FixedShards,
-    /// The servers of each shard agree on an order, so the shard has its data again as soon as a majority of them is
-    /// up.
+    /// A shard with a replicated log can't be declared lost, because its data is back as soon as a majority of its
+    /// servers is up.
     #[error("a shard whose servers have a log can't be lost: restart them")]
     NeverLost,
     /// The view is invalid.
     #[error(transparent)]
     View(#[from] ViewError),
-    /// A multi-get has no keys, too many, or not in strictly ascending order.
+    /// A multi-get has no keys or too many, or its keys are not in strictly ascending order.
     #[error("mget asks for 1 to {} different keys", KVSOperation::KEYS_MAX)]
     Keys,
     /// The store does not support this operation.
     #[error("this store supports only put, get and delete")]
     NoCommand,
-    /// A client runs one transaction at a time.
+    /// Open-loop traffic is impossible, because a client runs only one transaction at a time.
     #[error("a client of this store sends one request at a time: use `traffic`")]
     OneAtATime,
     /// The store has no transactions.
@@ -326,17 +350,7 @@ pub enum Refusal {
     /// The store keeps one object, which has no such operation.
     #[error("this store keeps one object, such as a set: use its own requests, such as `add` and `read`")]
     NoKeys,
-    /// The servers don't take compare-and-set.
+    /// The store does not support compare-and-set.
     #[error("this store has no compare-and-set")]
     NoCas,
-}
-
-/// The maximum for [`Input::Fill`].
-pub(crate) const FILL_MAX: u32 = 1_000;
-
-impl Input {
-    /// Whether clients make requests because of this input, now or later.
-    pub fn makes_requests(&self) -> bool {
-        matches!(self, Self::Call { .. } | Self::Traffic(_) | Self::OpenTraffic(_) | Self::Fill(_))
-    }
 }

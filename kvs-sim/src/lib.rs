@@ -22,10 +22,15 @@
 //! follows a recording, and a [`Runner`] also keeps its [`History`]. A [`Trace`] has all events. [`first_difference`]
 //! compares two traces.
 //!
-//! A [`schedule`] is a run as text. [`check`] judges runs and explains what broke. [`explore`] makes random runs, and a
-//! [`search`] tries them until one fails. [`edit`] changes a run so that it keeps its meaning, and [`shrink`] makes one
-//! smaller while it still fails. [`moves`] reduces it to single deliveries and timeouts, and a [`story`] tells it in a
-//! few steps. [`path`] follows one request through a store.
+//! The modules build on these types:
+//!
+//! - [`schedule`] parses, prints and plays runs that are written as text.
+//! - [`check`] tests a run against the store's guarantees, and explains a violation.
+//! - [`explore`] generates random runs, and [`search`] tries them until one fails.
+//! - [`edit`] modifies a run while keeping the meaning of its inputs.
+//! - [`shrink`] makes a failing run smaller, and [`moves`] reduces it to single deliveries and timeouts.
+//! - [`story`] describes a failing run in a few steps.
+//! - [`path`] follows one request through a store.
 
 #![no_std]
 // `wasm-pack test` selects this crate, too, but its tests are native.

@@ -1,4 +1,8 @@
-//! A network that is operated by hand: time stands still, and a message waits until it is delivered.
+//! A network that is operated by hand: time almost stands still, and messages wait until they are delivered.
+//!
+//! Such a run advances in *moves*, such as delivering one message or firing one timer. All messages are held as soon as
+//! they are sent. After each move, a [`ManualNetwork`] delivers those that are configured to arrive automatically, so
+//! that only the interesting messages need a move of their own.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -12,52 +16,54 @@ use serde::{Deserialize, Serialize};
 use crate::world::{Envelope, MessageStatus, Observer, World};
 use crate::{Fate, Input, Pattern, Recording, Refusal, Runner};
 
-/// The time between two moves. It gives each its own instant, and is too short for a timer.
+/// The time between two moves. It gives each move its own instant, but is too short for timers to expire.
 const TICK: Span = Span::from_us(10);
-/// The most steps that follow from one move. Servers that answer each other for ever are cut short there.
+/// The maximum number of automatic steps after a move, in case servers keep answering each other forever.
 const STEPS_MAX: u32 = 500;
 
-/// Says which messages arrive by themselves. By default, those are a server's messages to itself, and those from and to
-/// clients. All others wait.
+/// Decides which messages arrive automatically. By default, these are a server's messages to itself, and all messages
+/// from and to clients. All others wait to be delivered by hand.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ManualNetwork {
-    /// These arrive by themselves, too.
+    /// Messages that arrive automatically in addition to the default ones.
     pub automatic: Vec<AutoDelivery>,
-    /// These wait in any case.
+    /// Messages that always wait. This overrides both the default and `automatic`.
     pub manual: Vec<Pattern>,
 }
 
-/// Messages that arrive by themselves.
+/// A rule that delivers some messages automatically.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AutoDelivery {
-    /// The messages.
+    /// Selects the messages.
     pub pattern: Pattern,
-    /// A timer that fires at the receiver after each of them.
+    /// The name of a timer to fire at the receiver after each delivery.
     pub timer: Option<Arc<str>>,
 }
 
 impl ManualNetwork {
-    /// Whether a message from or to a client can wait.
+    /// Whether some messages from or to clients may have to be delivered by hand.
     pub fn holds_clients(&self, config: &ClusterConfig) -> bool {
-        let is_of_clients = |pattern: &Pattern| match (pattern.from, pattern.to) {
+        let may_match_client = |pattern: &Pattern| match (pattern.from, pattern.to) {
             (Some(from), Some(to)) => !config.is_server(from) || !config.is_server(to),
             _ => true,
         };
-        self.manual.iter().any(is_of_clients)
+        self.manual.iter().any(may_match_client)
     }
 
-    /// Starts a run in which links lose nothing by themselves, and disks and servers take no time.
+    /// Starts a run in which links don't lose or duplicate messages at random, and syncs and servers take no time.
     pub(crate) fn start(&self, config: &ClusterConfig, seed: u64, observer: &mut dyn Observer) -> Runner {
         let mut config = ClusterConfig { load: LoadOptions::default(), ..config.clone() };
-        (config.links.loss, config.links.duplication) = (Probability::NEVER, Probability::NEVER);
+        config.links.loss = Probability::NEVER;
+        config.links.duplication = Probability::NEVER;
         config.disks.sync_latency = Span::ZERO;
+
         let mut runner = Runner::new(Recording::new(config, seed), observer);
         let held = self.act(&mut runner, &[Input::Hold(Pattern::default())], observer);
         debug_assert!(held.is_ok(), "any run can hold its messages");
         runner
     }
 
-    /// Applies the inputs of one move, delivers what arrives by itself, and goes on to the next instant. If the first
+    /// Applies the inputs of one move, delivers the automatic messages, and advances to the next instant. If the first
     /// input is refused, nothing changes.
     pub(crate) fn act(
         &self,
@@ -71,23 +77,29 @@ impl ManualNetwork {
                 _ => runner.act(input.clone(), observer)?,
             }
         }
+        self.deliver_automatic(runner, observer)
+    }
+
+    /// Executes due events and delivers automatic messages until none are left, and then advances the time by a tick.
+    fn deliver_automatic(&self, runner: &mut Runner, observer: &mut dyn Observer) -> Result<(), Refusal> {
         let now = runner.now();
         for _ in 0..STEPS_MAX {
             if runner.has_step_by(now) {
                 runner.step(observer);
                 continue;
             }
-            let is_due = |(_, envelope): &(Sequence, &Envelope)| self.is_automatic(envelope, runner.config());
-            let Some((id, envelope)) = waiting(runner.world()).find(is_due) else {
+
+            let next = waiting(runner.world()).find(|(_, envelope)| self.is_automatic(envelope, runner.config()));
+            let Some((id, envelope)) = next else {
                 runner.advance_to(now + TICK, observer);
                 break;
             };
-            let timer = self.listed(envelope).and_then(|automatic| automatic.timer.clone());
+            let timer = self.auto_delivery(envelope).and_then(|automatic| automatic.timer.clone());
             let node = envelope.to;
             deliver(runner, id, observer)?;
             if let Some(timer) = timer {
-                // A server that has ignored the message may not have the timer.
-                let _is_set = runner.act(Input::Fire { node, timer }, observer);
+                // If the server has ignored the message, the timer may not be set, which is not an error.
+                let _refused = runner.act(Input::Fire { node, timer }, observer);
             }
         }
         Ok(())
@@ -95,34 +107,46 @@ impl ManualNetwork {
 
     fn is_automatic(&self, envelope: &Envelope, config: &ClusterConfig) -> bool {
         let Envelope { from, to, ref message, .. } = *envelope;
-        let is_by_default = from == to || !config.is_server(from) || !config.is_server(to);
-        (is_by_default || self.listed(envelope).is_some())
+        let is_automatic_by_default = from == to || !config.is_server(from) || !config.is_server(to);
+        (is_automatic_by_default || self.auto_delivery(envelope).is_some())
             && !self.manual.iter().any(|pattern| pattern.matches(from, to, message))
     }
 
-    fn listed(&self, Envelope { from, to, message, .. }: &Envelope) -> Option<&AutoDelivery> {
+    fn auto_delivery(&self, Envelope { from, to, message, .. }: &Envelope) -> Option<&AutoDelivery> {
         self.automatic.iter().find(|automatic| automatic.pattern.matches(*from, *to, message))
     }
 }
 
 /// Returns the messages that can be delivered, oldest first.
 pub(crate) fn waiting(world: &World) -> impl DoubleEndedIterator<Item = (Sequence, &Envelope)> {
-    let sent = world.in_flight().into_iter().filter(|(_, status, _)| *status != MessageStatus::Parked);
-    sent.map(|(id, _, envelope)| (id, envelope))
+    world
+        .in_flight()
+        .into_iter()
+        .filter(|(_, status, _)| *status != MessageStatus::Parked)
+        .map(|(id, _, envelope)| (id, envelope))
 }
 
-/// Delivers a message. If its link keeps the order of messages, those before it are lost.
+/// Delivers a message. On a FIFO link, first drops the messages ahead of it, because it can't overtake them.
 fn deliver(runner: &mut Runner, id: Sequence, observer: &mut dyn Observer) -> Result<(), Refusal> {
-    for id in ahead_of(id, runner.world()) {
+    for id in messages_ahead_of(id, runner.world()) {
         runner.act(Input::Message { id, fate: Fate::Drop }, observer)?;
     }
     runner.act(Input::Message { id, fate: Fate::Deliver }, observer)
 }
 
-/// Returns the messages that must arrive before this one, if they arrive at all.
-fn ahead_of(id: Sequence, world: &World) -> Vec<Sequence> {
-    let found = world.would_overtake(id).then(|| waiting(world).find(|(each, _)| *each == id));
-    let Some((_, &Envelope { from, to, .. })) = found.flatten() else { return Vec::new() };
-    let of_link = waiting(world).filter(|(_, other)| (other.from, other.to) == (from, to)).map(|(other, _)| other);
-    of_link.filter(|other| world.messages_before(*other, from, to) < world.messages_before(id, from, to)).collect()
+/// Returns the messages that are ahead of the message `id` on its FIFO link.
+fn messages_ahead_of(id: Sequence, world: &World) -> Vec<Sequence> {
+    if !world.would_overtake(id) {
+        return Vec::new();
+    }
+    let Some((_, &Envelope { from, to, .. })) = waiting(world).find(|(other, _)| *other == id) else {
+        return Vec::new();
+    };
+
+    let position = world.messages_before(id, from, to);
+    waiting(world)
+        .filter(|(_, envelope)| envelope.from == from && envelope.to == to)
+        .map(|(other, _)| other)
+        .filter(|other| world.messages_before(*other, from, to) < position)
+        .collect()
 }

@@ -1,3 +1,9 @@
+//! Records runs and plays them back.
+//!
+//! The simulation is deterministic, so a [`Recording`] needs no events: the configuration, the seed and the timed
+//! inputs determine all of them. A [`Replay`] is a position in such a run. It doesn't own the recording, so that many
+//! replays can share one.
+
 use alloc::vec::Vec;
 
 use kvs_process::store::ClusterConfig;
@@ -17,7 +23,7 @@ pub struct Recording {
 }
 
 impl Recording {
-    /// A recording without inputs.
+    /// Creates a recording without inputs.
     pub fn new(config: ClusterConfig, seed: u64) -> Self {
         Self { config, seed, inputs: Vec::new() }
     }
@@ -27,10 +33,12 @@ impl Recording {
         &self.inputs
     }
 
-    /// Whether random traffic is turned on by an instant.
+    /// Whether an input at or before `until` turns on random traffic.
     pub(crate) fn has_traffic(&self, until: Time) -> bool {
-        let mut inputs = self.inputs.iter().take_while(|(at, _)| at.time <= until);
-        inputs.any(|(_, input)| matches!(input, Input::Traffic(Some(_)) | Input::OpenTraffic(Some(_))))
+        self.inputs
+            .iter()
+            .take_while(|(at, _)| at.time <= until)
+            .any(|(_, input)| matches!(input, Input::Traffic(Some(_)) | Input::OpenTraffic(Some(_))))
     }
 
     /// Adds an input at a moment. Removes all later ones, because the run differs from here on.
@@ -52,7 +60,7 @@ impl Recording {
     }
 }
 
-/// A run that follows a recording. Cloning is cheap, so clones serve as keyframes.
+/// A simulation that follows a recording. Cloning is cheap, so clones can serve as snapshots to go back to.
 #[derive(Clone)]
 pub struct Replay {
     sim: Sim,
@@ -82,14 +90,17 @@ impl Replay {
     /// Applies an input now and records it. Removes all inputs recorded for later. On an error, nothing changes.
     pub fn act(&mut self, recording: &mut Recording, input: Input, observer: &mut dyn Observer) -> Result<(), Refusal> {
         self.sim.apply(&input, observer)?;
-        // Truncates by index, not by moment: other inputs at the same moment that this replay has not reached must also
-        // go.
+
+        // Truncate by index and not by moment, to also remove inputs at the current moment that were not applied yet.
         recording.inputs.truncate(self.inputs_done);
-        // In a changed run, an input can name more events than its instant has. It must not seem later than this one.
+
+        // In an edited run, an input may be recorded after, say, the fifth event of an instant that now has only three.
+        // Move such inputs back to the current moment, so that the recording stays sorted.
         let now = self.moment();
         for (moment, _) in recording.inputs.iter_mut().rev().take_while(|(moment, _)| *moment > now) {
             *moment = now;
         }
+
         recording.inputs.push((now, input));
         self.inputs_done = recording.inputs.len();
         Ok(())
@@ -123,7 +134,7 @@ impl Replay {
     pub fn step(&mut self, recording: &Recording, observer: &mut dyn Observer) -> bool {
         match self.next_input(recording) {
             Some((at, input)) => {
-                self.do_input(*at, input, observer);
+                self.apply_recorded(*at, input, observer);
                 true
             }
             None => self.sim.step(observer),
@@ -132,8 +143,10 @@ impl Replay {
 
     /// Executes all inputs and events up to and including a moment.
     pub fn advance_to_moment(&mut self, until: Moment, recording: &Recording, observer: &mut dyn Observer) {
-        while let Some((at, input)) = recording.inputs.get(self.inputs_done).filter(|(at, _)| *at <= until) {
-            self.do_input(*at, input, observer);
+        while let Some((at, input)) = recording.inputs.get(self.inputs_done)
+            && *at <= until
+        {
+            self.apply_recorded(*at, input, observer);
         }
         self.sim.advance_to_moment(until, observer);
     }
@@ -143,10 +156,10 @@ impl Replay {
         self.advance_to_moment(until.into(), recording, observer);
     }
 
-    fn do_input(&mut self, at: Moment, input: &Input, observer: &mut dyn Observer) {
+    fn apply_recorded(&mut self, at: Moment, input: &Input, observer: &mut dyn Observer) {
         self.sim.advance_to_moment(at, observer);
-        // Refused inputs are never recorded. A refusal during a replay means that the recording comes from another
-        // build. Then the closest run is the one without this input.
+        // Refused inputs are never recorded, so a refusal here means that the recording was edited or comes from
+        // another build. Skipping the input stays closest to the original run.
         let _refused = self.sim.apply(input, observer);
         self.inputs_done += 1;
     }

@@ -1,3 +1,5 @@
+//! The usual way to drive a simulation: a [`Runner`] combines a recording, its replay and the history of its clients.
+
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::process::NodeId;
@@ -9,9 +11,10 @@ use crate::{History, Input, Recording, Refusal, Replay, Sim};
 
 /// Plays a run, and keeps its inputs and its history.
 ///
-/// Schedules, random searches, comparisons and stress runs only choose the inputs. So each of their runs is a
-/// [`Recording`], which the page can open and which prints as a schedule. An `observer` sees the events, too; `&mut ()`
-/// is none.
+/// Schedules, random searches, comparisons and stress runs all use a runner, and differ only in the inputs they choose.
+/// Each of their runs is therefore a [`Recording`], which can be opened in the playground or printed as a schedule.
+///
+/// Methods that execute events report them to an `observer`. Pass `&mut ()` to ignore them.
 #[derive(Clone)]
 pub struct Runner {
     recording: Recording,
@@ -54,7 +57,7 @@ impl Runner {
         &self.history
     }
 
-    /// Returns the present state, which is cheap to copy.
+    /// Returns the current state of the run, which is cheap to clone.
     pub fn replay(&self) -> &Replay {
         &self.replay
     }
@@ -69,7 +72,7 @@ impl Runner {
         self.sim().world()
     }
 
-    /// Returns the world, for changes that the recording doesn't repeat.
+    /// Returns the world for direct changes. They are not recorded, so a replay won't repeat them.
     pub(crate) fn world_mut(&mut self) -> &mut World {
         self.replay.sim_mut().world_mut()
     }
@@ -94,7 +97,7 @@ impl Runner {
         self.replay.next_input(&self.recording).cloned()
     }
 
-    /// Whether an input or event comes by this moment, or by the end of this instant.
+    /// Whether an input or event is due at or before `until`. A plain [`Time`] includes all events at that time.
     pub fn has_step_by(&mut self, until: impl Into<Moment>) -> bool {
         self.next_moment().is_some_and(|next| next <= until.into())
     }
@@ -109,8 +112,8 @@ impl Runner {
         self.replay.advance_to_moment(until.into(), &self.recording, &mut (observer, &mut self.history));
     }
 
-    /// Lets an idle client call an operation, and runs until it has ended. None if the store has no such operation, or
-    /// after the timeout.
+    /// Makes an idle client call an operation, and runs until the operation ends. Returns `None` if the store has no
+    /// such operation, or if it has not ended within `timeout`.
     pub fn call(
         &mut self,
         client: NodeId,
@@ -118,32 +121,38 @@ impl Runner {
         timeout: Span,
         observer: &mut dyn Observer,
     ) -> Option<Outcome> {
-        let (index, until) = (self.history.operations().len(), self.now() + timeout);
+        let index = self.history.operations().len();
+        let deadline = self.now() + timeout;
         self.act(Input::Call { client, call: Call { op, to: None }.into() }, observer).ok()?;
+
         loop {
             if let Some(ended) = self.history.operations().get(index).and_then(|operation| operation.ended.as_ref()) {
                 return Some(ended.outcome.clone());
             }
-            if self.now() > until || !self.step(observer) {
+            if self.now() > deadline || !self.step(observer) {
                 return None;
             }
         }
     }
 
-    /// Continues with another recording, if that has the same store, seed and past. Otherwise changes nothing and
-    /// returns false.
+    /// Switches to another recording that has the same store, the same seed and the same inputs up to now. Returns
+    /// false and changes nothing if `other` differs in any of these.
     pub fn follow(&mut self, other: &Recording) -> bool {
-        let done = self.inputs();
-        let has_same_past = (self.config(), self.recording.seed) == (&other.config, other.seed)
-            && other.inputs().starts_with(done)
-            && other.inputs().get(done.len()).is_none_or(|(at, _)| *at >= self.replay.moment());
-        if has_same_past {
-            self.recording.clone_from(other);
+        let applied = self.inputs();
+        let has_same_start = *self.config() == other.config && self.recording.seed == other.seed;
+        if !has_same_start || !other.inputs().starts_with(applied) {
+            return false;
         }
-        has_same_past
+        let has_missed_input = other.inputs().get(applied.len()).is_some_and(|(at, _)| *at < self.replay.moment());
+        if has_missed_input {
+            return false;
+        }
+
+        self.recording.clone_from(other);
+        true
     }
 
-    /// Ends the run.
+    /// Ends the run, and returns its recording and its history.
     pub fn finish(self) -> (Recording, History) {
         (self.recording, self.history)
     }

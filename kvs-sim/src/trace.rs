@@ -1,4 +1,7 @@
-//! Traces: the events of a run.
+//! Observers that record the events of a run.
+//!
+//! A [`Trace`] keeps every event, so that the run can be shown or analyzed later. A [`TraceHash`] keeps only a hash,
+//! which is enough to check that two runs are equal.
 
 use alloc::vec::Vec;
 
@@ -18,18 +21,18 @@ pub struct TraceEntry {
     pub time: Time,
     /// The event.
     pub what: TraceEvent,
-    /// Its line in the source code: see [`Observer::saw_line`].
+    /// The line of source code behind the event. See [`Observer::saw_line`].
     pub line: SourceLine,
 }
 
 impl TraceEntry {
-    /// Creates an entry without a line.
+    /// Creates an entry whose source line is unknown.
     pub const fn new(time: Time, what: TraceEvent) -> Self {
         Self { time, what, line: SourceLine::Unknown }
     }
 
-    /// Whether a short account of the run tells this entry: an operation of a client, an input, a fault or a mark. A
-    /// cut or crash has its own entry, so the messages that are lost because of it are left out.
+    /// Whether this entry belongs in a summary of the run: a client's operation, an input, a fault or a mark. Messages
+    /// that are lost to a cut link or a crash are left out, because the cut or crash has its own entry.
     pub fn is_key_event(&self) -> bool {
         match self.what {
             TraceEvent::Lost { why, .. } => !matches!(why, Loss::Cut | Loss::Down),
@@ -101,12 +104,12 @@ pub struct Trace {
 }
 
 impl Trace {
-    /// The entries.
+    /// Returns the entries, oldest first.
     pub fn entries(&self) -> &[TraceEntry] {
         &self.entries
     }
 
-    /// Adds an input of the user.
+    /// Records an input of the user. The world doesn't report inputs to its observers, so the caller has to add them.
     pub fn did(&mut self, time: Time, input: Input) {
         self.entries.push(TraceEntry::new(time, TraceEvent::Did(input)));
     }
@@ -116,9 +119,9 @@ impl Trace {
         self.entries.truncate(length);
     }
 
-    /// Removes the first entries.
-    pub fn forget(&mut self, entries: usize) {
-        self.entries.drain(..entries.min(self.entries.len()));
+    /// Removes the oldest `count` entries, or all of them if there are fewer.
+    pub fn forget(&mut self, count: usize) {
+        self.entries.drain(..count.min(self.entries.len()));
     }
 }
 
@@ -159,6 +162,7 @@ impl TraceHash {
 impl Observer for TraceHash {
     fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         self.add(&now);
+        // The leading number distinguishes kinds of events that have the same fields.
         match event {
             WorldEvent::Sent { id, from, to, due, message } => self.add(&(0, id, from, to, due, message)),
             WorldEvent::Lost { id, from, to, message, why } => self.add(&(1, id, from, to, message, why)),

@@ -1,5 +1,7 @@
-//! Puts the events and inputs of a run into words: for the page's log, the command line, reports, captions and
-//! explanations.
+//! Describes the events and inputs of a run in English.
+//!
+//! The playground's log, the command line, reports and captions share these descriptions, and the helpers that format
+//! lists, counts and durations.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -16,7 +18,7 @@ use kvs_process::time::{Span, Time};
 use crate::world::World;
 use crate::{Fate, Input, Links, Pattern, TraceEntry, TraceEvent};
 
-/// Describes an entry in a sentence. Returns None if other entries already say the same.
+/// Describes an entry of a trace in a sentence. Returns `None` if the entry adds nothing to the others.
 pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
     let name = |node: &NodeId| names.name(*node);
     Some(match &entry.what {
@@ -52,7 +54,7 @@ pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
         TraceEvent::Crashed { node } => format!("{} crashes", name(node)),
         TraceEvent::Synced { node } => format!("{}: writes are on disk", name(node)),
         TraceEvent::Marked { node, mark, .. } => format!("{}: {}", name(node), mark.0),
-        // The entries for the call, the crash, the loss, the timer and the subscription follow their inputs.
+        // These entries would be redundant, because their effect, such as a call or a crash, has its own entry.
         TraceEvent::Asked { .. }
         | TraceEvent::Told { .. }
         | TraceEvent::Did(
@@ -64,30 +66,31 @@ pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
             | Input::Message { fate: Fate::Drop, .. }
             | Input::DropNext(_),
         ) => return None,
-        TraceEvent::Did(input) => Words { names }.input(input, None),
+        TraceEvent::Did(input) => InputDescriber { names }.describe(input, None),
     })
 }
 
-/// Describes any input in a sentence. `world` is the one before it, which has the message that it may be about.
+/// Describes an input in a sentence. `world` must be the state before the input, so that a message which the input
+/// drops or delivers can still be looked up.
 pub fn describe_input(input: &Input, world: &World, names: &Names) -> String {
     let mut message = None;
     if let Input::Message { id, .. } = input
-        && let Some((.., envelope)) = world.in_flight().into_iter().find(|(each, ..)| each == id)
+        && let Some((.., envelope)) = world.in_flight().into_iter().find(|(other, ..)| other == id)
     {
         let text = envelope.message.label().text();
         message = Some(format!("`{text}` from {} to {}", names.name(envelope.from), names.name(envelope.to)));
     }
-    Words { names }.input(input, message.as_deref())
+    InputDescriber { names }.describe(input, message.as_deref())
 }
 
-/// Describes inputs.
-struct Words<'a> {
+/// Describes inputs, using the display names of their nodes.
+struct InputDescriber<'a> {
     names: &'a Names,
 }
 
-impl Words<'_> {
-    /// Describes an input in a clause. `message` names the single message that it is about.
-    fn input(&self, input: &Input, message: Option<&str>) -> String {
+impl InputDescriber<'_> {
+    /// Describes an input in a clause. For an [`Input::Message`], `message` is the description of that message.
+    fn describe(&self, input: &Input, message: Option<&str>) -> String {
         let name = |node: &NodeId| self.names.name(*node);
         match input {
             Input::Call { client, call } => {
@@ -107,12 +110,14 @@ impl Words<'_> {
             }
             Input::OpenTraffic(None) => "open traffic is turned off".into(),
             Input::Fill(keys) => format!("{keys} keys are written"),
-            Input::Cut(links) => format!("{} cut", self.links(links)),
-            Input::Heal(links) => format!("{} healed", self.links(links)),
+            Input::Cut(links) => format!("{} cut", self.links_with_verb(links)),
+            Input::Heal(links) => format!("{} healed", self.links_with_verb(links)),
             Input::HealAll => "all links are healed".into(),
-            Input::LinksEverywhere(options) => format!("all links are set to {}", link_words(options)),
-            Input::LinksBetween(links, options) => format!("{} set to {}", self.links(links), link_words(options)),
-            Input::PacketLoss(loss) => format!("packet loss is set: {}", loss),
+            Input::LinksEverywhere(options) => format!("all links are set to {}", describe_link_options(options)),
+            Input::LinksBetween(links, options) => {
+                format!("{} set to {}", self.links_with_verb(links), describe_link_options(options))
+            }
+            Input::PacketLoss(loss) => format!("packet loss is set: {loss}"),
             Input::Crash(node) => format!("{} crashes", name(node)),
             Input::Restart(node) => format!("{} restarts", name(node)),
             Input::Wipe(node) => format!("{} loses its disk", name(node)),
@@ -122,8 +127,8 @@ impl Words<'_> {
             Input::Slow { node, by } => format!("{} is slowed down by {} per message", name(node), span(*by)),
             Input::Clock { node, offset_us: 0 } => format!("{}'s clock is corrected", name(node)),
             Input::Clock { node, offset_us } => {
-                let way = if *offset_us < 0 { "behind" } else { "ahead" };
-                format!("{}'s clock is set {} {way}", name(node), span(Span::from_us(offset_us.unsigned_abs())))
+                let direction = if *offset_us < 0 { "behind" } else { "ahead" };
+                format!("{}'s clock is set {} {direction}", name(node), span(Span::from_us(offset_us.unsigned_abs())))
             }
             Input::ClockSpeed { node, percent } => format!("{}'s clock now runs at {percent}% speed", name(node)),
             Input::FlipBit { node, .. } => format!("a bit is flipped on {}'s disk", name(node)),
@@ -149,11 +154,12 @@ impl Words<'_> {
                 format!("{} is {fate}", message.unwrap_or("a message"))
             }
             Input::View { view, to } => {
-                let map = format!("shard map {}, with {},", view.epoch, self.group(&Vec::from_iter(view.nodes())));
+                let members: Vec<_> = view.nodes().collect();
+                let map = format!("shard map {}, with {},", view.epoch, self.node_list(&members));
                 if to.is_empty() {
                     format!("{map} is announced")
                 } else {
-                    format!("{map} is announced to {}", self.group(to))
+                    format!("{map} is announced to {}", self.node_list(to))
                 }
             }
             Input::Lost(shard) => format!("shard {shard} is declared lost"),
@@ -176,35 +182,40 @@ impl Words<'_> {
     }
 
     /// Begins a clause about some links: `the link between S1 and S2 is`.
-    fn links(&self, links: &Links) -> String {
+    fn links_with_verb(&self, links: &Links) -> String {
         match links {
             Links::Between(groups) if let [one, other] = *groups.concat() => {
-                let [one, other] = [one.min(other), one.max(other)].map(|node| self.names.name(node));
-                format!("the link between {one} and {other} is")
+                let first = self.names.name(one.min(other));
+                let second = self.names.name(one.max(other));
+                format!("the link between {first} and {second} is")
             }
             Links::Between(groups) => {
-                let groups = groups.iter().map(|nodes| format!("{{{}}}", self.group(nodes)));
+                let groups = groups.iter().map(|nodes| format!("{{{}}}", self.node_list(nodes)));
                 format!("the links between {} are", list(groups.collect()))
             }
             Links::OneWay { from, to } => {
-                let (links, are) = if from.len() == 1 && to.len() == 1 { ("link", "is") } else { ("links", "are") };
-                format!("the {links} from {} to {} (one way) {are}", self.group(from), self.group(to))
+                let senders = self.node_list(from);
+                let receivers = self.node_list(to);
+                if from.len() == 1 && to.len() == 1 {
+                    format!("the link from {senders} to {receivers} (one way) is")
+                } else {
+                    format!("the links from {senders} to {receivers} (one way) are")
+                }
             }
         }
     }
 
-    fn group(&self, nodes: &[NodeId]) -> String {
+    fn node_list(&self, nodes: &[NodeId]) -> String {
         nodes.iter().map(|node| self.names.name(*node)).collect::<Vec<_>>().join(", ")
     }
 }
 
-fn link_words(links: &LinkOptions) -> String {
-    let (loss, copies) = (OptionValue::Percent(links.loss), OptionValue::Percent(links.duplication));
-    format!(
-        "{loss} loss, {copies} duplication and delays of {} to {}",
-        span(links.latency_min),
-        span(links.latency_max)
-    )
+fn describe_link_options(links: &LinkOptions) -> String {
+    let loss = OptionValue::Percent(links.loss);
+    let duplication = OptionValue::Percent(links.duplication);
+    let latency_min = span(links.latency_min);
+    let latency_max = span(links.latency_max);
+    format!("{loss} loss, {duplication} duplication and delays of {latency_min} to {latency_max}")
 }
 
 /// Joins words as in "a, b and c".
@@ -213,7 +224,7 @@ pub fn list(mut words: Vec<String>) -> String {
     if words.is_empty() { last } else { format!("{} and {last}", words.join(", ")) }
 }
 
-/// Returns a number with a regular noun: `1 message`, `2 messages`.
+/// Formats a count with a noun whose plural ends in "s": `1 message`, `2 messages`.
 pub fn counted(count: usize, noun: &str) -> String {
     if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
 }

@@ -1,90 +1,108 @@
-//! A world of servers and clients, with the user's rules for messages.
+//! A simulated store: a [`World`] of servers and clients that accepts [`Input`]s.
+//!
+//! The world only knows about nodes, links and disks. A [`Sim`] adds what depends on the store: `validate` checks
+//! whether an input makes sense for it, `apply` carries the input out, and `rules` holds or drops the messages that the
+//! user has selected. A `Sim` also acts as the store's administrator, who announces *views*: numbered versions of the
+//! map that says which servers make up each shard.
 
 mod apply;
+mod rules;
+mod validate;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::message::{PacketLoss, sharding};
 use kvs_process::model::{OperationKinds, Workload};
-use kvs_process::process::{NodeId, SourceLine};
+use kvs_process::process::NodeId;
 use kvs_process::routing::view::{ShardName, ShardView, ViewError};
-use kvs_process::store::invariant::{Sequence, WorldEvent};
 use kvs_process::store::{ClusterConfig, Resharding};
 use kvs_process::time::Time;
+use rules::MessageRule;
 
 use crate::world::{Moment, Observer, World};
-use crate::{Input, Pattern, Refusal};
-
-/// A rule for messages that are sent from now on: hold every matching message, or drop the next one.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct MessageRule {
-    pattern: Pattern,
-    what: Hit,
-}
+use crate::{Input, Refusal};
 
 /// A world of server and client nodes, with the user's rules for messages.
 #[derive(Clone)]
 pub struct Sim {
     world: World,
-    servers: u32,
+    /// The servers have the lowest node IDs, and the clients follow them.
+    server_count: u32,
     /// All announced views, oldest first. Empty unless the store has shards or takes its views from outside.
     views: Arc<[Arc<ShardView>]>,
-    /// The refusal for an announced view in a store that takes none.
+    /// The error to return if a view is announced although `views` is empty.
     view_refusal: Refusal,
-    /// Whether a restarted server is told all views, even if there is only the first one.
-    tells_who_starts: bool,
-    /// The home shard of each server, and whether the server takes requests for it. Shard maps name only those that do.
-    homes: Arc<[(ShardName, bool)]>,
+    /// Whether a restarted server is sent the views even if the initial view is still the only one.
+    always_resends_views: bool,
+    /// Indexed by server. Servers that all shards share come last, and have no entry.
+    homes: Arc<[ShardHome]>,
     may_reshard: bool,
-    /// Whether a shard joins and leaves only with all its servers, because they agree on an order.
+    /// Whether each shard is a consensus group, whose servers can only join and leave together.
     has_groups: bool,
     is_replicated: bool,
     operations: OperationKinds,
     workload: Workload,
     clients_run_transactions: bool,
-    /// The packet loss at clients and servers: from the options, if the store has it, and from the last
-    /// [`Input::PacketLoss`].
-    first_loss: Option<PacketLoss>,
-    told_loss: Option<PacketLoss>,
-    orders: Vec<MessageRule>,
-    /// The messages that declared shards lost, for servers that restart.
-    lost: Vec<sharding::Message>,
+    /// The configured packet loss at clients and servers, or `None` if the store has no such option.
+    initial_loss: Option<PacketLoss>,
+    /// The packet loss that the latest [`Input::PacketLoss`] has set.
+    changed_loss: Option<PacketLoss>,
+    rules: Vec<MessageRule>,
+    /// The messages that declared shards lost. They are sent again to servers that restart.
+    lost_shards: Vec<sharding::Message>,
     /// Whether a user has written the values or the state machine in Rust.
     has_custom_types: bool,
+}
+
+/// The shard that a server belongs to whenever it is a member of the store.
+struct ShardHome {
+    shard: ShardName,
+    /// Whether clients send their requests to this server. Shard maps list only such servers.
+    is_entry_point: bool,
 }
 
 impl Sim {
     /// Creates a simulation of this configuration and boots all nodes.
     pub fn new(config: &ClusterConfig, seed: u64, observer: &mut dyn Observer) -> Self {
-        let custom = &config.custom;
-        let (guard, nodes) = (custom.guard.clone(), config.build());
-        let world = World::guarded(guard, nodes, seed, config.links, config.disks, observer);
+        let world =
+            World::guarded(config.custom.guard.clone(), config.build(), seed, config.links, config.disks, observer);
+
+        let mut views = Vec::new();
+        if config.has_views() {
+            views.push(config.first_map().view().clone());
+        }
+        let view_refusal = if config.membership().spares.is_some() {
+            Refusal::NoSpares
+        } else if config.has_view_service() {
+            Refusal::ViewService
+        } else {
+            Refusal::NotSharded
+        };
+        let homes = config.server_ids().filter_map(|server| {
+            let shard = config.home(server)?;
+            let is_entry_point = config.asked_ids().any(|entry_point| entry_point == server);
+            Some(ShardHome { shard, is_entry_point })
+        });
+
         Self {
             world: world.with_load(config.load),
-            servers: config.servers,
-            views: config.has_views().then(|| config.first_map().view().clone()).into_iter().collect(),
-            view_refusal: match (config.membership().spares, config.has_view_service()) {
-                (Some(_), _) => Refusal::NoSpares,
-                (None, true) => Refusal::ViewService,
-                (None, false) => Refusal::NotSharded,
-            },
-            tells_who_starts: config.has_views() && config.is_ordered(),
-            homes: {
-                let home = |server| Some((config.home(server)?, config.asked_ids().any(|it| it == server)));
-                config.server_ids().filter_map(home).collect()
-            },
+            server_count: config.servers,
+            views: views.into(),
+            view_refusal,
+            always_resends_views: config.has_views() && config.is_ordered(),
+            homes: homes.collect(),
             may_reshard: config.membership().resharding != Resharding::Forbidden,
             has_groups: config.has_groups(),
             is_replicated: config.replication().gossips() || config.is_ordered(),
             operations: config.operations(),
             workload: config.workload(),
             clients_run_transactions: config.clients_run_transactions(),
-            first_loss: config.protocol.packet_loss(),
-            told_loss: None,
-            orders: Vec::new(),
-            lost: Vec::new(),
-            has_custom_types: custom.specification.is_some(),
+            initial_loss: config.protocol.packet_loss(),
+            changed_loss: None,
+            rules: Vec::new(),
+            lost_shards: Vec::new(),
+            has_custom_types: config.custom.specification.is_some(),
         }
     }
 
@@ -98,7 +116,7 @@ impl Sim {
         self.views.last()
     }
 
-    /// Returns the view that the next one must follow. Refused if the store takes no views from outside.
+    /// Returns the newest view as the basis for the next one, or an error if the store takes no views from outside.
     pub(crate) fn view_to_follow(&self) -> Result<&Arc<ShardView>, Refusal> {
         self.newest_view().ok_or(self.view_refusal)
     }
@@ -114,17 +132,17 @@ impl Sim {
 
     /// Returns the current packet loss at clients and servers; None if only the network loses messages in this store.
     pub fn packet_loss(&self) -> Option<PacketLoss> {
-        self.told_loss.or(self.first_loss)
+        self.changed_loss.or(self.initial_loss)
     }
 
-    /// Builds the next view, in which these servers join their home shards, or leave. If the servers of a shard agree
-    /// on an order, the others join or leave with them.
+    /// Returns the input that announces the next view, in which `nodes` have joined their home shards, or have left
+    /// them if `joins` is false. If each shard is a consensus group, the whole group joins or leaves.
     pub fn change_of_members(&self, nodes: &[NodeId], joins: bool) -> Result<Input, Refusal> {
         let newest = self.view_to_follow()?;
         let mut view = ShardView::clone(newest);
         for node in nodes {
-            let (home, _) = self.homes.get(node.index()).ok_or(ViewError::UnknownNode)?;
-            let group = if self.has_groups { self.servers_of(home) } else { [*node].into() };
+            let home = &self.homes.get(node.index()).ok_or(ViewError::UnknownNode)?.shard;
+            let group = if self.has_groups { self.entry_points_of(home) } else { [*node].into() };
             for node in group {
                 view = if joins { view.with(home, node) } else { view.without(node) };
             }
@@ -133,10 +151,13 @@ impl Sim {
         Ok(Input::View { view, to: Vec::new() })
     }
 
-    /// Returns the servers that take requests for this shard if it is in the shard map.
-    fn servers_of(&self, shard: &ShardName) -> Vec<NodeId> {
-        let homes = (0..).map(NodeId).zip(self.homes.iter());
-        homes.filter(|(_, (home, is_asked))| home == shard && *is_asked).map(|(server, _)| server).collect()
+    /// Returns the servers that a shard map lists for `shard`.
+    fn entry_points_of(&self, shard: &ShardName) -> Vec<NodeId> {
+        (0..)
+            .zip(self.homes.iter())
+            .filter(|(_, home)| home.shard == *shard && home.is_entry_point)
+            .map(|(index, _)| NodeId(index))
+            .collect()
     }
 
     /// Returns the moment right after the next event; None if there is none.
@@ -146,11 +167,12 @@ impl Sim {
 
     /// Executes the next event. Returns false if there is none.
     pub fn step(&mut self, observer: &mut dyn Observer) -> bool {
-        self.apply_with_rules(observer, |world, watch| world.step(watch))
+        self.with_rules(observer, |world, observer| world.step(observer))
     }
 
     /// Executes all events up to a moment.
     pub fn advance_to_moment(&mut self, until: Moment, observer: &mut dyn Observer) {
+        // The world doesn't know the message rules, so go step by step to apply them after each event.
         while self.next_moment().is_some_and(|next| next <= until) {
             self.step(observer);
         }
@@ -159,59 +181,6 @@ impl Sim {
 
     /// Executes all events up to and including `until`.
     pub fn advance_to(&mut self, until: Time, observer: &mut dyn Observer) {
-        self.advance_to_moment(Moment { time: until, events: u32::MAX }, observer);
-    }
-
-    /// Runs `act` on the world, then applies the rules for messages to those that were sent.
-    fn apply_with_rules<T>(
-        &mut self,
-        observer: &mut dyn Observer,
-        act: impl FnOnce(&mut World, &mut dyn Observer) -> T,
-    ) -> T {
-        if self.orders.is_empty() {
-            return act(&mut self.world, observer);
-        }
-        let mut watch = RuleObserver { observer, orders: &mut self.orders, hits: Vec::new() };
-        let result = act(&mut self.world, &mut watch);
-        for (id, what) in watch.hits {
-            match what {
-                Hit::Hold => self.world.hold_message(id),
-                Hit::Drop => self.world.drop_message(id, observer),
-            };
-        }
-        result
-    }
-}
-
-/// What a rule does to a matching message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Hit {
-    Hold,
-    Drop,
-}
-
-/// An observer that forwards all events and collects the messages that match a rule.
-struct RuleObserver<'a> {
-    observer: &'a mut dyn Observer,
-    orders: &'a mut Vec<MessageRule>,
-    hits: Vec<(Sequence, Hit)>,
-}
-
-impl Observer for RuleObserver<'_> {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
-        self.observer.saw(now, event);
-        if let WorldEvent::Sent { id, from, to, message, .. } = event
-            && let Some(index) = self.orders.iter().position(|order| order.pattern.matches(from, to, message))
-        {
-            let what = self.orders[index].what;
-            if what == Hit::Drop {
-                self.orders.remove(index);
-            }
-            self.hits.push((id, what));
-        }
-    }
-
-    fn saw_line(&mut self, line: SourceLine) {
-        self.observer.saw_line(line);
+        self.advance_to_moment(until.into(), observer);
     }
 }

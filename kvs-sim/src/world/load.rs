@@ -1,18 +1,20 @@
-//! Nodes that need time: events wait in a queue while the node works on the first one.
+//! Models the time that nodes need to handle messages, so that they can be overloaded.
 //!
-//! A message takes effect, and the messages that it causes are sent, when the node has finished its work. Timers wait
-//! as well, but take no time. Without [`LoadOptions`], nothing ever waits.
+//! Each node has a work queue, in which events wait while it works on the first one. The process sees a message, and
+//! sends its replies, only when that work is finished. Timers wait in the same queue, but take no time. With the
+//! default [`LoadOptions`], nothing waits unless a node is [slowed down](World::set_delay).
 
 use kvs_process::message::Message;
 use kvs_process::model::KVSOperation;
-use kvs_process::process::{Event, NodeId};
+use kvs_process::process::NodeId;
+use kvs_process::store::invariant::{Loss, Sequence, WorldEvent};
 use kvs_process::store::{LoadOptions, Work};
 use kvs_process::time::Span;
 
-use super::{Due, Envelope, Loss, NodeSlot, Observer, Sequence, World, WorldEvent};
+use super::{Envelope, NodeSlot, Observer, PendingEvent, World};
 
 impl NodeSlot {
-    fn time_for(&self, message: &Message, load: &LoadOptions) -> Span {
+    fn service_time(&self, message: &Message, load: &LoadOptions) -> Span {
         match self.process.work(message) {
             Work::None => Span::ZERO,
             Work::Request => load.request_time + self.delay,
@@ -27,15 +29,14 @@ impl World {
         Self { load, ..self }
     }
 
-    /// Returns the number of messages and timers at a node that have not taken effect: the one that it works on, and
-    /// those that wait. 0: the node is idle.
+    /// Returns the number of messages and timers in a node's work queue, including the one that it is working on.
     pub fn queue_length(&self, node: NodeId) -> usize {
-        self.nodes[node.index()].queue.len()
+        self.nodes[node.index()].work_queue.len()
     }
 
     /// Returns how long a node has worked since the start, including the whole time for its current message.
     pub fn time_worked(&self, node: NodeId) -> Span {
-        self.nodes[node.index()].worked
+        self.nodes[node.index()].time_worked
     }
 
     /// Returns how much longer than usual a node works on each message.
@@ -48,28 +49,33 @@ impl World {
         self.nodes[node.index()].delay = delay;
     }
 
-    /// Handles a message that has arrived at a running node: at once if that takes no time and nothing waits.
+    /// Delivers a message that has arrived at a running node, queues it if the node needs time, or drops it if the node
+    /// is overloaded.
     pub(super) fn accept(&mut self, id: Sequence, envelope: Envelope, observer: &mut dyn Observer) {
         let slot = &self.nodes[envelope.to.index()];
-        let queue = &slot.queue;
-        // A full queue refuses only the requests of clients. Those with which servers move keys follow messages of
-        // their own, which would fill it at each attempt.
-        let moves_keys = envelope.message.as_request().is_some_and(|it| matches!(it.op, KVSOperation::Move(_)));
+        let queue = &slot.work_queue;
+        // A full queue drops only the requests of clients. A request that moves keys between servers arrives behind
+        // other messages of that move, which would fill the queue again at each attempt.
+        let moves_keys =
+            envelope.message.as_request().is_some_and(|request| matches!(request.op, KVSOperation::Move(_)));
         let can_be_refused = slot.process.work(&envelope.message) == Work::Request && !moves_keys;
-        if queue.is_empty() && slot.time_for(&envelope.message, &self.load) == Span::ZERO {
+        // The event in progress does not count toward the limit.
+        let waiting = queue.len().saturating_sub(1);
+
+        if queue.is_empty() && slot.service_time(&envelope.message, &self.load) == Span::ZERO {
             self.deliver(id, envelope, observer);
-        } else if can_be_refused && self.load.is_full(queue.len().saturating_sub(1)) {
+        } else if can_be_refused && self.load.is_full(waiting) {
             let Envelope { from, to, ref message, .. } = envelope;
             observer.saw(self.now.time, WorldEvent::Lost { id, from, to, message, why: Loss::Overload });
         } else {
             let node = envelope.to;
-            self.enqueue(node, id, Due::Arrival(envelope));
+            self.enqueue_work(node, id, PendingEvent::Arrival(envelope));
         }
     }
 
-    pub(super) fn enqueue(&mut self, node: NodeId, id: Sequence, due: Due) {
-        let queue = &mut self.nodes[node.index()].queue;
-        queue.push_back((id, due));
+    pub(super) fn enqueue_work(&mut self, node: NodeId, id: Sequence, event: PendingEvent) {
+        let queue = &mut self.nodes[node.index()].work_queue;
+        queue.push_back((id, event));
         if queue.len() == 1 {
             self.start_work(node);
         }
@@ -78,27 +84,26 @@ impl World {
     /// Starts to work on the first event in a node's queue, if there is one.
     fn start_work(&mut self, node: NodeId) {
         let slot = &mut self.nodes[node.index()];
-        let time = match slot.queue.front() {
-            Some((_, Due::Arrival(envelope))) => slot.time_for(&envelope.message, &self.load),
+        let time = match slot.work_queue.front() {
+            Some((_, PendingEvent::Arrival(envelope))) => slot.service_time(&envelope.message, &self.load),
             Some(_) => Span::ZERO,
             None => return,
         };
-        slot.worked += time;
-        let done = Due::Worked { node, incarnation: slot.incarnation };
+        slot.time_worked += time;
+        let done = PendingEvent::WorkDone { node, incarnation: slot.incarnation };
         self.queue.push(self.now.time + time, done);
     }
 
-    /// Lets the event take effect on which a node has worked, and starts with the next one.
+    /// Passes the first event in a node's work queue to its process, and starts to work on the next event.
     pub(super) fn finish_work(&mut self, node: NodeId, observer: &mut dyn Observer) {
-        match self.nodes[node.index()].queue.pop_front() {
-            Some((id, Due::Arrival(envelope))) => self.deliver(id, envelope, observer),
-            Some((id, Due::Timer { timer, .. })) => {
+        match self.nodes[node.index()].work_queue.pop_front() {
+            Some((id, PendingEvent::Arrival(envelope))) => self.deliver(id, envelope, observer),
+            Some((id, PendingEvent::Timer { timer, .. })) => {
                 let timers = &mut self.nodes[node.index()].timers;
-                // It doesn't fire if it was reset or canceled while it waited.
+                // The timer doesn't fire if it was reset or canceled while it waited in the queue.
                 if let Some(index) = timers.iter().position(|(set, ticket)| *set == timer && ticket.sequence == id) {
                     timers.swap_remove(index);
-                    observer.saw(self.now.time, WorldEvent::Fired { node, timer: &timer });
-                    self.run(node, Event::Timer(timer), observer);
+                    self.handle_timer(node, timer, observer);
                 }
             }
             other => debug_assert!(other.is_none(), "only messages and timers wait at a node"),
@@ -109,6 +114,7 @@ impl World {
 
 #[cfg(test)]
 mod tests {
+    use alloc::collections::VecDeque;
     use alloc::string::String;
     use alloc::vec::Vec;
 
@@ -135,7 +141,7 @@ mod tests {
     struct Sender {
         random: Stream,
         requests: u32,
-        /// Requests a second; 0 in the second half.
+        /// Requests per second. Zero for the nodes that only receive.
         rate: u32,
     }
 
@@ -187,7 +193,9 @@ mod tests {
 
     #[derive(Clone, Default)]
     struct Waits {
-        arrivals: alloc::collections::VecDeque<(Time, Span)>,
+        /// The arrival time and the predicted wait of each request that has not been handled yet.
+        arrivals: VecDeque<(Time, Span)>,
+        /// The arrival time and the predicted wait of the latest request.
         last: Option<(Time, Span)>,
         requests: u64,
         total: Span,
@@ -219,32 +227,38 @@ mod tests {
     #[test]
     fn waits_match_the_formulas_for_random_arrivals_and_a_fixed_service_time() {
         const REQUESTS: u32 = 1_000_000;
-        let (service, busy) = (Span::from_ms(1), [500, 800, 950]);
+        let service = Span::from_ms(1);
+        // At 1 ms per request, the rate per second is also the utilization in per mille.
+        let rates = [500, 800, 950];
         let load = LoadOptions { message_time: service, ..LoadOptions::default() };
-        let mut seen = Lindley { service, servers: vec![Waits::default(); 2 * busy.len()] };
-        let mut world = world(&busy, REQUESTS, load, &mut seen);
+        let mut lindley = Lindley { service, servers: vec![Waits::default(); 2 * rates.len()] };
+        let mut world = world(&rates, REQUESTS, load, &mut lindley);
+
         let servers = [3, 4, 5].map(NodeId);
         let mut in_servers = [0; 3];
         loop {
             let lengths = servers.map(|server| world.queue_length(server) as u64);
             let before = world.now();
-            if !world.step(&mut seen) {
+            if !world.step(&mut lindley) {
                 break;
             }
             let passed = world.now().since(before).as_us();
-            (0..3).for_each(|index| in_servers[index] += lengths[index] * passed);
+            for (sum, length) in in_servers.iter_mut().zip(lengths) {
+                *sum += length * passed;
+            }
         }
-        for (index, (per_mille, tolerance)) in busy.into_iter().zip([3, 3, 10]).enumerate() {
-            let Waits { requests, total, .. } = seen.servers[servers[index].index()];
+
+        for (index, (per_mille, tolerance_percent)) in rates.into_iter().zip([3, 3, 10]).enumerate() {
+            let Waits { requests, total, .. } = lindley.servers[servers[index].index()];
             assert_eq!(requests, u64::from(REQUESTS));
             // Little's law: the number of requests in the server, summed over time, is the time that all of them spent
             // there.
             assert_eq!(in_servers[index], total.as_us() + requests * service.as_us());
-            // Pollaczek and Khinchine: ρ·s / (2·(1 − ρ)).
+            // Pollaczek–Khinchine: the mean wait is ρ·s / (2·(1 − ρ)), for utilization ρ and service time s.
             let expected = service.as_us() * u64::from(per_mille) / (2 * (1_000 - u64::from(per_mille)));
             let mean = total.as_us() / requests;
             assert!(
-                mean.abs_diff(expected) * 100 <= expected * tolerance,
+                mean.abs_diff(expected) * 100 <= expected * tolerance_percent,
                 "{per_mille} ‰: {mean} µs, not {expected} µs"
             );
         }
@@ -263,13 +277,17 @@ mod tests {
 
         fn boot(cx: &mut Context<'_, Self>) -> Self {
             if cx.me() == NodeId(0) {
-                for request in cx.options() {
+                for key in cx.options() {
                     let id = RequestId { client: ClientId { node: NodeId(0), session: 0 }, sequence: 1 };
-                    let (op, (called, context, seen)) = (KVSOperation::Get(Key::abridged(request)), Default::default());
-                    cx.send_common(
-                        NodeId(1),
-                        Message::Request(Request { id, op, called, context, seen, epoch: 1 }.into()),
-                    );
+                    let request = Request {
+                        id,
+                        op: KVSOperation::Get(Key::abridged(key)),
+                        called: Default::default(),
+                        context: Default::default(),
+                        seen: Default::default(),
+                        epoch: 1,
+                    };
+                    cx.send_common(NodeId(1), Message::Request(request.into()));
                 }
             } else {
                 cx.set_timer((), Span::from_ms(15));
@@ -337,8 +355,10 @@ mod tests {
     fn crash_empties_the_queue() {
         let mut world = worker(["a", "b", "c"], LoadOptions::default());
         assert_eq!(noted(&mut world, 1, 17), ["a"]);
-        assert!(world.crash(NodeId(1), &mut ()) && world.restart(NodeId(1), &mut ()));
-        assert_eq!((world.queue_length(NodeId(1)), noted(&mut world, 1, 40)), (0, vec!["timer".into()]));
+        assert!(world.crash(NodeId(1), &mut ()));
+        assert!(world.restart(NodeId(1), &mut ()));
+        assert_eq!(world.queue_length(NodeId(1)), 0);
+        assert_eq!(noted(&mut world, 1, 40), ["timer"]);
     }
 
     #[test]

@@ -1,10 +1,18 @@
-//! The simulation engine: nodes, links, disks and a clock in one value, advanced one event at a time.
+//! The simulation engine: nodes, links, disks and clocks in one value, which advances one event at a time.
+//!
+//! A [`World`] keeps a `queue` of future events, such as messages that arrive and timers that fire. The event loop in
+//! `run` takes the earliest event, lets a node handle it, and carries out the effects that the node requests, which
+//! queue further events. `messages` and `network` carry messages between nodes, `disks` makes writes durable, and
+//! `load` models the time that a node needs for its work. Requests and faults come from `outside`. An [`Observer`] sees
+//! everything that happens.
 //!
 //! Cloning a world is cheap: nodes and disks are behind [`Arc`] and copied on write. Two worlds created with the same
 //! arguments and given the same calls stay equal.
 
 mod clock;
+mod disks;
 mod load;
+mod messages;
 mod network;
 mod observer;
 mod outside;
@@ -20,20 +28,21 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use clock::Clock;
+pub(crate) use clock::NORMAL_CLOCK_SPEED;
 use kvs_process::data::{CustomPart, SortedSet};
 use kvs_process::disk::{Disk, WriteNumber};
 use kvs_process::message::{Message, Timer};
 use kvs_process::process::{Effect, Event, Mark, NodeId, SourceLine};
 use kvs_process::random::{Purpose, Stream};
-use kvs_process::store::invariant::{ClusterView, Loss, Sequence, WorldEvent};
+use kvs_process::store::invariant::{ClusterView, Sequence, WorldEvent};
 use kvs_process::store::{DiskOptions, Guard, LinkOptions, LoadOptions, Node};
 use kvs_process::time::{Instant, Span, Time};
-use network::Network;
+use network::NetworkState;
 pub use observer::Observer;
-use queue::{Queue, Ticket};
+use queue::{EventQueue, Ticket};
 use serde::{Deserialize, Serialize};
-use timing::Pins;
 pub(crate) use timing::Timing;
+use timing::TimingReplay;
 
 /// A point in a run: a time, and the number of events that have happened at exactly that time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -69,7 +78,7 @@ pub struct Envelope {
     pub sent: Time,
     /// The content.
     pub message: Message,
-    /// The line that has sent it.
+    /// The line of source code that sent the message.
     pub line: SourceLine,
 }
 
@@ -84,43 +93,67 @@ pub enum MessageStatus {
     Parked,
 }
 
+/// An event that has not happened yet.
 #[derive(Clone)]
-enum Due {
+enum PendingEvent {
     Arrival(Envelope),
     Timer {
         node: NodeId,
         timer: Timer,
     },
-    /// A sync or write-back of this incarnation completes: everything up to `write` is on the medium.
+    /// A sync or write-back completes, which makes all writes up to `write` durable. Ignored if the node is no longer
+    /// in this `incarnation`, because it has crashed since.
     Synced {
         node: NodeId,
         incarnation: u32,
         write: WriteNumber,
     },
-    /// This incarnation has finished its work on the first event in its queue.
-    Worked {
+    /// The node finishes the first event in its work queue. Also ignored if the node has crashed since.
+    WorkDone {
         node: NodeId,
         incarnation: u32,
     },
 }
 
+impl PendingEvent {
+    /// Returns the node at which the event happens.
+    fn node(&self) -> NodeId {
+        match self {
+            Self::Arrival(envelope) => envelope.to,
+            Self::Timer { node, .. } | Self::Synced { node, .. } | Self::WorkDone { node, .. } => *node,
+        }
+    }
+
+    fn envelope(&self) -> Option<&Envelope> {
+        match self {
+            Self::Arrival(envelope) => Some(envelope),
+            Self::Timer { .. } | Self::Synced { .. } | Self::WorkDone { .. } => None,
+        }
+    }
+}
+
+/// A message that may not leave its sender until a write is durable.
 #[derive(Clone, Debug)]
 struct ParkedMessage {
     id: Sequence,
+    /// The write that must be durable first.
     needs: WriteNumber,
-    /// Whether the message waits for all earlier writes, synced or not; see
-    /// [`Leaves::WhenWritten`](kvs_process::process::Leaves::WhenWritten).
-    takes_all: bool,
+    /// Whether the message waits for all earlier writes, even those that the node has not synced. See
+    /// [`SendWhen::WhenWritten`](kvs_process::process::SendWhen::WhenWritten).
+    needs_all_writes: bool,
     envelope: Envelope,
 }
 
+/// What a node's disk is doing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum DiskWork {
     Idle,
+    /// Flushing writes that nothing waits for. A sync uses the ticket to cancel the write-back.
     WritingBack(Ticket),
     Syncing,
 }
 
+/// A node's process, and everything else that the world keeps for that node.
 #[derive(Clone)]
 struct NodeSlot {
     process: Arc<Node>,
@@ -129,19 +162,43 @@ struct NodeSlot {
     is_paused: bool,
     incarnation: u32,
     clock: Clock,
+    /// The source of the process's random choices.
     choices: Stream,
+    /// The timers that are set, each with its entry in the event queue.
     timers: Vec<(Timer, Ticket)>,
     parked: VecDeque<ParkedMessage>,
     /// The timers that fire when a write is durable, oldest first.
     after_sync: VecDeque<(WriteNumber, Timer)>,
     disk_work: DiskWork,
     /// Events that came due while the node was paused.
-    backlog: Vec<(Sequence, Due)>,
-    /// The message or timer that the node works on, and those that wait for it.
-    queue: VecDeque<(Sequence, Due)>,
-    worked: Span,
+    backlog: Vec<(Sequence, PendingEvent)>,
+    /// The message or timer that the node is working on, followed by those that wait for their turn.
+    work_queue: VecDeque<(Sequence, PendingEvent)>,
+    time_worked: Span,
     /// How much longer than usual the node works on each message.
     delay: Span,
+}
+
+impl NodeSlot {
+    fn new(node: u32, process: &Node, seed: u64, disk_options: &DiskOptions) -> Self {
+        Self {
+            process: Arc::new(process.clone()),
+            disk: Arc::new(disk_options.new_disk()),
+            is_up: true,
+            is_paused: false,
+            incarnation: 0,
+            clock: Clock::EXACT,
+            choices: Stream::new(seed, Purpose::Node { node, incarnation: 0 }),
+            timers: Vec::new(),
+            parked: VecDeque::new(),
+            after_sync: VecDeque::new(),
+            disk_work: DiskWork::Idle,
+            backlog: Vec::new(),
+            work_queue: VecDeque::new(),
+            time_worked: Span::ZERO,
+            delay: Span::ZERO,
+        }
+    }
 }
 
 /// The complete state of a simulation: nodes, links, disks and a clock.
@@ -154,21 +211,24 @@ pub struct World {
     actions: u64,
     applied_rules: Arc<Vec<Mark>>,
     resumed: usize,
-    queue: Queue<Due>,
-    network: Network,
+    queue: EventQueue<PendingEvent>,
+    network: NetworkState,
     nodes: Vec<NodeSlot>,
     /// The initial state of each node's process, for its first boot and for restarts after a crash.
-    fresh: Arc<[Node]>,
+    initial_nodes: Arc<[Node]>,
     disk_options: DiskOptions,
     disk_random: Stream,
     load: LoadOptions,
+    /// Messages that are on a link, but have no arrival time.
     held: Vec<(Sequence, Envelope)>,
-    /// Those of them that only wait for an earlier message on their FIFO link.
+    /// The messages in `held` that only wait for an earlier message on their FIFO link, and not for the user.
     blocked: SortedSet<Sequence>,
+    /// The buffer for the effects of a step, which is reused to avoid allocations.
     effects: Vec<Effect>,
     guard: Option<CustomPart<dyn Guard>>,
     first_panic: Option<(NodeId, String)>,
-    pins: Option<Pins>,
+    /// Set while the world records its random draws, or repeats those of another run.
+    timing: Option<TimingReplay>,
 }
 
 impl World {
@@ -183,8 +243,8 @@ impl World {
         Self::guarded(None, nodes, seed, links, disk_options, observer)
     }
 
-    /// Like [`new`](Self::new). With a guard, a panic in a step crashes only its node, as it would a real process.
-    #[expect(clippy::cast_possible_truncation, reason = "nodes are numbered by u32")]
+    /// Like [`new`](Self::new), with an optional guard that catches panics. If a node panics under a guard, only that
+    /// node crashes, as a real process would.
     pub fn guarded(
         guard: Option<CustomPart<dyn Guard>>,
         nodes: impl IntoIterator<Item = Node>,
@@ -193,24 +253,11 @@ impl World {
         disk_options: DiskOptions,
         observer: &mut dyn Observer,
     ) -> Self {
-        let fresh: Arc<[Node]> = nodes.into_iter().collect();
-        let slots = fresh.iter().enumerate().map(|(node, process)| NodeSlot {
-            process: Arc::new(process.clone()),
-            disk: Arc::new(disk_options.new_disk()),
-            is_up: true,
-            is_paused: false,
-            incarnation: 0,
-            clock: Clock::RIGHT,
-            choices: Stream::new(seed, Purpose::Node { node: node as u32, incarnation: 0 }),
-            timers: Vec::new(),
-            parked: VecDeque::new(),
-            after_sync: VecDeque::new(),
-            disk_work: DiskWork::Idle,
-            backlog: Vec::new(),
-            queue: VecDeque::new(),
-            worked: Span::ZERO,
-            delay: Span::ZERO,
-        });
+        let initial_nodes: Arc<[Node]> = nodes.into_iter().collect();
+        let nodes = (0..)
+            .zip(initial_nodes.iter())
+            .map(|(node, process)| NodeSlot::new(node, process, seed, &disk_options))
+            .collect();
         let mut world = Self {
             now: Moment::default(),
             seed,
@@ -219,10 +266,10 @@ impl World {
             actions: 0,
             applied_rules: Arc::default(),
             resumed: 0,
-            queue: Queue::new(),
-            network: Network::new(links, Stream::new(seed, Purpose::Network)),
-            nodes: slots.collect(),
-            fresh,
+            queue: EventQueue::new(),
+            network: NetworkState::new(links, Stream::new(seed, Purpose::Network)),
+            nodes,
+            initial_nodes,
             disk_options,
             disk_random: Stream::new(seed, Purpose::Disk),
             load: LoadOptions::default(),
@@ -231,16 +278,15 @@ impl World {
             effects: Vec::new(),
             guard,
             first_panic: None,
-            pins: None,
+            timing: None,
         };
+
         for node in world.node_ids() {
             observer.saw(Time::ZERO, WorldEvent::Booted { node });
-            world.run(node, Event::Boot, observer);
+            world.step_node(node, Event::Boot, observer);
         }
         world
     }
-
-    // ---- Queries
 
     /// Returns the time of the last event, or the time set by [`advance_to`](Self::advance_to) if that is later.
     pub fn now(&self) -> Time {
@@ -262,7 +308,7 @@ impl World {
         self.now
     }
 
-    /// Returns the number of events so far: messages delivered or lost on arrival, timers, and syncs.
+    /// Returns the number of events executed so far, such as arrivals of messages, timers and syncs.
     pub fn events(&self) -> u64 {
         self.events
     }
@@ -308,7 +354,7 @@ impl World {
         self.nodes[node.index()].incarnation
     }
 
-    /// Returns how often nodes have crashed.
+    /// Returns the total number of crashes of all nodes.
     pub fn crashes(&self) -> u32 {
         self.node_ids().map(|node| self.incarnation(node)).sum()
     }
@@ -350,9 +396,11 @@ impl World {
 
     /// Returns the timers that are set on a node, with the times at which they fire, the next one first.
     pub fn timers(&self, node: NodeId) -> Vec<(Timer, Time)> {
-        let timers = &self.nodes[node.index()].timers;
-        let due = |(timer, ticket): &(Timer, Ticket)| Some((timer.clone(), self.queue.due(*ticket)?));
-        let mut timers: Vec<_> = timers.iter().filter_map(due).collect();
+        let mut timers: Vec<_> = self.nodes[node.index()]
+            .timers
+            .iter()
+            .filter_map(|(timer, ticket)| Some((timer.clone(), self.queue.due(*ticket)?)))
+            .collect();
         timers.sort_by_key(|(_, due)| *due);
         timers
     }
@@ -367,46 +415,16 @@ impl World {
         self.nodes[node.index()].parked.iter().map(|parked| parked.id)
     }
 
-    /// Returns the number of messages, timers and syncs that are due later or wait at nodes. Cloning a world copies all
-    /// of them.
+    /// Returns the number of events that are due later or wait at busy nodes. The cost of cloning a world grows with
+    /// this number.
     pub fn waiting(&self) -> usize {
-        self.queue.len() + self.nodes.iter().map(|slot| slot.queue.len()).sum::<usize>()
+        self.queue.len() + self.nodes.iter().map(|slot| slot.work_queue.len()).sum::<usize>()
     }
 
-    /// Returns the number of events that have waited at paused nodes or as held messages, and have since been let go.
+    /// Returns how many events were postponed and later queued again, because a paused node resumed or a held message
+    /// was released.
     pub fn resumed(&self) -> usize {
         self.resumed
-    }
-
-    /// Returns all messages that may still be handled: those in flight, and those that wait at paused or busy nodes.
-    pub fn unhandled(&self) -> impl Iterator<Item = &Envelope> {
-        let waiting = self.nodes.iter().flat_map(|slot| slot.backlog.iter().chain(&slot.queue));
-        let waiting = waiting.filter_map(|(_, due)| match due {
-            Due::Arrival(envelope) => Some(envelope),
-            Due::Timer { .. } | Due::Synced { .. } | Due::Worked { .. } => None,
-        });
-        self.in_flight().into_iter().map(|(_, _, envelope)| envelope).chain(waiting)
-    }
-
-    /// Returns how many messages on a FIFO link must take effect before this one. 0 on other links.
-    pub fn messages_before(&self, id: Sequence, from: NodeId, to: NodeId) -> usize {
-        let Some(on_link) = self.network.place((from, to), id) else { return 0 };
-        let is_of_link = |due: &Due| matches!(due, Due::Arrival(envelope) if envelope.from == from);
-        on_link + self.nodes[to.index()].queue.iter().filter(|(_, due)| is_of_link(due)).count()
-    }
-
-    /// Returns all messages that were sent and have not arrived, oldest first.
-    pub fn in_flight(&self) -> Vec<(Sequence, MessageStatus, &Envelope)> {
-        let travelling = self.queue.iter().filter_map(|(due, id, what)| match what {
-            Due::Arrival(envelope) => Some((id, MessageStatus::Travelling(due), envelope)),
-            Due::Timer { .. } | Due::Synced { .. } | Due::Worked { .. } => None,
-        });
-        let held = self.held.iter().map(|(id, envelope)| (*id, MessageStatus::Held, envelope));
-        let parked = self.nodes.iter().flat_map(|slot| &slot.parked);
-        let parked = parked.map(|parked| (parked.id, MessageStatus::Parked, &parked.envelope));
-        let mut envelopes: Vec<_> = travelling.chain(held).chain(parked).collect();
-        envelopes.sort_unstable_by_key(|(id, _, _)| *id);
-        envelopes
     }
 }
 

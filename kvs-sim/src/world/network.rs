@@ -1,4 +1,7 @@
 //! The links between nodes: latency, loss, duplication and partitions.
+//!
+//! The network draws what happens to each message, but doesn't store the messages themselves. For FIFO links it tracks
+//! the order of their IDs, because arrival times can't keep that order once a message is held or duplicated by hand.
 
 use alloc::collections::VecDeque;
 
@@ -6,96 +9,108 @@ use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Stream};
 use kvs_process::store::LinkOptions;
+use kvs_process::store::invariant::Sequence;
 use kvs_process::time::{Span, Time};
 
-use super::Sequence;
-
 /// A link from one node to another, in this direction only.
-type Link = (NodeId, NodeId);
+type DirectedLink = (NodeId, NodeId);
 
 #[derive(Clone, Debug)]
-pub(super) struct Network {
-    everywhere: LinkOptions,
-    /// The links with options of their own.
-    pub(super) special: SortedMap<Link, LinkOptions>,
-    pub(super) cut: SortedSet<Link>,
+pub(super) struct NetworkState {
+    default_options: LinkOptions,
+    /// The options of the links that don't use `default_options`.
+    pub(super) overrides: SortedMap<DirectedLink, LinkOptions>,
+    pub(super) cut: SortedSet<DirectedLink>,
     /// When the last message on each FIFO link arrives.
-    last_due: SortedMap<Link, Time>,
+    last_due: SortedMap<DirectedLink, Time>,
     /// The messages on each FIFO link, in the order in which they must arrive.
-    lines: SortedMap<Link, VecDeque<Sequence>>,
+    fifo_queues: SortedMap<DirectedLink, VecDeque<Sequence>>,
     pub(super) random: Stream,
 }
 
-impl Network {
-    pub(super) fn new(everywhere: LinkOptions, random: Stream) -> Self {
-        let (last_due, lines) = (SortedMap::new(), SortedMap::new());
-        Self { everywhere, special: SortedMap::new(), cut: SortedSet::new(), last_due, lines, random }
+impl NetworkState {
+    pub(super) fn new(default_options: LinkOptions, random: Stream) -> Self {
+        Self {
+            default_options,
+            overrides: SortedMap::new(),
+            cut: SortedSet::new(),
+            last_due: SortedMap::new(),
+            fifo_queues: SortedMap::new(),
+            random,
+        }
     }
 
-    pub(super) fn options(&self, link: Link) -> &LinkOptions {
-        // A fast path: `special` is nearly always empty, and this runs for every message.
-        if self.special.is_empty() { &self.everywhere } else { self.special.get(&link).unwrap_or(&self.everywhere) }
+    pub(super) fn options(&self, link: DirectedLink) -> &LinkOptions {
+        // A fast path: `overrides` is nearly always empty, and this runs for every message.
+        if self.overrides.is_empty() {
+            &self.default_options
+        } else {
+            self.overrides.get(&link).unwrap_or(&self.default_options)
+        }
     }
 
     pub(super) fn set_options_everywhere(&mut self, options: LinkOptions) {
-        self.everywhere = options;
-        self.special.clear();
+        self.default_options = options;
+        self.overrides.clear();
     }
 
-    pub(super) fn is_cut(&self, link: Link) -> bool {
+    pub(super) fn is_cut(&self, link: DirectedLink) -> bool {
         !self.cut.is_empty() && self.cut.contains(&link)
     }
 
-    pub(super) fn is_lost(&mut self, link: Link) -> bool {
+    pub(super) fn draw_loss(&mut self, link: DirectedLink) -> bool {
         let loss = self.options(link).loss;
         self.random.chance(loss)
     }
 
-    pub(super) fn is_duplicated(&mut self, link: Link) -> bool {
+    pub(super) fn draw_duplication(&mut self, link: DirectedLink) -> bool {
         let duplication = self.options(link).duplication;
         self.random.chance(duplication)
     }
 
-    /// Puts a new message at the end of the line, if the link keeps the order.
-    pub(super) fn line_up(&mut self, link: Link, id: Sequence) {
+    /// Records that a new message must arrive after all others on its link. Does nothing unless the link is FIFO.
+    pub(super) fn push_fifo(&mut self, link: DirectedLink, id: Sequence) {
         if self.options(link).fifo {
-            self.lines.entry(link).or_default().push_back(id);
+            self.fifo_queues.entry(link).or_default().push_back(id);
         }
     }
 
-    /// Puts a copy right after its original, if that is in a line.
-    pub(super) fn line_up_behind(&mut self, link: Link, original: Sequence, copy: Sequence) {
-        if let Some(place) = self.place(link, original) {
-            self.lines.entry(link).or_default().insert(place + 1, copy);
+    /// Records that a duplicate must arrive right after its original, if the original is on a FIFO link.
+    pub(super) fn insert_fifo_after(&mut self, link: DirectedLink, original: Sequence, copy: Sequence) {
+        if let Some(position) = self.fifo_position(link, original) {
+            self.fifo_queues.entry(link).or_default().insert(position + 1, copy);
         }
     }
 
-    /// Returns how many messages must arrive before this one. None if it is in no line.
-    pub(super) fn place(&self, link: Link, id: Sequence) -> Option<usize> {
-        self.lines.get(&link)?.iter().position(|other| *other == id)
+    /// Returns how many messages are ahead of the message `id`, or `None` if it is not in the link's FIFO queue.
+    pub(super) fn fifo_position(&self, link: DirectedLink, id: Sequence) -> Option<usize> {
+        self.fifo_queues.get(&link)?.iter().position(|other| *other == id)
     }
 
-    pub(super) fn link_of(&self, id: Sequence) -> Option<Link> {
-        self.lines.iter().find(|(_, line)| line.contains(&id)).map(|(link, _)| *link)
+    pub(super) fn fifo_link_of(&self, id: Sequence) -> Option<DirectedLink> {
+        self.fifo_queues.iter().find(|(_, queue)| queue.contains(&id)).map(|(link, _)| *link)
     }
 
-    /// Takes a message out of its line. Returns the one that is first then.
-    pub(super) fn leave_line(&mut self, link: Link, id: Sequence) -> Option<Sequence> {
-        let place = self.place(link, id)?;
-        let line = self.lines.get_mut(&link)?;
-        line.remove(place);
-        line.front().copied()
+    /// Removes a message from its FIFO queue, and returns the message that is now at the front.
+    pub(super) fn remove_fifo(&mut self, link: DirectedLink, id: Sequence) -> Option<Sequence> {
+        let position = self.fifo_position(link, id)?;
+        let queue = self.fifo_queues.get_mut(&link)?;
+        queue.remove(position);
+        queue.front().copied()
     }
 
-    /// Returns when a message sent now arrives.
-    pub(super) fn due(&mut self, link: Link, now: Time) -> Time {
+    /// Draws a latency uniformly from the link's range, and returns when a message that is sent `now` arrives.
+    pub(super) fn draw_arrival_time(&mut self, link: DirectedLink, now: Time) -> Time {
         let options = *self.options(link);
         let spread = options.latency_max - options.latency_min;
         let spread_us = u32::try_from(spread.as_us()).unwrap_or(u32::MAX - 1);
-        let due = now + options.latency_min + Span::from_us(u64::from(self.random.choose(spread_us + 1)));
+        let jitter = Span::from_us(u64::from(self.random.choose(spread_us + 1)));
+        let due = now + options.latency_min + jitter;
         if !options.fifo {
             return due;
         }
+
+        // On a FIFO link, a message with a short latency must not overtake the previous message.
         let last = self.last_due.entry(link).or_default();
         *last = due.max(*last + Span::from_us(1));
         *last

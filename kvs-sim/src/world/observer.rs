@@ -11,8 +11,8 @@ pub trait Observer {
     /// Called for each event.
     fn saw(&mut self, now: Time, event: WorldEvent<'_>);
 
-    /// Called right after an event that has a line in the source code: a message that is sent or lost at once, a mark,
-    /// or an event whose step changes data.
+    /// Reports the line of source code behind the event that was just passed to [`Self::saw`]: the line that sent the
+    /// message, left the mark, or changed the node's data in response to the event. Not every event has a line.
     fn saw_line(&mut self, _line: SourceLine) {}
 }
 
@@ -20,6 +20,7 @@ impl Observer for () {
     fn saw(&mut self, _now: Time, _event: WorldEvent<'_>) {}
 }
 
+/// A pair of observers passes each event to both of them.
 impl<A: Observer + ?Sized, B: Observer + ?Sized> Observer for (&mut A, &mut B) {
     fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
         self.0.saw(now, event);

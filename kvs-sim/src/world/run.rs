@@ -1,31 +1,44 @@
-//! The event loop: executes one event after the other, with its effects.
+//! The event loop, which takes events from the queue and lets nodes handle them.
+//!
+//! A node handles one event in a *step*. It can't send messages or set timers itself, so it requests them as
+//! [`Effect`]s, which the world carries out in order once the step has ended.
 
 use alloc::sync::Arc;
+use core::mem;
 
 use kvs_process::message::Timer;
-use kvs_process::process::{Effect, Event, Host, NodeId, SendWhen};
+use kvs_process::process::{Effect, Event, Host, NodeId};
+use kvs_process::store::invariant::{Sequence, WorldEvent};
 use kvs_process::time::{Span, Time};
 
-use super::{DiskWork, Due, Envelope, Loss, Moment, NodeSlot, Observer, ParkedMessage, Sequence, World, WorldEvent};
+use super::queue::QueueEntry;
+use super::{Envelope, Moment, NodeSlot, Observer, PendingEvent, World};
+
+/// How a node's step has ended.
+#[derive(PartialEq, Eq)]
+enum StepExit {
+    Returned,
+    Panicked,
+}
 
 impl World {
     /// Executes the next event. Returns false if there is none.
     pub fn step(&mut self, observer: &mut dyn Observer) -> bool {
-        let Some((at, id, due)) = self.queue.pop() else {
+        let Some(QueueEntry { at, sequence, event }) = self.queue.pop() else {
             return false;
         };
         self.now = self.now.after_event(at);
         self.events += 1;
-        self.handle_due(id, due, observer);
+        self.handle_event(sequence, event, observer);
         true
     }
 
     /// Executes all events up to and including `until`, and sets the clock to it.
     pub fn advance_to(&mut self, until: Time, observer: &mut dyn Observer) {
-        self.advance_to_moment(Moment { time: until, events: u32::MAX }, observer);
+        self.advance_to_moment(until.into(), observer);
     }
 
-    /// Executes all events before the time of `until`, and at that time as many as `until.events` says.
+    /// Executes all events before `until.time`, and the first `until.events` events at that time.
     pub fn advance_to_moment(&mut self, until: Moment, observer: &mut dyn Observer) {
         while self.next_moment().is_some_and(|next| next <= until) {
             self.step(observer);
@@ -35,37 +48,33 @@ impl World {
         }
     }
 
+    /// Returns the moment right after the next event, if there is one.
     pub(crate) fn next_moment(&mut self) -> Option<Moment> {
-        self.queue.next_at().map(|next| self.now.after_event(next))
+        self.queue.next_time().map(|next| self.now.after_event(next))
     }
 
-    fn handle_due(&mut self, id: Sequence, due: Due, observer: &mut dyn Observer) {
-        let node = match &due {
-            Due::Arrival(envelope) => envelope.to,
-            Due::Timer { node, .. } | Due::Synced { node, .. } | Due::Worked { node, .. } => *node,
-        };
+    fn handle_event(&mut self, id: Sequence, event: PendingEvent, observer: &mut dyn Observer) {
+        let node = event.node();
         let slot = &mut self.nodes[node.index()];
-        if slot.is_paused && !matches!(due, Due::Synced { .. }) {
-            slot.backlog.push((id, due));
+        // A pause stops the process, but not its disk.
+        if slot.is_paused && !matches!(event, PendingEvent::Synced { .. }) {
+            slot.backlog.push((id, event));
             return;
         }
-        match due {
-            Due::Arrival(envelope) => self.arrive(id, envelope, observer),
-            Due::Timer { .. } if !slot.queue.is_empty() => self.enqueue(node, id, due),
-            Due::Timer { timer, .. } => {
+
+        match event {
+            PendingEvent::Arrival(envelope) => self.arrive(id, envelope, observer),
+            PendingEvent::Timer { .. } if !slot.work_queue.is_empty() => self.enqueue_work(node, id, event),
+            PendingEvent::Timer { timer, .. } => {
                 slot.timers.retain(|(set, _)| *set != timer);
-                observer.saw(self.now.time, WorldEvent::Fired { node, timer: &timer });
-                self.run(node, Event::Timer(timer), observer);
+                self.handle_timer(node, timer, observer);
             }
-            Due::Synced { incarnation, write, .. } => {
+            PendingEvent::Synced { incarnation, write, .. } => {
                 if slot.incarnation == incarnation {
-                    Arc::make_mut(&mut slot.disk).reach_medium(write);
-                    slot.disk_work = DiskWork::Idle;
-                    observer.saw(self.now.time, WorldEvent::Synced { node });
-                    self.advance_disk(node, observer);
+                    self.finish_disk_work(node, write, observer);
                 }
             }
-            Due::Worked { incarnation, .. } => {
+            PendingEvent::WorkDone { incarnation, .. } => {
                 if slot.incarnation == incarnation {
                     self.finish_work(node, observer);
                 }
@@ -73,122 +82,94 @@ impl World {
         }
     }
 
-    fn arrive(&mut self, id: Sequence, envelope: Envelope, observer: &mut dyn Observer) {
-        let Envelope { from, to, ref message, .. } = envelope;
-        if self.network.place((from, to), id).is_some_and(|place| place > 0) {
-            self.blocked.insert(id);
-            self.held.push((id, envelope));
-            return;
-        }
-        self.leave_link(id, from, to);
-        let why = if self.network.is_cut((from, to)) {
-            Loss::Cut
-        } else if !self.nodes[to.index()].is_up {
-            Loss::Down
-        } else {
-            return self.accept(id, envelope, observer);
-        };
-        observer.saw(self.now.time, WorldEvent::Lost { id, from, to, message, why });
+    pub(super) fn handle_timer(&mut self, node: NodeId, timer: Timer, observer: &mut dyn Observer) {
+        observer.saw(self.now.time, WorldEvent::Fired { node, timer: &timer });
+        self.step_node(node, Event::Timer(timer), observer);
     }
 
-    /// Notes that a message is no longer on its link. The next one arrives now if it has only waited for this one.
-    pub(super) fn leave_link(&mut self, id: Sequence, from: NodeId, to: NodeId) {
-        if let Some(next) = self.network.leave_line((from, to), id)
-            && self.blocked.contains(&next)
-            && let Some(envelope) = self.take_held(next)
-        {
-            self.queue.push_as(next, self.now.time, Due::Arrival(envelope));
+    /// Lets a node handle an event, and carries out the effects. If the node halts or panics, it crashes.
+    pub(super) fn step_node(&mut self, node: NodeId, event: Event, observer: &mut dyn Observer) {
+        let previous_write = self.disk(node).last_write();
+        let exit = self.call_process(node, event);
+        let has_written = self.disk(node).last_write() != previous_write;
+
+        // If the node halts, its effects are dropped, except for its marks, which only inform the observer.
+        let halts = self.effects.iter().any(|effect| matches!(effect, Effect::Halt(_)));
+        if halts {
+            self.effects.retain(|effect| matches!(effect, Effect::Mark { .. }));
+        }
+        let waits_for_disk = self.apply_effects(node, observer);
+
+        if halts || exit == StepExit::Panicked {
+            self.crash(node, observer);
+        } else if has_written || waits_for_disk {
+            self.advance_disk(node, observer);
         }
     }
 
-    pub(super) fn take_held(&mut self, id: Sequence) -> Option<Envelope> {
-        let index = self.held.iter().position(|(held, _)| *held == id)?;
-        self.blocked.remove(&id);
-        Some(self.held.remove(index).1)
-    }
-
-    /// Lets a message take effect at a running node.
-    pub(super) fn deliver(&mut self, id: Sequence, envelope: Envelope, observer: &mut dyn Observer) {
-        let Envelope { from, to, message, .. } = envelope;
-        observer.saw(self.now.time, WorldEvent::Delivered { id, from, to, message: &message });
-        self.delivered += 1;
-        self.run(to, Event::Receive { from, message }, observer);
-    }
-
-    pub(super) fn run(&mut self, node: NodeId, event: Event, observer: &mut dyn Observer) {
+    /// Passes an event to a node's process, which leaves its effects in `self.effects`.
+    fn call_process(&mut self, node: NodeId, event: Event) -> StepExit {
         let slot = &mut self.nodes[node.index()];
-        if let Some(pins) = &mut self.pins {
-            pins.before_draws(self.now.time, (node, node), &mut slot.choices);
+        if let Some(timing) = &mut self.timing {
+            timing.before_draws(self.now.time, (node, node), &mut slot.choices);
         }
         let process = Arc::make_mut(&mut slot.process);
-        let clocks = slot.clock.read(self.now.time);
-        let before = slot.disk.last_write();
-        let (effects, disk, choices) = (&mut self.effects, &mut slot.disk, &mut slot.choices);
-        let host = Host { me: node, incarnation: slot.incarnation, clocks, effects, disk, choices };
-        let mut has_panicked = false;
-        match &self.guard {
-            None => process.step(event, host),
-            Some(guard) => {
-                let place = Some((node, event.clone()));
-                let mut event = Some((event, host));
-                let mut step = || {
-                    if let Some((event, host)) = event.take() {
-                        process.step(event, host);
-                    }
-                };
-                if let Err(message) = guard.catch(place, &mut step) {
-                    self.first_panic.get_or_insert((node, message));
-                    has_panicked = true;
-                }
-            }
-        }
-        let has_written = slot.disk.last_write() != before;
+        let host = Host {
+            me: node,
+            incarnation: slot.incarnation,
+            clocks: slot.clock.read(self.now.time),
+            effects: &mut self.effects,
+            disk: &mut slot.disk,
+            choices: &mut slot.choices,
+        };
+        let Some(guard) = &self.guard else {
+            process.step(event, host);
+            return StepExit::Returned;
+        };
 
-        let mut effects = core::mem::take(&mut self.effects);
-        let halts = effects.iter().any(|effect| matches!(effect, Effect::Halt(_)));
-        if halts {
-            effects.retain(|effect| matches!(effect, Effect::Mark { .. }));
+        let context = Some((node, event.clone()));
+        // The guard takes an `FnMut`, which can only move the arguments by taking them out of an `Option`.
+        let mut arguments = Some((event, host));
+        let mut step = || {
+            if let Some((event, host)) = arguments.take() {
+                process.step(event, host);
+            }
+        };
+        if let Err(message) = guard.catch(context, &mut step) {
+            self.first_panic.get_or_insert((node, message));
+            return StepExit::Panicked;
         }
-        // Before the other effects, because this line belongs to the event that has caused the step.
+        StepExit::Returned
+    }
+
+    /// Carries out the effects of a node's step. Returns true if one of them has to wait for the disk.
+    fn apply_effects(&mut self, node: NodeId, observer: &mut dyn Observer) -> bool {
+        let mut effects = mem::take(&mut self.effects);
+        // Observers attach a source line to the last event they saw. The line that changed the data belongs to the
+        // event that caused this step, so report it before the other effects add events.
         if let Some(Effect::Changed(line)) = effects.iter().find(|effect| matches!(effect, Effect::Changed(_))) {
             observer.saw_line(*line);
         }
-        let mut has_parked = false;
+
+        let mut waits_for_disk = false;
         for effect in effects.drain(..) {
             match effect {
                 Effect::Send { to, message, leaves, line } => {
                     let envelope = Envelope { from: node, to, sent: self.now.time, message, line };
-                    let slot = &mut self.nodes[node.index()];
-                    let needs = match leaves {
-                        SendWhen::AtOnce => None,
-                        SendWhen::WhenWritten => Some(slot.disk.last_write()),
-                        SendWhen::WhenSynced(write) => Some(write),
-                    };
-                    match needs {
-                        // Waiting messages of a node are sent in order, so a parked one delays those behind it that
-                        // also wait for writes.
-                        Some(needs) if !slot.disk.admits(needs) => {
-                            let id = self.queue.next_sequence();
-                            let takes_all = leaves == SendWhen::WhenWritten;
-                            slot.parked.push_back(ParkedMessage { id, needs, takes_all, envelope });
-                            has_parked = true;
-                        }
-                        _ => self.dispatch(None, envelope, observer),
+                    if let Some(write) = self.awaited_write(node, leaves) {
+                        self.park(envelope, write, leaves);
+                        waits_for_disk = true;
+                    } else {
+                        self.dispatch(None, envelope, observer);
                     }
                 }
                 Effect::SetTimer { timer, after } => self.set_timer(node, timer, after),
                 Effect::Sync(timer) => {
                     let slot = &mut self.nodes[node.index()];
                     slot.after_sync.push_back((slot.disk.last_write(), timer));
-                    has_parked = true;
+                    waits_for_disk = true;
                 }
-                Effect::CancelTimer(timer) => {
-                    let timers = &mut self.nodes[node.index()].timers;
-                    if let Some(index) = timers.iter().position(|(set, _)| *set == timer) {
-                        let (_, ticket) = timers.swap_remove(index);
-                        self.queue.cancel(ticket);
-                    }
-                }
+                Effect::CancelTimer(timer) => self.cancel_timer(node, &timer),
                 Effect::Mark { mark, subject, line } => {
                     observer.saw(self.now.time, WorldEvent::Marked { node, mark, subject });
                     observer.saw_line(line);
@@ -201,100 +182,31 @@ impl World {
                 Effect::Changed(_) | Effect::Halt(_) => {}
             }
         }
+
+        // Keep the buffer's allocation for the next step.
         self.effects = effects;
-        if halts || has_panicked {
-            self.crash(node, observer);
-            return;
-        }
-        if has_written || has_parked {
-            self.advance_disk(node, observer);
-        }
+        waits_for_disk
     }
 
-    fn set_timer(&mut self, node: NodeId, timer: Timer, after: Span) {
+    /// Sets a timer, or resets it if it is already set. `after` is measured on the node's own clock.
+    pub(super) fn set_timer(&mut self, node: NodeId, timer: Timer, after: Span) {
         let NodeSlot { clock, timers, .. } = &mut self.nodes[node.index()];
-        let ticket = self.queue.push(self.now.time + clock.until(after), Due::Timer { node, timer: timer.clone() });
+        let due = self.now.time + clock.to_true_span(after);
+        let ticket = self.queue.push(due, PendingEvent::Timer { node, timer: timer.clone() });
         match timers.iter_mut().find(|(set, _)| *set == timer) {
             Some((_, old)) => {
-                let old = core::mem::replace(old, ticket);
+                let old = mem::replace(old, ticket);
                 self.queue.cancel(old);
             }
             None => timers.push((timer, ticket)),
         }
     }
 
-    /// Releases the messages and timers whose writes are durable, and starts the disk's next sync or write-back.
-    pub(super) fn advance_disk(&mut self, node: NodeId, observer: &mut dyn Observer) {
-        loop {
-            let slot = &mut self.nodes[node.index()];
-            let disk = &slot.disk;
-            let Some(parked) = slot.parked.pop_front_if(|parked| disk.admits(parked.needs)) else {
-                break;
-            };
-            let envelope = Envelope { sent: self.now.time, ..parked.envelope };
-            self.dispatch(Some(parked.id), envelope, observer);
+    fn cancel_timer(&mut self, node: NodeId, timer: &Timer) {
+        let timers = &mut self.nodes[node.index()].timers;
+        if let Some(index) = timers.iter().position(|(set, _)| set == timer) {
+            let (_, ticket) = timers.swap_remove(index);
+            self.queue.cancel(ticket);
         }
-        while let NodeSlot { after_sync, disk, .. } = &mut self.nodes[node.index()]
-            && let Some((_, timer)) = after_sync.pop_front_if(|(needs, _)| disk.admits(*needs))
-        {
-            self.set_timer(node, timer, Span::ZERO);
-        }
-        let slot = &mut self.nodes[node.index()];
-        let write = slot.disk.last_write();
-        if write == slot.disk.durable() || slot.disk_work == DiskWork::Syncing {
-            return;
-        }
-        // A sync covers the writes that parked messages need, and later ones only if a message waits for all writes.
-        let asked = slot.parked.iter().map(|parked| if parked.takes_all { write } else { parked.needs }).max();
-        let asked = asked.max(slot.after_sync.back().map(|(needs, _)| *needs));
-        let wants_sync = asked.is_some();
-        let latency = match (wants_sync, slot.disk_work) {
-            (true, DiskWork::WritingBack(ticket)) => {
-                self.queue.cancel(ticket);
-                self.disk_options.sync_latency
-            }
-            (true, _) => self.disk_options.sync_latency,
-            (false, DiskWork::WritingBack(_)) => return,
-            (false, _) => self.disk_options.write_back,
-        };
-        let due = Due::Synced { node, incarnation: slot.incarnation, write: asked.unwrap_or(write) };
-        let ticket = self.queue.push(self.now.time + latency, due);
-        slot.disk_work = if wants_sync { DiskWork::Syncing } else { DiskWork::WritingBack(ticket) };
-    }
-
-    /// Sends a message over its link, or reports it to the observer if it goes to the outside.
-    pub(super) fn dispatch(&mut self, id: Option<Sequence>, envelope: Envelope, observer: &mut dyn Observer) {
-        let Envelope { from, to, ref message, .. } = envelope;
-        if to.index() >= self.nodes.len() {
-            observer.saw(self.now.time, WorldEvent::Told { node: from, message });
-            return;
-        }
-        let id = id.unwrap_or_else(|| self.queue.next_sequence());
-        let link = (from, to);
-        if let Some(pins) = &mut self.pins {
-            pins.before_draws(self.now.time, link, &mut self.network.random);
-        }
-        let is_cut = self.network.is_cut(link);
-        if is_cut || self.network.is_lost(link) {
-            let why = if is_cut { Loss::Cut } else { Loss::Random };
-            observer.saw(self.now.time, WorldEvent::Lost { id, from, to, message, why });
-            observer.saw_line(envelope.line);
-            return;
-        }
-        if self.network.is_duplicated(link) {
-            let twin = self.queue.next_sequence();
-            self.network.line_up(link, twin);
-            self.put_on_link(twin, envelope.clone(), observer);
-        }
-        self.network.line_up(link, id);
-        self.put_on_link(id, envelope, observer);
-    }
-
-    pub(super) fn put_on_link(&mut self, id: Sequence, envelope: Envelope, observer: &mut dyn Observer) {
-        let Envelope { from, to, ref message, .. } = envelope;
-        let due = self.network.due((from, to), self.now.time);
-        observer.saw(self.now.time, WorldEvent::Sent { id, from, to, due, message });
-        observer.saw_line(envelope.line);
-        self.queue.push_as(id, due, Due::Arrival(envelope));
     }
 }

@@ -1,3 +1,5 @@
+//! Tests of disks, timers, crashes and FIFO links, with minimal processes in place of real stores.
+
 use kvs_process::message::Fill;
 use kvs_process::model::Request;
 use kvs_process::process::{Context, Process, Server, SyncContext};
@@ -45,7 +47,11 @@ impl Process for Sleeper {
     }
 }
 
-/// Writes two files, syncs one of them, and sends a message for each when it is synced.
+fn timers_fired(world: &World, node: NodeId) -> u32 {
+    world.node(node).get::<Sleeper>().map_or(0, |sleeper| sleeper.fired)
+}
+
+/// Writes three files and syncs only the second. Sends one message before that sync and one after it.
 #[derive(Clone, Debug, Default)]
 struct Writer;
 
@@ -86,16 +92,18 @@ fn messages_wait_only_for_synced_writes() {
     assert_eq!(waiting(&world), [""; 0]);
     assert!(world.crash(NodeId(0), &mut ()));
     let disk = world.disk(NodeId(0));
-    assert_eq!((disk.read("synced"), disk.read("later")), (Some(&b"it was"[..]), None));
+    assert_eq!(disk.read("synced"), Some(&b"it was"[..]));
+    assert_eq!(disk.read("later"), None);
 }
 
 /// A world in which node 1 is paused while its timer fires, and then gets a message injected by hand.
 fn paused_with_a_reset_timer() -> World {
     let mut world = World::new(servers::<Sleeper>((), 2), 1, LinkOptions::default(), DiskOptions::default(), &mut ());
-    let (envelope, ..) = world.in_flight()[0];
-    assert!(world.pause(NodeId(1)) && world.hold_message(envelope));
+    let (id, ..) = world.in_flight()[0];
+    assert!(world.pause(NodeId(1)));
+    assert!(world.hold_message(id));
     world.advance_to(Time::from_us(200_000), &mut ());
-    assert!(world.deliver_message(envelope, &mut ()));
+    assert!(world.deliver_message(id, &mut ()));
     world
 }
 
@@ -104,24 +112,24 @@ fn timer_reset_during_a_pause_fires_once() {
     let mut world = paused_with_a_reset_timer();
     assert!(world.resume(NodeId(1)));
     world.advance_to(Time::from_us(1_000_000), &mut ());
-    assert_eq!(world.node(NodeId(1)).get::<Sleeper>().map_or(0, |it| it.fired), 0);
+    assert_eq!(timers_fired(&world, NodeId(1)), 0);
     world.advance_to(Time::from_us(20_000_000), &mut ());
-    assert_eq!(world.node(NodeId(1)).get::<Sleeper>().map_or(0, |it| it.fired), 1);
+    assert_eq!(timers_fired(&world, NodeId(1)), 1);
 }
 
 #[test]
 fn crash_cancels_all_timers() {
     let mut world = paused_with_a_reset_timer();
-    assert!(world.resume(NodeId(1)) && world.crash(NodeId(1), &mut ()));
+    assert!(world.resume(NodeId(1)));
+    assert!(world.crash(NodeId(1), &mut ()));
     assert!(world.timers(NodeId(1)).is_empty());
     world.advance_to(Time::from_us(20_000_000), &mut ());
-    assert_eq!(world.node(NodeId(1)).get::<Sleeper>().map_or(0, |it| it.fired), 0);
+    assert_eq!(timers_fired(&world, NodeId(1)), 0);
 }
 
 #[test]
 fn timers_depend_on_clock_speed_and_not_on_the_wall_clock() {
-    let (links, disks) = (LinkOptions::default(), DiskOptions::default());
-    let mut world = World::new(servers::<Sleeper>((), 3), 1, links, disks, &mut ());
+    let mut world = World::new(servers::<Sleeper>((), 3), 1, LinkOptions::default(), DiskOptions::default(), &mut ());
     let due = |world: &World| world.timers(NodeId(2))[0].1;
     assert_eq!(due(&world), Time::from_us(100_000));
     world.set_clock(NodeId(2), -3_600_000_000);
@@ -130,10 +138,10 @@ fn timers_depend_on_clock_speed_and_not_on_the_wall_clock() {
     world.set_clock_speed(NodeId(2), 400);
     assert_eq!(due(&world), Time::from_us(70_001));
     world.advance_to(Time::from_us(70_001), &mut ());
-    assert_eq!(world.node(NodeId(2)).get::<Sleeper>().map_or(0, |it| it.fired), 1);
+    assert_eq!(timers_fired(&world, NodeId(2)), 1);
 }
 
-/// Notes the time of its start, and counts its timers. In its first life, it waits for a sync.
+/// Notes the time of its start, and counts its timers. On its first boot, it waits for a sync.
 #[derive(Clone, Debug)]
 struct Syncer {
     booted: Instant,
@@ -167,10 +175,13 @@ fn a_crash_ends_the_wait_for_a_sync_and_resets_the_monotonic_clock() {
     let disks = DiskOptions { sync_latency: Span::from_ms(5), ..DiskOptions::default() };
     let mut world = World::new(servers::<Syncer>((), 2), 1, LinkOptions::default(), disks, &mut ());
     world.advance_to(Time::from_us(1_000), &mut ());
-    assert!(world.crash(NodeId(1), &mut ()) && world.restart(NodeId(1), &mut ()));
+    assert!(world.crash(NodeId(1), &mut ()));
+    assert!(world.restart(NodeId(1), &mut ()));
     world.advance_to(Time::from_us(100_000_000), &mut ());
-    let [steady, restarted] = [0, 1].map(|node| world.node(NodeId(node)).get::<Syncer>().unwrap());
-    assert_eq!((steady.fired, restarted.fired), (1, 0));
+    let steady = world.node(NodeId(0)).get::<Syncer>().unwrap();
+    let restarted = world.node(NodeId(1)).get::<Syncer>().unwrap();
+    assert_eq!(steady.fired, 1);
+    assert_eq!(restarted.fired, 0);
     assert_eq!(restarted.booted, Instant::START);
 }
 
@@ -180,7 +191,8 @@ fn options_for_all_links_replace_those_of_a_single_one() {
     let slow = LinkOptions { latency_max: Span::from_secs(1), ..usual };
     let mut world = World::new(servers::<Sleeper>((), 2), 1, usual, DiskOptions::default(), &mut ());
     world.set_link(NodeId(0), NodeId(1), slow);
-    assert_eq!([world.link_options(NodeId(0), NodeId(1)), world.link_options(NodeId(1), NodeId(0))], [&slow, &usual]);
+    assert_eq!(world.link_options(NodeId(0), NodeId(1)), &slow);
+    assert_eq!(world.link_options(NodeId(1), NodeId(0)), &usual);
     world.set_links(usual);
     assert_eq!(world.link_options(NodeId(0), NodeId(1)), &usual);
 }
@@ -211,21 +223,27 @@ impl Process for Relay {
     }
 }
 
+/// Returns the message that makes a [`Relay`] send `number`.
+fn relay_request(number: u32) -> Message {
+    Message::Fill(Fill { keys: number, clients: 1, index: 0 })
+}
+
 #[test]
 fn work_from_before_a_crash_does_not_shorten_later_work() {
-    let (sender, receiver) = (NodeId(0), NodeId(1));
+    let sender = NodeId(0);
+    let receiver = NodeId(1);
     let links = LinkOptions { latency_min: Span::ZERO, latency_max: Span::ZERO, ..LinkOptions::default() };
     let mut world = World::new(servers::<Relay>((), 2), 1, links, DiskOptions::default(), &mut ());
-    let give = |keys| Message::Fill(Fill { keys, clients: 1, index: 0 });
     let noted_at = |world: &mut World, ms: u64| {
         world.advance_to(Time::from_us(ms * 1_000), &mut ());
         world.node(receiver).get::<Relay>().unwrap().0.clone()
     };
     world.set_delay(receiver, Span::from_ms(100));
-    world.ask(sender, give(1), &mut ());
+    world.ask(sender, relay_request(1), &mut ());
     assert!(noted_at(&mut world, 60).is_empty());
-    assert!(world.crash(receiver, &mut ()) && world.restart(receiver, &mut ()));
-    world.ask(sender, give(2), &mut ());
+    assert!(world.crash(receiver, &mut ()));
+    assert!(world.restart(receiver, &mut ()));
+    world.ask(sender, relay_request(2), &mut ());
     assert!(noted_at(&mut world, 159).is_empty());
     assert_eq!(noted_at(&mut world, 160), [2]);
 }
@@ -234,16 +252,16 @@ fn work_from_before_a_crash_does_not_shorten_later_work() {
 fn fifo_link_keeps_the_order_whatever_is_done_to_it() {
     use kvs_process::random::Choose;
 
-    let (sender, receiver) = (NodeId(0), NodeId(1));
+    let sender = NodeId(0);
+    let receiver = NodeId(1);
     let links = LinkOptions { fifo: true, ..LinkOptions::default() };
     for seed in 0..300 {
         let mut world = World::new(servers::<Relay>((), 2), seed, links, DiskOptions::default(), &mut ());
         let mut random = Stream::new(seed, Purpose::Workload);
         let noted = |world: &World| world.node(receiver).get::<Relay>().unwrap().0.clone();
-        let give = |keys| Message::Fill(Fill { keys, clients: 1, index: 0 });
         let is_sorted = |world: &World| noted(world).is_sorted();
         for number in 0..100 {
-            world.ask(sender, give(number), &mut ());
+            world.ask(sender, relay_request(number), &mut ());
             let ids: Vec<_> = world.in_flight().iter().map(|(id, ..)| *id).collect();
             let id = ids.get(random.choose(8) as usize).copied().unwrap_or(Sequence(0));
             let span = Span::from_ms(random.choose(80).into());
@@ -259,15 +277,17 @@ fn fifo_link_keeps_the_order_whatever_is_done_to_it() {
                 9 => world.set_delay(receiver, span),
                 10 => {
                     let node = NodeId(random.choose(2));
-                    assert!(world.crash(node, &mut ()) && world.restart(node, &mut ()));
+                    assert!(world.crash(node, &mut ()));
+                    assert!(world.restart(node, &mut ()));
                 }
                 _ => world.advance_to(world.now() + span, &mut ()),
             }
             assert!(is_sorted(&world), "seed {seed}: {:?}", noted(&world));
         }
-        // Nothing stays stuck.
+
+        // Once the receiver runs and all messages are released, a new message must get through.
         world.resume(receiver);
-        world.ask(sender, give(100), &mut ());
+        world.ask(sender, relay_request(100), &mut ());
         for id in world.in_flight().iter().map(|(id, ..)| *id).collect::<Vec<_>>() {
             world.release_message(id, &mut ());
         }

@@ -1,8 +1,8 @@
-//! Gives a changed run the random numbers of another one.
+//! Lets a modified run reuse the random numbers of the original run.
 //!
-//! All links share one random stream, so one more message changes the delays of all later ones. That alone can end an
-//! anomaly. A world with a [`Timing`] draws the same numbers as the other run wherever it does the same at the same
-//! instant, so the two differ only in what the change has caused.
+//! All links share one random stream, so one additional message changes the delays of all later ones. That is enough to
+//! make an anomaly disappear by chance. A world that follows the [`Timing`] of the original run draws the same numbers
+//! whenever the same link or node draws at the same instant, so the runs differ only in what the modification causes.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -13,49 +13,68 @@ use kvs_process::time::Time;
 
 use super::World;
 
-/// The most entries of a [`Timing`]: about 12 MB. Later draws are not repeated.
-const ENTRIES_MAX: usize = 250_000;
+/// Limits a [`Timing`] to about 12 MB. Draws beyond this limit are neither recorded nor repeated.
+const SNAPSHOTS_MAX: usize = 250_000;
 
-/// A link, or a node twice for its own choices.
-type Place = (NodeId, NodeId);
+/// Where random numbers are drawn: `(from, to)` for a link, or `(node, node)` for a node's own choices.
+type DrawSite = (NodeId, NodeId);
 
-/// The random streams of a run before the first draw at each instant and place, in the order of time.
+/// The state of a random stream just before a site's first draw at some instant.
+#[derive(Clone, Debug)]
+struct StreamSnapshot {
+    at: Time,
+    site: DrawSite,
+    stream: Stream,
+}
+
+/// The states of a run's random streams, from which its draws can be repeated.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Timing(Vec<(Time, Place, Stream)>);
+pub(crate) struct Timing {
+    /// Sorted by time.
+    snapshots: Vec<StreamSnapshot>,
+}
 
 impl Timing {
-    fn get(&self, now: Time, place: Place) -> Option<&Stream> {
-        let later = &self.0[self.0.partition_point(|(at, ..)| *at < now)..];
-        later.iter().take_while(|(at, ..)| *at == now).find(|entry| entry.1 == place).map(|(.., stream)| stream)
+    fn get(&self, now: Time, site: DrawSite) -> Option<&Stream> {
+        let start = self.snapshots.partition_point(|snapshot| snapshot.at < now);
+        self.snapshots[start..]
+            .iter()
+            .take_while(|snapshot| snapshot.at == now)
+            .find(|snapshot| snapshot.site == site)
+            .map(|snapshot| &snapshot.stream)
     }
 }
 
-/// The timing that a world follows, and its own one.
+/// Follows the timing of another run while recording the timing of the current run.
 #[derive(Clone)]
-pub(super) struct Pins {
+pub(super) struct TimingReplay {
     followed: Arc<Timing>,
-    own: Timing,
+    recorded: Timing,
 }
 
-impl Pins {
-    pub(super) fn before_draws(&mut self, now: Time, place: Place, stream: &mut Stream) {
-        if self.own.0.len() < ENTRIES_MAX && self.own.get(now, place).is_none() {
-            if let Some(followed) = self.followed.get(now, place) {
-                stream.clone_from(followed);
-            }
-            self.own.0.push((now, place, stream.clone()));
+impl TimingReplay {
+    /// Resets `stream` to the state that it had at this instant and site in the followed run, if that is known.
+    pub(super) fn before_draws(&mut self, now: Time, site: DrawSite, stream: &mut Stream) {
+        // A site resets the stream only once per instant. Otherwise it would draw the same numbers again.
+        if self.recorded.snapshots.len() >= SNAPSHOTS_MAX || self.recorded.get(now, site).is_some() {
+            return;
         }
+
+        if let Some(followed) = self.followed.get(now, site) {
+            stream.clone_from(followed);
+        }
+        self.recorded.snapshots.push(StreamSnapshot { at: now, site, stream: stream.clone() });
     }
 }
 
 impl World {
-    /// Follows a timing from now on, and records its own. An empty one changes nothing.
+    /// Starts to repeat the draws of `followed`, and to record this world's draws. Pass an empty timing to only record.
     pub(crate) fn follow_timing(&mut self, followed: Arc<Timing>) {
-        self.pins = Some(Pins { followed, own: Timing::default() });
+        self.timing = Some(TimingReplay { followed, recorded: Timing::default() });
     }
 
     /// Returns the timing that was recorded, and stops following and recording.
     pub(crate) fn take_timing(&mut self) -> Arc<Timing> {
-        self.pins.take().map(|pins| pins.own).unwrap_or_default().into()
+        self.timing.take().map(|timing| timing.recorded).unwrap_or_default().into()
     }
 }

@@ -1,0 +1,206 @@
+//! Checks that an input makes sense for a store: its nodes exist, its numbers are in range, and the store supports it.
+//!
+//! These checks don't depend on the state of the nodes. An input that passes them can still be refused when it is
+//! applied, for example because it crashes a server that is already down.
+
+use kvs_process::message::{OpenTraffic, Traffic};
+use kvs_process::model::{KVSOperation, Keyless, OperationKind};
+use kvs_process::process::NodeId;
+use kvs_process::routing::view::{ShardView, ViewError};
+use kvs_process::time::Span;
+
+use super::Sim;
+use crate::input::{FILL_MAX, Input, Links, Refusal, SLOWEST, SPEEDS};
+
+impl Sim {
+    /// Checks that an input is valid for this store. The input may come from an untrusted source, such as a shared URL.
+    pub fn check(&self, input: &Input) -> Result<(), Refusal> {
+        match input {
+            Input::Call { client, call } => {
+                if let Some(server) = call.to {
+                    self.check_server(server)?;
+                }
+                self.check_operation(&call.op)?;
+                self.check_client(*client)
+            }
+            Input::Watch { watch, .. } if !self.supports(OperationKind::Subscribe) => {
+                self.check_server(watch.server)?;
+                Err(Refusal::NoNotifications)
+            }
+            Input::Watch { client, watch } => {
+                self.check_client(*client)?;
+                self.check_server(watch.server)
+            }
+            Input::Traffic(Some(traffic)) => check_traffic(traffic),
+            Input::OpenTraffic(Some(traffic)) => {
+                require(!self.supports(OperationKind::Transaction), Refusal::OneAtATime)?;
+                check_open_traffic(traffic)
+            }
+            Input::Cut(links) | Input::Heal(links) => self.check_links(links),
+            Input::LinksBetween(links, options) => {
+                self.check_links(links)?;
+                require(options.is_valid(), Refusal::Contradiction)
+            }
+            Input::LinksEverywhere(options) => require(options.is_valid(), Refusal::Contradiction),
+            // Transactions can take their timestamps from the clocks of clients, so those clocks may be set, too.
+            Input::Clock { node, .. } if self.clients_run_transactions => self.check_node(*node),
+            Input::Crash(node)
+            | Input::Restart(node)
+            | Input::Wipe(node)
+            | Input::Pause(node)
+            | Input::Resume(node)
+            | Input::Clock { node, .. }
+            | Input::DamageFile { node, .. }
+            | Input::FlipBit { node, .. } => self.check_server(*node),
+            Input::ClockSpeed { node, percent } => {
+                self.check_server(*node)?;
+                require(SPEEDS.contains(percent), Refusal::Contradiction)
+            }
+            Input::Slow { node, by } => {
+                self.check_server(*node)?;
+                require(*by <= SLOWEST, Refusal::Contradiction)
+            }
+            Input::Fire { node, .. } => self.check_node(*node),
+            Input::Hold(pattern) | Input::Release(pattern) | Input::DropNext(pattern) => {
+                self.check_nodes(pattern.from.as_slice())?;
+                self.check_nodes(pattern.to.as_slice())
+            }
+            Input::View { view, to } => {
+                self.check_nodes(to)?;
+                self.check_view(view)
+            }
+            Input::PacketLoss(_) => require(self.initial_loss.is_some(), Refusal::NoPacketLoss),
+            Input::Lost(_) if self.has_groups => Err(Refusal::NeverLost),
+            Input::Lost(_) => self.view_to_follow().map(|_| ()),
+            Input::Fill(keys) => require((1..=FILL_MAX).contains(keys), Refusal::Contradiction),
+            Input::Traffic(None) | Input::OpenTraffic(None) | Input::HealAll | Input::Message { .. } => Ok(()),
+        }
+    }
+
+    /// Checks that the store accepts an operation from a user, and that its arguments are within their limits.
+    fn check_operation(&self, op: &KVSOperation) -> Result<(), Refusal> {
+        if let KVSOperation::MGet(keys) = op {
+            let is_strictly_ascending = keys.windows(2).all(|pair| pair[0] < pair[1]);
+            require(is_strictly_ascending && (1..=KVSOperation::KEYS_MAX).contains(&keys.len()), Refusal::Keys)?;
+        }
+        if matches!(op, KVSOperation::Put(..) | KVSOperation::Get(_)) {
+            return require(self.workload.has_keys(), Refusal::NoKeys);
+        }
+
+        // Which operations exist besides put and get depends on the kind of store.
+        if self.supports(OperationKind::ConditionalPut) {
+            require(matches!(op, KVSOperation::PutIf(..)), Refusal::OfVersions)
+        } else if let KVSOperation::Transaction(op) = op {
+            require(self.supports(OperationKind::Transaction), Refusal::NoTransactions)?;
+            let is_supported = if self.clients_run_transactions { op.is_of_users() } else { op.is_boundary() };
+            require(is_supported, Refusal::NoCommand)
+        } else if self.clients_run_transactions {
+            require(matches!(op, KVSOperation::Delete(_)), Refusal::NoCommand)
+        } else if self.workload.has_keys() {
+            self.check_map_operation(op)
+        } else {
+            self.check_object_operation(op)
+        }
+    }
+
+    /// Checks an operation on a store that maps keys to values.
+    fn check_map_operation(&self, op: &KVSOperation) -> Result<(), Refusal> {
+        match op {
+            KVSOperation::Keyless(_) => Err(Refusal::NeedsKeyless),
+            KVSOperation::Cas(..) => require(self.supports(OperationKind::CompareAndSet), Refusal::NoCas),
+            KVSOperation::Custom(_) => require(self.has_custom_types, Refusal::NoCommand),
+            KVSOperation::Move(_) => Err(Refusal::NoCommand),
+            KVSOperation::PutIf(..) => Err(Refusal::NoVersions),
+            KVSOperation::Batch(commands) if self.supports(OperationKind::Command) => {
+                require((1..=KVSOperation::BATCH_MAX).contains(&commands.len()), Refusal::Batch)
+            }
+            _ => require(!op.is_command() || self.supports(OperationKind::Command), Refusal::NoCommand),
+        }
+    }
+
+    /// Checks an operation on a store that holds a single object, such as a counter or a set.
+    fn check_object_operation(&self, op: &KVSOperation) -> Result<(), Refusal> {
+        match op {
+            KVSOperation::Keyless(Keyless::Read) => Ok(()),
+            KVSOperation::Keyless(Keyless::Update { verb, .. }) => {
+                require(self.workload.update(verb.as_str()).is_some(), Refusal::NoKeys)
+            }
+            _ => Err(Refusal::NoKeys),
+        }
+    }
+
+    /// Checks that a new shard map can follow the newest one.
+    fn check_view(&self, view: &ShardView) -> Result<(), Refusal> {
+        let newest = self.view_to_follow()?;
+        if !self.may_reshard {
+            return Err(Refusal::FixedShards);
+        }
+
+        view.validate()?;
+        let next_epoch = newest.epoch.saturating_add(1);
+        if view.epoch != next_epoch {
+            return Err(ViewError::WrongEpoch(next_epoch).into());
+        }
+        // A server that all shards share, such as a proxy, has no home shard, so no view may list it.
+        if !view.nodes().all(|node| node.index() < self.homes.len()) {
+            return Err(ViewError::UnknownNode.into());
+        }
+        if !self.is_replicated && view.shards.iter().any(|shard| shard.nodes.len() > 1) {
+            return Err(ViewError::NotReplicated.into());
+        }
+        if self.has_groups && view.shards.iter().any(|shard| *shard.nodes != *self.entry_points_of(&shard.name)) {
+            return Err(ViewError::DividedGroup.into());
+        }
+        Ok(())
+    }
+
+    fn check_links(&self, links: &Links) -> Result<(), Refusal> {
+        self.check_nodes(&links.nodes())?;
+        let has_nodes_on_each_side = match links {
+            Links::Between(groups) => groups.len() > 1 && groups.iter().all(|group| !group.is_empty()),
+            Links::OneWay { from, to } => !from.is_empty() && !to.is_empty(),
+        };
+        require(has_nodes_on_each_side, Refusal::Contradiction)
+    }
+
+    fn check_server(&self, node: NodeId) -> Result<(), Refusal> {
+        self.check_node(node)?;
+        require(node.0 < self.server_count, Refusal::NotAServer)
+    }
+
+    fn check_client(&self, node: NodeId) -> Result<(), Refusal> {
+        self.check_node(node)?;
+        require(node.0 >= self.server_count, Refusal::NotAClient)
+    }
+
+    fn check_nodes(&self, nodes: &[NodeId]) -> Result<(), Refusal> {
+        nodes.iter().try_for_each(|node| self.check_node(*node))
+    }
+
+    fn check_node(&self, node: NodeId) -> Result<(), Refusal> {
+        require(node.index() < self.world.node_ids().len(), Refusal::NoSuchNode)
+    }
+
+    fn supports(&self, kind: OperationKind) -> bool {
+        self.operations.contains(kind)
+    }
+}
+
+fn check_traffic(traffic: &Traffic) -> Result<(), Refusal> {
+    let is_in_range =
+        traffic.every > Span::ZERO && (1..=Traffic::KEYS_MAX).contains(&traffic.keys) && traffic.reads_percent <= 100;
+    require(is_in_range, Refusal::Contradiction)
+}
+
+fn check_open_traffic(traffic: &OpenTraffic) -> Result<(), Refusal> {
+    let is_in_range = (1..=OpenTraffic::RATE_MAX).contains(&traffic.rate)
+        && (1..=Traffic::KEYS_MAX).contains(&traffic.keys)
+        && traffic.reads_percent <= 100
+        && traffic.popular_percent <= 100;
+    require(is_in_range, Refusal::Contradiction)
+}
+
+/// Fails with `refusal` unless `condition` holds.
+pub(super) fn require(condition: bool, refusal: Refusal) -> Result<(), Refusal> {
+    if condition { Ok(()) } else { Err(refusal) }
+}

@@ -1,0 +1,102 @@
+//! Decides when the writes of a node become durable, and delays the messages and timers that wait for them.
+//!
+//! A message that must not leave before a write is durable is *parked* at its sender. While a message or timer waits,
+//! the disk runs a sync. Writes that nothing waits for become durable by a write-back, as when an operating system
+//! flushes its page cache. A disk runs only one sync or write-back at a time.
+
+use alloc::sync::Arc;
+
+use kvs_process::disk::WriteNumber;
+use kvs_process::message::Timer;
+use kvs_process::process::{NodeId, SendWhen};
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::time::Span;
+
+use super::{DiskWork, Envelope, NodeSlot, Observer, ParkedMessage, PendingEvent, World};
+
+impl World {
+    /// Returns the write that a new message from `node` has to wait for, or `None` if the message can leave now.
+    pub(super) fn awaited_write(&self, node: NodeId, when: SendWhen) -> Option<WriteNumber> {
+        let write = match when {
+            SendWhen::AtOnce => return None,
+            SendWhen::WhenWritten => self.disk(node).last_write(),
+            SendWhen::WhenSynced(write) => write,
+        };
+        if self.disk(node).admits(write) { None } else { Some(write) }
+    }
+
+    /// Keeps a message at its sender until `write` is durable. Parked messages leave in order, so the message also
+    /// waits for those that were parked before it.
+    pub(super) fn park(&mut self, envelope: Envelope, write: WriteNumber, when: SendWhen) {
+        let sender = &mut self.nodes[envelope.from.index()];
+        sender.parked.push_back(ParkedMessage {
+            id: self.queue.next_sequence(),
+            needs: write,
+            needs_all_writes: when == SendWhen::WhenWritten,
+            envelope,
+        });
+    }
+
+    /// Completes a sync or write-back, which makes all writes up to `write` durable.
+    pub(super) fn finish_disk_work(&mut self, node: NodeId, write: WriteNumber, observer: &mut dyn Observer) {
+        let slot = &mut self.nodes[node.index()];
+        Arc::make_mut(&mut slot.disk).reach_medium(write);
+        slot.disk_work = DiskWork::Idle;
+        observer.saw(self.now.time, WorldEvent::Synced { node });
+        self.advance_disk(node, observer);
+    }
+
+    /// Releases the messages and timers whose writes are durable, and starts the disk's next sync or write-back.
+    pub(super) fn advance_disk(&mut self, node: NodeId, observer: &mut dyn Observer) {
+        while let Some(parked) = self.nodes[node.index()].pop_ready_message() {
+            let envelope = Envelope { sent: self.now.time, ..parked.envelope };
+            self.dispatch(Some(parked.id), envelope, observer);
+        }
+        while let Some(timer) = self.nodes[node.index()].pop_ready_timer() {
+            self.set_timer(node, timer, Span::ZERO);
+        }
+        self.start_disk_work(node);
+    }
+
+    fn start_disk_work(&mut self, node: NodeId) {
+        let slot = &mut self.nodes[node.index()];
+        let last_write = slot.disk.last_write();
+        if last_write == slot.disk.durable() || slot.disk_work == DiskWork::Syncing {
+            return;
+        }
+
+        if let Some(write) = slot.sync_target() {
+            // A sync replaces a write-back in progress instead of waiting for it.
+            if let DiskWork::WritingBack(ticket) = slot.disk_work {
+                self.queue.cancel(ticket);
+            }
+            let synced = PendingEvent::Synced { node, incarnation: slot.incarnation, write };
+            self.queue.push(self.now.time + self.disk_options.sync_latency, synced);
+            slot.disk_work = DiskWork::Syncing;
+        } else if slot.disk_work == DiskWork::Idle {
+            let synced = PendingEvent::Synced { node, incarnation: slot.incarnation, write: last_write };
+            let ticket = self.queue.push(self.now.time + self.disk_options.write_back, synced);
+            slot.disk_work = DiskWork::WritingBack(ticket);
+        }
+    }
+}
+
+impl NodeSlot {
+    fn pop_ready_message(&mut self) -> Option<ParkedMessage> {
+        self.parked.pop_front_if(|parked| self.disk.admits(parked.needs))
+    }
+
+    fn pop_ready_timer(&mut self) -> Option<Timer> {
+        let (_, timer) = self.after_sync.pop_front_if(|(write, _)| self.disk.admits(*write))?;
+        Some(timer)
+    }
+
+    /// Returns the newest write that the next sync should cover, or `None` if nothing waits for the disk.
+    fn sync_target(&self) -> Option<WriteNumber> {
+        let last_write = self.disk.last_write();
+        let for_messages =
+            self.parked.iter().map(|parked| if parked.needs_all_writes { last_write } else { parked.needs }).max();
+        let for_timers = self.after_sync.back().map(|(write, _)| *write);
+        for_messages.max(for_timers)
+    }
+}
