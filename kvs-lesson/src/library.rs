@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::lattice_store::LatticeType;
 
-const BYTE_ORDER_MARK: char = '\u{feff}';
+pub(crate) const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// The available stores and source files. Clones are cheap, and share the files that are [loaded](Self::load) later.
 #[derive(Clone)]

@@ -1,146 +1,187 @@
-//! Loads the files that scenes name into a library.
+//! Loads the files that a scene refers to into a [`Library`].
+//!
+//! Three kinds of lines can name a file:
+//!
+//! - `zoo "mine.rs"` names the source code of the scene's store.
+//! - `listing` names the source code of a lattice, if the scene also has a `lattice` line.
+//! - `attack` names another scene, whose run the reader's code must survive.
+//!
+//! The same path may be loaded several times with different contents, so the library gives each file a unique name,
+//! such as `mine.rs~2`. To *link* a scene is to load its files and replace their paths with these names.
+
+use std::error::Error;
 
 use kvs_process::store::Store;
 use kvs_sim::schedule::Schedule;
 
+use super::Mistake;
+use super::lines::{has_keyword, keyword_lines, line_number};
 use super::listing::mistake_in_draft;
-use super::{Mistake, line_of, lines_of};
 use crate::library::{AuthorFile, AuthorFileKind, Library};
 use crate::scene::Scene;
 use crate::workbench::Draft;
 
-/// Returns the text of the file with a path, or a sentence that says why it can't.
-pub type ReadFile<'a> = &'a dyn Fn(&str) -> Result<String, String>;
+/// A callback that returns the contents of the file at a path. The message of its error is shown to the author.
+pub type ReadFile<'a> = &'a dyn Fn(&str) -> Result<String, Box<dyn Error>>;
 
-/// Whether the name of a store is the path of a file.
+/// A [`ReadFile`] callback that always fails, for scenes that must not load files.
+pub fn no_files(path: &str) -> Result<String, Box<dyn Error>> {
+    Err(format!("the text of {path} is missing: it is available only on the author's page").into())
+}
+
+/// Whether the name of a store is the path of a Rust file.
 pub fn is_rust(name: &str) -> bool {
     name.ends_with(".rs")
 }
 
-/// [Reads](Read) no file.
-pub fn no_files(path: &str) -> Result<String, String> {
-    Err(format!("the text of {path} is missing: it is available only on the author's page"))
+/// Returns the paths of the files that [`link`] will read.
+pub fn named_files(scene: &str, library: &Library) -> Vec<String> {
+    FileReference::store(scene)
+        .into_iter()
+        .chain(FileReference::lattice(scene, library))
+        .chain(FileReference::all("attack", scene))
+        .map(|reference| reference.path.into())
+        .collect()
 }
 
-/// Loads a store.
+/// Loads the files of a scene, and returns the scene's text with their unique names in place of their paths. Line
+/// numbers don't change.
 ///
 /// # Errors
 ///
-/// Returns the first mistake in its text.
-pub fn load_store(path: &str, text: &str, library: &Library) -> Result<Store, Mistake> {
-    let refuse = |why| Err(Mistake { file: Some(path.into()), ..Mistake::new(1, why) });
-    // Workers get the name of the store as part of a link.
-    if path.contains(['?', '#']) {
-        return refuse("the path of a store must not contain `?` or `#`");
+/// Fails if a file can't be read, or contains a mistake.
+pub fn link(scene: &str, read: ReadFile<'_>, library: &Library) -> Result<String, Mistake> {
+    let mut linked = link_store(scene, read, library)?;
+    if let Some(lattice) = FileReference::lattice(scene, library) {
+        let name = lattice.load_text(&lattice.read(read)?, library)?;
+        linked = lattice.replace_path(name, &linked);
     }
+    for attack in FileReference::all("attack", scene) {
+        let text = link_attack(attack, scene, read, library)?;
+        let name = attack.load_text(&text, library)?;
+        linked = attack.replace_path(name, &linked);
+    }
+    Ok(linked)
+}
+
+/// Adds the store whose source code is `text` to the library.
+///
+/// # Errors
+///
+/// Fails if the path contains `?` or `#`, or if the interpreter rejects the code.
+pub fn load_store(path: &str, text: &str, library: &Library) -> Result<Store, Mistake> {
+    // Web workers receive the store's name as part of a URL, where these characters have a special meaning.
+    if path.contains(['?', '#']) {
+        let mistake = Mistake::new(1, "the path of a store must not contain `?` or `#`");
+        return Err(Mistake { file: Some(path.into()), ..mistake });
+    }
+
     let file = library
         .load(AuthorFile::new(path, text, AuthorFileKind::Store))
         .map_err(|error| Mistake::in_file(path, error))?;
     Ok(library.catalog().get(&file.name))
 }
 
-/// The word or the quoted text after the keyword of a line.
+/// Links only the `zoo` line of a scene.
+///
+/// If the scene has a hole for the reader to fill in, the file contains the solution, but the scene has to show the
+/// bug. So unless the scene causes that bug by switching a safety rule off, it gets a variant of the store that runs
+/// the hole's starting code.
+fn link_store(scene: &str, read: ReadFile<'_>, library: &Library) -> Result<String, Mistake> {
+    let Some(reference) = FileReference::store(scene) else { return Ok(scene.into()) };
+    let mut file = AuthorFile::new(reference.path, &reference.read(read)?, AuthorFileKind::Store);
+    let store = load_store(reference.path, &file.text, library)?;
+    let linked = reference.replace_path(store.name, scene);
+
+    // Avoid parsing if possible. The scene may use nodes that exist only with the options of the HTML element that
+    // embeds it, and those options aren't known here.
+    if !has_keyword("hole", scene) {
+        return Ok(linked);
+    }
+    let Schedule { header, config, .. } = Schedule::parse(&linked, library.catalog())?;
+    let Some(hole) = header.hole() else { return Ok(linked) };
+    if header.lattice.is_some() || !config.rules_off().is_empty() {
+        return Ok(linked);
+    }
+
+    let hole_line = line_number("hole", scene);
+    let draft = Draft::from_hole(hole, &file.text).map_err(|error| Mistake::new(hole_line, error))?;
+    file.kind = AuthorFileKind::Variant { original: config.name().into(), text: draft.text() };
+    let variant = library.load(file).map_err(|error| mistake_in_draft(&error, &draft, hole_line, scene))?;
+    Ok(reference.replace_path(&variant.name, scene))
+}
+
+/// Reads the file that an `attack` line of `scene` names, checks that it is a valid scene, and returns its linked text.
+fn link_attack(
+    attack: FileReference<'_>,
+    scene: &str,
+    read: ReadFile<'_>,
+    library: &Library,
+) -> Result<String, Mistake> {
+    let text = attack.read(read)?;
+    if store_name(scene) != store_name(&text) || has_keyword("lattice", scene) {
+        return Err(Mistake::new(attack.line, "an attack must run the same servers, with the same name after `zoo`"));
+    }
+
+    let in_attack = |mistake| Mistake { file: Some(attack.path.into()), ..mistake };
+    let linked = link_store(&text, read, library).map_err(in_attack)?;
+    let schedule = Schedule::parse(&linked, library.catalog()).map_err(|error| in_attack(error.into()))?;
+    Scene::new(&schedule, library).map_err(|error| in_attack(error.into()))?;
+    Ok(linked)
+}
+
+fn store_name(scene: &str) -> Option<&str> {
+    FileReference::all("zoo", scene).next().map(|store| store.path)
+}
+
+/// A path in the text of a scene: the word or the quoted string that follows a line's keyword.
 #[derive(Clone, Copy)]
-struct Reference<'a> {
+struct FileReference<'a> {
     line: u32,
     path: &'a str,
 }
 
-impl<'a> Reference<'a> {
-    fn all(word: &'a str, scene: &'a str) -> impl Iterator<Item = Self> {
-        lines_of(word, scene).filter_map(|(line, rest)| {
-            let path = match rest.strip_prefix('"') {
+impl<'a> FileReference<'a> {
+    fn all(keyword: &'a str, scene: &'a str) -> impl Iterator<Item = Self> {
+        keyword_lines(keyword, scene).filter_map(|line| {
+            let path = match line.rest.strip_prefix('"') {
                 Some(quoted) => quoted.split_once('"')?.0,
-                None => rest.split_whitespace().next()?,
+                None => line.rest.split_whitespace().next()?,
             };
-            Some(Self { line, path })
+            Some(Self { line: line.number, path })
         })
     }
 
-    fn of_store(scene: &'a str) -> Option<Self> {
+    /// Finds the file of the scene's store. Returns `None` if the store is compiled in.
+    fn store(scene: &'a str) -> Option<Self> {
         Self::all("zoo", scene).next().filter(|store| is_rust(store.path))
     }
 
-    fn of_lattice(scene: &'a str, library: &Library) -> Option<Self> {
-        lines_of("lattice", scene).next()?;
+    /// Finds the file of the scene's lattice. Returns `None` if there is no lattice, or if it is compiled in.
+    fn lattice(scene: &'a str, library: &Library) -> Option<Self> {
+        if !has_keyword("lattice", scene) {
+            return None;
+        }
         Self::all("listing", scene).next().filter(|listing| library.lattice(listing.path).is_none())
     }
 
     fn read(self, read: ReadFile<'_>) -> Result<String, Mistake> {
-        read(self.path).map_err(|why| Mistake::new(self.line, why))
+        read(self.path).map_err(|error| Mistake::new(self.line, error))
     }
 
-    /// Returns the scene with a name in place of this path.
-    fn renamed(self, name: &str, scene: &str) -> String {
-        let lines = (1..).zip(scene.split_inclusive('\n'));
-        lines
-            .map(|(number, line)| if number == self.line { line.replacen(self.path, name, 1) } else { line.into() })
-            .collect()
-    }
-
-    /// Keeps a text for this path, and returns the scene with its name.
-    fn bound_to(self, text: &str, scene: &str, library: &Library) -> Result<String, Mistake> {
+    /// Adds `text` to the library as the contents of this file, and returns the file's unique name.
+    fn load_text(self, text: &str, library: &Library) -> Result<&'static str, Mistake> {
         let file = library
             .load(AuthorFile::new(self.path, text, AuthorFileKind::Text))
             .map_err(|error| Mistake::in_file(self.path, error))?;
-        Ok(self.renamed(&file.name, scene))
+        Ok(&file.name)
     }
-}
 
-/// Returns the paths of the files that [`link`] will read.
-pub fn named_files(scene: &str, library: &Library) -> Vec<String> {
-    let code = Reference::of_store(scene).into_iter().chain(Reference::of_lattice(scene, library));
-    code.chain(Reference::all("attack", scene)).map(|reference| reference.path.into()).collect()
-}
-
-/// Loads the files of a scene. Returns its text with their names, in which each line keeps its number.
-///
-/// # Errors
-///
-/// Returns the line whose file can't be read, or the first mistake in such a file.
-pub fn link(scene: &str, read: ReadFile<'_>, library: &Library) -> Result<String, Mistake> {
-    let mut linked = with_store(scene, read, library)?;
-    if let Some(lattice) = Reference::of_lattice(scene, library) {
-        linked = lattice.bound_to(&lattice.read(read)?, &linked, library)?;
+    /// Returns `scene` with `name` in place of this path.
+    fn replace_path(self, name: &str, scene: &str) -> String {
+        (1..)
+            .zip(scene.split_inclusive('\n'))
+            .map(|(number, line)| if number == self.line { line.replacen(self.path, name, 1) } else { line.into() })
+            .collect()
     }
-    for attack in Reference::all("attack", scene) {
-        linked = attack.bound_to(&linked_attack(attack, scene, read, library)?, &linked, library)?;
-    }
-    Ok(linked)
-}
-
-/// Loads the store of a scene. Unless a rule is off, its servers run the starting code of the hole.
-fn with_store(scene: &str, read: ReadFile<'_>, library: &Library) -> Result<String, Mistake> {
-    let Some(store) = Reference::of_store(scene) else { return Ok(scene.into()) };
-    let mut file = AuthorFile::new(store.path, &store.read(read)?, AuthorFileKind::Store);
-    let linked = store.renamed(load_store(store.path, &file.text, library)?.name, scene);
-    // An element's options may add nodes that the scene needs, so it isn't parsed without need.
-    if lines_of("hole", scene).next().is_none() {
-        return Ok(linked);
-    }
-    let Schedule { header: front, config, .. } = Schedule::parse(&linked, library.catalog())?;
-    match front.hole() {
-        Some(hole) if front.lattice.is_none() && config.rules_off().is_empty() => {
-            let line = line_of("hole", scene);
-            let start = Draft::from_hole(hole, &file.text).map_err(|why| Mistake::new(line, why))?;
-            file.kind = AuthorFileKind::Variant { original: config.name().into(), text: start.text() };
-            let file = library.load(file).map_err(|error| mistake_in_draft(&error, &start, line, scene))?;
-            Ok(store.renamed(&file.name, scene))
-        }
-        _ => Ok(linked),
-    }
-}
-
-/// Returns the text of an attack, if that plays.
-fn linked_attack(attack: Reference<'_>, scene: &str, read: ReadFile<'_>, library: &Library) -> Result<String, Mistake> {
-    let text = attack.read(read)?;
-    let [own, other] = [scene, &text].map(|text| Reference::all("zoo", text).next().map(|store| store.path));
-    if own != other || lines_of("lattice", scene).next().is_some() {
-        return Err(Mistake::new(attack.line, "an attack must run the same servers, with the same name after `zoo`"));
-    }
-    let played = with_store(&text, read, library).and_then(|linked| {
-        Scene::new(&Schedule::parse(&linked, library.catalog())?, library)?;
-        Ok(linked)
-    });
-    played.map_err(|mistake| Mistake { file: Some(attack.path.into()), ..mistake })
 }

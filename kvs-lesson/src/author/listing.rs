@@ -1,84 +1,114 @@
-//! Checks that the code which a scene names is there. This runs none of it.
+//! Checks that the code which a scene refers to exists, without running it.
+//!
+//! A scene's *listing* shows some functions of a source file. It may have a *hole* for the reader to fill in, *folds*
+//! that hide unimportant lines, and suggested answers whose `also` lines change code outside of the hole. All of these
+//! find their code by name or by text, so they can break when the file is edited.
 
 use std::iter::zip;
 
 use kvs_interpreter::Error;
-use kvs_sim::schedule::Hole;
+use kvs_sim::schedule::{Hole, ShownCode};
 
-use super::{Mistake, Review, line_of, lines_of};
+use super::lines::{CODE_PREFIX, keyword_lines, line_number};
+use super::{Mistake, Review};
 use crate::scene::Scene;
 use crate::workbench::{Draft, Exercise, SourceFile};
 
-/// Checks the listing of a scene, with its hole, its folds and the changes of its suggestions. `text` is its schedule.
-pub(super) fn check_listing(scene: &Scene, text: &str) -> Result<(), Mistake> {
-    let Some(listing) = &scene.header.listing else { return Ok(()) };
-    let at_listing = |why| Mistake::new(line_of("listing", text), why);
-    let Some(source) = SourceFile::from_scene(scene) else {
-        if let Some(store) = scene.library.file(scene.config().name()) {
-            return Err(at_listing(format!("the listing must name the file of the store, \"{}\"", store.path)));
-        }
-        return listing.hole.as_ref().map_or(Ok(()), |hole| check_hole(hole, scene, text));
-    };
-    let path = source.path();
-    let code = source.text();
-    for name in &listing.functions {
-        let mut heads = vec![format!("fn {name}("), format!("fn {name}<")];
-        if listing.hole.is_some() {
-            heads.push(format!("struct {name} {{\n"));
-        }
-        if listing.hole.as_ref().is_some_and(|hole| hole.lines.function == *name) {
-            heads.push(format!("// ANCHOR: {name}\n"));
-        }
-        if !heads.iter().any(|head| code.contains(head)) {
-            return Err(at_listing(format!("{path} has no function `{name}`")));
-        }
-    }
-    listing.hole.as_ref().map_or(Ok(()), |hole| check_hole(hole, scene, text))
-}
-
-fn check_hole(hole: &Hole, scene: &Scene, text: &str) -> Result<(), Mistake> {
-    let mut folded = Vec::new();
-    if let Some(source) = SourceFile::from_scene(scene) {
-        for ((line, _), (lines, _)) in zip(lines_of("fold", text), &hole.folds) {
-            folded.push((line, source.excerpt(lines).map_err(|why| Mistake::new(line, why))?));
-        }
-    }
-    let exercise = Exercise::new(scene).map_err(|why| Mistake::new(line_of("hole", text), why))?;
-    let Draft { before, after, .. } = &exercise.start;
-    let count = |text: &str| before.matches(text).count() + after.matches(text).count();
-    if let Some((line, _)) = folded.iter().find(|(_, text)| count(text) != 1) {
-        return Err(Mistake::new(
-            *line,
-            "the lines of a fold must be outside the hole, and appear only once in the file",
-        ));
-    }
-    let mut changes = zip(lines_of("also", text), hole.suggestions.iter().flat_map(|suggestion| &suggestion.changes));
-    match changes.find(|(_, (old, _))| count(old) == 0) {
-        Some(((line, _), (old, _))) => Err(Mistake::new(line, format!("the file has no `{old}` outside of the hole"))),
-        None => Ok(()),
-    }
-}
-
-/// Finds the place in a scene of an error in a draft, whose code belongs to the `hole` or `suggestion` in line `owner`.
-pub(super) fn mistake_in_draft(error: &Error, draft: &Draft, owner: u32, schedule: &str) -> Mistake {
-    let end = lines_of("suggestion", schedule).find(|(line, _)| *line > owner).map_or(u32::MAX, |(line, _)| line);
-    let code = lines_of("|", schedule).filter(|(line, _)| (owner..end).contains(line));
-    if let Some((_, (line, _))) = zip(draft.hole(), code).find(|(in_draft, _)| *in_draft == error.line) {
-        return Mistake::new(line, &error.message);
-    }
-    let text = draft.text();
-    let line = text.lines().nth(error.line.saturating_sub(1) as usize).unwrap_or_default().trim();
-    Mistake::new(owner, format!("with this code in the hole, the file has an error at `{line}`: {}", error.message))
-}
-
 impl Review {
-    /// Returns a warning if the scene lists a file whose text only a page can have.
+    /// Returns a warning if the scene's listing can't be checked, because its source file isn't available here.
     pub fn unchecked_listing(&self) -> Option<Mistake> {
         let file = &self.scene.header.listing.as_ref()?.file;
-        let why = format!(
+        if SourceFile::from_scene(&self.scene).is_some() {
+            return None;
+        }
+
+        let message = format!(
             "this listing isn't checked: it appears only if the playground was compiled from {file}. For a file of \
              your own, write `zoo \"{file}\"`"
         );
-        SourceFile::from_scene(&self.scene).is_none().then(|| self.mistake_at("listing", why))
+        Some(self.mistake_at("listing", message))
     }
+}
+
+/// Checks the listing of a scene, if it has one. `text` is the scene's source text.
+pub(super) fn check_listing(scene: &Scene, text: &str) -> Result<(), Mistake> {
+    let Some(listing) = &scene.header.listing else { return Ok(()) };
+    let at_listing = |message| Mistake::new(line_number("listing", text), message);
+
+    if let Some(source) = SourceFile::from_scene(scene) {
+        if let Some(name) = listing.functions.iter().find(|name| !is_defined(name, listing, source.text())) {
+            return Err(at_listing(format!("{} has no function `{name}`", source.path())));
+        }
+    } else if let Some(file) = scene.library.file(scene.config().name()) {
+        return Err(at_listing(format!("the listing must name the file of the store, \"{}\"", file.path)));
+    }
+
+    if let Some(hole) = &listing.hole {
+        check_hole_references(hole, scene, text)?;
+    }
+    Ok(())
+}
+
+/// Whether `code` has an item called `name` that the listing can show.
+fn is_defined(name: &str, listing: &ShownCode, code: &str) -> bool {
+    let mut patterns = vec![format!("fn {name}("), format!("fn {name}<")];
+    // A listing with a hole can also show structs, and the hole itself can be marked by an mdBook anchor.
+    if let Some(hole) = &listing.hole {
+        patterns.push(format!("struct {name} {{\n"));
+        if hole.lines.function == name {
+            patterns.push(format!("// ANCHOR: {name}\n"));
+        }
+    }
+    patterns.iter().any(|pattern| code.contains(pattern))
+}
+
+/// Checks that the source file has the lines of the hole, the lines of each fold, and the text that each `also` line
+/// replaces.
+fn check_hole_references(hole: &Hole, scene: &Scene, text: &str) -> Result<(), Mistake> {
+    let mut folds = Vec::new();
+    if let Some(source) = SourceFile::from_scene(scene) {
+        for (line, (excerpt, _label)) in zip(keyword_lines("fold", text), &hole.folds) {
+            let code = source.excerpt(excerpt).map_err(|error| Mistake::new(line.number, error))?;
+            folds.push((line, code));
+        }
+    }
+
+    let exercise = Exercise::new(scene).map_err(|error| Mistake::new(line_number("hole", text), error))?;
+    let Draft { before, after, .. } = &exercise.start;
+    let count_outside_hole = |code: &str| before.matches(code).count() + after.matches(code).count();
+
+    for (line, code) in folds {
+        if count_outside_hole(&code) != 1 {
+            let message = "the lines of a fold must be outside the hole, and appear only once in the file";
+            return Err(Mistake::new(line.number, message));
+        }
+    }
+
+    let changes = hole.suggestions.iter().flat_map(|suggestion| &suggestion.changes);
+    for (line, (old, _new)) in zip(keyword_lines("also", text), changes) {
+        if count_outside_hole(old) == 0 {
+            return Err(Mistake::new(line.number, format!("the file has no `{old}` outside of the hole")));
+        }
+    }
+    Ok(())
+}
+
+/// Maps an error in `draft`, a source file whose hole is filled in, back to a line of the scene.
+///
+/// The code in the hole comes from the `hole` or `suggestion` block that begins at line `block_start` of `scene`.
+pub(super) fn mistake_in_draft(error: &Error, draft: &Draft, block_start: u32, scene: &str) -> Mistake {
+    let next_block = keyword_lines("suggestion", scene).find(|line| line.number > block_start);
+    let block = block_start..next_block.map_or(u32::MAX, |line| line.number);
+    let code_lines = keyword_lines(CODE_PREFIX, scene).filter(|line| block.contains(&line.number));
+    for (draft_line, scene_line) in zip(draft.hole(), code_lines) {
+        if draft_line == error.line {
+            return Mistake::new(scene_line.number, &error.message);
+        }
+    }
+
+    // The faulty line is not part of the scene, so quote it, and blame the block as a whole.
+    let text = draft.text();
+    let code = text.lines().nth(error.line.saturating_sub(1) as usize).unwrap_or_default().trim();
+    let message = format!("with this code in the hole, the file has an error at `{code}`: {}", error.message);
+    Mistake::new(block_start, message)
 }

@@ -1,18 +1,24 @@
-//! Checks that a scene plays to its end, and that a reader can win its tasks and its puzzle.
+//! Checks that a scene plays to its end, and that a reader can win its tasks.
+//!
+//! A task has goals, and is followed by the statements of the author's solution. Each task is played three times, by
+//! separate [`SimulatedReader`]s. The first presses "Show me", and must see the goals met. The second does nothing, and
+//! must not win. The third clicks through the solution at a human pace, and must win.
 
+use std::rc::Rc;
+
+use kvs_draw::player::Player;
 use kvs_sim::explore::verify;
-use kvs_sim::schedule::{Control, Line, Statement, Task};
+use kvs_sim::schedule::{Line, Statement, Task};
 
-use super::reader::{Checked, PATIENCE_MS, SimulatedReader};
+use super::error::PlayError;
+use super::reader::{MAX_WAIT_MS, SimulatedReader};
+use super::solution::follow_solution;
 use super::{Mistake, Review};
 use crate::playthrough::{GoalChecker, PassageState, SceneStep};
-use crate::puzzle::{Hint, Turn};
-
-/// The real time between two clicks.
-const PAUSE_MS: u32 = 2_000;
+use crate::scene::Scene;
 
 impl Review {
-    /// Makes all checks but those that [search for failures](Self::try_suggestions).
+    /// Plays the whole scene. This covers everything except the slow searches of [`Self::try_suggestions`].
     ///
     /// # Errors
     ///
@@ -23,116 +29,129 @@ impl Review {
             if let Some(failure) = verify(part, &mut ()).failure {
                 return Err(failure.into());
             }
-            if part.puzzle().is_some() { self.play_puzzle()? } else { self.play_part(index, &part.lines)? }
+            if part.puzzle().is_some() {
+                self.play_puzzle()?;
+            } else {
+                self.play_part(index, &part.lines)?;
+            }
         }
         Ok(())
     }
 
-    fn play_part(&self, index: usize, lines: &[Line]) -> Result<(), Mistake> {
-        let first = lines.first().map_or(1, |line| line.number);
-        let read = || SimulatedReader::read(&self.scene, index).map_err(|why| Mistake::new(first, why));
-        let mut idle = read()?;
-        for (before, line) in lines.iter().enumerate() {
+    fn play_part(&self, part_index: usize, lines: &[Line]) -> Result<(), Mistake> {
+        let first_line = lines.first().map_or(1, |line| line.number);
+        let new_reader = || play_until_task(&self.scene, part_index).map_err(|error| Mistake::new(first_line, error));
+
+        // Create this reader outside of the loop, so that a part without a task is played, too.
+        let mut idle_reader = new_reader()?;
+        for (index, line) in lines.iter().enumerate() {
             let Statement::Task(task) = &line.statement else { continue };
-            let at_task = |why| Mistake::new(line.number, why);
-            check_show_me(read()?, task).map_err(at_task)?;
-            if idle.watch(PATIENCE_MS, &mut SimulatedReader::has_won).map_err(at_task)? {
-                return Err(at_task(format!("doing nothing wins this task: {}", idle.outcomes())));
-            }
-            let mut reader = read()?;
-            click_slowly(&mut reader, &lines[before + 1..])?;
-            if !reader.watch(PATIENCE_MS, &mut SimulatedReader::has_won).map_err(at_task)? {
-                let goal = reader.missed_goal(task);
-                return Err(at_task(format!("the solution is a race: with two seconds between the clicks, {goal}")));
-            }
+            let at_task = |error| Mistake::new(line.number, error);
+            check_show_me(new_reader()?, task).map_err(at_task)?;
+            expect_no_win(&mut idle_reader).map_err(at_task)?;
+
+            let mut reader = new_reader()?;
+            follow_solution(&mut reader, &lines[index + 1..])?;
+            expect_win(&mut reader, task).map_err(at_task)?;
         }
         Ok(())
-    }
-
-    fn play_puzzle(&self) -> Result<(), Mistake> {
-        let mut reader = SimulatedReader::new(self.scene.clone())
-            .and_then(win_puzzle)
-            .map_err(|why| self.mistake_at("puzzle", why))?;
-        check_fix(&mut reader).map_err(|why| self.mistake_at("setting", why))
     }
 }
 
-/// Checks that Show me reaches the goals, and that the question after it has its reasons.
-fn check_show_me(mut reader: SimulatedReader, task: &Task) -> Checked {
+/// Plays a scene from its beginning up to the task of the given part, or to the end of that part if it has no task.
+fn play_until_task(scene: &Rc<Scene>, part_index: usize) -> Result<SimulatedReader, PlayError> {
+    let mut reader = SimulatedReader::new(scene.clone())?;
+
+    // Skip the games in which the reader puts operations in order, but make sure that none of them starts out solved.
+    while let Some(game) = reader.reading().game() {
+        if game.is_legal() {
+            return Err(PlayError::GameAlreadySolved { task: game.task().text.clone() });
+        }
+        reader.step(SceneStep::Next)?;
+    }
+
+    loop {
+        match reader.watch_passages()? {
+            PassageState::Playing => return Err(PlayError::PassageTooLong),
+            PassageState::Asking => answer_question(&mut reader)?,
+            PassageState::Waiting => reader.step(SceneStep::Next)?,
+            PassageState::Turn | PassageState::End => {
+                let current_part = usize::from(reader.reading().head().is_fixed);
+                if current_part == part_index {
+                    return Ok(reader);
+                }
+                reader.step(SceneStep::Next)?;
+            }
+        }
+    }
+}
+
+/// Picks the first answer to the current question, and checks that the scene goes on to explain the answers.
+fn answer_question(reader: &mut SimulatedReader) -> Result<(), PlayError> {
+    reader.step(SceneStep::Answer(0))?;
+    reader.watch_passages()?;
+
+    let text_below = reader.reading().foot();
+    if !text_below.has_reasons {
+        let question = text_below.question.map(|question| question.text.clone()).unwrap_or_default();
+        return Err(PlayError::QuestionWithoutOutcome { question });
+    }
+    Ok(())
+}
+
+/// Presses "Show me", and checks that all goals hold together in some frame. Then answers any follow-up question.
+fn check_show_me(mut reader: SimulatedReader, task: &Task) -> Result<(), PlayError> {
     reader.step(SceneStep::ShowMe)?;
-    let (mut referee, mut has_reached) = (GoalChecker::default(), false);
-    reader.watch(PATIENCE_MS, &mut |reader| {
-        has_reached |= referee.unmet_goal(&task.goals, &reader.player).is_none();
+
+    let mut checker = GoalChecker::default();
+    let mut has_met_goals = false;
+    reader.watch(MAX_WAIT_MS, &mut |reader| {
+        has_met_goals |= checker.unmet_goal(&task.goals, &reader.player).is_none();
         reader.reading().phase() != PassageState::Playing
     })?;
-    if !has_reached {
-        return Err(format!("the solution never meets all goals at once. {}", reader.missed_goal(task)));
+    if !has_met_goals {
+        return Err(PlayError::GoalsNeverMet { unmet_goal: describe_unmet_goal(task, &reader.player) });
     }
-    if reader.reading().foot().question.is_some() { reader.answer() } else { Ok(()) }
-}
 
-/// Follows a solution by clicks that are two seconds apart.
-fn click_slowly(reader: &mut SimulatedReader, solution: &[Line]) -> Result<(), Mistake> {
-    let mut index = 0;
-    while let Some(line) = solution.get(index) {
-        let at_line = |why| Mistake::new(line.number, why);
-        if matches!(line.statement, Statement::Ask { .. }) || reader.wait_for(&line.statement).map_err(at_line)? {
-            index += 1;
-        } else {
-            reader.wait(PAUSE_MS).map_err(at_line)?;
-            index += reader.click(&solution[index..]).map_err(at_line)?;
-        }
+    if reader.reading().foot().question.is_some() {
+        answer_question(&mut reader)?;
     }
     Ok(())
 }
 
-/// Wins a puzzle twice: by its hints, and by the author's moves, as far as they are offered.
-fn win_puzzle(mut reader: SimulatedReader) -> Checked<SimulatedReader> {
-    while reader.reading().phase() == PassageState::Waiting {
-        reader.step(SceneStep::Turn(Turn::Next))?;
-    }
-    if reader.attempt()?.is_won() {
-        return Err("the setup already wins this puzzle".into());
-    }
-    let puzzle = reader.attempt()?.puzzle().clone();
-    let solution = puzzle.without_ending(&puzzle.solution);
-    for _ in solution {
-        reader.step(SceneStep::Turn(Turn::Hint))?;
-        if let Some(Hint::Move { action, .. }) = reader.attempt()?.hint().cloned() {
-            reader.step(SceneStep::Turn(Turn::Move(action)))?;
-        }
-    }
-    let do_hints_win = reader.has_won();
-    reader.step(SceneStep::Turn(Turn::Reset))?;
-    for (number, wanted) in (1..).zip(solution) {
-        if reader.attempt()?.is_won() {
-            return Err(format!("move {number} of the solution comes after the win"));
-        }
-        let Some(offered) = reader.attempt()?.offered_like(&wanted.action) else {
-            return Err(format!("a reader can't make move {number} of the solution: add a `button` or an `allow`"));
-        };
-        reader.step(SceneStep::Turn(Turn::Move(offered)))?;
-    }
-    if !reader.attempt()?.is_won() {
-        return Err("the solution doesn't meet all goals".into());
-    }
-    let moves = reader.attempt()?.play().moves().len() - reader.attempt()?.set_up();
-    if moves != puzzle.solution.len() {
-        return Err(format!("the solution must have {moves} moves, including those that `finish` makes"));
-    }
-    if do_hints_win { Ok(reader) } else { Err("the hints don't win this puzzle".into()) }
-}
-
-/// Checks that the first setting of a puzzle that is won stops the attack, if it has two values.
-fn check_fix(reader: &mut SimulatedReader) -> Checked {
-    if let Some(Control::Setting(setting)) = reader.scene().header.controls.first()
-        && setting.values.len() == 2
-        && let Some(position) = reader.reading().position(0, &reader.player)
-    {
-        reader.step(SceneStep::Move { control: 0, position: 1 - position })?;
-        if !reader.attempt()?.is_repelled() {
-            return Err("the solution also wins after this setting is changed".into());
-        }
+fn expect_no_win(reader: &mut SimulatedReader) -> Result<(), PlayError> {
+    let has_won = reader.watch(MAX_WAIT_MS, &mut SimulatedReader::has_won)?;
+    if has_won {
+        return Err(PlayError::WonByWaiting { last_requests: describe_last_requests(&reader.player) });
     }
     Ok(())
+}
+
+fn expect_win(reader: &mut SimulatedReader, task: &Task) -> Result<(), PlayError> {
+    let has_won = reader.watch(MAX_WAIT_MS, &mut SimulatedReader::has_won)?;
+    if !has_won {
+        // The same solution has worked for "Show me", so blame the slower timing.
+        return Err(PlayError::SolutionIsRace { unmet_goal: describe_unmet_goal(task, &reader.player) });
+    }
+    Ok(())
+}
+
+fn describe_unmet_goal(task: &Task, player: &Player) -> String {
+    // A goal is stored as an `expect` statement, but the author has written it with the keyword `goal`.
+    let goal = GoalChecker::default()
+        .unmet_goal(&task.goals, player)
+        .map(|goal| goal.text(player.names()).replacen("expect", "goal", 1))
+        .unwrap_or_default();
+    format!("`{goal}` doesn't hold: {}", describe_last_requests(player))
+}
+
+/// Describes the last request of each client, with its outcome.
+fn describe_last_requests(player: &Player) -> String {
+    let mut requests = Vec::new();
+    for client in player.config().client_ids() {
+        let Some(operation) = player.last_operation_of(client) else { continue };
+        let outcome = operation.ended.as_ref().map_or("pending".into(), |ended| ended.outcome.to_string());
+        requests.push(format!("{}: {} → {outcome}", player.names().name(operation.client()), operation.op()));
+    }
+    format!("at {}, the last requests are [{}]", player.now(), requests.join("; "))
 }

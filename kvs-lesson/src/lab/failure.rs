@@ -1,48 +1,49 @@
-//! The reasons for which a test fails.
+//! The error that a failed lab test returns.
 
 use std::fmt;
 
 use kvs_sim::explore::Counterexample;
 use kvs_sim::story::Story;
 
-/// The name of the violation if a script misses what it demands. No replay detects it, so its run can't be shrunk.
-pub const EXPECTATION: &str = "expectation";
+/// The result of a scripted test, or of one of its steps.
+pub(crate) type ScriptResult = Result<(), LabFailure>;
 
-pub(crate) type Checked = Result<(), LabFailure>;
-
-/// A test that has failed. `Display` and `Debug` write the reason, and tell the run.
+/// Why a test has failed. `Display` writes the reason, followed by a step-by-step account of the run.
 #[derive(Clone)]
 pub enum LabFailure {
-    /// A run breaks an invariant, linearizability, progress, or the script's [`EXPECTATION`].
+    /// A run violates an invariant or linearizability, stops making progress, or doesn't do what the script expects.
     Run(Box<Counterexample>),
-    /// No run shows the failure, for example because the store lacks an option. The text says what is wrong.
+    /// There is only an explanation and no run to show, for example because the store lacks a required option.
     Invalid(String),
 }
 
 impl LabFailure {
-    /// Says what is wrong, mostly in one sentence.
+    /// Describes what went wrong, usually in one sentence.
     pub fn reason(&self) -> String {
         match self {
-            Self::Run(found) if found.violation.property.guarantee().is_some() => found.describe(),
-            Self::Run(found) => found.what(),
-            Self::Invalid(why) => why.clone(),
+            Self::Run(counterexample) if counterexample.violation.property.guarantee().is_some() => {
+                counterexample.describe()
+            }
+            Self::Run(counterexample) => counterexample.what(),
+            Self::Invalid(reason) => reason.clone(),
         }
     }
 
-    pub(crate) fn invalid(why: impl fmt::Display) -> Self {
-        Self::Invalid(why.to_string())
+    pub(crate) fn invalid(reason: impl fmt::Display) -> Self {
+        Self::Invalid(reason.to_string())
     }
 }
 
 impl fmt::Display for LabFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Run(found) => write!(f, "{}\n\nThe run:\n{}", self.reason(), Story::new(found)),
-            Self::Invalid(why) => f.write_str(why),
+            Self::Run(counterexample) => write!(f, "{}\n\nThe run:\n{}", self.reason(), Story::new(counterexample)),
+            Self::Invalid(reason) => f.write_str(reason),
         }
     }
 }
 
+/// Same as `Display`, so that a `#[test]` function that returns this error prints a readable report.
 impl fmt::Debug for LabFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Display::fmt(self, f)

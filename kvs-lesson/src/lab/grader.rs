@@ -1,31 +1,36 @@
-//! A lab with its parts and tests, and the two ways to run a test.
+//! The structure of a lab, and the entry points for running its tests.
+//!
+//! A [`Lab`] consists of parts, and each part of tests. A test is either a script or a search through random runs.
+//! [`Lab::grade`] runs either kind to completion. The playground calls [`Lab::start`] instead, so that it can spread a
+//! search over its web workers.
 
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::ClusterConfig;
 use kvs_process::store::guard::protect;
 use kvs_sim::search::{Limits, Search, SearchVerdict, Summary};
 
-use crate::lab::failure::{Checked, LabFailure};
-use crate::lab::setup::{SERVERS_MAX, Setup};
+use crate::lab::failure::{LabFailure, ScriptResult};
+use crate::lab::setup::{SERVERS_MAX, TestSetup};
 
-/// A lab.
+/// An assignment to implement a protocol, with the tests that grade it.
 pub struct Lab {
-    /// Its name in commands and links, which is also that of its chapter: `raft`.
+    /// The name in commands and URLs, such as `raft`. The lab's chapter has the same name.
     pub name: &'static str,
-    /// The name of its protocol: `Raft`.
+    /// The name of the protocol, such as `Raft`.
     pub title: &'static str,
-    /// The store file with which a reader begins.
+    /// The source file that the reader starts from.
     pub skeleton: &'static str,
-    /// The parts. None needs what a later one builds.
+    /// The parts, in the order in which to solve them. No test depends on code from a later part.
     pub parts: &'static [LabPart],
+    /// How clients choose the server for a request.
     pub(crate) routing: RoutingOptions,
 }
 
-/// A part of a lab.
+/// A group of tests that cover one topic of a lab.
 pub struct LabPart {
-    /// A word or two.
+    /// The topic in a word or two, such as `Elections`.
     pub title: &'static str,
-    /// Its tests. Only the last one can be [random](Test::is_random).
+    /// The tests. Only the last one may be [random](Test::is_random).
     pub tests: &'static [Test],
 }
 
@@ -33,53 +38,58 @@ pub struct LabPart {
 pub struct Test {
     /// The name, which is unique in the lab.
     pub name: &'static str,
-    /// The requirement that it tests, as a sentence.
+    /// The requirement that is tested, as a sentence for the reader.
     pub demands: &'static str,
-    /// The book's section that has the rule and its scene: `raft.html#who-leads`.
+    /// A link to the section of the book that explains the requirement, such as `raft.html#who-leads`.
     pub section: &'static str,
-    pub(crate) kind: Kind,
+    pub(crate) kind: TestKind,
 }
 
-pub(crate) enum Kind {
-    Script(fn(&Setup) -> Checked),
-    Random(fn(&Setup) -> Result<Search, LabFailure>),
+pub(crate) enum TestKind {
+    /// The function plays a fixed scenario.
+    Script(fn(&TestSetup) -> ScriptResult),
+    /// The function configures a search through random runs, which must find no violation.
+    Random(fn(&TestSetup) -> Result<Search, LabFailure>),
 }
 
 impl Test {
-    /// Whether it is a search through random runs, and no script.
+    /// Whether the test searches through random runs instead of playing a script.
     pub fn is_random(&self) -> bool {
-        matches!(self.kind, Kind::Random(_))
+        matches!(self.kind, TestKind::Random(_))
     }
 }
 
 impl Lab {
-    /// Returns all tests in order, each with the number of its part, from 1.
+    /// Returns all tests in order, each with the number of its part, counting from 1.
     pub fn tests(&self) -> impl Iterator<Item = (usize, &'static Test)> + use<> {
         (1..).zip(self.parts).flat_map(|(number, part)| part.tests.iter().map(move |test| (number, test)))
     }
 
-    /// Plays the script of a test, and returns None if it passes. For a random test, returns the search that must pass.
+    /// Runs a scripted test, and returns `None` if it passes. For a random test, returns the search for the caller to
+    /// run.
     ///
-    /// It needs neither threads nor a clock. The seed chooses the random runs, latencies and timeouts.
+    /// This needs neither threads nor a clock, so it works in a browser. `seed` determines the random runs, latencies
+    /// and timeouts.
     ///
     /// # Errors
     ///
-    /// Returns the run in which the script fails, or why the store doesn't fit the lab.
+    /// Fails if the script fails, or if the store doesn't meet the lab's requirements.
     pub fn start(&self, test: &Test, config: &ClusterConfig, seed: u32) -> Result<Option<Search>, LabFailure> {
-        let setup = Setup::new(config, self.routing, seed);
+        let setup = TestSetup::new(config, self.routing, seed);
         match test.kind {
-            Kind::Script(play) => play(&setup).map(|()| None),
-            Kind::Random(search) => search(&setup).map(Some),
+            TestKind::Script(play) => play(&setup).map(|()| None),
+            TestKind::Random(search) => search(&setup).map(Some),
         }
     }
 
-    /// Runs a whole test, with its search on all cores. Returns the summary of that search, if it has one.
+    /// Runs a test to completion. A random test uses all cores, and returns a summary of its runs.
     ///
-    /// `runs` replaces the number of random runs, which is so small that the page can answer in seconds.
+    /// `runs` overrides the number of random runs. The default is small, so that the playground can answer in seconds.
     ///
     /// # Errors
     ///
-    /// As for [`start`](Self::start). A random run that fails is shrunk. A panic in a server's step fails its run.
+    /// Fails like [`start`](Self::start), or with a shrunk counterexample if a random run fails. A panic in a server is
+    /// caught, and counts as a failure of its run.
     pub fn grade(
         &self,
         test: &Test,
@@ -87,39 +97,25 @@ impl Lab {
         seed: u32,
         runs: Option<u32>,
     ) -> Result<Option<Summary>, LabFailure> {
-        // The guard keeps the names of the servers, for its message about a hang.
+        // `protect` records the names of the servers for its report of a hang, so it has to see the largest cluster
+        // that any test uses.
         let mut config = ClusterConfig { servers: SERVERS_MAX, ..config.clone() };
         protect(&mut config);
+
         let Some(mut search) = self.start(test, &config, seed)? else { return Ok(None) };
         search.runs = runs.unwrap_or(search.runs);
         match search.run_on_threads(Limits::default(), &mut |_| {}) {
             SearchVerdict::Passed(summary) => Ok(Some(*summary)),
             SearchVerdict::Failed { counterexample, nondeterminism: None, .. } => Err(LabFailure::Run(counterexample)),
-            SearchVerdict::Failed { counterexample, nondeterminism: Some(why), .. } => Err(LabFailure::Invalid(
-                format!("{}\nThe run can't be shown, because {why}.", counterexample.describe()),
+            SearchVerdict::Failed { counterexample, nondeterminism: Some(reason), .. } => Err(LabFailure::Invalid(
+                format!("{}\nThe run can't be shown, because {reason}.", counterexample.describe()),
             )),
-            SearchVerdict::Invalid(why) => Err(LabFailure::Invalid(why)),
+            SearchVerdict::Invalid(reason) => Err(LabFailure::Invalid(reason)),
         }
     }
 }
 
-/// Says which runs a random test has passed: their number, their servers and their faults.
+/// Describes the runs that a random test has passed: their number, their servers and their faults.
 pub fn tested(summary: &Summary) -> String {
     format!("{} random runs ({})", summary.runs, summary.setting())
 }
-
-/// Lists tests: `function, "section", "The demand.";`. Each has the name of its function. A random one follows `=>`.
-macro_rules! tests {
-    (@$kind:ident $function:ident, $section:literal, $demands:literal) => {
-        Test {
-            name: stringify!($function),
-            demands: $demands,
-            section: $section,
-            kind: $crate::lab::grader::Kind::$kind($function),
-        }
-    };
-    ($($script:ident, $($texts:literal),+;)+ $(=> $search:ident, $($last_texts:literal),+;)?) => {
-        &[$(tests!(@Script $script, $($texts),+),)+ $(tests!(@Random $search, $($last_texts),+))?]
-    };
-}
-pub(crate) use tests;

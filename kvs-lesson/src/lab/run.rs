@@ -1,6 +1,12 @@
-//! The steps that the scripts of both labs are made of.
-
-use std::fmt;
+//! A simulated run under the control of a test script.
+//!
+//! A run is in one of two modes. In *manual* mode, each message stays in flight until the script delivers or drops it,
+//! and the script fires timers itself. That is how a test forces a race. In *automatic* mode, the network and the
+//! timers work as usual. Many scripts set up a race manually, and then call [`TestRun::finish`] to see whether the
+//! cluster still serves clients correctly.
+//!
+//! Any step can fail the test, because the consensus invariants are checked after each event, and linearizability after
+//! each reply. Many scripts therefore need no assertion of their own.
 
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Value};
@@ -14,110 +20,64 @@ use kvs_sim::explore::{CheckTarget, Counterexample, RunCheck};
 use kvs_sim::world::MessageStatus;
 use kvs_sim::{Fate, Input, Links, Pattern, Recording, Runner};
 
-use crate::lab::failure::{Checked, EXPECTATION, LabFailure};
-use crate::lab::setup::Setup;
+use crate::lab::failure::{LabFailure, ScriptResult};
+use crate::lab::filter::{MessageFilter, requests_to};
+use crate::lab::server::{TestServer, join_names};
+use crate::lab::setup::TestSetup;
 
-pub(crate) const S1: Server = Server(NodeId(0));
-pub(crate) const S2: Server = Server(NodeId(1));
-pub(crate) const S3: Server = Server(NodeId(2));
-pub(crate) const S4: Server = Server(NodeId(3));
-pub(crate) const S5: Server = Server(NodeId(4));
-
-/// How long servers get for an election or a request. That is more than thirty election timeouts.
-pub(crate) const PATIENCE: Span = Span::from_secs(20);
-/// A script leaves some clients waiting.
+/// How long the servers may take to elect a leader or serve a request. This is more than thirty election timeouts.
+pub(crate) const PROGRESS_TIMEOUT: Span = Span::from_secs(20);
+/// A client has only one request pending at a time, and scripts leave several requests unanswered.
 const CLIENTS: u32 = 8;
-/// The most events and inputs of a run. Correct servers need a few thousand.
+/// The limit on the events and inputs in a run. Correct servers need a few thousand.
 const STEPS_MAX: u64 = 50_000;
+/// The time that passes after a manual step. It is far shorter than any reasonable timeout.
+const STEP_DURATION: Span = Span::from_us(10);
+/// The name of the violation that is reported if a script's own assertion fails. A replay without the script can't
+/// detect such a violation, so its run can't be shrunk.
+const EXPECTATION: &str = "expectation";
 
-/// A server. `Display` writes its name.
-#[derive(Clone, Copy, PartialEq)]
-pub(crate) struct Server(NodeId);
-
-impl fmt::Display for Server {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "S{}", self.0.0 + 1)
-    }
-}
-
-pub(crate) fn join(servers: &[Server], separator: &str) -> String {
-    servers.iter().map(Server::to_string).collect::<Vec<_>>().join(separator)
-}
-
-pub(crate) fn put(key: &str, value: &str) -> KVSOperation {
-    KVSOperation::Put(Key::abridged(key), Value::abridged(value))
-}
-
-pub(crate) fn get(key: &str) -> KVSOperation {
-    KVSOperation::Get(Key::abridged(key))
-}
-
-/// Selects messages in flight.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Selection {
-    from: Option<Server>,
-    to: Option<Server>,
-    kind: Option<&'static str>,
-}
-
-impl Selection {
-    pub(crate) fn kind(self, kind: &'static str) -> Self {
-        Self { kind: Some(kind), ..self }
-    }
-}
-
-pub(crate) fn sent_by(server: Server) -> Selection {
-    Selection { from: Some(server), ..Selection::default() }
-}
-
-pub(crate) fn link(from: Server, to: Server) -> Selection {
-    Selection { to: Some(to), ..sent_by(from) }
-}
-
-pub(crate) fn requests(server: Server) -> Selection {
-    Selection { to: Some(server), ..Selection::default() }.kind("Request")
-}
-
-pub(crate) fn replies() -> Selection {
-    Selection::default().kind("Response")
-}
-
-/// One run of a test. The invariants of consensus are checked after each of its events, and linearizability after each
-/// reply.
-pub(crate) struct Run {
+/// A cluster of the reader's servers, with the checks that watch it.
+pub(crate) struct TestRun {
     runner: Runner,
     checks: RunCheck,
     /// The servers that are neither down nor cut off.
-    pub(crate) connected: Vec<Server>,
-    is_by_hand: bool,
-    /// The number of requests that the script has sent by hand.
-    requests: u32,
+    pub(crate) connected: Vec<TestServer>,
+    is_manual: bool,
+    /// The number of calls to [`Self::send`], which determines the next client.
+    requests_sent: u32,
 }
 
-impl Run {
-    pub(crate) fn in_real_time(setup: &Setup) -> Result<Self, LabFailure> {
-        let store = setup.store(CLIENTS)?;
-        let connected = store.server_ids().map(Server).collect();
-        let mut checks = RunCheck::of(CheckTarget::Goal(Guarantee::Linearizability), &store, true);
-        let runner = Runner::new(Recording::new(store, setup.seed), &mut checks);
-        let mut run = Self { runner, checks, connected, is_by_hand: false, requests: 0 };
+impl TestRun {
+    /// Starts a run in automatic mode.
+    pub(crate) fn automatic(setup: &TestSetup) -> Result<Self, LabFailure> {
+        let config = setup.build_config(CLIENTS)?;
+        let connected = config.server_ids().map(TestServer).collect();
+        let checks_invariants = true;
+        let mut checks = RunCheck::of(CheckTarget::Goal(Guarantee::Linearizability), &config, checks_invariants);
+        let runner = Runner::new(Recording::new(config, setup.seed), &mut checks);
+
+        let mut run = Self { runner, checks, connected, is_manual: false, requests_sent: 0 };
         run.check_step()?;
         Ok(run)
     }
 
-    /// Starts a run in which each message waits for the script, and too little time passes for a timer. A sync takes
-    /// no time, so a crash loses only the writes for which no message has waited.
-    pub(crate) fn by_hand(setup: &Setup) -> Result<Self, LabFailure> {
-        let mut run = Self::in_real_time(&setup.with_instant_syncs())?;
+    /// Starts a run in manual mode.
+    ///
+    /// Disk syncs take no time in this run, so a crash loses a write only if the server never waited for it to be
+    /// durable.
+    pub(crate) fn manual(setup: &TestSetup) -> Result<Self, LabFailure> {
+        let mut run = Self::automatic(&setup.with_instant_syncs())?;
         run.act(Input::Hold(Pattern::default()))?;
-        Ok(Self { is_by_hand: true, ..run })
+        Ok(Self { is_manual: true, ..run })
     }
 
-    /// Fails with this reason unless the condition holds.
-    pub(crate) fn expect(&self, holds: bool, otherwise: impl Into<String>) -> Checked {
-        if holds { Ok(()) } else { Err(self.fail(otherwise.into())) }
+    /// Fails the test with `reason` unless `condition` holds.
+    pub(crate) fn ensure(&self, condition: bool, reason: impl Into<String>) -> ScriptResult {
+        if condition { Ok(()) } else { Err(self.fail(reason.into())) }
     }
 
+    /// Builds the error for a failed assertion, which includes the run so far.
     pub(crate) fn fail(&self, reason: String) -> LabFailure {
         self.failure(Violation::of_invariant(EXPECTATION, reason))
     }
@@ -126,16 +86,16 @@ impl Run {
         self.runner.now()
     }
 
-    pub(crate) fn status(&self, server: Server) -> ServerStatus<'_> {
+    pub(crate) fn status(&self, server: TestServer) -> ServerStatus<'_> {
         self.runner.world().node(server.0).status()
     }
 
     /// Returns how many entries a server has executed.
-    pub(crate) fn executed(&self, server: Server) -> u64 {
+    pub(crate) fn executed(&self, server: TestServer) -> u64 {
         self.status(server).next_to_apply.saturating_sub(1)
     }
 
-    pub(crate) fn reboot(&mut self, servers: &[Server]) -> Checked {
+    pub(crate) fn reboot(&mut self, servers: &[TestServer]) -> ScriptResult {
         for server in servers {
             self.act(Input::Crash(server.0))?;
             self.act(Input::Restart(server.0))?;
@@ -143,24 +103,26 @@ impl Run {
         self.end_step()
     }
 
-    pub(crate) fn crash_for_good(&mut self, server: Server) -> Checked {
+    pub(crate) fn crash_permanently(&mut self, server: TestServer) -> ScriptResult {
         self.connected.retain(|other| *other != server);
         self.act(Input::Crash(server.0))
     }
 
-    pub(crate) fn cut_off(&mut self, server: Server) -> Checked {
+    /// Partitions a server from all connected servers.
+    pub(crate) fn cut_off(&mut self, server: TestServer) -> ScriptResult {
         self.connected.retain(|other| *other != server);
         let others = self.connected.iter().map(|other| other.0).collect();
         self.act(Input::Cut(Links::Between(vec![vec![server.0], others])))
     }
 
-    pub(crate) fn reconnect(&mut self, server: Server) -> Checked {
+    /// Undoes [`Self::cut_off`]. This heals all links, so `server` should be the only server that is cut off.
+    pub(crate) fn reconnect(&mut self, server: TestServer) -> ScriptResult {
         self.connected.push(server);
         self.act(Input::HealAll)
     }
 
-    /// Lets time pass. Messages that wait for the script go on waiting.
-    pub(crate) fn run_for(&mut self, span: Span) -> Checked {
+    /// Advances time without changing the mode. In manual mode, timers can expire, but messages stay in flight.
+    pub(crate) fn run_for(&mut self, span: Span) -> ScriptResult {
         let end = self.now() + span;
         while self.runner.has_step_by(end) {
             self.runner.step(&mut self.checks);
@@ -170,21 +132,22 @@ impl Run {
         Ok(())
     }
 
-    /// Lets the client with this index send a request.
-    fn call(&mut self, client: u32, server: Server, op: KVSOperation) -> Checked {
-        let client = NodeId(self.runner.config().servers + client);
+    /// Has a client send a request to `server`.
+    fn call(&mut self, client_index: u32, server: TestServer, op: KVSOperation) -> ScriptResult {
+        // Clients are numbered after the servers.
+        let client = NodeId(self.runner.config().servers + client_index);
         self.act(Input::Call { client, call: Call { op, to: Some(server.0) }.into() })
     }
 
-    fn act(&mut self, input: Input) -> Checked {
+    fn act(&mut self, input: Input) -> ScriptResult {
         self.runner.act(input, &mut self.checks).map_err(LabFailure::invalid)?;
         self.check_step()
     }
 
-    fn check_step(&mut self) -> Checked {
+    fn check_step(&mut self) -> ScriptResult {
         self.checks.after_step(&self.runner).map_err(|violation| self.failure(violation))?;
-        let is_short = self.runner.replay().progress() <= STEPS_MAX;
-        self.expect(is_short, "the run has too many events: are timers too short, or do servers send too much?")
+        let is_within_limit = self.runner.replay().progress() <= STEPS_MAX;
+        self.ensure(is_within_limit, "the run has too many events: are timers too short, or do servers send too much?")
     }
 
     fn failure(&self, violation: Violation) -> LabFailure {
@@ -192,9 +155,10 @@ impl Run {
     }
 }
 
-/// Steps by hand.
-impl Run {
-    pub(crate) fn fire(&mut self, server: Server, timer: &str) -> Checked {
+/// Steps for manual mode.
+impl TestRun {
+    /// Fires a timer early. Fails the test if the timer isn't running.
+    pub(crate) fn fire(&mut self, server: TestServer, timer: &str) -> ScriptResult {
         match self.act(Input::Fire { node: server.0, timer: timer.into() }) {
             Ok(()) => self.end_step(),
             Err(LabFailure::Invalid(_)) => Err(self.fail(format!("{server} has no timer `{timer}` running"))),
@@ -202,80 +166,86 @@ impl Run {
         }
     }
 
-    /// Lets the next client send a request, which stays in flight. All but the last client take turns.
-    pub(crate) fn send(&mut self, server: Server, op: KVSOperation) -> Checked {
-        let client = self.requests % (CLIENTS - 1);
-        self.requests += 1;
+    /// Has the next client send a request, without delivering it.
+    pub(crate) fn send(&mut self, server: TestServer, op: KVSOperation) -> ScriptResult {
+        // The clients take turns, except for the last one, which is reserved for `serve`.
+        let client = self.requests_sent % (CLIENTS - 1);
+        self.requests_sent += 1;
         self.call(client, server, op)
     }
 
-    /// Lets the next client send a request, which arrives.
-    pub(crate) fn request(&mut self, server: Server, op: KVSOperation) -> Checked {
+    /// Has the next client send a request, and delivers all requests that are on their way to `server`.
+    pub(crate) fn request(&mut self, server: TestServer, op: KVSOperation) -> ScriptResult {
         self.send(server, op)?;
-        self.deliver(requests(server))
+        self.deliver(requests_to(server))
     }
 
-    pub(crate) fn count(&self, selection: Selection) -> usize {
-        self.in_flight(selection).count()
+    pub(crate) fn count(&self, filter: MessageFilter) -> usize {
+        self.in_flight(filter).count()
     }
 
-    /// Adds a copy of the oldest message, which is then the newest.
-    pub(crate) fn repeat_oldest(&mut self, selection: Selection) -> Checked {
-        self.decide_oldest(selection, Fate::Duplicate)
+    /// Duplicates the oldest matching message. The copy becomes the newest message in flight.
+    pub(crate) fn duplicate_oldest(&mut self, filter: MessageFilter) -> ScriptResult {
+        self.decide_oldest(filter, Fate::Duplicate)
     }
 
-    pub(crate) fn deliver_oldest(&mut self, selection: Selection) -> Checked {
-        self.decide_oldest(selection, Fate::Deliver)?;
+    pub(crate) fn deliver_oldest(&mut self, filter: MessageFilter) -> ScriptResult {
+        self.decide_oldest(filter, Fate::Deliver)?;
         self.end_step()
     }
 
-    /// Delivers the messages that are in flight now, oldest first.
-    pub(crate) fn deliver(&mut self, selection: Selection) -> Checked {
-        for _ in 0..self.count(selection) {
-            self.deliver_oldest(selection)?;
+    /// Delivers the matching messages that are currently in flight, oldest first.
+    pub(crate) fn deliver(&mut self, filter: MessageFilter) -> ScriptResult {
+        for _ in 0..self.count(filter) {
+            self.deliver_oldest(filter)?;
         }
         Ok(())
     }
 
-    /// Like `deliver`, but a copy of each message stays in flight.
-    pub(crate) fn deliver_and_keep(&mut self, selection: Selection) -> Checked {
-        for _ in 0..self.count(selection) {
-            self.repeat_oldest(selection)?;
-            self.deliver_oldest(selection)?;
+    /// Like [`Self::deliver`], but a copy of each message stays in flight.
+    pub(crate) fn deliver_and_keep(&mut self, filter: MessageFilter) -> ScriptResult {
+        for _ in 0..self.count(filter) {
+            self.duplicate_oldest(filter)?;
+            self.deliver_oldest(filter)?;
         }
         Ok(())
     }
 
-    pub(crate) fn lose(&mut self, selection: Selection) -> Checked {
-        for _ in 0..self.count(selection) {
-            self.decide_oldest(selection, Fate::Drop)?;
+    pub(crate) fn lose(&mut self, filter: MessageFilter) -> ScriptResult {
+        for _ in 0..self.count(filter) {
+            self.decide_oldest(filter, Fate::Drop)?;
         }
         Ok(())
     }
 
-    /// Lets the disks sync, and gives the next step an instant of its own.
-    fn end_step(&mut self) -> Checked {
-        self.run_for(Span::from_us(10))
+    /// Lets a moment pass, so that pending disk syncs complete and the next step gets a later timestamp.
+    fn end_step(&mut self) -> ScriptResult {
+        self.run_for(STEP_DURATION)
     }
 
-    fn decide_oldest(&mut self, selection: Selection, fate: Fate) -> Checked {
-        let id = self.in_flight(selection).next();
-        let id = id.ok_or_else(|| self.fail("a message that the test needs is no longer in flight".into()))?;
+    fn decide_oldest(&mut self, filter: MessageFilter, fate: Fate) -> ScriptResult {
+        let Some(id) = self.in_flight(filter).next() else {
+            return Err(self.fail("a message that the test needs is no longer in flight".into()));
+        };
         self.act(Input::Message { id, fate })
     }
 
-    /// Returns the selected messages, oldest first. Those that wait for a disk haven't left yet.
-    fn in_flight(&self, Selection { from, to, kind }: Selection) -> impl Iterator<Item = Sequence> {
-        let pattern = Pattern { kind: kind.map(Into::into), from: from.map(|it| it.0), to: to.map(|it| it.0) };
-        let found = pattern.find(self.runner.world()).into_iter();
-        found.filter(|(_, status)| *status != MessageStatus::Parked).map(|(id, _)| id)
+    /// Returns the IDs of the matching messages, oldest first. Messages that still wait for a disk sync don't count.
+    fn in_flight(&self, filter: MessageFilter) -> impl Iterator<Item = Sequence> {
+        filter
+            .to_pattern()
+            .find(self.runner.world())
+            .into_iter()
+            .filter(|(_, status)| *status != MessageStatus::Parked)
+            .map(|(id, _)| id)
     }
 }
 
-/// Steps in real time. The first one releases the messages that a script has left in flight.
-impl Run {
-    pub(crate) fn wait(&mut self, span: Span) -> Checked {
-        if std::mem::take(&mut self.is_by_hand) {
+/// Steps that switch the run to automatic mode, which releases any messages that the script has left in flight.
+impl TestRun {
+    pub(crate) fn wait(&mut self, span: Span) -> ScriptResult {
+        if self.is_manual {
+            self.is_manual = false;
             self.act(Input::Release(Pattern::default()))?;
         }
         self.run_for(span)
@@ -283,12 +253,13 @@ impl Run {
 
     /// Sends a request to the connected servers in turn, with growing pauses, until one of them executes it.
     pub(crate) fn serve(&mut self, op: &KVSOperation) -> Result<KVSResponse, LabFailure> {
-        let deadline = self.now() + PATIENCE;
+        let deadline = self.now() + PROGRESS_TIMEOUT;
         let mut pause = Span::from_secs(1);
         while self.now() < deadline {
             self.wait(pause)?;
             for server in self.connected.clone() {
-                if let Some(Outcome::Ok(response)) = self.call_and_wait(server, op)?
+                let outcome = self.call_and_wait(server, op)?;
+                if let Some(Outcome::Ok(response)) = outcome
                     && response.refusal().is_none()
                 {
                     return Ok(response);
@@ -296,30 +267,46 @@ impl Run {
             }
             pause = pause + pause;
         }
-        let servers = join(&self.connected, ", ");
-        Err(self.fail(format!("no progress: {servers} are connected, but none serves `{op}` in {PATIENCE}")))
+
+        let servers = join_names(&self.connected, ", ");
+        Err(self.fail(format!("no progress: {servers} are connected, but none serves `{op}` in {PROGRESS_TIMEOUT}")))
     }
 
-    /// Demands a read of `x` and a write, and judges all replies of the run.
-    pub(crate) fn finish(&mut self) -> Checked {
+    /// Ends a test by checking that the cluster still serves a read and a write of `x`, and that the whole history is
+    /// linearizable.
+    pub(crate) fn finish(&mut self) -> ScriptResult {
         self.serve(&get("x"))?;
         self.serve(&put("x", "last"))?;
         self.checks.judge(&self.runner).map_err(|violation| self.failure(violation))?;
-        self.expect(!self.checks.is_undecided(), "the grader can't decide whether these replies are linearizable")
+        self.ensure(!self.checks.is_undecided(), "the grader can't decide whether these replies are linearizable")
     }
 
-    /// Lets a client that the script hasn't used send a request, and runs until its reply or its timeout.
-    fn call_and_wait(&mut self, server: Server, op: &KVSOperation) -> Result<Option<Outcome>, LabFailure> {
+    /// Sends a request, and runs until it is answered or times out. Returns `None` if the simulation runs out of events
+    /// first.
+    fn call_and_wait(&mut self, server: TestServer, op: &KVSOperation) -> Result<Option<Outcome>, LabFailure> {
         let index = self.runner.history().operations().len();
-        self.call(self.requests.min(CLIENTS - 1), server, op.clone())?;
+        let unused_client = self.requests_sent.min(CLIENTS - 1);
+        self.call(unused_client, server, op.clone())?;
+
         loop {
-            if let Some(ended) = self.runner.history().operations().get(index).and_then(|it| it.ended.as_ref()) {
+            if let Some(operation) = self.runner.history().operations().get(index)
+                && let Some(ended) = &operation.ended
+            {
                 return Ok(Some(ended.outcome.clone()));
             }
-            if !self.runner.step(&mut self.checks) {
+            let has_stepped = self.runner.step(&mut self.checks);
+            if !has_stepped {
                 return Ok(None);
             }
             self.check_step()?;
         }
     }
+}
+
+pub(crate) fn put(key: &str, value: &str) -> KVSOperation {
+    KVSOperation::Put(Key::abridged(key), Value::abridged(value))
+}
+
+pub(crate) fn get(key: &str) -> KVSOperation {
+    KVSOperation::Get(Key::abridged(key))
 }

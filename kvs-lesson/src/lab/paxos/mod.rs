@@ -1,14 +1,20 @@
-//! The lab of Paxos. Most scripts let two proposers learn the first slot, and the invariants compare their values.
+//! The tests of the Paxos lab. Rule numbers refer to the book's section "Paxos on one page".
+//!
+//! Most scripts have two proposers compete for the first slot of the log, in an order that makes a faulty solution
+//! choose two different values. Such a script needs no assertion, because [`TestRun`] checks after each step that the
+//! servers agree. The steps that scripts are made of, such as `propose` and `choose`, are in [`steps`].
 
 mod steps;
 
 use kvs_process::routing::RoutingOptions;
 
 use crate::lab::common::{all_restart, any_minority_lost, random_crashes, random_partitions};
-use crate::lab::failure::Checked;
-use crate::lab::grader::{Lab, LabPart, Test, tests};
-use crate::lab::run::{PATIENCE, Run, S1, S2, S3, S4, S5, Server, get, link, put, replies};
-use crate::lab::setup::Setup;
+use crate::lab::failure::ScriptResult;
+use crate::lab::filter::{link, replies};
+use crate::lab::grader::{Lab, LabPart, Test, TestKind};
+use crate::lab::run::{PROGRESS_TIMEOUT, TestRun, get, put};
+use crate::lab::server::{S1, S2, S3, S4, S5, TestServer};
+use crate::lab::setup::TestSetup;
 
 /// The lab of the chapter "Paxos from scratch".
 pub static PAXOS: Lab = Lab {
@@ -23,117 +29,205 @@ pub static PAXOS: Lab = Lab {
     routing: RoutingOptions::Sticky,
 };
 
-const ONE_PROPOSER: &[Test] = tests! {
-    put_and_get, "paxos-store.html#from-one-decision-to-a-store",
-        "Two of three servers must decide one slot after the other.";
-    majorities, "paxos.html#ask-first", "Each phase needs replies from more than half of the servers (rule 1).";
-};
+const ONE_PROPOSER: &[Test] = &[
+    Test {
+        name: "put_and_get",
+        demands: "Two of three servers must decide one slot after the other.",
+        section: "paxos-store.html#from-one-decision-to-a-store",
+        kind: TestKind::Script(put_and_get),
+    },
+    Test {
+        name: "majorities",
+        demands: "Each phase needs replies from more than half of the servers (rule 1).",
+        section: "paxos.html#ask-first",
+        kind: TestKind::Script(majorities),
+    },
+];
 
-const RIVALS: &[Test] = tests! {
-    chosen_stays, "paxos.html#ask-first", "A proposer adopts a reported value instead of its own (rules 1 and 3).";
-    promise_holds, "paxos.html#ask-first", "An acceptor refuses ballots below its promise (rule 2).";
-    highest_report, "paxos.html#which-value", "A proposer adopts the reported value with the highest ballot (rule 3).";
-    same_ballot, "paxos.html#where-ballots-come-from", "No two proposers use the same ballot (rule 4).";
-    late_accept, "paxos-store.html#messages-from-the-past",
-        "An acceptor that accepts a ballot also promises it (rule 5).";
-    old_replies, "paxos-store.html#messages-from-the-past", "A reply counts only for its own ballot (rule 6).";
-    stale_read, "paxos-store.html#from-one-decision-to-a-store", "A read needs a slot, too (rule 9).";
-    duel, "paxos-store.html#dueling-proposers", "Proposers that compete must all get their requests into the log.";
-    any_minority_lost, "paxos-store.html#dueling-proposers",
-        "Any majority must be able to serve clients without losing a confirmed write.";
-    => random_partitions, "paxos-proof.html#why-it-is-right",
-        "The store must be linearizable and make progress on a bad network.";
-};
+const RIVALS: &[Test] = &[
+    Test {
+        name: "chosen_stays",
+        demands: "A proposer adopts a reported value instead of its own (rules 1 and 3).",
+        section: "paxos.html#ask-first",
+        kind: TestKind::Script(chosen_stays),
+    },
+    Test {
+        name: "promise_holds",
+        demands: "An acceptor refuses ballots below its promise (rule 2).",
+        section: "paxos.html#ask-first",
+        kind: TestKind::Script(promise_holds),
+    },
+    Test {
+        name: "highest_report",
+        demands: "A proposer adopts the reported value with the highest ballot (rule 3).",
+        section: "paxos.html#which-value",
+        kind: TestKind::Script(highest_report),
+    },
+    Test {
+        name: "same_ballot",
+        demands: "No two proposers use the same ballot (rule 4).",
+        section: "paxos.html#where-ballots-come-from",
+        kind: TestKind::Script(same_ballot),
+    },
+    Test {
+        name: "late_accept",
+        demands: "An acceptor that accepts a ballot also promises it (rule 5).",
+        section: "paxos-store.html#messages-from-the-past",
+        kind: TestKind::Script(late_accept),
+    },
+    Test {
+        name: "old_replies",
+        demands: "A reply counts only for its own ballot (rule 6).",
+        section: "paxos-store.html#messages-from-the-past",
+        kind: TestKind::Script(old_replies),
+    },
+    Test {
+        name: "stale_read",
+        demands: "A read needs a slot, too (rule 9).",
+        section: "paxos-store.html#from-one-decision-to-a-store",
+        kind: TestKind::Script(stale_read),
+    },
+    Test {
+        name: "duel",
+        demands: "Proposers that compete must all get their requests into the log.",
+        section: "paxos-store.html#dueling-proposers",
+        kind: TestKind::Script(duel),
+    },
+    Test {
+        name: "any_minority_lost",
+        demands: "Any majority must be able to serve clients without losing a confirmed write.",
+        section: "paxos-store.html#dueling-proposers",
+        kind: TestKind::Script(any_minority_lost),
+    },
+    Test {
+        name: "random_partitions",
+        demands: "The store must be linearizable and make progress on a bad network.",
+        section: "paxos-proof.html#why-it-is-right",
+        kind: TestKind::Random(random_partitions),
+    },
+];
 
-const CRASHES: &[Test] = tests! {
-    value_survives, "paxos-store.html#what-must-be-on-disk",
-        "A value must be on disk before `Accepted` is sent (rules 7 and 8).";
-    promise_survives, "paxos-store.html#what-must-be-on-disk",
-        "A promise must be on disk before it is sent (rules 7 and 8).";
-    ballot_survives, "paxos-store.html#what-must-be-on-disk",
-        "A proposer never reuses a ballot after a crash (rules 7 and 8).";
-    all_restart, "paxos-store.html#what-must-be-on-disk", "Servers that restart must relearn the log and continue.";
-    => random_crashes, "paxos-proof.html#why-it-is-right",
-        "The store must be linearizable and make progress despite crashes.";
-};
+const CRASHES: &[Test] = &[
+    Test {
+        name: "value_survives",
+        demands: "A value must be on disk before `Accepted` is sent (rules 7 and 8).",
+        section: "paxos-store.html#what-must-be-on-disk",
+        kind: TestKind::Script(value_survives),
+    },
+    Test {
+        name: "promise_survives",
+        demands: "A promise must be on disk before it is sent (rules 7 and 8).",
+        section: "paxos-store.html#what-must-be-on-disk",
+        kind: TestKind::Script(promise_survives),
+    },
+    Test {
+        name: "ballot_survives",
+        demands: "A proposer never reuses a ballot after a crash (rules 7 and 8).",
+        section: "paxos-store.html#what-must-be-on-disk",
+        kind: TestKind::Script(ballot_survives),
+    },
+    Test {
+        name: "all_restart",
+        demands: "Servers that restart must relearn the log and continue.",
+        section: "paxos-store.html#what-must-be-on-disk",
+        kind: TestKind::Script(all_restart),
+    },
+    Test {
+        name: "random_crashes",
+        demands: "The store must be linearizable and make progress despite crashes.",
+        section: "paxos-proof.html#why-it-is-right",
+        kind: TestKind::Random(random_crashes),
+    },
+];
 
-fn put_and_get(setup: &Setup) -> Checked {
-    let mut run = Run::by_hand(setup)?;
+fn put_and_get(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::manual(setup)?;
     run.cut_off(S3)?;
     run.decide(S1, "1", &[S1, S2])?;
     run.finish()
 }
 
-fn majorities(setup: &Setup) -> Checked {
+/// In each phase, S1 first hears from only two servers. Four servers catch a proposer that settles for exactly half,
+/// and a duplicated reply catches one that counts replies instead of servers.
+fn majorities(setup: &TestSetup) -> ScriptResult {
     for count in [4, 5] {
-        let mut run = Run::by_hand(&setup.servers(count))?;
+        let mut run = TestRun::manual(&setup.with_servers(count))?;
         run.request(S1, put("x", "1"))?;
         ask_with_duplicate(&mut run, "Prepare")?;
         let has_proposed = run.is_in_phase_2(S1);
-        run.expect(!has_proposed, format!("S1 sends `Accept` without the promises of 3 of {count} servers"))?;
+        run.ensure(!has_proposed, format!("S1 sends `Accept` without the promises of 3 of {count} servers"))?;
+
         run.prepare(S1, &[S1, S2, S3])?;
         ask_with_duplicate(&mut run, "Accept")?;
-        run.expect(run.executed(S1) == 0, format!("S1 learns a value that only 2 of {count} servers have accepted"))?;
+        run.ensure(run.executed(S1) == 0, format!("S1 learns a value that only 2 of {count} servers have accepted"))?;
         run.choose(S1, &[S3])?;
     }
     Ok(())
 }
 
-/// Lets S1 ask itself and S2, whose answer arrives twice.
-fn ask_with_duplicate(run: &mut Run, question: &'static str) -> Checked {
-    run.deliver(link(S1, S2).kind(question))?;
+/// Delivers S1's messages of one kind to S1 itself and to S2. The reply from S2 arrives twice.
+fn ask_with_duplicate(run: &mut TestRun, kind: &'static str) -> ScriptResult {
+    run.deliver(link(S1, S2).kind(kind))?;
     run.deliver_and_keep(link(S2, S1))?;
-    run.ask(S1, &[S1, S2], question)
+    run.ask(S1, &[S1, S2], kind)
 }
 
-fn chosen_stays(setup: &Setup) -> Checked {
-    let mut run = Run::by_hand(setup)?;
+/// S3 proposes its own value after S1's has been chosen, and can only find out about that from S2's promise.
+fn chosen_stays(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::manual(setup)?;
     run.decide(S1, "1", &[S1, S2])?;
     run.decide(S3, "2", &[S3, S2])?;
     run.finish()
 }
 
-fn promise_holds(setup: &Setup) -> Checked {
+fn promise_holds(setup: &TestSetup) -> ScriptResult {
     overtake(setup, &[])
 }
 
-/// S3 gets S2's promise between the two phases of S1. Then these servers reboot, and both proposers go on.
-fn overtake(setup: &Setup, rebooted: &[Server]) -> Checked {
-    let mut run = Run::by_hand(setup)?;
+/// S3 gets a promise from S2 while S1 is between its two phases. After the `rebooted` servers restart, both proposers
+/// run phase 2, in which S2 must refuse S1.
+fn overtake(setup: &TestSetup, rebooted: &[TestServer]) -> ScriptResult {
+    let mut run = TestRun::manual(setup)?;
     run.propose(S1, "1", &[S1, S2])?;
     run.request(S3, put("x", "2"))?;
-    // Its first ballot could equal that of S1, which is the mistake of another test.
+    // In a faulty solution, S3's first ballot could equal S1's. Skip that ballot, and leave the bug to `same_ballot`.
     run.retry(S3)?;
     run.prepare(S3, &[S3, S2])?;
+
     run.reboot(rebooted)?;
     run.ask(S1, &[S1, S2], "Accept")?;
     run.choose(S3, &[S3, S2])
 }
 
-fn highest_report(setup: &Setup) -> Checked {
-    // The report of the chosen value is neither the first, nor the last, nor the most frequent one.
-    let mut run = Run::by_hand(&setup.servers(5))?;
+fn highest_report(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::manual(&setup.with_servers(5))?;
     run.propose(S1, "1", &[S1, S2, S3])?;
     run.ask(S1, &[S1, S2], "Accept")?;
+
+    // Only S1 and S2 have accepted "1". The other three servers now choose "2" in a higher ballot.
     run.request(S5, put("x", "2"))?;
     run.retry(S5)?;
     run.prepare(S5, &[S5, S4, S3])?;
     run.choose(S5, &[S5, S4, S3])?;
+
+    // The promises report "1", "2" and "1", so adopting the first, the last or the most common value is wrong.
     run.retry(S1)?;
     run.prepare(S1, &[S1, S3, S2])?;
     run.choose(S1, &[S1, S3, S2])
 }
 
-fn same_ballot(setup: &Setup) -> Checked {
-    let mut run = Run::by_hand(setup)?;
+/// S1 and S3 both start with their first ballot. If these are equal, S2 may accept both values.
+fn same_ballot(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::manual(setup)?;
     run.propose(S1, "1", &[S1, S2])?;
     run.propose(S3, "2", &[S3, S2])?;
     run.ask(S1, &[S1, S2], "Accept")?;
     run.choose(S3, &[S3, S2])
 }
 
-fn late_accept(setup: &Setup) -> Checked {
-    let mut run = Run::by_hand(setup)?;
+/// S2 receives an old `Accept` after a newer one, and must not overwrite the chosen value.
+fn late_accept(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::manual(setup)?;
     run.propose(S1, "1", &[S1, S2])?;
     // S2 accepts a ballot whose first phase it has missed.
     run.propose(S3, "2", &[S3, S1])?;
@@ -142,15 +236,16 @@ fn late_accept(setup: &Setup) -> Checked {
     run.decide(S2, "3", &[S2, S1])
 }
 
-fn old_replies(setup: &Setup) -> Checked {
-    let mut run = Run::by_hand(setup)?;
+/// In each phase, the reply from S2 arrives only after S1 has moved on to a new ballot.
+fn old_replies(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::manual(setup)?;
     run.request(S1, put("x", "1"))?;
     run.deliver(link(S1, S2))?;
     run.retry(S1)?;
     run.ask(S1, &[S1], "Prepare")?;
     run.deliver(link(S2, S1))?;
     let has_proposed = run.is_in_phase_2(S1);
-    run.expect(!has_proposed, "S1 sends `Accept`, although S2's promise was for an earlier ballot")?;
+    run.ensure(!has_proposed, "S1 sends `Accept`, although S2's promise was for an earlier ballot")?;
 
     run.prepare(S1, &[S1, S2])?;
     run.deliver(link(S1, S2))?;
@@ -158,50 +253,55 @@ fn old_replies(setup: &Setup) -> Checked {
     run.prepare(S1, &[S1, S3])?;
     run.ask(S1, &[S1], "Accept")?;
     run.deliver(link(S2, S1))?;
-    run.expect(run.executed(S1) == 0, "S1 learns a value, although S2 accepted it only in an earlier ballot")
+    run.ensure(run.executed(S1) == 0, "S1 learns a value, although S2 accepted it only in an earlier ballot")
 }
 
-fn stale_read(setup: &Setup) -> Checked {
-    let mut run = Run::by_hand(setup)?;
+/// S3 has missed a write, so answering from its own data would violate linearizability.
+fn stale_read(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::manual(setup)?;
     run.decide(S1, "1", &[S1, S2])?;
     run.request(S3, get("x"))?;
     run.deliver(replies())?;
     run.finish()
 }
 
-fn duel(setup: &Setup) -> Checked {
-    let mut run = Run::in_real_time(setup)?;
+/// All three servers propose at the same moment, and must not keep preempting each other.
+fn duel(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::automatic(setup)?;
     for (server, value) in [(S1, "1"), (S2, "2"), (S3, "3")] {
         run.send(server, put("x", value))?;
     }
-    run.wait(PATIENCE)?;
+    run.wait(PROGRESS_TIMEOUT)?;
     let decided = run.executed(S1).max(run.executed(S2)).max(run.executed(S3));
-    run.expect(decided >= 3, format!("no progress: after {PATIENCE}, {decided} of 3 requests have a slot"))?;
+    run.ensure(decided >= 3, format!("no progress: after {PROGRESS_TIMEOUT}, {decided} of 3 requests have a slot"))?;
     run.finish()
 }
 
-fn value_survives(setup: &Setup) -> Checked {
-    let mut run = Run::by_hand(setup)?;
+/// Like [`chosen_stays`], but S2, the only server in both majorities, reboots in between.
+fn value_survives(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::manual(setup)?;
     run.decide(S1, "1", &[S1, S2])?;
     run.reboot(&[S2])?;
     run.decide(S3, "2", &[S3, S2])
 }
 
-fn promise_survives(setup: &Setup) -> Checked {
+fn promise_survives(setup: &TestSetup) -> ScriptResult {
     overtake(setup, &[S2])
 }
 
-fn ballot_survives(setup: &Setup) -> Checked {
-    let mut run = Run::by_hand(setup)?;
+/// Promises from before S1's crash arrive after it. If S1 reuses its ballot, it mistakes them for new promises.
+fn ballot_survives(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::manual(setup)?;
     run.request(S1, put("x", "1"))?;
     for acceptor in [S2, S3] {
         run.deliver(link(S1, acceptor))?;
     }
+
     run.reboot(&[S1])?;
     run.request(S1, put("x", "2"))?;
     for acceptor in [S2, S3] {
         run.deliver(link(acceptor, S1))?;
     }
     let has_proposed = run.is_in_phase_2(S1);
-    run.expect(!has_proposed, "S1 sends `Accept` with promises that it asked for before its crash")
+    run.ensure(!has_proposed, "S1 sends `Accept` with promises that it asked for before its crash")
 }

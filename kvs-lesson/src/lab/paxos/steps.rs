@@ -1,43 +1,49 @@
-//! The steps of the scripts of Paxos. They name no ballot: a proposer tries again until its own is high enough.
+//! The building blocks of the Paxos lab's test scripts.
+//!
+//! The reader decides how ballots are numbered, so these steps never assume a particular ballot. Instead, they have a
+//! proposer retry until its ballot is high enough.
 
-use crate::lab::failure::Checked;
-use crate::lab::run::{Run, Server, link, put, replies, sent_by};
+use crate::lab::failure::ScriptResult;
+use crate::lab::filter::{link, replies, sent_by};
+use crate::lab::run::{TestRun, put};
+use crate::lab::server::TestServer;
 
-/// More than the ballots by which a proposer of any script is behind.
+/// How many ballots a proposer may try in phase 1. No script leaves a proposer this many ballots behind.
 const ATTEMPTS_MAX: u32 = 8;
 
-impl Run {
-    /// Lets a proposer give up its ballot, whose questions are lost, and begin the next one.
-    pub(super) fn retry(&mut self, proposer: Server) -> Checked {
+impl TestRun {
+    /// Makes a proposer start a new ballot. Any `Prepare` and `Accept` messages of its old ballot are lost.
+    pub(super) fn retry(&mut self, proposer: TestServer) -> ScriptResult {
         self.lose(sent_by(proposer).kind("Prepare"))?;
         self.lose(sent_by(proposer).kind("Accept"))?;
         self.fire(proposer, "Retry")?;
         if self.count(sent_by(proposer).kind("Prepare")) == 0 {
-            // It may back off after a timeout, too.
+            // Some solutions back off after a timeout, and only start the new ballot when the timer fires again.
             self.fire(proposer, "Retry")?;
         }
         Ok(())
     }
 
-    /// Delivers a proposer's questions of one kind to these acceptors, and then their answers, in this order.
-    pub(super) fn ask(&mut self, proposer: Server, acceptors: &[Server], question: &'static str) -> Checked {
+    /// Delivers a proposer's messages of one kind to `acceptors`, and then delivers their replies in the same order.
+    pub(super) fn ask(&mut self, proposer: TestServer, acceptors: &[TestServer], kind: &'static str) -> ScriptResult {
         for &acceptor in acceptors {
-            self.deliver(link(proposer, acceptor).kind(question))?;
+            self.deliver(link(proposer, acceptor).kind(kind))?;
         }
         for &acceptor in acceptors {
-            for answer in ["Promise", "Accepted", "Refused"] {
-                self.deliver(link(acceptor, proposer).kind(answer))?;
+            for reply_kind in ["Promise", "Accepted", "Refused"] {
+                self.deliver(link(acceptor, proposer).kind(reply_kind))?;
             }
         }
         Ok(())
     }
 
-    pub(super) fn is_in_phase_2(&self, proposer: Server) -> bool {
+    /// Whether the proposer has an `Accept` in flight, which shows that it considers phase 1 complete.
+    pub(super) fn is_in_phase_2(&self, proposer: TestServer) -> bool {
         self.count(sent_by(proposer).kind("Accept")) > 0
     }
 
     /// Runs phase 1 with a majority until it succeeds. The messages of phase 2 stay in flight.
-    pub(super) fn prepare(&mut self, proposer: Server, acceptors: &[Server]) -> Checked {
+    pub(super) fn prepare(&mut self, proposer: TestServer, acceptors: &[TestServer]) -> ScriptResult {
         for _ in 0..ATTEMPTS_MAX {
             self.ask(proposer, acceptors, "Prepare")?;
             if self.is_in_phase_2(proposer) {
@@ -50,21 +56,22 @@ impl Run {
     }
 
     /// Sends a put of `x` to a proposer, and runs phase 1.
-    pub(super) fn propose(&mut self, proposer: Server, value: &str, acceptors: &[Server]) -> Checked {
+    pub(super) fn propose(&mut self, proposer: TestServer, value: &str, acceptors: &[TestServer]) -> ScriptResult {
         self.request(proposer, put("x", value))?;
         self.prepare(proposer, acceptors)
     }
 
-    /// Runs phase 2 with a majority that has promised no higher ballot, so that the proposer must learn a value.
-    pub(super) fn choose(&mut self, proposer: Server, acceptors: &[Server]) -> Checked {
+    /// Runs phase 2, and checks that the proposer learns a value. The caller must pick `acceptors` that complete a
+    /// majority, and that haven't promised a higher ballot.
+    pub(super) fn choose(&mut self, proposer: TestServer, acceptors: &[TestServer]) -> ScriptResult {
         self.ask(proposer, acceptors, "Accept")?;
         let reason = format!("no progress: a majority should have accepted, but {proposer}'s status shows no value");
-        self.expect(self.executed(proposer) > 0, reason)?;
+        self.ensure(self.executed(proposer) > 0, reason)?;
         self.deliver(replies())
     }
 
     /// Sends a put of `x` to a proposer, and runs both phases.
-    pub(super) fn decide(&mut self, proposer: Server, value: &str, acceptors: &[Server]) -> Checked {
+    pub(super) fn decide(&mut self, proposer: TestServer, value: &str, acceptors: &[TestServer]) -> ScriptResult {
         self.propose(proposer, value, acceptors)?;
         self.choose(proposer, acceptors)
     }

@@ -1,29 +1,61 @@
-//! Part 4: the disk.
+//! Part 4 of the Raft lab: persistence. The scripts reboot a server right after it has told others about its vote, term
+//! or log, and check that it still remembers.
+//!
+//! [`TestRun`] checks the consensus invariants after each step, so a script can fail even where it has no assertion.
+//! Rule numbers refer to the book's section "Raft on one page".
 
 use crate::lab::common::{all_restart, random_crashes};
-use crate::lab::failure::Checked;
-use crate::lab::grader::{Test, tests};
-use crate::lab::run::{Run, S1, S2, S3, link, put};
-use crate::lab::setup::Setup;
+use crate::lab::failure::ScriptResult;
+use crate::lab::filter::link;
+use crate::lab::grader::{Test, TestKind};
+use crate::lab::run::{TestRun, put};
+use crate::lab::server::{S1, S2, S3};
+use crate::lab::setup::TestSetup;
 
-pub(super) const TESTS: &[Test] = tests! {
-    vote_survives, "raft.html#the-server-in-the-middle", "A vote must be on disk before it is sent (rules 3 and 7).";
-    term_survives, "raft-log.html#saved-is-not-the-same-as-on-disk",
-        "A term must be on disk before a message names it (rule 7).";
-    entries_survive, "raft-log.html#saved-is-not-the-same-as-on-disk",
-        "A copy of an entry, even the leader's, counts only after it is on disk (rule 7).";
-    repair_survives, "raft-log.html#saved-is-not-the-same-as-on-disk",
-        "A changed log must be saved even if it hasn't grown (rule 7).";
-    all_restart, "raft-log.html#saved-is-not-the-same-as-on-disk",
-        "Servers that restart must rebuild their data and continue.";
-    => random_crashes, "raft-proof.html#is-it-right-now",
-        "The store must be linearizable and make progress despite crashes.";
-};
+pub(super) const TESTS: &[Test] = &[
+    Test {
+        name: "vote_survives",
+        demands: "A vote must be on disk before it is sent (rules 3 and 7).",
+        section: "raft.html#the-server-in-the-middle",
+        kind: TestKind::Script(vote_survives),
+    },
+    Test {
+        name: "term_survives",
+        demands: "A term must be on disk before a message names it (rule 7).",
+        section: "raft-log.html#saved-is-not-the-same-as-on-disk",
+        kind: TestKind::Script(term_survives),
+    },
+    Test {
+        name: "entries_survive",
+        demands: "A copy of an entry, even the leader's, counts only after it is on disk (rule 7).",
+        section: "raft-log.html#saved-is-not-the-same-as-on-disk",
+        kind: TestKind::Script(entries_survive),
+    },
+    Test {
+        name: "repair_survives",
+        demands: "A changed log must be saved even if it hasn't grown (rule 7).",
+        section: "raft-log.html#saved-is-not-the-same-as-on-disk",
+        kind: TestKind::Script(repair_survives),
+    },
+    Test {
+        name: "all_restart",
+        demands: "Servers that restart must rebuild their data and continue.",
+        section: "raft-log.html#saved-is-not-the-same-as-on-disk",
+        kind: TestKind::Script(all_restart),
+    },
+    Test {
+        name: "random_crashes",
+        demands: "The store must be linearizable and make progress despite crashes.",
+        section: "raft-proof.html#is-it-right-now",
+        kind: TestKind::Random(random_crashes),
+    },
+];
 
-fn vote_survives(setup: &Setup) -> Checked {
-    // S1 has voted, too: for itself.
+/// S1 and S3 campaign in the same term. A server that forgets its vote for S1 would elect S3 as a second leader.
+fn vote_survives(setup: &TestSetup) -> ScriptResult {
+    // A candidate votes for itself, so S1 has a vote to remember, too.
     for voter in [S2, S1] {
-        let mut run = Run::by_hand(setup)?;
+        let mut run = TestRun::manual(setup)?;
         run.time_out(S3)?;
         run.elect(S1, &[S2])?;
         run.reboot(&[voter])?;
@@ -33,33 +65,41 @@ fn vote_survives(setup: &Setup) -> Checked {
     Ok(())
 }
 
-fn term_survives(setup: &Setup) -> Checked {
-    let mut run = Run::by_hand(setup)?;
+fn term_survives(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::manual(setup)?;
     run.elect(S1, &[S2])?;
-    // S3 enters the term without a vote to save.
+
+    // S3 misses the vote request, and learns the term from a heartbeat. This catches a server that only saves its term
+    // when it votes.
     run.lose(link(S1, S3))?;
     run.heartbeat(S1)?;
     run.deliver(link(S1, S3))?;
-    let (term, has_replied) = (run.term(S3)?, run.count(link(S3, S1)) > 0);
+    let term = run.term(S3)?;
+    let has_replied = run.count(link(S3, S1)) > 0;
+
+    // S3 only has to remember the term if it has used it in a reply.
     run.reboot(&[S3])?;
-    run.expect(!has_replied || run.term(S3)? >= term, format!("S3 replied in {term}, but forgets that term in a crash"))
+    run.ensure(!has_replied || run.term(S3)? >= term, format!("S3 replied in {term}, but forgets that term in a crash"))
 }
 
-fn entries_survive(setup: &Setup) -> Checked {
+/// Only S1 and S2 have a committed entry, so neither of them may lose it.
+fn entries_survive(setup: &TestSetup) -> ScriptResult {
     for server in [S2, S1] {
-        let mut run = Run::with_leader(setup, &[S2, S3])?;
+        let mut run = TestRun::with_leader(setup, &[S2, S3])?;
         run.commit(S1, &[S2], put("x", "1"))?;
-        let confirmed = run.length(server)?;
+        let confirmed = run.last_index(server)?;
         run.reboot(&[server])?;
-        run.expect(run.length(server)? >= confirmed, format!("{server} loses a committed entry in a crash"))?;
+        run.ensure(run.last_index(server)? >= confirmed, format!("{server} loses a committed entry in a crash"))?;
     }
     Ok(())
 }
 
-fn repair_survives(setup: &Setup) -> Checked {
-    let mut run = Run::with_diverged_logs(setup)?;
+/// The new leader S3 replaces S1's conflicting entries, which makes S1's log shorter. This catches a server that only
+/// saves its log when it grows.
+fn repair_survives(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::with_diverged_logs(setup)?;
     run.replicate(S3, &[S1])?;
-    let repaired = run.length(S1)?;
+    let repaired = run.last_index(S1)?;
     run.reboot(&[S1])?;
-    run.expect(run.length(S1)? == repaired, "S1 confirmed S3's entries, but has a different log after a crash")
+    run.ensure(run.last_index(S1)? == repaired, "S1 confirmed S3's entries, but has a different log after a crash")
 }

@@ -1,55 +1,96 @@
-//! Part 1: terms, votes and heartbeats.
+//! Part 1 of the Raft lab: terms, votes and heartbeats. No client sends a request, so a solution needs no log yet.
+//!
+//! [`TestRun`] checks the consensus invariants after each step, so a script can fail even where it has no assertion.
+//! Rule numbers refer to the book's section "Raft on one page".
 
 use kvs_process::time::Span;
 
-use super::steps::expect_timer_runs_on;
-use crate::lab::failure::Checked;
-use crate::lab::grader::{Test, tests};
-use crate::lab::run::{Run, S1, S2, S3, link};
-use crate::lab::setup::Setup;
+use super::steps::expect_no_timer_restart;
+use crate::lab::failure::{LabFailure, ScriptResult};
+use crate::lab::filter::link;
+use crate::lab::grader::{Test, TestKind};
+use crate::lab::run::TestRun;
+use crate::lab::server::{S1, S2, S3};
+use crate::lab::setup::TestSetup;
 
-pub(super) const TESTS: &[Test] = tests! {
-    first_leader, "raft.html#who-leads", "The servers must elect a leader, and keep it while nothing fails.";
-    majority_elects, "raft.html#who-leads",
-        "A candidate wins as soon as it has a majority of the votes, and not before (rule 1).";
-    one_vote, "raft.html#the-server-in-the-middle", "A server votes for one candidate in a term (rule 2).";
-    old_vote, "raft-log.html#messages-from-the-past", "A vote counts only in its own term (rule 6).";
-    split_vote, "raft-proof.html#will-it-ever-answer", "Candidates that don't win must try again, at random times.";
-    timer_runs_on, "raft-proof.html#raft-on-one-page",
-        "A refused candidate or an old leader must not restart the election timer.";
-    next_leader, "raft.html#who-leads",
-        "A leader that is cut off must be replaced, and must step down when it hears of the new term.";
-};
+pub(super) const TESTS: &[Test] = &[
+    Test {
+        name: "first_leader",
+        demands: "The servers must elect a leader, and keep it while nothing fails.",
+        section: "raft.html#who-leads",
+        kind: TestKind::Script(first_leader),
+    },
+    Test {
+        name: "majority_elects",
+        demands: "A candidate wins as soon as it has a majority of the votes, and not before (rule 1).",
+        section: "raft.html#who-leads",
+        kind: TestKind::Script(majority_elects),
+    },
+    Test {
+        name: "one_vote",
+        demands: "A server votes for one candidate in a term (rule 2).",
+        section: "raft.html#the-server-in-the-middle",
+        kind: TestKind::Script(one_vote),
+    },
+    Test {
+        name: "old_vote",
+        demands: "A vote counts only in its own term (rule 6).",
+        section: "raft-log.html#messages-from-the-past",
+        kind: TestKind::Script(old_vote),
+    },
+    Test {
+        name: "split_vote",
+        demands: "Candidates that don't win must try again, at random times.",
+        section: "raft-proof.html#will-it-ever-answer",
+        kind: TestKind::Script(split_vote),
+    },
+    Test {
+        name: "timer_runs_on",
+        demands: "A refused candidate or an old leader must not restart the election timer.",
+        section: "raft-proof.html#raft-on-one-page",
+        kind: TestKind::Script(timer_runs_on),
+    },
+    Test {
+        name: "next_leader",
+        demands: "A leader that is cut off must be replaced, and must step down when it hears of the new term.",
+        section: "raft.html#who-leads",
+        kind: TestKind::Script(next_leader),
+    },
+];
 
-/// Time enough for an election that has begun to end.
-const CALM: Span = Span::from_secs(5);
+/// Long enough for any election in progress to finish.
+const SETTLE_TIME: Span = Span::from_secs(5);
 
-fn first_leader(setup: &Setup) -> Checked {
-    let mut run = Run::in_real_time(setup)?;
-    run.wait(CALM)?;
+fn first_leader(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::automatic(setup)?;
+    run.wait(SETTLE_TIME)?;
     let leader = run.await_leader()?;
     let term = run.term(leader)?;
-    run.wait(CALM)?;
-    let has_stayed = run.leads(leader) && run.term(leader)? == term;
-    run.expect(has_stayed, format!("{leader} no longer leads {term}, although nothing has failed"))
+    run.wait(SETTLE_TIME)?;
+    let still_leads = run.leads(leader) && run.term(leader)? == term;
+    run.ensure(still_leads, format!("{leader} no longer leads {term}, although nothing has failed"))
 }
 
-fn majority_elects(setup: &Setup) -> Checked {
+/// S1 gets two votes, and then a third. Four servers catch a candidate that settles for exactly half, and S2's
+/// duplicated vote catches one that counts replies instead of servers.
+fn majority_elects(setup: &TestSetup) -> ScriptResult {
     for count in [4, 5] {
-        let mut run = Run::by_hand(&setup.servers(count))?;
+        let mut run = TestRun::manual(&setup.with_servers(count))?;
         run.time_out(S1)?;
         run.deliver(link(S1, S2))?;
         run.deliver_and_keep(link(S2, S1))?;
         run.deliver(link(S2, S1))?;
-        run.expect(!run.leads(S1), format!("S1 leads {count} servers, although only S2 has voted for it"))?;
+        run.ensure(!run.leads(S1), format!("S1 leads {count} servers, although only S2 has voted for it"))?;
+
         run.round_trip(S1, &[S3])?;
-        run.expect(run.leads(S1), "no progress: S1 should lead, with its own vote and those of S2 and S3")?;
+        run.ensure(run.leads(S1), "no progress: S1 should lead, with its own vote and those of S2 and S3")?;
     }
     Ok(())
 }
 
-fn one_vote(setup: &Setup) -> Checked {
-    let mut run = Run::by_hand(setup)?;
+/// S1 and S3 campaign in the same term. If S2 votes for both, that term has two leaders.
+fn one_vote(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::manual(setup)?;
     run.time_out(S3)?;
     run.elect(S1, &[S2])?;
     // A heartbeat of the same term must not clear the vote.
@@ -58,19 +99,21 @@ fn one_vote(setup: &Setup) -> Checked {
     run.round_trip(S3, &[S2])
 }
 
-fn old_vote(setup: &Setup) -> Checked {
-    let mut run = Run::by_hand(&setup.servers(5))?;
+fn old_vote(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::manual(&setup.with_servers(5))?;
     run.time_out(S1)?;
     run.deliver(link(S1, S2))?;
-    // The vote arrives in both terms: S1 must neither keep it nor count it anew.
+
+    // S2's vote arrives now, and again in S1's next term. Neither copy may count in that term.
     run.deliver_and_keep(link(S2, S1))?;
     run.campaign(S1, &[S3])?;
     run.deliver(link(S2, S1))?;
-    run.expect(!run.leads(S1), "S1 leads 5 servers, although only S3 has voted for it in this term")
+    run.ensure(!run.leads(S1), "S1 leads 5 servers, although only S3 has voted for it in this term")
 }
 
-fn split_vote(setup: &Setup) -> Checked {
-    let mut run = Run::by_hand(setup)?;
+/// All servers time out together and vote for themselves, so the first election has no winner.
+fn split_vote(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::manual(setup)?;
     for server in [S1, S2, S3] {
         run.time_out(server)?;
     }
@@ -78,21 +121,11 @@ fn split_vote(setup: &Setup) -> Checked {
     Ok(())
 }
 
-fn timer_runs_on(setup: &Setup) -> Checked {
-    for (elections, messages) in [(1, "a vote request that it must refuse"), (2, "a vote request from an earlier term")]
-    {
-        expect_timer_runs_on(messages, || {
-            let mut run = Run::by_hand(setup)?;
-            run.time_out(S3)?;
-            for _ in 0..elections {
-                run.time_out(S1)?;
-            }
-            run.deliver(link(S1, S2))?;
-            Ok(run)
-        })?;
-    }
-    expect_timer_runs_on("a heartbeat from an earlier term", || {
-        let mut run = Run::by_hand(setup)?;
+fn timer_runs_on(setup: &TestSetup) -> ScriptResult {
+    expect_no_timer_restart("a vote request that it must refuse", || with_late_vote_request(setup, 1))?;
+    expect_no_timer_restart("a vote request from an earlier term", || with_late_vote_request(setup, 2))?;
+    expect_no_timer_restart("a heartbeat from an earlier term", || {
+        let mut run = TestRun::manual(setup)?;
         run.elect(S3, &[S2])?;
         run.elect(S1, &[S2])?;
         run.heartbeat(S3)?;
@@ -100,13 +133,28 @@ fn timer_runs_on(setup: &Setup) -> Checked {
     })
 }
 
-fn next_leader(setup: &Setup) -> Checked {
-    let mut run = Run::in_real_time(setup)?;
-    let old = run.await_leader()?;
-    let term = run.term(old)?;
-    run.cut_off(old)?;
+/// Starts a run in which S2 has voted for S1 in `term`, and S3's vote request for term 1 is still in flight.
+fn with_late_vote_request(setup: &TestSetup, term: u32) -> Result<TestRun, LabFailure> {
+    let mut run = TestRun::manual(setup)?;
+    run.time_out(S3)?;
+    for _ in 0..term {
+        run.time_out(S1)?;
+    }
+    run.deliver(link(S1, S2))?;
+    Ok(run)
+}
+
+fn next_leader(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::automatic(setup)?;
+    let old_leader = run.await_leader()?;
+    let term = run.term(old_leader)?;
+    run.cut_off(old_leader)?;
     run.await_leader()?;
-    run.reconnect(old)?;
-    run.wait(CALM)?;
-    run.expect(run.term(old)? > term, format!("{old} stays in {term}, although a later term has a leader"))
+
+    run.reconnect(old_leader)?;
+    run.wait(SETTLE_TIME)?;
+    run.ensure(
+        run.term(old_leader)? > term,
+        format!("{old_leader} stays in {term}, although a later term has a leader"),
+    )
 }

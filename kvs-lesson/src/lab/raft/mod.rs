@@ -1,4 +1,8 @@
-//! The lab of Raft. Each part has a module.
+//! The tests of the Raft lab.
+//!
+//! Each part of the lab has a module, with a table of its tests followed by their scripts. The steps that the scripts
+//! share, such as electing a leader or committing a write, are in [`steps`]. Rule numbers refer to the book's section
+//! "Raft on one page".
 
 mod crashes;
 mod elections;

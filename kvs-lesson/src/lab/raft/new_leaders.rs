@@ -1,92 +1,175 @@
-//! Part 3: the log, while leaders change.
+//! Part 3 of the Raft lab: keeping the logs consistent when the leader changes.
+//!
+//! Several scripts start from [`TestRun::with_diverged_logs`]. In that state, the old leader S1 has a long log of
+//! uncommitted entries, while the new leader S3 has committed a different entry with S2.
+//!
+//! [`TestRun`] checks the consensus invariants after each step, so a script can fail even where it has no assertion.
+//! Rule numbers refer to the book's section "Raft on one page".
 
-use super::steps::{HEARTBEATS_MAX, expect_timer_runs_on};
+use super::steps::{HEARTBEATS_MAX, expect_no_timer_restart};
 use crate::lab::common::{any_minority_lost, random_partitions};
-use crate::lab::failure::Checked;
-use crate::lab::grader::{Test, tests};
-use crate::lab::run::{Run, S1, S2, S3, S4, S5, get, link, put, replies};
-use crate::lab::setup::Setup;
+use crate::lab::failure::ScriptResult;
+use crate::lab::filter::{link, replies};
+use crate::lab::grader::{Test, TestKind};
+use crate::lab::run::{TestRun, get, put};
+use crate::lab::server::{S1, S2, S3, S4, S5};
+use crate::lab::setup::TestSetup;
 
-pub(super) const TESTS: &[Test] = tests! {
-    old_leader, "raft-log.html#messages-from-the-past",
-        "A server rejects entries from the leader of an earlier term (rule 5).";
-    log_behind, "raft-log.html#not-every-server-may-lead", "A candidate whose log is behind gets no vote (rule 8).";
-    long_old_log, "raft-log.html#not-every-server-may-lead",
-        "A log that ends in an earlier term is behind, even if it is longer (rule 9).";
-    short_new_log, "raft-log.html#not-every-server-may-lead",
-        "A log that ends in a later term is ahead, even if it is shorter (rule 9).";
-    refused_candidate, "raft-proof.html#raft-on-one-page",
-        "A later term alone must not restart a follower's election timer.";
-    vote_stays, "raft.html#the-server-in-the-middle",
-        "Only a new term clears a vote; a message from the leader doesn't (rule 2).";
-    conflicts, "raft-repair.html#repairing-a-followers-log",
-        "A follower drops the entries that its leader contradicts (rule 11).";
-    wrong_beginning, "raft-repair.html#repairing-a-followers-log",
-        "Leader and follower must go back to where they agree (rule 10).";
-    unchecked_commit, "raft-repair.html#repairing-a-followers-log",
-        "A follower commits only entries that it has checked against the leader's log.";
-    late_append, "raft-repair.html#repairing-a-followers-log",
-        "A follower keeps entries that its leader doesn't contradict (rule 12).";
-    old_copies, "raft-log.html#messages-from-the-past",
-        "A leader counts only copies that were confirmed in its term (rule 6).";
-    figure_8, "raft-repair.html#when-a-majority-is-not-enough",
-        "A leader counts copies only for entries of its own term (rule 13).";
-    figure_8_in_batches, "raft-repair.html#when-a-majority-is-not-enough",
-        "Rule 13 also holds before a leader's own entry arrives.";
-    old_leader_reads, "raft-repair.html#reads",
-        "A leader that may have been replaced must not answer a read alone (rule 14).";
-    leads_again, "raft-proof.html#will-it-ever-answer", "A leader that steps down must start its election timer.";
-    any_minority_lost, "raft-proof.html#will-it-ever-answer",
-        "Any majority must be able to serve clients without losing a confirmed write.";
-    => random_partitions, "raft-proof.html#is-it-right-now",
-        "The store must be linearizable and make progress on a bad network.";
-};
+pub(super) const TESTS: &[Test] = &[
+    Test {
+        name: "old_leader",
+        demands: "A server rejects entries from the leader of an earlier term (rule 5).",
+        section: "raft-log.html#messages-from-the-past",
+        kind: TestKind::Script(old_leader),
+    },
+    Test {
+        name: "log_behind",
+        demands: "A candidate whose log is behind gets no vote (rule 8).",
+        section: "raft-log.html#not-every-server-may-lead",
+        kind: TestKind::Script(log_behind),
+    },
+    Test {
+        name: "long_old_log",
+        demands: "A log that ends in an earlier term is behind, even if it is longer (rule 9).",
+        section: "raft-log.html#not-every-server-may-lead",
+        kind: TestKind::Script(long_old_log),
+    },
+    Test {
+        name: "short_new_log",
+        demands: "A log that ends in a later term is ahead, even if it is shorter (rule 9).",
+        section: "raft-log.html#not-every-server-may-lead",
+        kind: TestKind::Script(short_new_log),
+    },
+    Test {
+        name: "refused_candidate",
+        demands: "A later term alone must not restart a follower's election timer.",
+        section: "raft-proof.html#raft-on-one-page",
+        kind: TestKind::Script(refused_candidate),
+    },
+    Test {
+        name: "vote_stays",
+        demands: "Only a new term clears a vote; a message from the leader doesn't (rule 2).",
+        section: "raft.html#the-server-in-the-middle",
+        kind: TestKind::Script(vote_stays),
+    },
+    Test {
+        name: "conflicts",
+        demands: "A follower drops the entries that its leader contradicts (rule 11).",
+        section: "raft-repair.html#repairing-a-followers-log",
+        kind: TestKind::Script(conflicts),
+    },
+    Test {
+        name: "wrong_beginning",
+        demands: "Leader and follower must go back to where they agree (rule 10).",
+        section: "raft-repair.html#repairing-a-followers-log",
+        kind: TestKind::Script(wrong_beginning),
+    },
+    Test {
+        name: "unchecked_commit",
+        demands: "A follower commits only entries that it has checked against the leader's log.",
+        section: "raft-repair.html#repairing-a-followers-log",
+        kind: TestKind::Script(unchecked_commit),
+    },
+    Test {
+        name: "late_append",
+        demands: "A follower keeps entries that its leader doesn't contradict (rule 12).",
+        section: "raft-repair.html#repairing-a-followers-log",
+        kind: TestKind::Script(late_append),
+    },
+    Test {
+        name: "old_copies",
+        demands: "A leader counts only copies that were confirmed in its term (rule 6).",
+        section: "raft-log.html#messages-from-the-past",
+        kind: TestKind::Script(old_copies),
+    },
+    Test {
+        name: "figure_8",
+        demands: "A leader counts copies only for entries of its own term (rule 13).",
+        section: "raft-repair.html#when-a-majority-is-not-enough",
+        kind: TestKind::Script(figure_8),
+    },
+    Test {
+        name: "figure_8_in_batches",
+        demands: "Rule 13 also holds before a leader's own entry arrives.",
+        section: "raft-repair.html#when-a-majority-is-not-enough",
+        kind: TestKind::Script(figure_8_in_batches),
+    },
+    Test {
+        name: "old_leader_reads",
+        demands: "A leader that may have been replaced must not answer a read alone (rule 14).",
+        section: "raft-repair.html#reads",
+        kind: TestKind::Script(old_leader_reads),
+    },
+    Test {
+        name: "leads_again",
+        demands: "A leader that steps down must start its election timer.",
+        section: "raft-proof.html#will-it-ever-answer",
+        kind: TestKind::Script(leads_again),
+    },
+    Test {
+        name: "any_minority_lost",
+        demands: "Any majority must be able to serve clients without losing a confirmed write.",
+        section: "raft-proof.html#will-it-ever-answer",
+        kind: TestKind::Script(any_minority_lost),
+    },
+    Test {
+        name: "random_partitions",
+        demands: "The store must be linearizable and make progress on a bad network.",
+        section: "raft-proof.html#is-it-right-now",
+        kind: TestKind::Random(random_partitions),
+    },
+];
 
-/// So many entries don't fit into one message, if a leader sends small batches.
-const MANY: u32 = 6;
+/// A number of entries that takes several messages to send, if the leader uses small batches.
+const LONG_BACKLOG: u32 = 6;
 
-fn old_leader(setup: &Setup) -> Checked {
-    let mut run = Run::with_diverged_logs(setup)?;
+fn old_leader(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::with_diverged_logs(setup)?;
     let before = run.log(S2)?;
     run.heartbeat(S1)?;
     run.deliver(link(S1, S2))?;
-    run.expect(run.log(S2)? == before, "S2 changes its log for S1, whose term is over")
+    run.ensure(run.log(S2)? == before, "S2 changes its log for S1, whose term is over")
 }
 
-fn log_behind(setup: &Setup) -> Checked {
-    let mut run = Run::with_leader(setup, &[S2, S3])?;
+/// S3 has missed a committed entry, so it would violate an invariant by winning.
+fn log_behind(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::with_leader(setup, &[S2, S3])?;
     run.commit(S1, &[S2, S3], put("x", "1"))?;
     run.commit(S1, &[S2], put("x", "2"))?;
     run.campaign(S3, &[S2])
 }
 
-fn long_old_log(setup: &Setup) -> Checked {
-    let mut run = Run::with_diverged_logs(setup)?;
+fn long_old_log(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::with_diverged_logs(setup)?;
     run.depose(S1, S2)?;
     run.campaign(S1, &[S2])
 }
 
-/// <https://github.com/hashicorp/raft/issues/94>
-fn short_new_log(setup: &Setup) -> Checked {
-    Run::with_diverged_logs(setup)?.elect(S2, &[S1])
+/// S1 must vote for S2, although its own log is longer. See <https://github.com/hashicorp/raft/issues/94>.
+fn short_new_log(setup: &TestSetup) -> ScriptResult {
+    TestRun::with_diverged_logs(setup)?.elect(S2, &[S1])
 }
 
-/// Otherwise a candidate that can't win holds back those that can.
-fn refused_candidate(setup: &Setup) -> Checked {
-    expect_timer_runs_on("a candidate whose log is behind", || {
-        let mut run = Run::with_leader(setup, &[S2, S3])?;
+/// If a refused vote request restarted the timer, a candidate that can't win could hold back the servers that can.
+fn refused_candidate(setup: &TestSetup) -> ScriptResult {
+    expect_no_timer_restart("a candidate whose log is behind", || {
+        let mut run = TestRun::with_leader(setup, &[S2, S3])?;
         run.commit(S1, &[S2], put("x", "1"))?;
         run.time_out(S3)?;
         Ok(run)
     })
 }
 
-/// In `one_vote`, a leader's no-op would put the voter's log ahead of the second candidate's. Here it doesn't fit.
-fn vote_stays(setup: &Setup) -> Checked {
-    let mut run = Run::with_leader(setup, &[S2, S3])?;
+/// S2 votes for S1, receives its heartbeat, and must then refuse S3 in the same term.
+///
+/// Part 1 tests this in `one_vote`, but a leader's no-op can hide the bug there: it puts S2's log ahead of S3's, so S2
+/// refuses anyway. Here, S2 lacks an earlier entry, and can't append the no-op.
+fn vote_stays(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::with_leader(setup, &[S2, S3])?;
     run.commit(S1, &[S3], put("x", "1"))?;
     run.depose(S1, S2)?;
     run.deliver(link(S2, S3))?;
+
     run.time_out(S3)?;
     run.elect(S1, &[S2])?;
     run.heartbeat(S1)?;
@@ -94,54 +177,64 @@ fn vote_stays(setup: &Setup) -> Checked {
     run.round_trip(S3, &[S2])
 }
 
-fn conflicts(setup: &Setup) -> Checked {
-    let mut run = Run::with_diverged_logs(setup)?;
+fn conflicts(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::with_diverged_logs(setup)?;
     run.clear_links(S3, &[S1])?;
     run.replicate(S3, &[S1])?;
-    run.expect(run.length(S1)? == run.length(S3)?, "S1 keeps entries that come after a conflict with S3's log")?;
+    run.ensure(
+        run.last_index(S1)? == run.last_index(S3)?,
+        "S1 keeps entries that come after a conflict with S3's log",
+    )?;
     run.finish()
 }
 
-fn wrong_beginning(setup: &Setup) -> Checked {
-    let mut run = Run::with_diverged_logs(setup)?;
-    // A new leader first sends what follows its own log, and S1 has another entry at that place.
+fn wrong_beginning(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::with_diverged_logs(setup)?;
+    // A new leader starts sending from the end of its own log. S1 has a different entry at that index, so it must
+    // reject the message and make S2 back up.
     run.elect(S2, &[S3])?;
     run.clear_links(S2, &[S1])?;
     run.commit(S2, &[S1], put("y", "5"))?;
     run.finish()
 }
 
-/// A leader that goes back too far may send a batch that ends before the conflict, with a commit index after it.
-fn unchecked_commit(setup: &Setup) -> Checked {
-    let mut run = Run::with_leader(setup, &[S2, S3])?;
-    for value in 1..=MANY {
+/// A leader that backs up further than necessary may send a batch that ends before the follower's conflicting entries,
+/// together with a commit index that covers them. The follower, S1, must not commit those entries.
+fn unchecked_commit(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::with_leader(setup, &[S2, S3])?;
+    for value in 1..=LONG_BACKLOG {
         run.request(S1, put("y", &value.to_string()))?;
     }
     run.await_reply(S1, &[S2, S3])?;
     run.deliver(replies())?;
+
     run.diverge()?;
     run.elect(S2, &[S3])?;
     run.replicate(S2, &[S1])
 }
 
-fn late_append(setup: &Setup) -> Checked {
-    let mut run = Run::with_leader(setup, &[S2, S3])?;
+/// S2 receives all of the leader's messages a second time. The older ones lack the latest entries, but must not
+/// truncate its log.
+fn late_append(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::with_leader(setup, &[S2, S3])?;
     run.heartbeat(S1)?;
     for value in ["1", "2"] {
         run.request(S1, put("x", value))?;
         run.heartbeat(S1)?;
     }
     run.deliver_and_keep(link(S1, S2))?;
-    let stored = run.length(S2)?;
+
+    let stored = run.last_index(S2)?;
     for _ in 0..run.count(link(S1, S2)) {
         run.deliver_oldest(link(S1, S2))?;
-        run.expect(run.length(S2)? >= stored, "a late message makes S2 drop entries that it has confirmed")?;
+        run.ensure(run.last_index(S2)? >= stored, "a late message makes S2 drop entries that it has confirmed")?;
     }
     run.finish()
 }
 
-fn old_copies(setup: &Setup) -> Checked {
-    let mut run = Run::with_leader(&setup.servers(5), &[S2, S3, S4, S5])?;
+/// S1 leads twice. S2's acknowledgment from the first term must not count for different entries in the second.
+fn old_copies(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::with_leader(&setup.with_servers(5), &[S2, S3, S4, S5])?;
     for value in ["1", "2", "3", "4"] {
         run.request(S1, put("x", value))?;
     }
@@ -149,7 +242,7 @@ fn old_copies(setup: &Setup) -> Checked {
     run.deliver(link(S1, S2))?;
     run.deliver_and_keep(link(S2, S1))?;
 
-    // S1 loses the entries that S2 has confirmed, and puts others at their places.
+    // S3 overwrites S1's copies of the entries that S2 has acknowledged. S1 then leads again, and reuses their indexes.
     run.elect(S3, &[S4, S5])?;
     run.clear_links(S3, &[S1])?;
     run.commit(S3, &[S1, S4], put("x", "5"))?;
@@ -157,11 +250,13 @@ fn old_copies(setup: &Setup) -> Checked {
     run.request(S1, put("x", "6"))?;
     run.replicate(S1, &[S4])?;
     run.deliver(link(S2, S1))?;
-    run.expect(run.executed(S1) < run.length(S1)?, "S1 commits an entry that only 2 of 5 servers have")
+    run.ensure(run.executed(S1) < run.last_index(S1)?, "S1 commits an entry that only 2 of 5 servers have")
 }
 
-fn figure_8(setup: &Setup) -> Checked {
-    let mut run = Run::with_leader(setup, &[S2, S3])?;
+/// Figure 8 of the Raft paper, with three servers: an entry from an earlier term can be overwritten even after it has
+/// reached a majority.
+fn figure_8(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::with_leader(setup, &[S2, S3])?;
     run.request(S1, put("x", "1"))?;
     run.elect(S3, &[S2])?;
     run.request(S3, put("x", "2"))?;
@@ -177,23 +272,27 @@ fn figure_8(setup: &Setup) -> Checked {
     run.finish()
 }
 
-fn figure_8_in_batches(setup: &Setup) -> Checked {
-    let mut run = Run::with_leader(setup, &[S2, S3])?;
-    // A leader may commit its no-op only now.
+/// S1 is reelected, and appends an entry in its new term. If it sends small batches, its old entries reach S2 first,
+/// and it must not commit them until the new entry has followed.
+fn figure_8_in_batches(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::with_leader(setup, &[S2, S3])?;
+    // Some solutions only commit their no-op at the next heartbeat. Let that happen before measuring `committed`.
     run.heartbeat(S1)?;
-    for value in 1..=MANY {
+    for value in 1..=LONG_BACKLOG {
         run.request(S1, put("x", &value.to_string()))?;
     }
-    let (committed, old) = (run.executed(S1), run.length(S1)?);
+    let committed = run.executed(S1);
+    let last_old_index = run.last_index(S1)?;
+
     run.depose(S1, S2)?;
     run.elect(S1, &[S2])?;
     run.request(S1, put("y", "1"))?;
     for _ in 0..HEARTBEATS_MAX {
         run.round_trip(S1, &[S2])?;
-        if run.length(S2)? > old {
+        if run.last_index(S2)? > last_old_index {
             break;
         }
-        run.expect(
+        run.ensure(
             run.executed(S1) == committed,
             "S1 commits entries before an entry of its own term reaches a majority",
         )?;
@@ -202,8 +301,9 @@ fn figure_8_in_batches(setup: &Setup) -> Checked {
     Ok(())
 }
 
-fn old_leader_reads(setup: &Setup) -> Checked {
-    let mut run = Run::with_leader(setup, &[S2, S3])?;
+/// S1 doesn't know that S3 has taken over and changed `x`, so answering from its own data would be a stale read.
+fn old_leader_reads(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::with_leader(setup, &[S2, S3])?;
     run.commit(S1, &[S2, S3], put("x", "1"))?;
     run.elect(S3, &[S2])?;
     run.commit(S3, &[S2], put("x", "2"))?;
@@ -212,8 +312,8 @@ fn old_leader_reads(setup: &Setup) -> Checked {
     run.finish()
 }
 
-fn leads_again(setup: &Setup) -> Checked {
-    let mut run = Run::with_leader(setup, &[S2, S3])?;
+fn leads_again(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::with_leader(setup, &[S2, S3])?;
     run.commit(S1, &[S3], put("x", "1"))?;
     // S2 lacks the write, so only S1 can win without S3.
     run.cut_off(S3)?;

@@ -1,79 +1,112 @@
-//! Part 5: clients send a request again.
+//! Part 5 of the Raft lab: executing each request only once, even if the client retries it.
+//!
+//! Executing the same put twice in a row has no visible effect. To expose a repeat, a script puts `x=2` between two
+//! copies of `put x=1`, and checks that `x` is still 2 at the end.
 
 use kvs_process::model::{KVSResponse, Value};
 use kvs_sim::search::Search;
 
 use crate::lab::common::random_crashes;
-use crate::lab::failure::{Checked, LabFailure};
-use crate::lab::grader::{Test, tests};
-use crate::lab::run::{Run, S1, S2, S3, get, put, replies, requests};
-use crate::lab::setup::Setup;
+use crate::lab::failure::{LabFailure, ScriptResult};
+use crate::lab::filter::{replies, requests_to};
+use crate::lab::grader::{Test, TestKind};
+use crate::lab::run::{TestRun, get, put};
+use crate::lab::server::{S1, S2, S3};
+use crate::lab::setup::TestSetup;
 
-pub(super) const TESTS: &[Test] = tests! {
-    lost_reply, "raft-proof.html#retries", "A retry of an executed request must get the reply again.";
-    early_retry, "raft-proof.html#retries",
-        "A request takes effect once, even if a copy arrives before it is committed.";
-    late_retry, "raft-proof.html#retries",
-        "A request takes effect once, even if a copy arrives after crashes and elections.";
-    no_false_refusal, "raft-proof.html#retries",
-        "A server must not refuse a request if another copy of it may still take effect.";
-    => random_retries, "raft-proof.html#retries",
-        "The store must be linearizable and make progress while clients retry.";
-};
+pub(super) const TESTS: &[Test] = &[
+    Test {
+        name: "lost_reply",
+        demands: "A retry of an executed request must get the reply again.",
+        section: "raft-proof.html#retries",
+        kind: TestKind::Script(lost_reply),
+    },
+    Test {
+        name: "early_retry",
+        demands: "A request takes effect once, even if a copy arrives before it is committed.",
+        section: "raft-proof.html#retries",
+        kind: TestKind::Script(early_retry),
+    },
+    Test {
+        name: "late_retry",
+        demands: "A request takes effect once, even if a copy arrives after crashes and elections.",
+        section: "raft-proof.html#retries",
+        kind: TestKind::Script(late_retry),
+    },
+    Test {
+        name: "no_false_refusal",
+        demands: "A server must not refuse a request if another copy of it may still take effect.",
+        section: "raft-proof.html#retries",
+        kind: TestKind::Script(no_false_refusal),
+    },
+    Test {
+        name: "random_retries",
+        demands: "The store must be linearizable and make progress while clients retry.",
+        section: "raft-proof.html#retries",
+        kind: TestKind::Random(random_retries),
+    },
+];
 
 /// Starts a run in which S1 has committed `x=1`. The reply is lost, and a copy of the request is on its way to S1.
-fn with_lost_reply(setup: &Setup) -> Result<Run, LabFailure> {
-    let mut run = Run::with_leader(&setup.with_retries(), &[S2, S3])?;
+fn with_lost_reply(setup: &TestSetup) -> Result<TestRun, LabFailure> {
+    let mut run = TestRun::with_leader(&setup.with_retries(), &[S2, S3])?;
     run.send(S1, put("x", "1"))?;
-    run.deliver_and_keep(requests(S1))?;
+    run.deliver_and_keep(requests_to(S1))?;
     run.await_reply(S1, &[S2, S3])?;
     run.lose(replies())?;
     Ok(run)
 }
 
-fn expect_second_write(run: &mut Run) -> Checked {
+/// Checks that `x` is 2, which means that no retry of `put x=1` has been executed again.
+fn expect_second_write(run: &mut TestRun) -> ScriptResult {
     let read = run.serve(&get("x"))?;
     let reason = format!("`put x=2` came after the first copy of `put x=1`, but a get returns {read}");
-    run.expect(read == KVSResponse::found(Some(Value::abridged("2"))), reason)
+    run.ensure(read == KVSResponse::found(Some(Value::abridged("2"))), reason)
 }
 
-fn lost_reply(setup: &Setup) -> Checked {
+fn lost_reply(setup: &TestSetup) -> ScriptResult {
     let mut run = with_lost_reply(setup)?;
-    run.deliver(requests(S1))?;
+    run.deliver(requests_to(S1))?;
     run.await_reply(S1, &[S2, S3])?;
     run.finish()
 }
 
-fn early_retry(setup: &Setup) -> Checked {
-    let mut run = Run::with_leader(&setup.with_retries(), &[S2, S3])?;
+fn early_retry(setup: &TestSetup) -> ScriptResult {
+    let mut run = TestRun::with_leader(&setup.with_retries(), &[S2, S3])?;
     run.send(S1, put("x", "1"))?;
     run.send(S1, put("x", "2"))?;
-    run.deliver_and_keep(requests(S1))?;
-    run.deliver_oldest(requests(S1))?;
-    run.lose(requests(S1))?;
+
+    // S1 receives `x=1`, `x=2` and `x=1` again before it can commit any of them.
+    run.deliver_and_keep(requests_to(S1))?;
+    run.deliver_oldest(requests_to(S1))?;
+    run.lose(requests_to(S1))?;
+
     run.await_reply(S1, &[S2, S3])?;
     run.deliver(replies())?;
     expect_second_write(&mut run)
 }
 
-pub(super) fn late_retry(setup: &Setup) -> Checked {
+pub(super) fn late_retry(setup: &TestSetup) -> ScriptResult {
     let mut run = with_lost_reply(setup)?;
     run.elect(S2, &[S1, S3])?;
     run.commit(S2, &[S1, S3], put("x", "2"))?;
     run.reboot(&[S1, S2, S3])?;
     run.elect(S1, &[S2, S3])?;
-    // The crash has lost the copy, but the first client still waits, and sends S1 another one.
+
+    // The copy in flight was lost in the crash, but the first client is still waiting, and will retry at S1.
     expect_second_write(&mut run)
 }
 
-fn no_false_refusal(setup: &Setup) -> Checked {
+/// The retry reaches S1 after it has stepped down. A refusal would tell the client that the write will never take
+/// effect, although it is already committed.
+fn no_false_refusal(setup: &TestSetup) -> ScriptResult {
     let mut run = with_lost_reply(setup)?;
     run.depose(S1, S2)?;
-    run.deliver(requests(S1))?;
+    run.deliver(requests_to(S1))?;
     run.deliver(replies())?;
     run.finish()
 }
 
-pub(super) fn random_retries(setup: &Setup) -> Result<Search, LabFailure> {
+pub(super) fn random_retries(setup: &TestSetup) -> Result<Search, LabFailure> {
     random_crashes(&setup.with_retries())
 }

@@ -1,37 +1,82 @@
-//! Part 6: snapshots replace the beginning of the log.
+//! Part 6 of the Raft lab: replacing the beginning of the log with a snapshot.
+//!
+//! The option `snapshot_after` says how many executed entries trigger a snapshot. These tests set it so low that a few
+//! writes are enough.
+//!
+//! [`TestRun`] checks the consensus invariants after each step, so a script can fail even where it has no assertion.
+//! Rule numbers refer to the book's section "Raft on one page".
 
 use kvs_sim::search::Search;
 
 use super::retries::{late_retry, random_retries};
-use crate::lab::failure::{Checked, LabFailure};
-use crate::lab::grader::{Test, tests};
-use crate::lab::run::{Run, S1, S2, S3, Server, link, put};
-use crate::lab::setup::Setup;
+use crate::lab::failure::{LabFailure, ScriptResult};
+use crate::lab::filter::link;
+use crate::lab::grader::{Test, TestKind};
+use crate::lab::run::{TestRun, put};
+use crate::lab::server::{S1, S2, S3, TestServer};
+use crate::lab::setup::TestSetup;
 
-pub(super) const TESTS: &[Test] = tests! {
-    short_logs, "reference/raft-lab.html#snapshots",
-        "Each server takes a snapshot when its log has `snapshot_after` executed entries.";
-    snapshot_survives, "reference/raft-lab.html#snapshots",
-        "A server that restarts must begin with its snapshot.";
-    empty_log_votes, "reference/raft-lab.html#snapshots",
-        "The index and term of a snapshot stand in for its last entry (rule 9).";
-    far_behind, "reference/raft-lab.html#snapshots",
-        "If a follower needs entries that the leader has deleted, it must get the snapshot and save it.";
-    late_snapshot, "reference/raft-lab.html#snapshots",
-        "A snapshot that arrives late must not undo commits or remove entries (rule 12).";
-    entries_after_snapshot, "reference/raft-lab.html#snapshots",
-        "If a snapshot matches its log, a follower keeps the entries after it (rule 12).";
-    retry_after_snapshot, "reference/raft-lab.html#snapshots",
-        "A snapshot must contain the client table.";
-    => random_snapshots, "reference/raft-lab.html#snapshots",
-        "The store must be linearizable and make progress, with snapshots and retries.";
-};
+pub(super) const TESTS: &[Test] = &[
+    Test {
+        name: "short_logs",
+        demands: "Each server takes a snapshot when its log has `snapshot_after` executed entries.",
+        section: "reference/raft-lab.html#snapshots",
+        kind: TestKind::Script(short_logs),
+    },
+    Test {
+        name: "snapshot_survives",
+        demands: "A server that restarts must begin with its snapshot.",
+        section: "reference/raft-lab.html#snapshots",
+        kind: TestKind::Script(snapshot_survives),
+    },
+    Test {
+        name: "empty_log_votes",
+        demands: "The index and term of a snapshot stand in for its last entry (rule 9).",
+        section: "reference/raft-lab.html#snapshots",
+        kind: TestKind::Script(empty_log_votes),
+    },
+    Test {
+        name: "far_behind",
+        demands: "If a follower needs entries that the leader has deleted, it must get the snapshot and save it.",
+        section: "reference/raft-lab.html#snapshots",
+        kind: TestKind::Script(far_behind),
+    },
+    Test {
+        name: "late_snapshot",
+        demands: "A snapshot that arrives late must not undo commits or remove entries (rule 12).",
+        section: "reference/raft-lab.html#snapshots",
+        kind: TestKind::Script(late_snapshot),
+    },
+    Test {
+        name: "entries_after_snapshot",
+        demands: "If a snapshot matches its log, a follower keeps the entries after it (rule 12).",
+        section: "reference/raft-lab.html#snapshots",
+        kind: TestKind::Script(entries_after_snapshot),
+    },
+    Test {
+        name: "retry_after_snapshot",
+        demands: "A snapshot must contain the client table.",
+        section: "reference/raft-lab.html#snapshots",
+        kind: TestKind::Script(retry_after_snapshot),
+    },
+    Test {
+        name: "random_snapshots",
+        demands: "The store must be linearizable and make progress, with snapshots and retries.",
+        section: "reference/raft-lab.html#snapshots",
+        kind: TestKind::Random(random_snapshots),
+    },
+];
 
-/// Starts a run in which S1 and S2 have `x=1` only in their snapshots. S3 has heard of no write.
+/// A value for `snapshot_after` with which a log is empty whenever all of its entries are executed.
+const EVERY_ENTRY: usize = 1;
+/// A value for `snapshot_after` with which some executed entries can remain in the log.
+const FEW_ENTRIES: usize = 3;
+
+/// Starts a run in which S1 and S2 have `x=1` only in their snapshots, and S3 has missed all writes.
 ///
-/// Each test begins with it, so that servers without snapshots pass none.
-fn with_snapshots(setup: &Setup, snapshot_after: usize) -> Result<Run, LabFailure> {
-    let mut run = Run::with_leader(&setup.snapshot_after(snapshot_after), &[S2, S3])?;
+/// Every test calls this first, even if it discards the run, so that a solution without snapshots passes none of them.
+fn with_snapshots(setup: &TestSetup, snapshot_after: usize) -> Result<TestRun, LabFailure> {
+    let mut run = TestRun::with_leader(&setup.with_snapshot_after(snapshot_after), &[S2, S3])?;
     run.commit(S1, &[S2], put("x", "1"))?;
     for value in 1..=snapshot_after {
         run.commit(S1, &[S2], put("y", &value.to_string()))?;
@@ -43,36 +88,38 @@ fn with_snapshots(setup: &Setup, snapshot_after: usize) -> Result<Run, LabFailur
     Ok(run)
 }
 
-fn expect_short_log(run: &Run, server: Server, snapshot_after: usize) -> Checked {
+fn expect_short_log(run: &TestRun, server: TestServer, snapshot_after: usize) -> ScriptResult {
     let kept = run.log(server)?.len();
     let reason = format!("{server}'s log still has {kept} executed entries, and `snapshot_after` is {snapshot_after}");
-    run.expect(kept <= snapshot_after, reason)
+    run.ensure(kept <= snapshot_after, reason)
 }
 
-fn short_logs(setup: &Setup) -> Checked {
-    let mut run = with_snapshots(setup, 3)?;
+fn short_logs(setup: &TestSetup) -> ScriptResult {
+    let mut run = with_snapshots(setup, FEW_ENTRIES)?;
     run.cut_off(S3)?;
     run.finish()
 }
 
-fn snapshot_survives(setup: &Setup) -> Checked {
-    let mut run = with_snapshots(setup, 3)?;
+fn snapshot_survives(setup: &TestSetup) -> ScriptResult {
+    let mut run = with_snapshots(setup, FEW_ENTRIES)?;
     run.cut_off(S3)?;
-    // A server need not sync for a snapshot, but it must for the next entry.
+
+    // A server doesn't have to sync its disk after taking a snapshot. One more entry forces it to.
     run.commit(S1, &[S2], put("z", "1"))?;
     run.reboot(&[S1, S2])?;
     for server in [S1, S2] {
-        run.expect(run.executed(server) > 0, format!("{server} restarts without a snapshot"))?;
+        run.ensure(run.executed(server) > 0, format!("{server} restarts without a snapshot"))?;
     }
     run.finish()
 }
 
-fn empty_log_votes(setup: &Setup) -> Checked {
-    let mut run = with_snapshots(setup, 1)?;
+/// S2 has all of its entries in a snapshot, and must still recognize that S3's log is behind.
+fn empty_log_votes(setup: &TestSetup) -> ScriptResult {
+    let mut run = with_snapshots(setup, EVERY_ENTRY)?;
     expect_defeat(&mut run)?;
 
-    // Now the log that is behind has an entry of the same term, and the one that is ahead has none.
-    let mut run = Run::with_leader(&setup.snapshot_after(1), &[S2, S3])?;
+    // This time, S3 has one entry of the current term. Its log looks longer than S2's empty one, but is still behind.
+    let mut run = TestRun::with_leader(&setup.with_snapshot_after(EVERY_ENTRY), &[S2, S3])?;
     run.request(S1, put("x", "1"))?;
     run.heartbeat(S1)?;
     run.deliver(link(S1, S3))?;
@@ -81,68 +128,73 @@ fn empty_log_votes(setup: &Setup) -> Checked {
     run.elect(S2, &[S3])
 }
 
-/// The invariants don't see an entry that is committed and deleted in one step.
-fn expect_defeat(run: &mut Run) -> Checked {
+/// Checks that S3 can't win S2's vote. This needs an explicit assertion, because the invariants never see an entry that
+/// is committed and moved into a snapshot in the same step.
+fn expect_defeat(run: &mut TestRun) -> ScriptResult {
     run.campaign(S3, &[S2])?;
-    run.expect(!run.leads(S3), "S3 leads, although it lacks entries that are in S2's snapshot")
+    run.ensure(!run.leads(S3), "S3 leads, although it lacks entries that are in S2's snapshot")
 }
 
-fn far_behind(setup: &Setup) -> Checked {
+fn far_behind(setup: &TestSetup) -> ScriptResult {
     for restarts in [false, true] {
-        let mut run = with_snapshots(setup, 1)?;
+        let mut run = with_snapshots(setup, EVERY_ENTRY)?;
         run.replicate(S1, &[S3])?;
         if restarts {
             run.reboot(&[S3])?;
-            run.expect(run.length(S3)? == run.length(S1)?, "S3 confirmed S1's log, but loses it in a crash")?;
+            run.ensure(run.last_index(S3)? == run.last_index(S1)?, "S3 confirmed S1's log, but loses it in a crash")?;
         }
-        // Only a leader's data reaches a client.
+
+        // Clients only read from the leader, so S3 has to lead for the test to see its data.
         run.elect(S3, &[S1, S2])?;
         run.finish()?;
     }
     Ok(())
 }
 
-fn late_snapshot(setup: &Setup) -> Checked {
-    /// Enough for a mismatch, the snapshot, entries after it, and their commit.
+fn late_snapshot(setup: &TestSetup) -> ScriptResult {
+    /// One round each for the leader to find the mismatch, send the snapshot, send later entries, and commit them.
     const ROUNDS: u32 = 4;
-    let mut run = with_snapshots(setup, 3)?;
+    let mut run = with_snapshots(setup, FEW_ENTRIES)?;
     for round in 0..ROUNDS {
         run.request(S1, put("z", &round.to_string()))?;
         run.heartbeat(S1)?;
-        // Each round repeats the messages of all earlier ones.
+
+        // A copy of each message stays in flight, so each round also redelivers the messages of all earlier rounds.
         for _ in 0..run.count(link(S1, S3)) {
-            let stored = run.length(S3)?;
-            run.repeat_oldest(link(S1, S3))?;
+            let stored = run.last_index(S3)?;
+            run.duplicate_oldest(link(S1, S3))?;
             run.deliver_oldest(link(S1, S3))?;
-            run.expect(run.length(S3)? >= stored, "a late message makes S3 drop entries that it has confirmed")?;
+            run.ensure(run.last_index(S3)? >= stored, "a late message makes S3 drop entries that it has confirmed")?;
         }
         run.deliver(link(S3, S1))?;
     }
     Ok(())
 }
 
-fn entries_after_snapshot(setup: &Setup) -> Checked {
-    with_snapshots(setup, 1)?;
-    let mut run = Run::with_leader(&setup.snapshot_after(1), &[S2, S3])?;
+fn entries_after_snapshot(setup: &TestSetup) -> ScriptResult {
+    with_snapshots(setup, EVERY_ENTRY)?;
+    let mut run = TestRun::with_leader(&setup.with_snapshot_after(EVERY_ENTRY), &[S2, S3])?;
     for (value, follower) in [("1", S2), ("2", S3)] {
         run.request(S1, put("x", value))?;
         run.heartbeat(S1)?;
         run.deliver(link(S1, follower))?;
     }
-    // S3's reply for both entries is late. S1 commits the first with S2, deletes it, and sends S3 the snapshot.
-    let stored = run.length(S3)?;
+
+    // S3 has both entries, but its reply is delayed. Meanwhile, S1 commits the first entry with S2, replaces it with a
+    // snapshot, and sends that snapshot to S3.
+    let stored = run.last_index(S3)?;
     run.deliver(link(S2, S1))?;
     run.heartbeat(S1)?;
     run.deliver(link(S1, S3))?;
-    run.expect(run.length(S3)? >= stored, "a snapshot makes S3 drop later entries, which it has confirmed")
+    run.ensure(run.last_index(S3)? >= stored, "a snapshot makes S3 drop later entries, which it has confirmed")
 }
 
-fn retry_after_snapshot(setup: &Setup) -> Checked {
-    with_snapshots(setup, 1)?;
-    late_retry(&setup.snapshot_after(1))
+fn retry_after_snapshot(setup: &TestSetup) -> ScriptResult {
+    with_snapshots(setup, EVERY_ENTRY)?;
+    late_retry(&setup.with_snapshot_after(EVERY_ENTRY))
 }
 
-fn random_snapshots(setup: &Setup) -> Result<Search, LabFailure> {
-    with_snapshots(setup, 3)?;
-    random_retries(&setup.snapshot_after(3))
+fn random_snapshots(setup: &TestSetup) -> Result<Search, LabFailure> {
+    with_snapshots(setup, FEW_ENTRIES)?;
+    random_retries(&setup.with_snapshot_after(FEW_ENTRIES))
 }
