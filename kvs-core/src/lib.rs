@@ -14,12 +14,13 @@
 //!   requests), [`sharding`] (how keys are divided among servers), [`transactions`] (how several keys change
 //!   atomically).
 //! - [`server`]: the servers that several stores share, which combine the components.
-//! - [`stores`]: the built-in stores. [`catalog`]: their list.
+//! - [`stores`]: the built-in stores.
+//! - [`catalog`]: the list of those stores.
 //!
 //! The stores are written against [`kvs_process`], which has `Process`, requests, time and the disk.
 
 #![no_std]
-// `wasm-pack test` selects this crate, too, but its tests are native.
+// `wasm-pack test` selects this crate, too, but its tests only run natively, so they compile to nothing there.
 #![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 
 #[macro_use]

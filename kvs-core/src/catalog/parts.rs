@@ -1,4 +1,7 @@
-//! The parts of which `KVSServer<V, Storage, Router>` composes a store. The zoo's menus come from the same lists.
+//! The parts from which `KVSServer<V, Storage, Router>` composes a store.
+//!
+//! A [`Composition`] is a [`ValueKind`], a [`BackendKind`] and an optional number of shards. It converts to and from a
+//! [`ClusterConfig`], so the playground's menus can offer the same choices as the type parameters of `KVSServer`.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -11,14 +14,14 @@ use crate::crdt::{CRDTS, CrdtType};
 use crate::storage::smr::KVStoreConfig;
 use crate::stores;
 
-/// A way to store and replicate values: the `Storage` of the type, without `Sharded`.
+/// A way to store and replicate values: the `Storage` parameter of `KVSServer`, without any `Sharded` wrapper.
 #[derive(Clone, Copy, Debug)]
 pub struct BackendKind {
-    /// Its name in Rust, and a sentence about it.
+    /// The name of the backend's Rust type, and a one-sentence description.
     pub menu: MenuEntry,
-    /// The built-in store that has it.
+    /// The built-in store that uses this backend.
     store: fn() -> Store,
-    /// The option and its value that select it in that store, if the store has several backends.
+    /// If that store has several backends: the name and the value of the option that selects this backend.
     selected_by: Option<(&'static str, &'static str)>,
 }
 
@@ -56,7 +59,7 @@ backends! {
 }
 
 impl BackendKind {
-    /// Returns the backend with its default values and options.
+    /// Returns the configuration of a store with this backend, and with its default value type and options.
     pub fn config(self) -> ClusterConfig {
         let mut config = (self.store)().config();
         if let Some((option, value)) = self.selected_by {
@@ -66,23 +69,27 @@ impl BackendKind {
         config
     }
 
-    /// Whether it can keep these values.
+    /// Whether the backend can store this kind of values.
     pub fn takes(self, values: ValueKind) -> bool {
         let config = self.config();
         match values {
-            ValueKind::KeyValue => config.is_ordered() || ValueKind::of(&config) == Some(ValueKind::KeyValue),
+            ValueKind::KeyValue => config.is_ordered() || ValueKind::from_config(&config) == Some(ValueKind::KeyValue),
             ValueKind::Smr => config.is_ordered(),
             ValueKind::Versioned => config.takes(OperationKind::ConditionalPut),
             ValueKind::Crdt(_) => config.replication().gossips(),
         }
     }
 
-    /// Returns the value by which an option chooses it: that of its own option, or else the name of its protocol.
+    /// Returns the option value that selects this backend, such as `chain`. For most backends, that is the name of
+    /// their protocol.
     fn choice(self) -> &'static str {
-        self.selected_by.map_or_else(|| self.config().protocol.part().name, |(_, value)| value)
+        match self.selected_by {
+            Some((_, value)) => value,
+            None => self.config().protocol.part().name,
+        }
     }
 
-    fn is_in(self, config: &ClusterConfig) -> bool {
+    fn is_used_by(self, config: &ClusterConfig) -> bool {
         config.protocol.part() == self.config().protocol.part()
             && self.selected_by.is_none_or(|(option, value)| config.option(option) == Some(OptionValue::Choice(value)))
     }
@@ -94,7 +101,7 @@ impl PartialEq for BackendKind {
     }
 }
 
-/// A built-in type of values: the `V` of the type.
+/// A built-in value type: the `V` parameter of `KVSServer`.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum ValueKind {
     /// One string under each key.
@@ -108,13 +115,13 @@ pub enum ValueKind {
 }
 
 impl ValueKind {
-    /// Returns those that the menu offers, in its order.
+    /// Returns the value types that the playground's menu offers, in the menu's order.
     pub fn in_menu() -> Vec<Self> {
         let crdts = CRDTS.iter().filter(|crdt| crdt.is_lattice).copied().map(Self::Crdt);
         [Self::KeyValue].into_iter().chain(crdts).chain([Self::Smr, Self::Versioned]).collect()
     }
 
-    /// Returns its name in Rust, and a sentence about it.
+    /// Returns the name of the Rust type, and a one-sentence description.
     pub fn menu(self) -> MenuEntry {
         match self {
             Self::KeyValue => MenuEntry { type_name: "KeyValue", about: "A write replaces the value." },
@@ -126,8 +133,8 @@ impl ValueKind {
         }
     }
 
-    /// Returns the values of a store. None if they are none of these.
-    pub fn of(config: &ClusterConfig) -> Option<Self> {
+    /// Returns the value type of a store. None if that type isn't built in.
+    pub fn from_config(config: &ClusterConfig) -> Option<Self> {
         if let Some(crdt) = config.values.downcast_ref() {
             return Some(Self::Crdt(*crdt));
         }
@@ -138,7 +145,7 @@ impl ValueKind {
         Some(if config.takes(OperationKind::ConditionalPut) { Self::Versioned } else { Self::KeyValue })
     }
 
-    /// Returns a store with these values, which have their default options.
+    /// Replaces the value type of `config` with this one. The options of the values get their defaults.
     pub fn put_into(self, config: ClusterConfig) -> ClusterConfig {
         match self {
             Self::KeyValue | Self::Versioned => config.with_values(KeyValue::default()),
@@ -151,9 +158,9 @@ impl ValueKind {
 /// The parts of a store, without its router and its options.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Composition {
-    /// The values.
+    /// The value type.
     pub values: ValueKind,
-    /// The backend, which must [take](Backend::takes) them.
+    /// The backend, which must [support](BackendKind::takes) the value type.
     pub backend: BackendKind,
     /// The number of shards, if the backend is `Sharded`.
     pub shards: Option<u32>,
@@ -165,39 +172,44 @@ impl Composition {
         if config.custom.has_own_storage || config.custom.router.is_some() {
             return None;
         }
-        let backend = *BackendKind::ALL.iter().find(|backend| backend.is_in(config))?;
+        let backend = *BackendKind::ALL.iter().find(|backend| backend.is_used_by(config))?;
         let shards = config.sharding.as_ref().map(|shards| shards.shards);
-        Some(Self { values: ValueKind::of(config)?, backend, shards })
+        Some(Self { values: ValueKind::from_config(config)?, backend, shards })
     }
 
     /// Returns the store that `KVSServer::new` builds from these parts. It may not be [valid](ClusterConfig::validate).
     pub fn config(self) -> ClusterConfig {
-        let whole = self.values.put_into(self.backend.config());
+        let unsharded = self.values.put_into(self.backend.config());
         match self.shards {
-            Some(shards) => whole.in_shards(shards),
-            None => whole,
+            Some(shards) => unsharded.in_shards(shards),
+            None => unsharded,
         }
     }
 
-    /// Returns a store with these parts, which its options select. None if they can't.
+    /// Changes the options of `config` so that it consists of these parts. None if options aren't enough for that.
     pub fn select_in(self, mut config: ClusterConfig) -> Option<ClusterConfig> {
         if config.sharding.is_some() != self.shards.is_some() {
             return None;
         }
-        if !self.backend.is_in(&config) {
+
+        if !self.backend.is_used_by(&config) {
             choose(&mut config, self.backend.choice());
         }
-        // All CRDTs are values of one option.
-        if matches!((self.values, ValueKind::of(&config)), (ValueKind::Crdt(_), Some(ValueKind::Crdt(_)))) {
+        // The option `values` can replace one CRDT with another, but no option changes any other value type.
+        if matches!(self.values, ValueKind::Crdt(_))
+            && matches!(ValueKind::from_config(&config), Some(ValueKind::Crdt(_)))
+        {
             config = self.values.put_into(config);
         }
         if let Some(shards) = self.shards {
             config.set("shards", &format!("{shards}")).ok()?;
         }
+
         (Self::of(&config) == Some(self)).then_some(config)
     }
 
-    /// Returns the store of a catalog that needs the fewest changes to have these parts, so that a link can name it.
+    /// Finds the store in `catalog` that needs the fewest changed options to consist of these parts, and returns it
+    /// with those changes. A shared link can then describe the composition as a store name plus options.
     pub fn find_in(self, catalog: &Catalog) -> Option<ClusterConfig> {
         let stores = catalog.stores().iter().chain(catalog.unlisted());
         let variants = stores.filter_map(|store| self.select_in(store.page_config()));
@@ -207,17 +219,21 @@ impl Composition {
         })
     }
 
-    /// Returns a store with these parts, whose name follows from them.
+    /// Creates a store from these parts and names it after them, such as `sharded-abd`.
     fn into_store(self) -> Store {
         let base = (self.backend.store)();
-        let sharded = if self.shards.is_some() { "sharded-" } else { "" };
-        let values = match self.values {
-            _ if ValueKind::of(&base.config()) == Some(self.values) => "",
-            ValueKind::Smr => "-smr",
-            _ => "-key-value",
+        let prefix = if self.shards.is_some() { "sharded-" } else { "" };
+        let has_default_values = ValueKind::from_config(&base.config()) == Some(self.values);
+        let suffix = if has_default_values {
+            ""
+        } else if self.values == ValueKind::Smr {
+            "-smr"
+        } else {
+            "-key-value"
         };
-        // Stores keep their names for as long as the program runs.
-        let name = String::leak(format!("{sharded}{}{values}", base.common_name()));
+        // Store names are `&'static str`. The leak is small, because there are only a few compositions.
+        let name = String::leak(format!("{prefix}{}{suffix}", base.common_name()));
+
         let config = self.config();
         let info = StoreInfo {
             title: base.title,
@@ -231,23 +247,26 @@ impl Composition {
 
 /// Sets the first option that has a choice with this name, if there is one.
 fn choose(config: &mut ClusterConfig, choice: &str) {
-    let offers_it =
+    let offers_choice =
         |kind| matches!(kind, OptionKind::Choice(choices) if choices.iter().any(|(name, _)| *name == choice));
-    let option = config.options().map(|(option, _)| option).find(|option| offers_it(option.kind));
+    let option = config.options().map(|(option, _)| option).find(|option| offers_choice(option.kind));
     if let Some(option) = option {
         let result = config.set(option.name, choice);
         debug_assert_eq!(result, Ok(()));
     }
 }
 
-/// [Adds](Catalog::add) a store for each composition that no store of the catalog has, such as `sharded-abd`. Links can
-/// then name all that `KVSServer` can compose of built-in parts.
+/// [Adds](Catalog::add) a store for each composition that the catalog lacks, such as `sharded-abd`. A shared link can
+/// then name every store that `KVSServer` can compose from built-in parts.
 pub fn add_missing_compositions(catalog: &Catalog) {
+    /// Any number would do, because the option `shards` can change it.
+    const DEFAULT_SHARDS: u32 = 3;
+
     for &backend in BackendKind::ALL {
-        // All CRDTs are options of one store.
+        // One CRDT stands for all of them, because an option switches between CRDTs.
         let values = [ValueKind::KeyValue, ValueKind::Crdt(CRDTS[0]), ValueKind::Smr, ValueKind::Versioned];
         for values in values.into_iter().filter(|values| backend.takes(*values)) {
-            for shards in [None, Some(3)] {
+            for shards in [None, Some(DEFAULT_SHARDS)] {
                 let composition = Composition { values, backend, shards };
                 if composition.config().validate().is_ok() && composition.find_in(catalog).is_none() {
                     catalog.add(composition.into_store());

@@ -1,3 +1,8 @@
+//! The interface between a consensus protocol and the server that hosts it.
+//!
+//! The server drives the protocol through [`Agreement`], and queries it through [`AgreementProgress`]. Below, "the
+//! machine" is the server's state machine, and a "slot" is one position in the agreed order.
+
 use alloc::sync::Arc;
 use core::fmt::Debug;
 
@@ -14,23 +19,23 @@ use super::ReplicaContext;
 /// A protocol by which servers agree on an order of requests. A [`ReplicatedLog`](crate::server::ReplicatedLog) adds
 /// the state machine, the client table and shards.
 pub trait Agreement: Protocol<Message: Data, Timer: TimerName> + AgreementProgress + Clone + Debug + Serialize {
-    /// Takes a client's request.
+    /// Handles a client's request. The protocol answers or redirects it through `cx`, in this step or a later one.
     fn submit(&mut self, request: &Arc<Request>, cx: &mut ReplicaContext<'_, Self>);
 
     /// Handles one event.
     fn step(&mut self, event: Event<Self::Message, Self::Timer>, cx: &mut ReplicaContext<'_, Self>);
 
-    /// Handles the views that an administrator has announced, oldest first.
+    /// Handles a membership change from an administrator. `views` are the announced configurations, oldest first.
     fn announce(&mut self, _views: &[Arc<ShardView>], _cx: &mut ReplicaContext<'_, Self>) {}
 
-    /// Describes a message.
+    /// Returns the label of a message, for diagrams and the event log.
     fn describe(message: &Self::Message) -> Label<'_>;
 
-    /// Describes a timer that fires.
+    /// Returns the label of a timer that fires.
     fn describe_timer(timer: &Self::Timer) -> Label<'_>;
 }
 
-/// A server's part in the agreement.
+/// Queries about a server's role and progress. Unlike [`Agreement`], this trait can be used as a trait object.
 pub trait AgreementProgress: Send + Sync + 'static {
     /// Returns the role, the term and the log.
     fn status(&self) -> ServerStatus<'_>;
@@ -38,8 +43,8 @@ pub trait AgreementProgress: Send + Sync + 'static {
     /// Returns how many slots the machine has executed. None if it executes requests before they are decided.
     fn applied(&self) -> Option<u64>;
 
-    /// Returns how many of the slots that the machine has executed last may still be undone. None if the server can't
-    /// tell. Subscribers don't hear of these slots yet.
+    /// Returns how many of the most recently executed slots may still be undone, or None if the server doesn't know.
+    /// Subscribers aren't notified of these slots yet.
     fn undecided(&self) -> Option<u64> {
         Some(0)
     }
@@ -49,28 +54,30 @@ pub trait AgreementProgress: Send + Sync + 'static {
         true
     }
 
-    /// Whether the server hands keys over to other groups. Its machine must have executed only what is decided.
+    /// Whether this server is responsible for sending keys to their new shard. If so, its machine must contain only
+    /// decided requests.
     fn hands_over(&self) -> bool {
         self.orders_requests()
     }
 
-    /// Returns the server that orders this one's own requests, if that is another one.
+    /// Returns the server to which this server must send its own requests, such as the head of a chain. None if it
+    /// submits them locally.
     fn head(&self) -> Option<NodeId> {
         None
     }
 
-    /// Whether the server takes no part at present, so that its machine executes nothing.
+    /// Whether the server currently takes no part in the protocol, so that its machine executes nothing.
     fn is_idle(&self) -> bool {
         false
     }
 
-    /// Says who gets the reply to a request that another server has taken.
+    /// Returns where to send the reply to a request that the client sent to a different server.
     fn unasked(&self) -> ReplyRoute<'_> {
         ReplyRoute::Discarded
     }
 }
 
-/// Where a server sends the reply to a request that another server has taken.
+/// Where a server sends the reply to a request that the client sent to a different server.
 #[derive(Clone, Copy, Debug)]
 pub enum ReplyRoute<'a> {
     /// Nowhere: the other server replies.

@@ -1,3 +1,9 @@
+//! The context through which a consensus protocol executes requests and answers clients.
+//!
+//! The protocol doesn't send replies itself. The context collects them during a step, and the hosting server then
+//! decides where each [`Reply`] goes. A reply records the source line that created it, so that the playground can show
+//! that line of the protocol.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::{Deref, DerefMut};
@@ -10,7 +16,7 @@ use kvs_process::time::Time;
 
 use crate::storage::{Machine, MachineSnapshot};
 
-/// A snapshot from another server or from the disk is that of another type of machine.
+/// Logged when a snapshot, from another server or from disk, belongs to a different type of state machine.
 pub const FOREIGN_SNAPSHOT: Mark = Mark("can't decode a snapshot");
 
 /// The context of a replica: everything that a [`Context`] offers, and the machine that executes the requests.
@@ -36,20 +42,23 @@ impl<'a, R: Protocol> DerefMut for ReplicaContext<'a, R> {
 }
 
 impl<'a, R: Protocol> ReplicaContext<'a, R> {
-    /// Lets a replica act. Returns its replies to clients.
+    /// Calls `act` with a new context, and returns the replies to clients that it has produced.
     pub fn run(node: Context<'a, R>, machine: &'a mut Machine, act: impl FnOnce(&mut Self)) -> Vec<Reply> {
         let mut cx = Self { node, machine, replies: Vec::new() };
         act(&mut cx);
         cx.replies
     }
 
-    /// Lets the replica act that is one of this node's roles. Returns the IDs of the requests that it has answered.
+    /// For a node with several roles: calls `act` with the context of the role `Q`. Returns the IDs of the requests
+    /// that were answered during the call.
     pub(crate) fn as_role<Q: Protocol<Message = R::Message, Timer = R::Timer>>(
         &mut self,
         act: impl FnOnce(&mut ReplicaContext<'_, Q>),
     ) -> impl Iterator<Item = RequestId> {
         let before = self.replies.len();
-        self.replies.extend(ReplicaContext::run(self.node.role(), self.machine, act));
+        let replies = ReplicaContext::run(self.node.role(), self.machine, act);
+        self.replies.extend(replies);
+
         self.replies[before..].iter().filter_map(|reply| match reply {
             Reply::Answer(response, _) => Some(response.id),
             Reply::Redirect { .. } => None,
@@ -68,10 +77,11 @@ impl<'a, R: Protocol> ReplicaContext<'a, R> {
         }
     }
 
-    /// Begins the machine's next slot, for these requests. Its time is that of the newest one.
+    /// Begins the machine's next log slot, which contains `requests`. The slot gets the timestamp of its newest
+    /// request, so all replicas agree on it.
     pub fn begin_slot(&mut self, requests: &[Arc<Request>]) {
-        let logged = requests.iter().map(|request| request.called).max().unwrap_or(Time::ZERO);
-        self.machine.begin_slot(logged, self.node.wall_clock());
+        let slot_time = requests.iter().map(|request| request.called).max().unwrap_or(Time::ZERO);
+        self.machine.begin_slot(slot_time, self.node.wall_clock());
     }
 
     /// Installs a snapshot from another server. Returns false if the machine can't decode it. The replica must then
@@ -122,7 +132,7 @@ impl<'a, R: Protocol> ReplicaContext<'a, R> {
 /// A protocol's answer to a client, sent by the host process.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
-    /// The response to an executed request, and the line that answers.
+    /// The response to an executed request, and the source line that produced it.
     Answer(Arc<Response>, SourceLine),
     /// This server does not take requests now; another one may.
     Redirect {
@@ -130,7 +140,7 @@ pub enum Reply {
         id: RequestId,
         /// The server to try next, if known.
         to: Option<NodeId>,
-        /// The line that redirects.
+        /// The source line that produced the redirect.
         line: SourceLine,
     },
 }

@@ -5,27 +5,31 @@ use alloc::vec::Vec;
 
 use kvs_process::disk::{Disk, Honesty};
 use kvs_process::message::{Message, PeerMessage, Timer};
-use kvs_process::model::{ClientId, KVSOperation, Key, MachineState, Request, RequestId, Value};
+use kvs_process::model::{ClientId, KVSOperation, Key, MachineState, Request, RequestId, Seen, Value, VectorClock};
 use kvs_process::options::{OptionSpec, Options, switched_off};
 use kvs_process::process::{ClockReadings, Detached, Effect, Host, NodeId, SendWhen};
 use kvs_process::random::Choose;
-use kvs_process::time::Instant;
+use kvs_process::time::{Instant, Time};
 
 use super::{Agreement, ReplicaContext, Reply};
 use crate::storage::{KVSCore, Machine};
 
 /// A source of choices that always picks 0.
-struct Least;
+struct AlwaysZero;
 
-impl Choose for Least {
+impl Choose for AlwaysZero {
     fn choose(&mut self, _: u32) -> u32 {
         0
     }
 }
 
+/// The server under test.
 pub(crate) const ME: NodeId = NodeId(0);
+/// The second server, whose messages the test supplies.
 pub(crate) const YOU: NodeId = NodeId(1);
+/// The third server, whose messages the test also supplies.
 pub(crate) const THIRD: NodeId = NodeId(2);
+const CLIENT: ClientId = ClientId { node: NodeId(3), session: 0 };
 
 /// The server's state outside the protocol.
 pub(crate) struct TestHost {
@@ -39,8 +43,9 @@ pub(crate) struct TestHost {
 
 impl Default for TestHost {
     fn default() -> Self {
+        let dedupe = true;
         Self {
-            machine: Machine::new(MachineState::new(KVSCore::default()), true, None),
+            machine: Machine::new(MachineState::new(KVSCore::default()), dedupe, None),
             disk: Arc::new(Disk::new(Honesty::Honest)),
             now: Instant::START,
             replies: Vec::new(),
@@ -50,7 +55,7 @@ impl Default for TestHost {
 }
 
 impl TestHost {
-    /// Creates a host whose contexts know which rules are off in these options.
+    /// Creates a host that skips the safety rules that are switched off in `options`.
     pub(crate) fn following(options: &dyn Options) -> Self {
         Self { rules_off: switched_off(options), ..Self::default() }
     }
@@ -61,32 +66,38 @@ impl TestHost {
         act: impl FnOnce(&mut ReplicaContext<'_, A>),
     ) -> Vec<(NodeId, A::Message)> {
         let mut effects = Vec::new();
-        let mut least = Least;
+        let mut choices = AlwaysZero;
         let clocks = ClockReadings { now: self.now, ..ClockReadings::default() };
         let disk = &mut self.disk;
         let mut detached = Detached::new(self.rules_off.clone());
         let cx = detached.context(
-            Host { me: ME, incarnation: 0, clocks, effects: &mut effects, disk, choices: &mut least },
+            Host { me: ME, incarnation: 0, clocks, effects: &mut effects, disk, choices: &mut choices },
             |message, _| Message::Peer(PeerMessage::new(message, A::describe)),
             |timer| Timer::new(timer, A::describe_timer),
         );
         self.replies = ReplicaContext::run(cx, &mut self.machine, act);
-        let sent = effects.into_iter().filter_map(|effect| match effect {
-            Effect::Send { to, message, leaves, .. } => {
+
+        let mut sent = Vec::new();
+        for effect in effects {
+            if let Effect::Send { to, message, leaves, .. } = effect {
                 assert_ne!(leaves, SendWhen::AtOnce, "{message} would leave before the disk has what it rests on");
-                Some((to, message.get::<A::Message>().unwrap().clone()))
+                sent.push((to, message.get::<A::Message>().unwrap().clone()));
             }
-            _ => None,
-        });
-        sent.collect()
+        }
+        sent
     }
 }
 
 /// Creates a request from the only client.
 pub(crate) fn request(sequence: u32, op: KVSOperation) -> Arc<Request> {
-    let id = RequestId { client: ClientId { node: NodeId(3), session: 0 }, sequence };
-    let (called, context, seen) = Default::default();
-    Arc::new(Request { id, op, called, context, seen, epoch: 1 })
+    Arc::new(Request {
+        id: RequestId { client: CLIENT, sequence },
+        op,
+        called: Time::default(),
+        context: VectorClock::default(),
+        seen: Seen::default(),
+        epoch: 1,
+    })
 }
 
 pub(crate) fn put() -> KVSOperation {

@@ -1,4 +1,4 @@
-//! A counter that goes up and down.
+//! Makes [`UpDownCounter`] usable as the value of a store: clients add positive or negative amounts, and read the sum.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -10,13 +10,14 @@ use kvs_process::random::Random;
 
 use crate::lattice::UpDownCounter;
 
+/// The counter's operations, and the model against which its reads are checked.
 pub(super) const OBJECT: ObjectType = ObjectType {
     name: "counter",
     updates: &[UpdateType { verb: "add", argument: random_amount }],
     model: Some(ObjectModel::Counter),
 };
 
-/// Returns 1 to 7, and subtracts that in every third request.
+/// Derives the amount of a generated request from its unique number: 1 to 7, negated for every third number.
 fn random_amount(number: u32) -> Value {
     let amount = i64::from(number % 7) + 1;
     let signed = if number.is_multiple_of(3) { -amount } else { amount };
@@ -43,6 +44,7 @@ impl Crdt for UpDownCounter {
     fn update_for(&self, op: &KVSOperation, replica: ReplicaId) -> Result<i64, KVStoreError> {
         let Some(("add", amount)) = op.as_update() else { return Err(KVStoreError::Unsupported) };
         let amount = amount.as_str().parse().map_err(|_| KVStoreError::Unsupported)?;
+        // Try the addition on a copy, so that an overflow is refused here and `update` never panics on it.
         if self.clone().add(replica, amount) { Ok(amount) } else { Err(KVStoreError::CounterFull) }
     }
 

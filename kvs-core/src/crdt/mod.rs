@@ -1,11 +1,16 @@
-//! The values of replicas that gossip: the types that the option `values` chooses among.
+//! The built-in CRDTs: the value types that gossiping replicas can store. The option `values` selects one of them.
 //!
-//! To add one, implement [`Crdt`] in a file here, and give it an entry in [`CRDTS`]. The option, the zoo's menu, the
-//! page's buttons, schedules and the search all follow from that entry. `set.rs` is an example with an operation of its
-//! own, and `registers.rs` has those that take puts and deletes. For Rust programs, export the type in `src/values.rs`.
+//! A store keeps either a *register* under each key, which takes puts and deletes (`registers.rs`), or a single
+//! *object* with operations of its own (`set.rs`, `counter.rs`).
 //!
-//! An object's verbs are for the page and for schedules. A `KVSServer` keeps one value of the type under each key, and
-//! takes its [`Crdt::Update`], so export that, too. Of the verbs, `kvs` can send only `add` to real processes.
+//! # Adding a type
+//!
+//! Implement [`Crdt`] in a file here, and add an entry to [`CRDTS`]. The option, the playground's menu and buttons,
+//! schedules and the search for bugs all use that entry.
+//!
+//! For Rust programs, export the type and its [`Crdt::Update`] in `src/values.rs`. A `KVSServer` keeps one value of the
+//! type under each key and takes typed updates, so an object's verbs are only for the playground and for schedules. The
+//! only verb that the `kvs` command can send to real processes is `add`.
 
 mod counter;
 mod registers;
@@ -23,7 +28,7 @@ use kvs_process::store::{
 pub use self::registers::{Causal, DeathCertificate, LastWriteWins, LwwContent, Siblings, certificate_of};
 use crate::lattice::{DomPair, JoinedClock, LwwWrapper, SetUnion, UpDownCounter};
 
-/// The built-in types, in the order of the option's values and of the zoo's menu.
+/// The built-in CRDTs, in the order in which the option `values` and the playground's menu list them.
 pub const CRDTS: &[CrdtType] = &[
     CrdtType {
         name: "mv-register",
@@ -113,21 +118,21 @@ pub const CRDTS: &[CrdtType] = &[
 /// A built-in type of values that merge.
 #[derive(Clone, Copy, Debug)]
 pub struct CrdtType {
-    /// Its value of the option `values`.
+    /// The name that selects this type, as in `values=lww`.
     pub name: &'static str,
-    /// The label of that value on the page.
+    /// The label of that choice in the playground.
     pub label: &'static str,
-    /// Its name in Rust, and a sentence about it.
+    /// The name of the Rust type, and a one-sentence description.
     pub menu: MenuEntry,
-    /// The module of `kvs_zoo` that exports it, from which "Copy as Rust" imports it.
+    /// The module of `kvs_zoo` that exports the type. The playground needs it to generate Rust code.
     pub module: &'static str,
-    /// Whether its merge obeys the laws of lattices. The zoo's menu offers only such types.
+    /// Whether its merge obeys the laws of lattices. The playground's menu offers only such types.
     pub is_lattice: bool,
     /// Returns the value before the first write.
     pub initial: fn() -> Stored,
     /// The properties of its merge on which the checks may rely.
     pub merging: Merging,
-    /// A map if there is a value under each key, which takes puts and deletes. Otherwise the one object of the store.
+    /// Whether the store is a map with a register under each key, or a single object.
     pub workload: Workload,
 }
 
@@ -137,12 +142,12 @@ impl CrdtType {
         CRDTS.iter().copied().find(|crdt| crdt.workload.has_keys() && (crdt.initial)().get::<V>().is_some())
     }
 
-    /// Returns the type with this value of the option `values`.
+    /// Returns the type with this [`name`](Self::name).
     ///
     /// # Panics
     ///
     /// Panics if there is none.
-    #[expect(clippy::expect_used, reason = "it is for names that stand in the source code")]
+    #[expect(clippy::expect_used, reason = "callers pass literals or validated option values")]
     pub fn named(name: &str) -> Self {
         *CRDTS.iter().find(|crdt| crdt.name == name).expect("the name is in `CRDTS`")
     }

@@ -1,4 +1,8 @@
-//! The CRDTs that keep strings under each key, and take puts and deletes.
+//! Registers: the CRDTs that keep a string under each key, and take puts and deletes.
+//!
+//! The merges are defined in [`lattice`](crate::lattice). This module adds how a write changes each register, and what
+//! a read returns. [`Siblings`], [`LastWriteWins`] and [`Causal`] converge. The other three break the lattice laws on
+//! purpose, to show how replicas then diverge.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -15,7 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::lattice::{CausalWrapper, DomPair, JoinedClock, Lww, LwwWrapper, MvRegister, SetUnion};
 
-/// Declares that the updates of a register are puts and deletes (`None`).
+/// Implements the part of [`Crdt`] that all registers share: an update is a put (`Some`) or a delete (`None`).
 macro_rules! puts_and_deletes {
     () => {
         type Update = Option<Value>;
@@ -34,13 +38,14 @@ macro_rules! puts_and_deletes {
     };
 }
 
+/// Returns a value such as `v7` that no other random update of the run writes.
 pub(super) fn unique_value(random: &Random<'_>) -> Value {
     Value::abridged(&format!("v{}", random.unique()))
 }
 
 /// Strings that replicas merge by keeping all concurrent writes: a multi-value register, as in Dynamo.
 ///
-/// A read returns all siblings. A write replaces those that its client has read.
+/// A read returns all siblings. A write replaces the siblings that its client has read.
 pub type Siblings = MvRegister<Value>;
 
 impl Crdt for Siblings {
@@ -132,8 +137,9 @@ impl Crdt for LastWriteWins {
     }
 }
 
-/// Strings that carry the versions on which they depend. A replica shows a write only when its site has those, in
-/// whichever shard. A read waits for what its client has seen at other sites.
+/// Strings that carry the versions on which they depend. A replica shows a write only when all of these versions have
+/// reached its site, even if they belong to other shards. A read waits for the versions that its client has seen at
+/// other sites.
 ///
 /// Lloyd et al., *Don't Settle for Eventual*, SOSP 2011.
 pub type Causal = CausalWrapper<Option<Value>>;

@@ -1,4 +1,4 @@
-//! A set that only grows.
+//! Makes [`SetUnion`] usable as the value of a store: a grow-only set, to which clients add elements.
 
 use alloc::vec::Vec;
 
@@ -10,6 +10,7 @@ use kvs_process::random::Random;
 use super::registers::unique_value;
 use crate::lattice::SetUnion;
 
+/// The set's operations, and the model against which its reads are checked.
 pub(super) const OBJECT: ObjectType = ObjectType {
     name: "set",
     updates: &[UpdateType { verb: "add", argument: UpdateType::unique_argument }],

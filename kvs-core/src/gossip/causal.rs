@@ -16,30 +16,22 @@ use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
 use kvs_process::model::{Dot, Key, Merge, ReplicaId, Stored, VectorClock};
-use kvs_process::options::choices;
 use kvs_process::process::{Context, Protocol};
 use serde::Serialize;
 
-use super::{Item, Rule, RumorId};
+use super::message::{Item, RumorId};
+use super::options::Rule;
 use crate::storage::LatticeKVSCore;
 
-choices! {
-    /// When a replica applies updates from others.
-    pub enum Delivery {
-        /// At once.
-        Eventual = ("eventual", "Eventual"),
-        /// After all updates that they depend on.
-        Causal = ("causal", "Causal"),
-    }
-}
-
-/// The updates of a replica.
+/// The updates that a replica has applied, and the ones that still wait for their dependencies.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Updates {
     /// How many updates of each origin are applied.
     applied: VectorClock,
+    /// All applied updates, kept so that they can be sent to replicas that lack them.
     log: SortedMap<Dot, Item>,
-    /// The updates that this replica spreads as rumors, with the number of contacts that count against each.
+    /// The updates that this replica spreads as rumors, each with its number of *misses*: contacts that bring the
+    /// replica closer to dropping the rumor.
     hot: SortedMap<Dot, u32>,
     /// The updates whose dependencies have not all arrived.
     waiting: SortedMap<Dot, Item>,
@@ -61,15 +53,16 @@ impl Updates {
         self.waiting.len()
     }
 
-    pub(crate) fn hot(&self) -> usize {
+    /// Returns how many updates this replica spreads as rumors.
+    pub(crate) fn hot_count(&self) -> usize {
         self.hot.len()
     }
 
-    /// Returns the causal context of a key for a session that has seen these updates.
+    /// Returns the causal context of `key` for a session: the merged contexts of the updates to that key in `seen`.
     pub fn context_of(&self, key: &Key, seen: &VectorClock) -> VectorClock {
         let mut context = VectorClock::default();
-        for (dot, item) in self.log.iter().filter(|(_, item)| item.id.key == *key) {
-            if seen.covers(*dot) {
+        for (dot, item) in &self.log {
+            if item.id.key == *key && seen.covers(*dot) {
                 context.merge(&item.value.context());
             }
         }
@@ -79,7 +72,8 @@ impl Updates {
     /// Records a write of this replica as an update.
     pub(super) fn record(&mut self, me: ReplicaId, key: &Key, value: Stored) -> Item {
         let deps = Arc::new(self.applied.clone());
-        let dot = Dot { replica: me, count: self.applied.bump(me) };
+        let count = self.applied.bump(me);
+        let dot = Dot { replica: me, count };
         let item = Item { id: RumorId { key: key.clone(), dot: Some(dot), version: 0 }, value, deps: Some(deps) };
         self.log.insert(dot, item.clone());
         item
@@ -93,21 +87,20 @@ impl Updates {
         self.hot.keys().filter_map(|dot| self.log.get(dot)).cloned().collect()
     }
 
-    /// Changes the number of contacts that count against an update; if `next` returns None, the replica stops spreading
-    /// it. Returns true in that case.
-    pub(super) fn update(&mut self, dot: Dot, next: impl FnOnce(u32) -> Option<u32>) -> bool {
+    /// Replaces the misses of a rumor with the result of `next`. If that is None, stops the rumor and returns true.
+    pub(super) fn update_misses(&mut self, dot: Dot, next: impl FnOnce(u32) -> Option<u32>) -> bool {
         let Some(misses) = self.hot.get_mut(&dot) else { return false };
         match next(*misses) {
-            Some(more) => {
-                *misses = more;
+            Some(count) => {
+                *misses = count;
                 false
             }
             None => self.hot.remove(&dot).is_some(),
         }
     }
 
-    /// Adds an update to the waiting ones, until it is [delivered](Self::deliver). Returns true if it is new here.
-    pub(super) fn take_in(&mut self, item: &Item) -> bool {
+    /// Queues an update until it can be [delivered](Self::deliver). Returns true if it is new to this replica.
+    pub(super) fn enqueue(&mut self, item: &Item) -> bool {
         let Some(dot) = item.id.dot else { return false };
         let is_known = self.applied.covers(dot) || self.waiting.contains_key(&dot);
         if !is_known {
@@ -122,7 +115,9 @@ impl Updates {
             if dot.count != self.applied.get(dot.replica) + 1 {
                 continue;
             }
-            if !cx.rule(Rule::HeedCauses, item.deps.as_ref().is_some_and(|causes| !self.applied.has_seen(causes))) {
+            let lacks_dependencies = item.deps.as_ref().is_some_and(|deps| !self.applied.has_seen(deps));
+            let must_wait = cx.rule(Rule::HeedCauses, lacks_dependencies);
+            if !must_wait {
                 let dot = *dot;
                 return Some((dot, self.waiting.remove(&dot)?));
             }
@@ -130,6 +125,7 @@ impl Updates {
         None
     }
 
+    /// Applies waiting updates to the store until none is ready. Returns their IDs in the order of application.
     pub(super) fn deliver<R: Protocol>(&mut self, store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) -> Vec<Dot> {
         let mut delivered = Vec::new();
         while let Some((dot, item)) = self.take_ready(cx) {
@@ -142,8 +138,8 @@ impl Updates {
         delivered
     }
 
+    /// Returns the updates that a replica with the clock `applied` lacks.
     pub(super) fn not_covered_by(&self, applied: &VectorClock) -> Arc<[Item]> {
-        let is_lacked = |(dot, _): &(&Dot, &Item)| !applied.covers(**dot);
-        self.log.iter().filter(is_lacked).map(|(_, item)| item.clone()).collect()
+        self.log.iter().filter(|(dot, _)| !applied.covers(**dot)).map(|(_, item)| item.clone()).collect()
     }
 }

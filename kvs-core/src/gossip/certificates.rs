@@ -16,7 +16,8 @@ use kvs_process::process::{Context, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 
-use super::{Cx, EpidemicGossip, Item, Timer};
+use super::message::{Item, Timer};
+use super::{Cx, EpidemicGossip};
 use crate::crdt::{DeathCertificate, LastWriteWins, LwwContent, certificate_of};
 use crate::storage::LatticeKVSCore;
 
@@ -30,11 +31,11 @@ options! {
         #[option(GOSSIP.named("certificates", "Tombstones"))]
         pub kept: Retention = Retention::Forever,
         /// How long every replica keeps a tombstone before it expires.
-        // τ1 of the paper.
+        // Demers et al. call this period τ1.
         #[option(GOSSIP.named("certificate-age", "Tombstone lifetime").between(1, 3_600_000).only_with(LIMITED))]
         pub age: Span = Span::from_secs(10),
         /// How long a few replicas keep a dormant copy of a tombstone after it expires.
-        // τ2 of the paper.
+        // Demers et al. call this period τ2.
         #[option(GOSSIP.named("dormant-age", "Dormant tombstone lifetime").between(1, 3_600_000).only_with(LIMITED))]
         pub dormant_age: Span = Span::from_secs(300),
         /// How many replicas keep a dormant copy of an expired tombstone. With 0, a replica that was away can bring
@@ -62,8 +63,9 @@ impl Certificates {
 
     /// Returns the interval between two checks for expired certificates: a quarter of `age`, but at least 1 ms.
     pub(super) fn sweep_interval(&self) -> Span {
-        const LOOKS: u64 = 4;
-        Span::from_us((self.age.as_us() / LOOKS).max(1_000))
+        const SWEEPS_PER_AGE: u64 = 4;
+        const INTERVAL_MIN: Span = Span::from_ms(1);
+        Span::from_us(self.age.as_us() / SWEEPS_PER_AGE).max(INTERVAL_MIN)
     }
 
     /// Returns how long a deletion is protected after its certificate was last activated.
@@ -101,31 +103,37 @@ impl EpidemicGossip {
         if !self.config.certificates.is_limited() {
             return None;
         }
+
         let count = self.config.certificates.retention_sites as usize;
         let mut others: Vec<NodeId> = self.peers.iter().collect();
-        let mut sites: Vec<NodeId> = [cx.me()].into_iter().take(count).collect();
+        let mut sites = if count > 0 { vec![cx.me()] } else { Vec::new() };
         while sites.len() < count && !others.is_empty() {
             let left = u32::try_from(others.len()).unwrap_or(u32::MAX);
-            sites.push(others.swap_remove(cx.random_below(left) as usize));
+            let index = cx.random_below(left) as usize;
+            sites.push(others.swap_remove(index));
         }
         sites.sort_unstable();
         Some(sites)
     }
 
-    /// Whether to merge an item. If it is older than a dormant certificate, awakens the certificate instead. An expired
-    /// certificate is ignored if this replica has no value for the key.
-    pub(super) fn admits<R: Protocol>(
+    /// Checks an incoming item against the death certificates, and returns whether to merge it. If the item is older
+    /// than a dormant certificate, awakens the certificate instead.
+    pub(super) fn check_certificates<R: Protocol>(
         &mut self,
         item: &Item,
         store: &mut LatticeKVSCore,
         cx: &mut Context<'_, R>,
     ) -> bool {
-        let Some(new) = item.value.get::<LastWriteWins>() else { return true };
+        let Some(incoming) = item.value.get::<LastWriteWins>() else { return true };
         let key = &item.id.key;
         if store.get(key).is_some() {
             return true;
         }
-        if let Some(mut certificate) = self.dormant.0.get(key).filter(|dormant| new.rank() < dormant.rank()).cloned() {
+
+        if let Some(dormant) = self.dormant.0.get(key)
+            && incoming.rank() < dormant.rank()
+        {
+            let mut certificate = dormant.clone();
             if let LwwContent::Deleted(DeathCertificate { activated, .. }) = &mut certificate.value {
                 *activated = cx.wall_clock();
             }
@@ -135,6 +143,8 @@ impl EpidemicGossip {
             self.start_rumor(&item.id);
             return false;
         }
+
+        // There is no value to delete here, so accepting an expired certificate would only make it spread again.
         certificate_of(&item.value).is_none_or(|certificate| !self.has_expired(certificate, cx.wall_clock()))
     }
 
@@ -150,35 +160,41 @@ impl EpidemicGossip {
         });
     }
 
-    /// Returns a state that another shard has handed over, as it is stored here. The lifetime of a death certificate
-    /// begins again, and the replicas of this shard are its retention sites.
-    pub(crate) fn renewed<R: Protocol>(&self, stored: Stored, cx: &Context<'_, R>) -> Stored {
+    /// Adapts a value that another shard has handed over. If it is a death certificate that can expire, its lifetime
+    /// restarts, and the replicas of this shard become its retention sites. Other values are returned unchanged.
+    pub(crate) fn renew_certificate<R: Protocol>(&self, stored: Stored, cx: &Context<'_, R>) -> Stored {
         let Some(lww) = stored.get::<LastWriteWins>() else { return stored };
         if lww.certificate().is_none_or(|certificate| certificate.retained_by.is_none()) {
             return stored;
         }
+
         let mut sites: Vec<NodeId> = self.peers.iter().chain([cx.me()]).collect();
         sites.sort_unstable();
         let certificate = DeathCertificate { activated: cx.wall_clock(), retained_by: Some(sites.into()) };
         Stored::new(LastWriteWins { value: LwwContent::Deleted(certificate), ..*lww })
     }
 
-    /// Whether a certificate has expired. Its date is the wall-clock time of the replica that deleted the key or last
-    /// awakened the certificate. A wrong clock drops certificates too early or too late, but delays no request.
+    /// Whether a certificate has expired. Its activation time comes from the wall clock of the replica that deleted the
+    /// key or last awakened the certificate. A wrong clock drops certificates too early or too late, but delays no
+    /// request.
     fn has_expired(&self, certificate: &DeathCertificate, now: Time) -> bool {
         certificate.retained_by.is_some() && now.since(certificate.activated) >= self.config.certificates.age
     }
 
     /// Drops expired certificates. A retention site keeps them as dormant until they expire there too.
-    pub(super) fn on_dc_sweep(&mut self, store: &mut LatticeKVSCore, cx: &mut Cx<'_>) {
+    pub(super) fn on_certificate_sweep(&mut self, store: &mut LatticeKVSCore, cx: &mut Cx<'_>) {
         cx.set_timer(Timer::DcSweep, self.config.certificates.sweep_interval());
         let now = cx.wall_clock();
-        let is_old = |stored: &Stored| certificate_of(stored).is_some_and(|it| self.has_expired(it, now));
-        let old: Vec<Key> = store.iter().filter(|(_, stored)| is_old(stored)).map(|(key, _)| key.clone()).collect();
-        for key in old {
+
+        let expired: Vec<Key> = store
+            .iter()
+            .filter(|(_, stored)| certificate_of(stored).is_some_and(|certificate| self.has_expired(certificate, now)))
+            .map(|(key, _)| key.clone())
+            .collect();
+        for key in expired {
             self.rumors.stop_rumor(&key);
-            if let Some(stored) = store.forget(&key)
-                && let Some(lww) = stored.get::<LastWriteWins>()
+            let Some(stored) = store.forget(&key) else { continue };
+            if let Some(lww) = stored.get::<LastWriteWins>()
                 && let Some(certificate) = lww.certificate()
             {
                 if certificate.retained_by.as_ref().is_some_and(|sites| sites.contains(&cx.me())) {
@@ -187,7 +203,10 @@ impl EpidemicGossip {
                 cx.mark(DROPPED, 0);
             }
         }
+
         let lifetime = self.config.certificates.lifetime();
-        self.dormant.0.retain(|_, lww| lww.certificate().is_some_and(|it| now.since(it.activated) < lifetime));
+        self.dormant
+            .0
+            .retain(|_, lww| lww.certificate().is_some_and(|certificate| now.since(certificate.activated) < lifetime));
     }
 }

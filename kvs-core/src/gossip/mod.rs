@@ -3,6 +3,11 @@
 //! Demers et al., *Epidemic Algorithms for Replicated Database Maintenance*, PODC 1987: direct mail (section 1.2),
 //! anti-entropy (1.3), complex epidemics (1.4), death certificates (2).
 //!
+//! A server owns an [`EpidemicGossip`], reports its local writes to it, and passes it messages and timers. *Direct
+//! mail* sends each write to all replicas once. *Rumor mongering* (`rumor`) repeats recent writes to random peers.
+//! *Anti-entropy* (`anti_entropy`) compares whole stores to repair what those two have missed. In addition, `causal`
+//! can order the writes, and `certificates` lets the tombstones of deleted keys expire.
+//!
 //! **Guarantee**: eventual consistency. Replicas become equal after the last write, if anti-entropy is on, every
 //! partition heals, and the values form a lattice. Rumor mongering alone is fast and needs few messages, but can miss a
 //! replica for good. Not guaranteed: a write that only one replica has is lost if that replica crashes, and writes to
@@ -11,336 +16,32 @@
 mod anti_entropy;
 mod causal;
 mod certificates;
+mod message;
+mod options;
 mod peers;
 mod rumor;
 
 use alloc::boxed::Box;
-use alloc::string::{String, ToString};
+use alloc::string::ToString;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use core::fmt;
 
-pub use anti_entropy::{Digest, Want};
-pub use causal::{Delivery, Updates};
-pub use certificates::{AWAKENED, Certificates, DROPPED, Dormant};
 use kvs_process::data::SortedSet;
-use kvs_process::message::{Color, Label, MessageKind, Payload, Routine};
-use kvs_process::model::{Key, ReplicaId, ShownValues, Stored, Value, VectorClock, Write};
-use kvs_process::options::{Condition, GOSSIP, RuleSet, SAFETY, choices, options, rules};
+use kvs_process::model::{Key, ReplicaId, Stored};
 use kvs_process::process::{Context, Event, Mark, NodeId, Protocol, StoreContext};
-use kvs_process::random::Probability;
 use kvs_process::status::Field;
 use kvs_process::time::Span;
-pub use rumor::{Rumor, RumorId, Rumors};
-use serde::{Deserialize, Serialize};
-use strum::{IntoStaticStr, VariantNames};
+use serde::Serialize;
 
+pub use self::causal::Updates;
+pub use self::certificates::{AWAKENED, Certificates, DROPPED, Dormant};
+pub(crate) use self::message::KINDS;
+pub use self::message::{Digest, Heard, Item, Message, RumorId, Timer, Want};
+pub use self::options::{Contacts, Cooling, Delivery, GossipConfig, Rule, RumorIdentity, Ticks};
 use self::peers::Peers;
 use self::rumor::Subject;
+pub use self::rumor::{Rumor, Rumors};
 use crate::storage::LatticeKVSCore;
-
-const RUMORS: &[Condition] = &[Condition::Is("rumors", "on")];
-const COUNTER: &[Condition] = &[Condition::Is("rumors", "on"), Condition::Is("cooling", "counter")];
-const COIN: &[Condition] = &[Condition::Is("rumors", "on"), Condition::Is("cooling", "coin")];
-const RUMORS_OF_KEYS: &[Condition] = &[Condition::Is("rumors", "on"), Condition::Is("delivery", "eventual")];
-const ANTI_ENTROPY: &[Condition] = &[Condition::Is("anti-entropy", "on")];
-const CAUSAL: &[Condition] = &[Condition::Is("delivery", "causal")];
-
-options! {
-    /// Options of gossip replication.
-    pub struct GossipConfig {
-        /// On: a replica immediately sends each change to all the others. Off: changes spread only by rumors and
-        /// anti-entropy.
-        #[option(GOSSIP.named("direct-mail", "Direct mail"))]
-        pub direct_mail: bool = false,
-        /// On: a replica keeps sending each recent change (a rumor) to randomly chosen replicas.
-        #[option(GOSSIP.named("rumors", "Rumor mongering"))]
-        pub rumor_mongering: bool = true,
-        /// How often a replica sends its rumors.
-        #[option(GOSSIP.named("gossip-interval", "Gossip interval").between(1, 60_000).only_with(RUMORS))]
-        pub gossip_interval: Span = Span::from_ms(500),
-        /// How many replicas a rumor is sent to in each round.
-        #[option(GOSSIP.named("fanout", "Fan-out").between(1, 16).only_with(RUMORS))]
-        pub gossip_fanout: u32 = 1,
-        /// When replicas gossip. Independent: each replica has its own timer. In rounds: all replicas gossip at the
-        /// same time, as in the paper by Demers et al.
-        #[option(GOSSIP.named("ticks", "Gossip timing").only_with(RUMORS))]
-        pub ticks: Ticks = Ticks::Apart,
-        /// Which contacts count toward making a rumor go cold, so that a replica stops spreading it. Feedback: a
-        /// contact counts only if the other replica already knew the rumor. Blind: all contacts count.
-        #[option(GOSSIP.named("contacts", "Contacts that cool a rumor").only_with(RUMORS))]
-        pub contacts: Contacts = Contacts::Feedback,
-        /// When a replica stops spreading a rumor. Counter: a rumor goes cold after a fixed number of contacts. Coin:
-        /// each contact has a chance of making it go cold.
-        #[option(GOSSIP.named("cooling", "Rumors go cold by").only_with(RUMORS))]
-        pub cooling: Cooling = Cooling::Counter,
-        /// How many contacts it takes for a rumor to go cold, so that a replica stops spreading it.
-        #[option(GOSSIP.named("counter-limit", "Counter limit").between(1, 10).only_with(COUNTER))]
-        pub counter_limit: u32 = 2,
-        /// The chance that a contact makes a rumor go cold, so that a replica stops spreading it.
-        // Despite its name, it has nothing to do with deleted keys.
-        #[option(GOSSIP.named("tombstone-prob", "Coin probability").only_with(COIN))]
-        pub tombstone_prob: Probability = Probability::from_percent(50),
-        /// On: two replicas regularly compare all their data and exchange what differs. Off: changes that rumors miss
-        /// never arrive.
-        #[option(GOSSIP.named("anti-entropy", "Anti-entropy"))]
-        pub anti_entropy: bool = true,
-        /// How often a replica compares its data with another replica's.
-        #[option(GOSSIP.named("anti-entropy-interval", "Anti-entropy interval")
-            .between(1, 60_000)
-            .only_with(ANTI_ENTROPY))]
-        pub anti_entropy_interval: Span = Span::from_secs(3),
-        /// When a replica applies an update. Eventual: as soon as the update arrives. Causal: only after applying the
-        /// update's dependencies.
-        #[option(GOSSIP.named("delivery", "Delivery"))]
-        pub delivery: Delivery = Delivery::Eventual,
-        /// The safety rules.
-        #[options(RuleSet<Rule>)]
-        pub rules: RuleSet<Rule> = RuleSet::default(),
-        /// Which changes start a rumor. Key and version: every new version of a key does. Key only: just the first
-        /// version does, and later versions wait for anti-entropy.
-        #[option(SAFETY.named("rumor-identity", "Rumor identity").only_with(RUMORS_OF_KEYS))]
-        pub rumor_identity: RumorIdentity = RumorIdentity::KeyAndVersion,
-        /// How long the death certificates (tombstones) of deleted keys are kept.
-        #[options(Certificates)]
-        pub certificates: Certificates = Certificates::default(),
-    }
-}
-
-rules! {
-    /// The safety rules of gossip.
-    pub enum Rule {
-        /// On: an update waits for the updates that it depends on. Off: clients can see a write without its
-        /// dependencies.
-        HeedCauses = ("heed-causes", "Wait for dependencies", "applied an update before the updates that it depends on")
-            .only_with(CAUSAL),
-    }
-}
-
-choices! {
-    /// When replicas gossip.
-    pub enum Ticks {
-        /// Each replica at its own phase.
-        Apart = ("apart", "Independent"),
-        /// All replicas at once, in cycles. A contact counts as needed if the receiver did not know the rumor when the
-        /// cycle started. The paper's tables are measured like this. The latency must be shorter than a cycle.
-        Together = ("together", "In rounds"),
-    }
-}
-
-choices! {
-    /// Which contacts count against a rumor.
-    pub enum Contacts {
-        /// Contacts with a replica that already knew the rumor; receivers send feedback.
-        Feedback = ("feedback", "Feedback"),
-        /// All contacts; receivers send no feedback.
-        Blind = ("blind", "Blind"),
-    }
-}
-
-choices! {
-    /// How a replica decides to stop spreading a rumor.
-    pub enum Cooling {
-        /// After a number of contacts that count against the rumor; with feedback, in a row.
-        Counter = ("counter", "Counter"),
-        /// With some probability after each such contact.
-        Coin = ("coin", "Coin"),
-    }
-}
-
-choices! {
-    /// When a change starts a new rumor.
-    pub enum RumorIdentity {
-        /// For each new version of a key.
-        KeyAndVersion = ("version", "Key and version"),
-        /// Only for a new key. Once a replica has stopped spreading a key, it never starts again.
-        KeyOnly = ("key", "Key only"),
-    }
-}
-
-/// A key with its value.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Item {
-    /// The rumor that carries the value. Direct mail and anti-entropy use version 0.
-    pub id: RumorId,
-    /// The sender's value for the key; for an update, the value at its origin.
-    pub value: Stored,
-    /// The dependencies of an update.
-    pub deps: Option<Arc<VectorClock>>,
-}
-
-/// A receiver's feedback on a rumor.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Heard {
-    /// The rumor.
-    pub id: RumorId,
-    /// Whether the rumor was new to the receiver.
-    pub needed: bool,
-}
-
-/// A message between replicas.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames)]
-pub enum Message {
-    /// Direct mail: a change, sent by the replica that made it.
-    Mail {
-        /// The change.
-        items: Arc<[Item]>,
-    },
-    /// All rumors that the sender spreads.
-    Rumor {
-        /// The sender's round.
-        round: u32,
-        /// The rumors.
-        items: Arc<[Item]>,
-    },
-    /// The feedback on the rumors received.
-    RumorAck {
-        /// The round in which the rumors were sent.
-        round: u32,
-        /// The feedback on each rumor.
-        heard: Box<[Heard]>,
-    },
-    /// Starts anti-entropy: fingerprints of the sender's store.
-    Digest {
-        /// The fingerprints.
-        digest: Digest,
-    },
-    /// The reply to `Digest`: the values that differ, and a request for the receiver's.
-    DigestReply {
-        /// Values that the receiver lacks or has differently.
-        items: Arc<[Item]>,
-        /// The values that the sender needs in return.
-        want: Want,
-    },
-    /// Ends anti-entropy: the requested values.
-    MissingData {
-        /// The items.
-        items: Arc<[Item]>,
-    },
-}
-
-impl Item {
-    /// Makes an item for a value outside of any rumor.
-    pub fn of(key: &Key, value: &Stored) -> Self {
-        Self { id: RumorId { key: key.clone(), dot: None, version: 0 }, value: value.clone(), deps: None }
-    }
-}
-
-impl Message {
-    pub(crate) fn with_items(self, others: Arc<[Item]>) -> Self {
-        match self {
-            Self::Mail { .. } => Self::Mail { items: others },
-            Self::Rumor { round, .. } => Self::Rumor { round, items: others },
-            Self::DigestReply { want, .. } => Self::DigestReply { items: others, want },
-            Self::MissingData { .. } => Self::MissingData { items: others },
-            Self::RumorAck { .. } | Self::Digest { .. } => self,
-        }
-    }
-
-    /// Returns the items in the message.
-    pub fn items(&self) -> &[Item] {
-        match self {
-            Self::Mail { items }
-            | Self::Rumor { items, .. }
-            | Self::DigestReply { items, .. }
-            | Self::MissingData { items } => items,
-            Self::RumorAck { .. } | Self::Digest { .. } => &[],
-        }
-    }
-}
-
-pub(crate) const KINDS: &[MessageKind] = &[
-    MessageKind::new("Mail", Color::Data, "direct mail: a change, sent to all others at once").routine(Routine::Always),
-    MessageKind::new("Rumor", Color::Proposal, "the sender's recent changes, which it passes on while they are new")
-        .routine(Routine::OnceKnown),
-    MessageKind::new("RumorAck", Color::Ack, "the reply to a rumor: was it new?").routine(Routine::Always),
-    MessageKind::new("Digest", Color::Query, "a summary of all the sender's data, to find what differs (anti-entropy)")
-        .routine(Routine::Always),
-    MessageKind::new("DigestReply", Color::Answer, "the data that differs from that summary").routine(Routine::Always),
-    MessageKind::new("MissingData", Color::Repair, "the data that the receiver has found to be missing")
-        .routine(Routine::Always),
-];
-
-impl Payload for Message {
-    fn carries(&self, write: &Write) -> bool {
-        self.items().iter().any(|item| item.id.key == write.key && write.is_in(&item.value.values()))
-    }
-
-    fn replaces(&self, key: &Key, value: &Value) -> bool {
-        self.items().iter().any(|item| item.id.key == *key && !item.value.values().contains(value))
-    }
-
-    fn brief(&self) -> Option<String> {
-        Some(match self.items() {
-            [] if matches!(self, Self::RumorAck { .. }) => return None,
-            [] => String::new(),
-            items @ ([_] | [_, _]) => format!("{}", fmt::from_fn(|f| write_items(f, items))),
-            items => format!("{} keys", items.len()),
-        })
-    }
-}
-
-impl fmt::Display for Message {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Mail { items } | Self::Rumor { items, .. } | Self::MissingData { items } => write_items(f, items),
-            Self::RumorAck { heard, .. } => {
-                let needed = heard.iter().filter(|heard| heard.needed).count();
-                match (needed, heard.len() - needed) {
-                    (needed, 0) => write!(f, "{needed} new"),
-                    (0, known) => write!(f, "{known} known"),
-                    (needed, known) => write!(f, "{needed} new, {known} known"),
-                }
-            }
-            Self::Digest { digest } => match (digest, digest.count()) {
-                (_, 0) => f.write_str("empty"),
-                (Digest::Keys(_), 1) => f.write_str("1 key"),
-                (Digest::Keys(_), keys) => write!(f, "{keys} keys"),
-                (Digest::Updates(_), 1) => f.write_str("1 update"),
-                (Digest::Updates(_), updates) => write!(f, "{updates} updates"),
-            },
-            Self::DigestReply { items, .. } if items.is_empty() => f.write_str("asks for data"),
-            Self::DigestReply { items, want } => {
-                write_items(f, items)?;
-                match want {
-                    Want::Keys(keys) if keys.is_empty() => Ok(()),
-                    Want::Keys(_) => f.write_str("; asks for data"),
-                    Want::Beyond(_) => f.write_str("; asks for newer updates"),
-                }
-            }
-        }
-    }
-}
-
-fn write_items(f: &mut fmt::Formatter<'_>, items: &[Item]) -> fmt::Result {
-    for (index, item) in items.iter().take(3).enumerate() {
-        write!(f, "{}{} = {}", if index == 0 { "" } else { ", " }, item.id.key, ShownValues(&item.value.values()))?;
-    }
-    if items.len() > 3 { write!(f, " and {} more", items.len() - 3) } else { Ok(()) }
-}
-
-/// A replica's timers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr, VariantNames)]
-pub enum Timer {
-    /// Time to spread rumors.
-    GossipTick,
-    /// Time to compare stores with another replica.
-    AntiEntropyTick,
-    /// Time to drop expired death certificates.
-    DcSweep,
-}
-
-impl Timer {
-    /// Describes what happens when the timer fires.
-    pub fn label(&self) -> Label<'_> {
-        let words = match self {
-            Self::GossipTick => "time to gossip",
-            Self::AntiEntropyTick => "time for anti-entropy",
-            Self::DcSweep => "time to drop expired tombstones",
-        };
-        Label::new(self.into(), words)
-    }
-}
 
 /// The replica stops spreading a rumor.
 pub const COOLED: Mark = Mark("rumor went cold");
@@ -358,12 +59,14 @@ pub struct EpidemicGossip {
     config: Arc<GossipConfig>,
     #[serde(skip)]
     peers: Peers,
+    /// How many rounds of rumor mongering this replica has started.
     round: u32,
     rumors: Rumors,
+    /// The expired tombstones of which this replica keeps a copy.
     dormant: Dormant,
-    /// The updates, with [`Delivery::Causal`].
+    /// The applied and the waiting updates. None unless delivery is [causal](Delivery::Causal).
     updates: Option<Box<Updates>>,
-    /// With [`Ticks::Together`]: the changes that the replica did not know when the cycle started.
+    /// With [`Ticks::Together`]: the changes that first reached this replica in the current round.
     heard: SortedSet<Subject>,
 }
 
@@ -373,19 +76,27 @@ impl Protocol for EpidemicGossip {
 }
 
 impl EpidemicGossip {
-    /// Creates the component for one of these replicas.
+    /// Creates the component for the replica `me`, which gossips with the other `replicas`.
     pub fn new(config: Arc<GossipConfig>, replicas: Arc<[NodeId]>, me: NodeId) -> Self {
         let peers = Peers::new(replicas, me);
         let updates = (config.delivery == Delivery::Causal).then(Box::default);
-        let (rumors, dormant) = (Rumors::default(), Dormant::default());
-        Self { config, peers, round: 0, rumors, dormant, updates, heard: SortedSet::new() }
+        Self {
+            config,
+            peers,
+            round: 0,
+            rumors: Rumors::default(),
+            dormant: Dormant::default(),
+            updates,
+            heard: SortedSet::new(),
+        }
     }
 
-    pub(crate) fn meet(&mut self, replicas: Arc<[NodeId]>, me: NodeId) {
+    /// Replaces the group of replicas that gossip with each other, for example after a change of the shard map.
+    pub(crate) fn set_replicas(&mut self, replicas: Arc<[NodeId]>, me: NodeId) {
         self.peers = Peers::new(replicas, me);
     }
 
-    pub(crate) fn meets(&self, node: NodeId) -> bool {
+    pub(crate) fn has_replica(&self, node: NodeId) -> bool {
         self.peers.includes(node)
     }
 
@@ -393,12 +104,13 @@ impl EpidemicGossip {
         &self.rumors
     }
 
-    /// Returns the updates, with [`Delivery::Causal`].
+    /// Returns the applied and the waiting updates. None unless delivery is [causal](Delivery::Causal).
     pub fn updates(&self) -> Option<&Updates> {
         self.updates.as_deref()
     }
 
-    /// Returns the vector clock for a picture, with [`Delivery::Causal`]: how many updates of each replica are applied.
+    /// Returns the fields for the server's status display. With [`Delivery::Causal`], that is the vector clock: how
+    /// many updates of each replica are applied, summed over its incarnations.
     pub(crate) fn fields(&self) -> Vec<Field> {
         let Some(updates) = self.updates() else { return Vec::new() };
         let mut counts = Vec::new();
@@ -410,8 +122,8 @@ impl EpidemicGossip {
     }
 
     /// Returns how many rumors or updates the replica currently spreads.
-    pub fn hot(&self) -> usize {
-        self.updates().map_or(self.rumors.infective(), Updates::hot)
+    pub fn hot_count(&self) -> usize {
+        self.updates().map_or(self.rumors.hot_count(), Updates::hot_count)
     }
 
     pub(crate) fn restore_dormant(&mut self, dormant: Dormant) {
@@ -428,7 +140,7 @@ impl EpidemicGossip {
             Event::Boot => self.on_boot(cx),
             Event::Timer(Timer::GossipTick) => self.on_gossip_tick(store, cx),
             Event::Timer(Timer::AntiEntropyTick) => self.on_anti_entropy_tick(store, cx),
-            Event::Timer(Timer::DcSweep) => self.on_dc_sweep(store, cx),
+            Event::Timer(Timer::DcSweep) => self.on_certificate_sweep(store, cx),
             Event::Receive { from, message } => match message {
                 Message::Mail { items } | Message::MissingData { items } => self.merge(&items, store, cx),
                 Message::Rumor { round, items } => self.on_rumor(from, round, &items, store, cx),
@@ -439,37 +151,34 @@ impl EpidemicGossip {
         }
     }
 
-    /// Starts the timers, each at a random phase, so that the replicas do not all send at once.
+    /// Starts the timers of the mechanisms that are switched on.
     fn on_boot(&mut self, cx: &mut Cx<'_>) {
-        let mut start = |timer: Timer, interval: Span| {
-            let interval_us = u32::try_from(interval.as_us()).unwrap_or(u32::MAX);
-            let phase = Span::from_us(u64::from(cx.random_below(interval_us)));
-            cx.set_timer(timer, phase);
-        };
         if self.config.rumor_mongering && self.config.ticks == Ticks::Apart {
-            start(Timer::GossipTick, self.config.gossip_interval);
+            start_at_random_phase(Timer::GossipTick, self.config.gossip_interval, cx);
         }
         if self.config.anti_entropy {
-            start(Timer::AntiEntropyTick, self.config.anti_entropy_interval);
+            start_at_random_phase(Timer::AntiEntropyTick, self.config.anti_entropy_interval, cx);
         }
         if self.config.certificates.is_limited() {
-            start(Timer::DcSweep, self.config.certificates.sweep_interval());
+            start_at_random_phase(Timer::DcSweep, self.config.certificates.sweep_interval(), cx);
         }
         if self.config.rumor_mongering && self.config.ticks == Ticks::Together {
             // All replicas start their rounds at the same wall-clock time. After that, the monotonic clock counts the
             // rounds.
             let interval = self.config.gossip_interval.as_us().max(1);
-            let into_cycle = cx.wall_clock().as_us() % interval;
-            cx.set_timer(Timer::GossipTick, Span::from_us(interval - into_cycle));
+            let into_round = cx.wall_clock().as_us() % interval;
+            cx.set_timer(Timer::GossipTick, Span::from_us(interval - into_round));
         }
     }
 
+    /// Starts to spread a client's write to `key`, which is already in the store.
     pub(crate) fn on_local_change(&mut self, me: ReplicaId, key: &Key, store: &LatticeKVSCore, cx: &mut Cx<'_>) {
-        let change = match (&mut self.updates, store.get(key)) {
-            (Some(updates), Some(value)) => Some(updates.record(me, key, value.clone())),
-            _ => item(key, store),
+        let Some(value) = store.get(key) else { return };
+        let change = match &mut self.updates {
+            Some(updates) => updates.record(me, key, value.clone()),
+            None => Item::new(key, value),
         };
-        let Some(change) = change else { return };
+
         self.start_rumor(&change.id);
         if self.config.direct_mail {
             let items: Arc<[Item]> = [change].into();
@@ -481,28 +190,36 @@ impl EpidemicGossip {
 
     /// Applies an item. If it changes the store, this replica spreads it as a rumor too. Returns true if the item was
     /// new.
-    fn take_in<R: Protocol>(&mut self, item: &Item, store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) -> bool {
+    fn apply_item<R: Protocol>(&mut self, item: &Item, store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) -> bool {
+        // A value from a real network arrives as bytes, and only the store knows its type.
         if let Stored::Encoded(_) = item.value {
             let Some(value) = store.decoded(&item.value) else { return false };
-            return self.take_in(&Item { value, ..item.clone() }, store, cx);
+            return self.apply_item(&Item { value, ..item.clone() }, store, cx);
         }
+
+        // With causal delivery, the item may have to wait for its dependencies.
         if let Some(updates) = &mut self.updates {
-            let is_news = cx.changed(updates.take_in(item));
-            if is_news {
+            let is_new = cx.changed(updates.enqueue(item));
+            if is_new {
                 self.deliver(store, cx);
             }
-            return is_news;
+            return is_new;
         }
-        if self.config.certificates.is_limited() && !self.admits(item, store, cx) {
-            return false;
+
+        if self.config.certificates.is_limited() {
+            let may_merge = self.check_certificates(item, store, cx);
+            if !may_merge {
+                return false;
+            }
         }
-        let is_news = cx.changed(store.merge(&item.id.key, &item.value));
-        if is_news {
+        let is_new = cx.changed(store.merge(&item.id.key, &item.value));
+        if is_new {
             self.start_rumor(&item.id);
         }
-        is_news
+        is_new
     }
 
+    /// Applies the causal updates that are ready, and spreads them as rumors.
     fn deliver<R: Protocol>(&mut self, store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) {
         let Some(updates) = &mut self.updates else { return };
         let delivered = updates.deliver(store, cx);
@@ -520,7 +237,7 @@ impl EpidemicGossip {
     /// its own context.
     pub fn merge<R: Protocol>(&mut self, items: &[Item], store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) {
         for item in items {
-            self.take_in(item, store, cx);
+            self.apply_item(item, store, cx);
         }
     }
 
@@ -535,7 +252,9 @@ impl EpidemicGossip {
     }
 }
 
-/// Returns the store's value for a key as an item outside of any rumor.
-fn item(key: &Key, store: &LatticeKVSCore) -> Option<Item> {
-    store.get(key).map(|value| Item::of(key, value))
+/// Sets a periodic timer to a random point in its first interval, so that the replicas don't all send at once.
+fn start_at_random_phase(timer: Timer, interval: Span, cx: &mut Cx<'_>) {
+    let interval_us = u32::try_from(interval.as_us()).unwrap_or(u32::MAX);
+    let phase = Span::from_us(u64::from(cx.random_below(interval_us)));
+    cx.set_timer(timer, phase);
 }

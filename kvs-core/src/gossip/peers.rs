@@ -1,15 +1,17 @@
-//! The other replicas.
+//! The replicas with which a replica gossips, indexed so that it can pick one at random.
 
 use alloc::sync::Arc;
 
 use kvs_process::process::NodeId;
 
-/// All replicas except this one. They share one list, because ten thousand lists of ten thousand replicas would not fit
-/// in memory.
+/// All replicas except this one.
+///
+/// The replicas share one list, and each skips its own entry. With a list per replica, memory would grow quadratically,
+/// which is too much for a simulation of ten thousand replicas.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Peers {
     replicas: Arc<[NodeId]>,
-    /// This replica's index in the list.
+    /// This replica's index in `replicas`, or the length of the list if it isn't in there.
     me: u32,
 }
 
@@ -20,11 +22,12 @@ impl Peers {
         Self { replicas, me: index as u32 }
     }
 
-    /// Returns all replicas, with this one.
+    /// Returns all replicas, including this one.
     pub(super) fn replicas(&self) -> &[NodeId] {
         &self.replicas
     }
 
+    /// Whether `node` is among the [`replicas`](Self::replicas).
     pub(super) fn includes(&self, node: NodeId) -> bool {
         self.replicas.contains(&node)
     }
@@ -36,7 +39,8 @@ impl Peers {
 
     /// Returns the peer at an index below [`count`](Self::count).
     pub(super) fn at(&self, index: u32) -> NodeId {
-        self.replicas[(if index < self.me { index } else { index + 1 }) as usize]
+        let position = if index < self.me { index } else { index + 1 };
+        self.replicas[position as usize]
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = NodeId> {

@@ -1,30 +1,29 @@
 //! Rumor mongering: a replica pushes its recent changes to random peers. Demers et al. 1987, section 1.4.
+//!
+//! A change starts as a *hot* rumor, which the replica sends in every round. Sending it to one peer is a *contact*. A
+//! contact is a *miss* if the peer already knew the rumor; without feedback, every contact is. Misses make a rumor go
+//! *cold*, after a fixed number or by chance, and the replica then stops spreading it.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::model::{Dot, Key};
 use kvs_process::process::{NodeId, StoreContext};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
-use super::{
-    COOLED, Contacts, Cooling, Cx, EpidemicGossip, GossipConfig, Heard, Item, Message, RumorIdentity, Ticks, Timer,
-};
+use super::message::{Heard, Item, Message, RumorId, Timer};
+use super::options::{Contacts, Cooling, GossipConfig, RumorIdentity, Ticks};
+use super::{COOLED, Cx, EpidemicGossip};
 use crate::lattice::{LwwWrapper, MapUnionWithTombstones};
 use crate::storage::LatticeKVSCore;
 
-/// The ID of a rumor at the replica that spreads it.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct RumorId {
-    /// The key that changed.
-    pub key: Key,
-    /// The ID of the update, with [`Delivery::Causal`](super::Delivery::Causal).
-    pub dot: Option<Dot>,
-    /// The number of the key's changes at that replica, from 1.
-    pub version: u32,
-}
+/// The maximum number of replicas to which a replica sends its rumors in one round.
+const FANOUT_MAX: u32 = 16;
 
-/// The change that a rumor is about; equal at all replicas that spread it.
+/// A probability of 1, in parts per million.
+const CERTAIN_PPM: u32 = 1_000_000;
+
+/// The change that a rumor is about. Unlike a [`RumorId`], it is the same at all replicas that spread the rumor.
 pub(super) type Subject = (Key, Option<Dot>);
 
 impl RumorId {
@@ -33,7 +32,8 @@ impl RumorId {
     }
 }
 
-/// The newest rumor about a key. A replica's rumors only grow in this order.
+/// The state of the newest rumor about a key. Later states compare greater: a rumor goes cold, or a higher version
+/// replaces it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Rumor {
     /// The number of the key's changes at this replica.
@@ -44,15 +44,15 @@ pub struct Rumor {
 
 /// The rumor store: the newest rumor about each key, by key and version. The values are in the lattice store.
 ///
-/// The map has the rumors that the replica spreads ("infective"), with the number of contacts that count against each.
-/// A rumor that goes cold ("removed") leaves a tombstone, so it never spreads from here again. That is why the version
-/// is part of its ID.
+/// The map has the hot rumors ("infective" in the paper), each with its number of misses. A rumor that goes cold
+/// ("removed") leaves a tombstone, so it never spreads from here again. The version is part of the ID so that a later
+/// change of the same key can still spread.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
 pub struct Rumors(MapUnionWithTombstones<(Key, u32), LwwWrapper<u32>>);
 
 impl Rumors {
-    pub(crate) fn infective(&self) -> usize {
+    pub(crate) fn hot_count(&self) -> usize {
         self.0.map().len()
     }
 
@@ -67,6 +67,7 @@ impl Rumors {
         if let Some(((_, version), _)) = self.0.map().range(versions).next() {
             return Some(Rumor { version: *version, is_removed: false });
         }
+
         let removed = self.0.tombstones().iter().as_slice();
         let index = removed.binary_search_by(|(other, _)| other.cmp(key)).ok()?;
         Some(Rumor { version: removed[index].1, is_removed: true })
@@ -91,9 +92,9 @@ impl Rumors {
         }
     }
 
-    /// Changes the number of contacts that count against a rumor, if it is the newest for its key and still spreading.
-    /// If `next` returns None, the replica stops spreading it. Returns true in that case.
-    fn update(&mut self, id: &RumorId, next: impl FnOnce(u32) -> Option<u32>) -> bool {
+    /// Replaces the misses of a rumor with the result of `next`. If that is None, stops the rumor and returns true.
+    /// Ignores a rumor that is already cold or was replaced by a newer one.
+    fn update_misses(&mut self, id: &RumorId, next: impl FnOnce(u32) -> Option<u32>) -> bool {
         let id = (id.key.clone(), id.version);
         let Some(LwwWrapper(misses)) = self.0.map().get(&id) else { return false };
         match next(*misses) {
@@ -106,30 +107,32 @@ impl Rumors {
     }
 }
 
-/// The maximum number of replicas to which a replica sends its rumors in one round.
-pub(super) const FANOUT_MAX: u32 = 16;
-
 impl EpidemicGossip {
+    /// Starts the next round, and sends all hot rumors to random peers.
     pub(super) fn on_gossip_tick(&mut self, store: &LatticeKVSCore, cx: &mut Cx<'_>) {
         cx.set_timer(Timer::GossipTick, self.config.gossip_interval);
         self.round = self.round.wrapping_add(1);
         self.heard.clear();
-        if self.hot() == 0 {
+
+        if self.hot_count() == 0 {
             return;
         }
         let items: Arc<[Item]> = self.hot_items(store).into();
         if items.is_empty() {
             return;
         }
+
         let mut contacts = 0;
         self.for_distinct_peers(cx, |peer, cx| {
             cx.send(peer, Message::Rumor { round: self.round, items: items.clone() });
             contacts += 1;
         });
+
+        // Without feedback, each contact counts as a miss right away.
         if self.config.contacts == Contacts::Blind {
             for _ in 0..contacts {
                 for item in items.iter() {
-                    self.count_against(&item.id, cx);
+                    self.count_miss(&item.id, cx);
                 }
             }
         }
@@ -139,7 +142,8 @@ impl EpidemicGossip {
         if let Some(updates) = &self.updates {
             return updates.hot_items();
         }
-        let mut items = Vec::with_capacity(self.rumors.infective());
+
+        let mut items = Vec::with_capacity(self.rumors.hot_count());
         for (key, version) in self.rumors.0.map().keys() {
             if let Some(value) = store.get(key) {
                 let id = RumorId { key: key.clone(), dot: None, version: *version };
@@ -161,49 +165,58 @@ impl EpidemicGossip {
         match self.config.contacts {
             Contacts::Blind => self.merge(items, store, cx),
             Contacts::Feedback => {
-                let hear = |item: &Item| Heard { id: item.id.clone(), needed: self.apply_rumor(item, store, cx) };
-                let heard = items.iter().map(hear).collect();
-                cx.send(from, Message::RumorAck { round, heard });
+                let mut heard = Vec::with_capacity(items.len());
+                for item in items {
+                    let needed = self.apply_rumor(item, store, cx);
+                    heard.push(Heard { id: item.id.clone(), needed });
+                }
+                cx.send(from, Message::RumorAck { round, heard: heard.into() });
             }
         }
     }
 
-    /// Applies a rumor. Returns true if it was new; with synchronized rounds, also if it was new in this cycle.
+    /// Applies a rumor, and returns true if this replica needed it. With [`Ticks::Together`], a rumor counts as needed
+    /// for the whole round in which it first arrives.
     fn apply_rumor(&mut self, item: &Item, store: &mut LatticeKVSCore, cx: &mut Cx<'_>) -> bool {
-        let is_news = self.take_in(item, store, cx);
+        let is_new = self.apply_item(item, store, cx);
         if self.config.ticks == Ticks::Apart {
-            return is_news;
+            return is_new;
         }
         let subject = item.id.subject();
-        if is_news { self.heard.insert(subject) } else { self.heard.contains(&subject) }
+        if is_new { self.heard.insert(subject) } else { self.heard.contains(&subject) }
     }
 
-    /// Handles feedback. A contact that needed the rumor resets its count; one that did not counts against it.
+    /// Handles a peer's feedback. If the peer needed a rumor, its misses are reset. Otherwise it gets another miss.
     pub(super) fn on_rumor_ack(&mut self, heard: &[Heard], cx: &mut Cx<'_>) {
         for Heard { id, needed } in heard {
             if *needed {
-                self.update(id, |_| Some(0));
+                self.update_misses(id, |_| Some(0));
             } else {
-                self.count_against(id, cx);
+                self.count_miss(id, cx);
             }
         }
     }
 
-    fn count_against(&mut self, id: &RumorId, cx: &mut Cx<'_>) {
+    /// Records a miss, which may make the rumor go cold.
+    fn count_miss(&mut self, id: &RumorId, cx: &mut Cx<'_>) {
         let GossipConfig { cooling, counter_limit, tombstone_prob, .. } = *self.config;
-        let went_cold = self.update(id, |misses| match cooling {
-            Cooling::Counter => Some(misses + 1).filter(|&misses| misses < counter_limit),
-            Cooling::Coin => (cx.random_below(1_000_000) >= tombstone_prob.as_ppm()).then_some(misses),
+        let went_cold = self.update_misses(id, |misses| match cooling {
+            Cooling::Counter => (misses + 1 < counter_limit).then_some(misses + 1),
+            Cooling::Coin => {
+                let stays_hot = cx.random_below(CERTAIN_PPM) >= tombstone_prob.as_ppm();
+                stays_hot.then_some(misses)
+            }
         });
         if went_cold {
             cx.mark(COOLED, u64::from(id.version));
         }
     }
 
-    fn update(&mut self, id: &RumorId, next: impl FnOnce(u32) -> Option<u32>) -> bool {
+    /// Updates the misses of a rumor, whether it is about a causal update or a key. Returns true if it went cold.
+    fn update_misses(&mut self, id: &RumorId, next: impl FnOnce(u32) -> Option<u32>) -> bool {
         match (&mut self.updates, id.dot) {
-            (Some(updates), Some(dot)) => updates.update(dot, next),
-            _ => self.rumors.update(id, next),
+            (Some(updates), Some(dot)) => updates.update_misses(dot, next),
+            _ => self.rumors.update_misses(id, next),
         }
     }
 

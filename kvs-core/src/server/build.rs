@@ -1,4 +1,5 @@
-//! Creates the shared servers from the options of a store.
+//! Builds the two kinds of server that several stores share, [`DirectServer`] and [`ReplicatedLog`], from a
+//! [`ClusterConfig`]. The configuration decides which components they get, such as gossip and sharding.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -22,30 +23,35 @@ pub fn direct_servers(config: &ClusterConfig, gossip: Option<&GossipConfig>) -> 
         }
         InitialState::Machine(_) => Entries::Core(KVSCore::default()),
     };
-    let (servers, options): (Arc<[NodeId]>, _) = (config.server_ids().collect(), Arc::new(config.server.clone()));
-    let gossip = gossip.map(|gossip| Arc::new(gossip.clone()));
-    let sharding = config.sharding.as_ref().map(|shards| Arc::new(shards.options.clone()));
-    let server = |me: NodeId| {
+    let servers: Arc<[NodeId]> = config.server_ids().collect();
+    let options = Arc::new(config.server.clone());
+    let gossip_options = gossip.cloned().map(Arc::new);
+    let sharding_options = config.sharding.as_ref().map(|shards| Arc::new(shards.options.clone()));
+
+    let build_server = |me: NodeId| {
         if let Some(shards) = &config.sharding
             && config.proxy() == Some(me)
         {
             let proxy = ShardProxy::new(shards, map.clone());
             return Server::new::<ShardProxy, _>(Arc::new(proxy), servers.clone()).without_values();
         }
-        let gossip = gossip.as_ref().map(|gossip| EpidemicGossip::new(gossip.clone(), servers.clone(), me));
+
+        let gossip = gossip_options.as_ref().map(|options| EpidemicGossip::new(options.clone(), servers.clone(), me));
         let sharding =
-            sharding.as_ref().map(|options| Sharding::new(options.clone(), map.clone(), me, entries.clone()));
-        let server = DirectServer::new(options.clone(), entries.clone(), gossip, sharding);
-        let server = match &entries {
-            Entries::Lattice(empty) if checks_dependencies(config) => server.checking_dependencies(empty.clone()),
-            _ => server,
-        };
+            sharding_options.as_ref().map(|options| Sharding::new(options.clone(), map.clone(), me, entries.clone()));
+        let mut server = DirectServer::new(options.clone(), entries.clone(), gossip, sharding);
+        if let Entries::Lattice(empty) = &entries
+            && checks_dependencies(config)
+        {
+            server = server.with_dependency_checks(empty.clone());
+        }
         Server::new::<DirectServer, _>(Arc::new(server), servers.clone())
     };
-    config.server_ids().map(server).collect()
+    config.server_ids().map(build_server).collect()
 }
 
-/// Whether replicas hold a write back until its dependencies are at their site. A single site always has them.
+/// Whether replicas hide a write from readers until its dependencies have reached their site. With only one site, the
+/// dependencies are always there, so no check is needed.
 pub fn checks_dependencies(config: &ClusterConfig) -> bool {
     config.causality_tracking() == Some(CausalityTracking::Dependencies) && config.sites() > 1
 }
@@ -61,12 +67,20 @@ pub fn replicated_log<A: Agreement>(
         unreachable!("no type of store and no option puts values that merge on a log");
     };
     let machine = Machine::new(state, config.server.dedupe, first_group(config, me));
-    Server::new::<ReplicatedLog<A>, _>(Arc::new(ReplicatedLog::new(machine, agreement)), servers.clone())
+    let server = ReplicatedLog::new(machine, agreement);
+    Server::new::<ReplicatedLog<A>, _>(Arc::new(server), servers.clone())
 }
 
-/// Returns the keys that a server's group owns at the start. None if all servers store all keys.
+/// Returns the initial state of the replica group to which `server` belongs. None unless the server is part of a shard
+/// that orders its requests.
 pub fn first_group(config: &ClusterConfig, server: NodeId) -> Option<Group> {
-    let shards = config.sharding.as_ref().filter(|_| config.is_ordered())?;
-    let servers = config.servers - u32::from(config.timestamp_server().is_some());
-    Some(Group::new(shards.moves.clone(), servers, config.home(server)?, Arc::new(config.first_map())))
+    let shards = config.sharding.as_ref()?;
+    if !config.is_ordered() {
+        return None;
+    }
+
+    // The timestamp server belongs to no group.
+    let servers_in_groups = if config.timestamp_server().is_some() { config.servers - 1 } else { config.servers };
+    let shard = config.home(server)?;
+    Some(Group::new(shards.moves.clone(), servers_in_groups, shard, Arc::new(config.first_map())))
 }

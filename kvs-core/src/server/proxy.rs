@@ -23,11 +23,13 @@ use serde::Serialize;
 /// A server that stores nothing, and routes the requests of all clients.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct ShardProxy {
+    /// What is hashed to find the shard of a key.
     #[serde(skip)]
     hashed: HashOf,
+    /// The number of sites. Each shard starts with one replica at each site.
     #[serde(skip)]
     sites: u32,
-    /// The known shard maps. The first is that of epoch 1.
+    /// The known shard maps. Never empty: it starts with the map of epoch 1.
     maps: Vec<Arc<ShardMap>>,
     /// The request of each client that was forwarded last.
     forwarded: SortedMap<ClientId, Arc<Request>>,
@@ -36,7 +38,7 @@ pub(super) struct ShardProxy {
 impl Process for ShardProxy {
     type Message = ();
     type Timer = ();
-    /// The proxy as it starts.
+    /// The initial state of the proxy.
     type Options = Self;
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
@@ -44,14 +46,16 @@ impl Process for ShardProxy {
     }
 
     fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
-        let (request, me) = (Arc::new(request), cx.me());
+        let request = Arc::new(request);
+        let me = cx.me();
         let Some(parts) = self.route(&request, me) else {
-            // The client's retry will find the shard map here.
+            // The request's shard map is unknown. Drop the request and fetch the map, so that a retry can be routed.
             for server in cx.servers().iter().filter(|server| **server != me) {
                 cx.send_common(*server, sharding::Message::ViewRequest { epoch: request.epoch.saturating_sub(1) });
             }
             return;
         };
+
         for (server, part) in parts {
             cx.send_common(server, sharding::Message::Proxy(part));
         }
@@ -66,8 +70,12 @@ impl Process for ShardProxy {
             Message::Sharding(sharding::Message::WrongShard { id, epoch, hint }) => {
                 self.on_wrong_shard(from, id, epoch, hint, cx);
             }
-            Message::Sharding(sharding::Message::View { views }) => views.iter().for_each(|view| self.learn(view)),
-            // Messages for the servers of shards.
+            Message::Sharding(sharding::Message::View { views }) => {
+                for view in views.iter() {
+                    self.learn_view(view);
+                }
+            }
+            // All other messages are meant for the shards.
             _ => {}
         }
     }
@@ -90,7 +98,7 @@ impl ShardProxy {
         self.maps.iter().find(|map| map.view().epoch == epoch)
     }
 
-    fn learn(&mut self, view: &Arc<ShardView>) {
+    fn learn_view(&mut self, view: &Arc<ShardView>) {
         if self.map_of(view.epoch).is_none() {
             self.maps.push(self.maps[0].of(view.clone()).into());
         }
@@ -99,16 +107,20 @@ impl ShardProxy {
     /// Returns the parts of a request, each with its server. None if the shard map of its epoch is unknown.
     fn route(&self, request: &Arc<Request>, me: NodeId) -> Option<Vec<(NodeId, Arc<Request>)>> {
         let map = self.map_of(request.epoch)?;
-        // The first client is the node after the proxy.
-        let site = request.id.client.node.0.wrapping_sub(me.0 + 1);
+        // Clients are numbered right after the proxy, and are assigned to the sites round-robin.
+        let first_client = me.0 + 1;
+        let site = request.id.client.node.0.wrapping_sub(first_client);
+
         let mut parts = Vec::new();
         for (shard, part) in request.split(&|key| map.owner_by(key, self.hashed)) {
-            parts.push((map.view().shards.get(shard)?.server_at(site, self.sites)?, part));
+            let server = map.view().shards.get(shard)?.server_at(site, self.sites)?;
+            parts.push((server, part));
         }
         Some(parts)
     }
 
-    /// Passes a refusal on to the client, if it is final for the copy that was forwarded last.
+    /// Passes a server's refusal on to the client, if it guarantees that the client's latest attempt will never be
+    /// executed there. The refusal covers all attempts up to `epoch`.
     fn on_wrong_shard(
         &mut self,
         from: NodeId,
@@ -117,11 +129,12 @@ impl ShardProxy {
         hint: Arc<ShardView>,
         cx: &mut Context<'_, Self>,
     ) {
-        self.learn(&hint);
+        self.learn_view(&hint);
         let Some(request) = self.forwarded.get(&id.client) else { return };
         let was_asked = self.route(request, cx.me()).iter().flatten().any(|(server, _)| *server == from);
         if request.id == id && request.epoch <= epoch && was_asked {
-            // Copies of later epochs may go to other servers, for which this one can't speak.
+            // Limit the refusal to the request's epoch. An attempt in a later epoch may be routed to another server,
+            // which could execute it.
             cx.send_common(id.client.node, sharding::Message::WrongShard { id, epoch: request.epoch, hint });
         }
     }

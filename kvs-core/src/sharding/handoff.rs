@@ -1,107 +1,48 @@
-//! View changes: sending handoffs, waiting for them, and forwarding gossip that reaches the wrong shard.
+//! Handoffs: how keys get to their new owners after the shard map has changed.
+//!
+//! A server keeps the keys that it no longer owns in `leaving`. It resends them to each new owner until that server
+//! acknowledges them, and deletes a key once all its owners have it. *Stray* keys, which reach the wrong shard in a
+//! late handoff or in gossip, are passed on in the same way.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::message::sharding::Parcel;
+use kvs_process::data::to_bytes;
+use kvs_process::message::sharding::{Message, Parcel, RESEND, Timer};
 use kvs_process::model::Key;
-use kvs_process::process::{Event, NodeId, StoreContext};
-use kvs_process::routing::view::{ShardName, ShardView};
+use kvs_process::process::{NodeId, StoreContext};
+use kvs_process::routing::view::ShardName;
 use kvs_process::store::component::sharding::HandoffEnds;
 use kvs_process::time::Span;
+use xxhash_rust::xxh64::xxh64;
 
-use super::{
-    Cx, Forwarded, GAVE_AWAY, HANDED_OVER, HostState, INSTALLED, Message, Ownership, RESEND, STRAY, Sharding, TRIES,
-    Timer, digest,
-};
+use super::{Cx, GAVE_AWAY, HANDED_OVER, HostState, Ownership, STRAY, Sharding};
 use crate::gossip;
 use crate::storage::Entries;
 
+/// With [`HandoffEnds::AfterRetries`]: how often a handoff is sent before the server gives up.
+const TRIES_MAX: u32 = 3;
+
+/// What a server does about handoffs that it has not received yet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum MissingHandoffs {
+    /// Wait for the old owners to send them.
+    Await,
+    /// Ask the old owners for them.
+    Request,
+}
+
 impl Sharding {
-    /// Handles an event. If another server has refused a request that this server forwarded, returns the request, to be
-    /// handled again.
-    pub fn step(
-        &mut self,
-        event: Event<Message, Timer>,
-        host: &mut HostState<'_>,
-        cx: &mut Cx<'_>,
-    ) -> Option<Forwarded> {
-        let mut refused = None;
-        match event {
-            Event::Boot => {
-                self.limit_gossip(host);
-                self.send_handoffs(true, host, cx);
-                return None;
-            }
-            Event::Timer(Timer::Handoff) => {
-                self.send_handoffs(true, host, cx);
-                return None;
-            }
-            Event::Timer(Timer::DepCheck) => return None,
-            Event::Receive { from, message } => match message {
-                Message::View { views } => self.on_views(from, &views, host, cx),
-                Message::ViewRequest { epoch } => self.on_view_request(from, epoch, cx),
-                Message::Handoff { epoch, shard, parcels } => {
-                    self.on_handoff(from, epoch, shard.as_ref(), &parcels, host, cx);
-                }
-                Message::HandoffAck { epoch, digest } => self.on_handoff_ack(from, epoch, digest, host, cx),
-                Message::HandoffRequest { epoch } => self.on_handoff_request(from, epoch, cx),
-                Message::Lost { shard, until } => self.on_lost(&shard, until, host),
-                Message::WrongShard { id, epoch, hint } => {
-                    refused = self.on_wrong_shard(from, id, epoch, &hint, host, cx);
-                }
-                // The server handles forwarded requests and dependency checks itself.
-                Message::Proxy(_) | Message::DepCheck | Message::DepReply(_) => {}
-            },
-        }
-        self.advance(host, cx);
-        refused
-    }
-
-    fn limit_gossip(&self, host: &mut HostState<'_>) {
-        if let Some(gossip) = &mut host.gossip {
-            gossip.meet(self.members(), self.me);
-        }
-    }
-
-    fn on_views(&mut self, from: NodeId, views: &[Arc<ShardView>], host: &mut HostState<'_>, cx: &mut Cx<'_>) {
-        if self.learn_views(views) {
-            host.is_changed = true;
-        } else if let Some(last) = views.last() {
-            self.ask_if_newer(from, last.epoch, cx);
-        }
-    }
-
-    fn on_view_request(&self, from: NodeId, epoch: u32, cx: &mut Cx<'_>) {
-        let views = self.known.iter().map(|map| map.view()).filter(|view| view.epoch > epoch).cloned().collect();
-        cx.send_common(from, Message::View { views });
-        self.ask_if_newer(from, epoch, cx);
-    }
-
-    /// Enters the following views one by one, until the current view has unfinished handoffs.
-    fn advance(&mut self, host: &mut HostState<'_>, cx: &mut Cx<'_>) {
-        while let Some(next) = self.map_of(self.epoch() + 1).cloned()
-            && self.is_settled()
-        {
-            cx.mark(INSTALLED, u64::from(next.view().epoch));
-            self.enter(next, host);
-            self.limit_gossip(host);
-            host.is_changed = true;
-            // Don't ask for handoffs yet: the old owners send them by themselves.
-            self.send_handoffs(false, host, cx);
-        }
-    }
-
-    /// Sends the unacknowledged handoffs and, if `is_late`, asks for the missing ones. Repeats this until there are
-    /// none.
-    fn send_handoffs(&mut self, is_late: bool, host: &mut HostState<'_>, cx: &mut Cx<'_>) {
+    /// Sends the unacknowledged handoffs, and sets the retry timer if any handoff to or from this server is unfinished.
+    pub(super) fn send_handoffs(&mut self, missing: MissingHandoffs, host: &mut HostState<'_>, cx: &mut Cx<'_>) {
         let epoch = self.epoch();
         let mut has_given_up = false;
-        let receivers = self.unacknowledged.keys().copied().filter(|node| !self.is_gone(*node));
-        for node in receivers.collect::<Vec<NodeId>>() {
+        let receivers: Vec<NodeId> =
+            self.unacknowledged.keys().copied().filter(|node| !self.is_in_lost_shard(*node)).collect();
+        for node in receivers {
             let tries = self.unacknowledged.entry(node).or_insert(0);
             *tries += 1;
-            if self.options.handoff == HandoffEnds::AfterRetries && *tries > TRIES {
+            if self.options.handoff == HandoffEnds::AfterRetries && *tries > TRIES_MAX {
                 self.unacknowledged.remove(&node);
                 has_given_up = true;
                 continue;
@@ -109,25 +50,34 @@ impl Sharding {
             // Wait for the disk: after a crash, this server must not serve the keys that it has handed over.
             cx.durably().send_common(node, self.handoff_to(node));
         }
-        if is_late && let Some(before) = self.before() {
-            let givers = before.view().shards.iter().filter(|shard| self.waiting_for.contains(&shard.name));
-            for node in givers.flat_map(|shard| shard.nodes.iter()).filter(|node| **node != self.me) {
-                cx.send_common(*node, Message::HandoffRequest { epoch });
-            }
+        if missing == MissingHandoffs::Request {
+            self.request_missing_handoffs(cx);
         }
-        let is_done = self.waiting_for.is_empty() && self.unacknowledged.keys().all(|node| self.is_gone(*node));
+
+        let is_done =
+            self.waiting_for.is_empty() && self.unacknowledged.keys().all(|node| self.is_in_lost_shard(*node));
         if !is_done {
             cx.set_timer(Timer::Handoff, RESEND);
         }
         if has_given_up {
-            if self.drop_handed_over() {
+            let has_dropped = self.drop_handed_over();
+            if has_dropped {
                 cx.mark(GAVE_AWAY, u64::from(epoch));
             }
             self.advance(host, cx);
         }
     }
 
-    fn on_handoff(
+    fn request_missing_handoffs(&self, cx: &mut Cx<'_>) {
+        let Some(before) = self.previous_map() else { return };
+        let old_owners = before.view().shards.iter().filter(|shard| self.waiting_for.contains(&shard.name));
+        for node in old_owners.flat_map(|shard| shard.nodes.iter()).filter(|node| **node != self.me) {
+            cx.send_common(*node, Message::HandoffRequest { epoch: self.epoch() });
+        }
+    }
+
+    /// Stores and acknowledges the keys of a handoff. `shard` is the sender's shard in the view before `epoch`.
+    pub(super) fn on_handoff(
         &mut self,
         from: NodeId,
         epoch: u32,
@@ -136,13 +86,13 @@ impl Sharding {
         host: &mut HostState<'_>,
         cx: &mut Cx<'_>,
     ) {
-        let mine = self.epoch();
-        if epoch > mine {
+        if epoch > self.epoch() {
             // The sender will resend the handoff. By then this server may have entered that view.
             self.ask_if_newer(from, epoch, cx);
             return;
         }
-        let is_awaited = epoch == mine && shard.is_some_and(|shard| self.waiting_for.contains(shard));
+
+        let is_awaited = epoch == self.epoch() && shard.is_some_and(|shard| self.waiting_for.contains(shard));
         // Values that can't be merged are accepted only once: a late or repeated handoff would overwrite newer writes.
         if self.merges || is_awaited {
             self.take_over(parcels, host, cx);
@@ -151,6 +101,8 @@ impl Sharding {
             self.waiting_for.remove(shard);
         }
         host.is_changed |= is_awaited || !parcels.is_empty();
+
+        // Wait for the disk, because the acknowledgment allows the sender to delete its copy.
         cx.durably().send_common(from, Message::HandoffAck { epoch, digest: digest(parcels) });
     }
 
@@ -160,20 +112,21 @@ impl Sharding {
         for (key, parcel) in parcels {
             if self.ownership(key) == Ownership::Elsewhere {
                 self.leaving.unpack(key, parcel);
-                self.mark_receivers(key);
+                self.queue_handoff(key);
                 has_strays = true;
                 continue;
             }
-            match (parcel, &mut *host.entries, &mut host.gossip) {
-                // The other servers of this shard learn of the value by gossip.
-                (Parcel::Stored(value), Entries::Lattice(store), Some(gossip)) => {
-                    if let Some(value) = store.decoded(value) {
-                        gossip.merge(&[gossip::Item::of(key, &gossip.renewed(value, cx))], store, cx);
-                    }
-                }
-                (parcel, entries, _) => {
-                    entries.unpack(key, parcel);
-                }
+
+            if let Parcel::Stored(value) = parcel
+                && let Entries::Lattice(store) = host.entries
+                && let Some(gossip) = &mut host.gossip
+            {
+                // Merge through gossip, so that the other servers of this shard learn of the value, too.
+                let Some(value) = store.decoded(value) else { continue };
+                let value = gossip.renew_certificate(value, cx);
+                gossip.merge(&[gossip::Item::new(key, &value)], store, cx);
+            } else {
+                host.entries.unpack(key, parcel);
             }
         }
         if has_strays {
@@ -181,36 +134,41 @@ impl Sharding {
         }
     }
 
-    fn on_handoff_ack(
+    /// Handles an acknowledgment, and deletes the keys that all their owners now have.
+    pub(super) fn on_handoff_ack(
         &mut self,
         from: NodeId,
         epoch: u32,
-        acknowledged: u64,
+        acknowledged_digest: u64,
         host: &mut HostState<'_>,
         cx: &mut Cx<'_>,
     ) {
-        // The acknowledgment does not cover keys that were added after the handoff was sent.
-        let is_all = || acknowledged == digest(&self.parcels_for(from));
-        let is_owed = self.unacknowledged.contains_key(&from) && !self.is_gone(from);
-        if epoch != self.epoch() || !is_owed || !is_all() {
+        let is_expected = self.unacknowledged.contains_key(&from) && !self.is_in_lost_shard(from);
+        if epoch != self.epoch() || !is_expected {
             return;
         }
+        // If keys were added or changed after the handoff was sent, it must be sent again.
+        if acknowledged_digest != digest(&self.parcels_for(from)) {
+            return;
+        }
+
         self.unacknowledged.remove(&from);
-        if self.drop_handed_over() {
+        let has_dropped = self.drop_handed_over();
+        if has_dropped {
             cx.mark(HANDED_OVER, u64::from(epoch));
             host.is_changed = true;
         }
     }
 
-    fn on_handoff_request(&self, from: NodeId, epoch: u32, cx: &mut Cx<'_>) {
-        let mine = self.epoch();
+    /// Answers a server that still waits for its handoff of `epoch`.
+    pub(super) fn on_handoff_request(&self, from: NodeId, epoch: u32, cx: &mut Cx<'_>) {
         self.ask_if_newer(from, epoch, cx);
-        if self.is_gone(from) {
+        if self.is_in_lost_shard(from) {
             return;
         }
-        if epoch == mine {
+        if epoch == self.epoch() {
             cx.durably().send_common(from, self.handoff_to(from));
-        } else if epoch < mine {
+        } else if epoch < self.epoch() {
             // This server has left that view, so the receiving shard has the keys. An empty handoff lets `from`
             // continue.
             let before = self.map_of(epoch.saturating_sub(1));
@@ -219,17 +177,14 @@ impl Sharding {
         }
     }
 
-    fn on_lost(&mut self, shard: &ShardName, until: u32, host: &mut HostState<'_>) {
-        let known = self.lost.entry(shard.clone()).or_default();
-        *known = until.max(*known);
-        if self.before().is_some_and(|before| before.view().epoch <= until) {
-            self.waiting_for.remove(shard);
-        }
-        host.is_changed = true;
-    }
-
-    /// Removes other shards' keys from a gossip message and forwards them to their owners.
-    pub fn sort_gossip(&mut self, from: NodeId, message: gossip::Message, cx: &mut Cx<'_>) -> Option<gossip::Message> {
+    /// Removes other shards' keys from a gossip message and forwards them to their owners. Returns the rest of the
+    /// message, or None if nothing is left for this server.
+    pub fn filter_gossip(
+        &mut self,
+        from: NodeId,
+        message: gossip::Message,
+        cx: &mut Cx<'_>,
+    ) -> Option<gossip::Message> {
         if !self.options.fencing {
             return Some(message);
         }
@@ -238,19 +193,22 @@ impl Sharding {
         if is_member && message.items().iter().all(is_mine) {
             return Some(message);
         }
-        let (mine, mut others): (Vec<gossip::Item>, Vec<_>) = message.items().iter().cloned().partition(is_mine);
-        // Unlike mail, rumors repeat. Forwarding each would keep this server from ever entering the next view.
-        if self.newest().view().epoch > self.epoch() && !matches!(message, gossip::Message::Mail { .. }) {
-            others.clear();
+
+        let (mine, mut strays): (Vec<gossip::Item>, Vec<_>) = message.items().iter().cloned().partition(is_mine);
+        // If a newer view is pending, forward only direct mail, which is sent once. Other gossip repeats, and would
+        // keep starting new handoffs, so this server could never enter that view.
+        if self.newest_map().view().epoch > self.epoch() && !matches!(message, gossip::Message::Mail { .. }) {
+            strays.clear();
         }
-        for item in &others {
+        for item in &strays {
             self.leaving.unpack(&item.id.key, &Parcel::Stored(item.value.clone()));
-            self.mark_receivers(&item.id.key);
+            self.queue_handoff(&item.id.key);
         }
-        if !others.is_empty() {
-            cx.mark(STRAY, others.len() as u64);
+        if !strays.is_empty() {
+            cx.mark(STRAY, strays.len() as u64);
             cx.set_timer(Timer::Handoff, Span::ZERO);
         }
+
         // Rumors and anti-entropy make sense only within a shard. From other servers, only the values are accepted.
         let items: Arc<[gossip::Item]> = mine.into();
         if is_member {
@@ -260,11 +218,47 @@ impl Sharding {
         }
     }
 
-    /// Asks a node for newer views if it has mentioned an unknown epoch. (The user can't answer.)
-    pub(super) fn ask_if_newer(&self, node: NodeId, epoch: u32, cx: &mut Cx<'_>) {
-        let newest = self.newest().view().epoch;
-        if epoch > newest && node != NodeId::OUTSIDE {
-            cx.send_common(node, Message::ViewRequest { epoch: newest });
+    /// Records that each owner of `key` needs a handoff from this server.
+    pub(super) fn queue_handoff(&mut self, key: &Key) {
+        for node in self.map.shard_of(key).nodes.iter().filter(|node| **node != self.me) {
+            self.unacknowledged.entry(*node).or_insert(0);
         }
     }
+
+    fn handoff_to(&self, node: NodeId) -> Message {
+        let shard = self.previous_map().and_then(|before| before.view().shard_of(self.me));
+        Message::Handoff {
+            epoch: self.epoch(),
+            shard: shard.map(|shard| shard.name.clone()),
+            parcels: self.parcels_for(node),
+        }
+    }
+
+    fn parcels_for(&self, node: NodeId) -> Arc<[(Key, Parcel)]> {
+        self.parcels(|key| self.map.owns(node, key))
+    }
+
+    /// Packs the leaving keys for which `is_wanted` returns true.
+    pub(super) fn parcels<C: FromIterator<(Key, Parcel)>>(&self, is_wanted: impl Fn(&Key) -> bool) -> C {
+        let pack = |key: Key| self.leaving.pack(&key).map(|parcel| (key, parcel));
+        self.leaving().keys().into_iter().filter(is_wanted).filter_map(pack).collect()
+    }
+
+    /// Deletes the keys that all their owners have acknowledged. Returns true if there were any.
+    fn drop_handed_over(&mut self) -> bool {
+        let mut has_dropped = false;
+        for key in self.leaving().keys() {
+            let owners = &self.map.shard_of(&key).nodes;
+            if owners.iter().all(|node| !self.unacknowledged.contains_key(node)) {
+                self.leaving.forget(&key);
+                has_dropped = true;
+            }
+        }
+        has_dropped
+    }
+}
+
+/// Returns a hash of the keys and values in a handoff, by which an acknowledgment says what it covers.
+pub fn digest(parcels: &[(Key, Parcel)]) -> u64 {
+    xxh64(&to_bytes(&parcels), 0)
 }

@@ -25,35 +25,30 @@
 //! neither wait for it nor send it anything. Keys that it was to receive but has not acknowledged go to their owners in
 //! the next view. If its servers come back after all, they serve nothing until a later view includes them.
 
+mod durable;
 mod handoff;
 mod requests;
+mod views;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::data::{SortedMap, SortedSet, to_bytes};
-use kvs_process::message::sharding::{Message, Parcel, RESEND, Timer};
+use kvs_process::data::{SortedMap, SortedSet};
+use kvs_process::message::sharding::{Message, Timer};
 use kvs_process::model::{ClientId, Key, Request};
-use kvs_process::process::{Context, Mark, NodeId, Protocol};
+use kvs_process::process::{Context, Event, Mark, NodeId, Protocol};
 use kvs_process::routing::map::ShardMap;
-use kvs_process::routing::view::{Shard, ShardName, ShardView};
+use kvs_process::routing::view::{Shard, ShardName};
 use kvs_process::status::{ShardStatus, StorageRef};
-use kvs_process::store::component::sharding::{ShardingOptions, UNFENCED};
-pub use requests::Admission;
+use kvs_process::store::component::sharding::ShardingOptions;
 use serde::{Deserialize, Serialize};
-use xxhash_rust::xxh64::xxh64;
 
+pub use self::durable::Durable;
+use self::handoff::MissingHandoffs;
+pub use self::handoff::digest;
+pub use self::requests::{RequestSource, ShardAdmission};
 use crate::gossip::{self, EpidemicGossip};
 use crate::storage::Entries;
-
-/// Its messages are common to all stores. It passes those of gossip on.
-impl Protocol for Sharding {
-    type Message = gossip::Message;
-    type Timer = Timer;
-}
-
-/// With [`HandoffEnds::AfterRetries`]: the number of attempts.
-const TRIES: u32 = 3;
 
 /// A request for another shard's key was refused.
 pub const WRONG_SHARD: Mark = Mark("wrong shard: request rejected");
@@ -86,7 +81,7 @@ pub enum Ownership {
 pub struct Forwarded {
     /// The request, with the epoch in which it was forwarded.
     pub request: Arc<Request>,
-    /// The server that got it.
+    /// The server to which the request was forwarded.
     to: NodeId,
     /// The client that gets the response.
     pub client: NodeId,
@@ -117,6 +112,7 @@ pub struct Sharding {
     options: Arc<ShardingOptions>,
     #[serde(skip)]
     me: NodeId,
+    /// The shard map of the view that this server is in.
     map: Arc<ShardMap>,
     /// All known shard maps, from the first epoch. Cached, because building a hash ring for every request is too
     /// expensive.
@@ -137,22 +133,11 @@ pub struct Sharding {
     forwarded: SortedMap<ClientId, Forwarded>,
 }
 
-/// The part of the state that survives a crash.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Durable {
-    epoch: u32,
-    known: Vec<Arc<ShardView>>,
-    waiting_for: SortedSet<ShardName>,
-    unacknowledged: Vec<NodeId>,
-    leaving: Vec<(Key, Parcel)>,
-    lost: SortedMap<ShardName, u32>,
-    forwarded: SortedMap<ClientId, Forwarded>,
-}
-
-impl Durable {
-    pub(crate) fn remember(&mut self, forwarded: Forwarded) {
-        self.forwarded.insert(forwarded.request.id.client, forwarded);
-    }
+/// Sharding sends only the messages that all stores have in common. Its message type is that of the hosting server, so
+/// that the server can lend it a context.
+impl Protocol for Sharding {
+    type Message = gossip::Message;
+    type Timer = Timer;
 }
 
 impl Sharding {
@@ -173,13 +158,53 @@ impl Sharding {
         }
     }
 
+    /// Handles an event. If another server has refused a request that this server forwarded, returns the request, to be
+    /// handled again.
+    pub fn step(
+        &mut self,
+        event: Event<Message, Timer>,
+        host: &mut HostState<'_>,
+        cx: &mut Cx<'_>,
+    ) -> Option<Forwarded> {
+        let mut refused = None;
+        match event {
+            Event::Boot => {
+                self.limit_gossip(host);
+                self.send_handoffs(MissingHandoffs::Request, host, cx);
+                return None;
+            }
+            Event::Timer(Timer::Handoff) => {
+                self.send_handoffs(MissingHandoffs::Request, host, cx);
+                return None;
+            }
+            Event::Timer(Timer::DepCheck) => return None,
+            Event::Receive { from, message } => match message {
+                Message::View { views } => self.on_views(from, &views, host, cx),
+                Message::ViewRequest { epoch } => self.on_view_request(from, epoch, cx),
+                Message::Handoff { epoch, shard, parcels } => {
+                    self.on_handoff(from, epoch, shard.as_ref(), &parcels, host, cx);
+                }
+                Message::HandoffAck { epoch, digest } => self.on_handoff_ack(from, epoch, digest, host, cx),
+                Message::HandoffRequest { epoch } => self.on_handoff_request(from, epoch, cx),
+                Message::Lost { shard, until } => self.on_lost(&shard, until, host),
+                Message::WrongShard { id, epoch, hint } => {
+                    refused = self.on_wrong_shard(from, id, epoch, &hint, host, cx);
+                }
+                // The server handles forwarded requests and dependency checks itself.
+                Message::Proxy(_) | Message::DepCheck | Message::DepReply(_) => {}
+            },
+        }
+        self.advance(host, cx);
+        refused
+    }
+
     /// Returns the current shard map.
     pub fn map(&self) -> &Arc<ShardMap> {
         &self.map
     }
 
     /// Returns the newest known shard map, which this server may not have entered yet.
-    fn newest(&self) -> &Arc<ShardMap> {
+    fn newest_map(&self) -> &Arc<ShardMap> {
         debug_assert!(!self.known.is_empty(), "the first shard map is always known");
         self.known.last().unwrap_or(&self.map)
     }
@@ -188,7 +213,8 @@ impl Sharding {
         self.known.iter().find(|map| map.view().epoch == epoch)
     }
 
-    fn before(&self) -> Option<&Arc<ShardMap>> {
+    /// Returns the shard map of the previous view. None in the first view.
+    fn previous_map(&self) -> Option<&Arc<ShardMap>> {
         self.map_of(self.epoch().saturating_sub(1))
     }
 
@@ -218,24 +244,27 @@ impl Sharding {
         }
     }
 
+    /// Returns where a key belongs. A server whose shard was declared lost must not serve its keys, so it treats them
+    /// as not yet arrived.
     pub(crate) fn ownership(&self, key: &Key) -> Ownership {
         if !self.map.owns(self.me, key) {
             return Ownership::Elsewhere;
         }
-        let is_coming = self.before().is_some_and(|before| {
-            let giver = before.shard_of(key);
-            !giver.nodes.contains(&self.me) && self.waiting_for.contains(&giver.name)
+        let is_coming = self.previous_map().is_some_and(|before| {
+            let old_owner = before.shard_of(key);
+            !old_owner.nodes.contains(&self.me) && self.waiting_for.contains(&old_owner.name)
         });
-        if is_coming || self.is_gone(self.me) { Ownership::Coming } else { Ownership::Here }
+        if is_coming || self.is_in_lost_shard(self.me) { Ownership::Coming } else { Ownership::Here }
     }
 
-    /// Returns the servers of this server's shard; only this server if it has no shard.
+    /// Returns the servers of this server's shard, or only this server if it belongs to no shard.
     fn members(&self) -> Arc<[NodeId]> {
         self.map.view().shard_of(self.me).map_or_else(|| Arc::from([self.me]), |shard| shard.nodes.clone())
     }
 
-    /// Returns a shard's server at the site of this one. In the first view, each shard has one server at each site.
+    /// Returns the server of `shard` that is at the same site as this server.
     fn server_at_site(&self, shard: &Shard) -> Option<NodeId> {
+        // In the first view, each shard has exactly one server at each site.
         let sites = self.known.first()?.view().shards.first()?.nodes.len();
         shard.server_at(self.me.0, u32::try_from(sites).ok()?)
     }
@@ -246,153 +275,28 @@ impl Sharding {
         others.filter_map(|shard| self.server_at_site(shard))
     }
 
-    /// Adds the views that follow the newest known one. Returns true if there were any.
-    fn learn_views(&mut self, views: &[Arc<ShardView>]) -> bool {
-        let count = self.known.len();
-        for view in views {
-            if view.epoch == self.newest().view().epoch + 1 {
-                self.known.push(self.map.of(view.clone()).into());
-            }
-        }
-        self.known.len() > count
-    }
-
-    /// Whether this server can enter the next view: all handoffs to it have arrived, and in each shard at least one
-    /// other server has acknowledged the handoff from this server, or needs none.
+    /// Whether this server can enter the next view, because its incoming and outgoing handoffs are done.
     pub fn is_settled(&self) -> bool {
-        let has_got_it = |shard: &Shard| {
-            let mut others = shard.nodes.iter().filter(|node| **node != self.me).peekable();
-            let is_lost = self.is_lost(&shard.name, self.epoch());
-            is_lost || others.peek().is_none() || others.any(|node| !self.unacknowledged.contains_key(node))
-        };
-        self.waiting_for.is_empty() && self.map.view().shards.iter().all(has_got_it)
+        self.waiting_for.is_empty() && self.map.view().shards.iter().all(|shard| self.is_handoff_done(shard))
     }
 
-    /// Whether the servers that kept a shard in this epoch were declared lost.
+    /// Whether at least one other server of `shard` has acknowledged this server's handoff, or none has to.
+    fn is_handoff_done(&self, shard: &Shard) -> bool {
+        if self.is_lost(&shard.name, self.epoch()) {
+            return true;
+        }
+        let mut others = shard.nodes.iter().filter(|node| **node != self.me).peekable();
+        others.peek().is_none() || others.any(|node| !self.unacknowledged.contains_key(node))
+    }
+
+    /// Whether the servers that formed `shard` in `epoch` were declared lost.
     fn is_lost(&self, shard: &ShardName, epoch: u32) -> bool {
         self.lost.get(shard).is_some_and(|until| epoch <= *until)
     }
 
-    /// Whether the shard that `node` keeps in the current view was declared lost.
-    fn is_gone(&self, node: NodeId) -> bool {
+    /// Whether `node` currently belongs to a shard that was declared lost.
+    fn is_in_lost_shard(&self, node: NodeId) -> bool {
         let shard = self.map.view().shard_of(node);
         !self.lost.is_empty() && shard.is_some_and(|shard| self.is_lost(&shard.name, self.epoch()))
-    }
-
-    /// Returns the shards that hand over keys to this server in the current view.
-    fn sources(&self) -> SortedSet<ShardName> {
-        let Some(before) = self.before() else { return SortedSet::new() };
-        let mut sources = self.map.sources(before, self.me);
-        sources.retain(|shard| !self.is_lost(shard, before.view().epoch));
-        sources
-    }
-
-    /// Enters the next view. Moves keys that this server no longer owns out of the store.
-    fn enter(&mut self, next: Arc<ShardMap>, host: &mut HostState<'_>) {
-        let before = core::mem::replace(&mut self.map, next);
-        self.waiting_for = self.sources();
-        self.unacknowledged.clear();
-        if let Some(mine) = before.view().shard_of(self.me).map(|shard| shard.name.clone()) {
-            let receivers: Vec<NodeId> = self.map.view().nodes().collect();
-            for node in receivers {
-                if node != self.me && self.map.sources(&before, node).contains(&mine) {
-                    self.unacknowledged.insert(node, 0);
-                }
-            }
-        }
-        let entries = &mut *host.entries;
-        if let (Entries::Lattice(store), Some(gossip)) = (&mut *entries, &mut host.gossip) {
-            gossip.awaken_if(|key| !self.map.owns(self.me, key), store);
-        }
-        for key in entries.as_storage().keys() {
-            if !self.map.owns(self.me, &key) {
-                transfer(&key, entries, &mut self.leaving);
-            }
-        }
-        for key in self.leaving().keys() {
-            if self.map.owns(self.me, &key) {
-                transfer(&key, &mut self.leaving, entries);
-            } else {
-                self.mark_receivers(&key);
-            }
-        }
-    }
-
-    fn mark_receivers(&mut self, key: &Key) {
-        for node in self.map.shard_of(key).nodes.iter().filter(|node| **node != self.me) {
-            self.unacknowledged.entry(*node).or_insert(0);
-        }
-    }
-
-    /// Packs the keys that this server keeps but does not own, if `is_wanted`.
-    fn parcels<C: FromIterator<(Key, Parcel)>>(&self, is_wanted: impl Fn(&Key) -> bool) -> C {
-        let pack = |key: Key| self.leaving.pack(&key).map(|parcel| (key, parcel));
-        self.leaving().keys().into_iter().filter(is_wanted).filter_map(pack).collect()
-    }
-
-    fn parcels_for(&self, node: NodeId) -> Arc<[(Key, Parcel)]> {
-        self.parcels(|key| self.map.owns(node, key))
-    }
-
-    fn handoff_to(&self, node: NodeId) -> Message {
-        let shard = self.before().and_then(|before| before.view().shard_of(self.me));
-        Message::Handoff {
-            epoch: self.epoch(),
-            shard: shard.map(|shard| shard.name.clone()),
-            parcels: self.parcels_for(node),
-        }
-    }
-
-    /// Deletes the keys that all their owners have acknowledged. Returns true if there were any.
-    fn drop_handed_over(&mut self) -> bool {
-        let is_safe = |key: &Key| {
-            let owners = &self.map.shard_of(key).nodes;
-            owners.iter().all(|node| !self.unacknowledged.contains_key(node))
-        };
-        let safe: Vec<Key> = self.leaving().keys().into_iter().filter(|key| is_safe(key)).collect();
-        for key in &safe {
-            self.leaving.forget(key);
-        }
-        !safe.is_empty()
-    }
-
-    /// Returns the state that must survive a crash. The keys to hand over and the forwarded requests are included only
-    /// if `keeps_values`.
-    pub fn durable(&self, keeps_values: bool) -> Durable {
-        Durable {
-            epoch: self.epoch(),
-            known: self.known.iter().map(|map| map.view().clone()).collect(),
-            waiting_for: self.waiting_for.clone(),
-            unacknowledged: self.unacknowledged.keys().copied().collect(),
-            leaving: self.parcels(|_| keeps_values),
-            lost: self.lost.clone(),
-            forwarded: if keeps_values { self.forwarded.clone() } else { SortedMap::new() },
-        }
-    }
-
-    /// Restores the state after a crash. If the values were lost, the server asks for all handoffs of this view again.
-    pub fn recover(&mut self, durable: Durable, keeps_values: bool) {
-        self.forwarded = durable.forwarded;
-        self.learn_views(&durable.known);
-        let Some(map) = self.map_of(durable.epoch) else { return };
-        self.map = map.clone();
-        self.lost = durable.lost;
-        self.waiting_for = if keeps_values { durable.waiting_for } else { self.sources() };
-        self.unacknowledged = durable.unacknowledged.into_iter().map(|node| (node, 0)).collect();
-        for (key, parcel) in &durable.leaving {
-            self.leaving.unpack(key, parcel);
-        }
-    }
-}
-
-/// Returns a hash of the keys in a handoff.
-pub fn digest(parcels: &[(Key, Parcel)]) -> u64 {
-    xxh64(&to_bytes(&parcels), 0)
-}
-
-fn transfer(key: &Key, from: &mut Entries, to: &mut Entries) {
-    if let Some(parcel) = from.pack(key) {
-        to.unpack(key, &parcel);
-        from.forget(key);
     }
 }

@@ -1,84 +1,108 @@
-//! Requests for keys that belong to another shard or have not been handed over yet.
+//! Decides whether a server executes a request, lets it wait for a handoff, forwards it or refuses it.
+//!
+//! A client may send several *copies* of a request, each with the epoch of the shard map that it used. Only the server
+//! that has executed a request recognizes its retries, so two servers must never both execute a copy. Therefore a
+//! forwarding server sends all copies to the same owner, and a refusal promises that no copy up to some epoch will ever
+//! be executed here.
 
 use alloc::sync::Arc;
 
+use kvs_process::message::sharding::Message;
 use kvs_process::model::{KVSOperation, Key, Request, RequestId};
 use kvs_process::process::{NodeId, StoreContext, SyncContext};
 use kvs_process::routing::view::ShardView;
-use kvs_process::store::component::sharding::Misrouted;
+use kvs_process::store::component::sharding::{Misrouted, UNFENCED};
 
-use super::{COMING, Cx, FORWARDED, Forwarded, HostState, Message, Ownership, Sharding, UNFENCED, WRONG_SHARD};
+use super::{COMING, Cx, FORWARDED, Forwarded, HostState, Ownership, Sharding, WRONG_SHARD};
 
-/// What the server does with a request.
+/// Who has sent a request to this server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RequestSource {
+    /// The client itself.
+    Client,
+    /// Another server, on behalf of the client. Such a request is never forwarded again.
+    Proxy,
+}
+
+/// What the server must do with a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Admission {
-    /// Executes it now.
-    Served,
-    /// Lets it wait: its key has not been handed over yet.
-    Waits,
-    /// Nothing: the request is outdated, or was refused or forwarded.
-    Settled,
-    /// Records on its disk that the request was forwarded, so that a retry goes to the same server.
-    Forwarded(Forwarded),
+pub enum ShardAdmission {
+    /// Execute the request now.
+    Execute,
+    /// Keep the request until its keys have been handed over.
+    Wait,
+    /// Nothing: the request was already refused, forwarded or dropped.
+    Done,
+    /// Record on disk that the request was forwarded, so that a retry goes to the same server even after a crash.
+    Persist(Forwarded),
 }
 
 impl Sharding {
-    /// Decides whether the server may execute a request now. If it must not, refuses the request or forwards it.
-    /// `is_proxied`: another server has forwarded it. `has_journal`: what the server knows survives a crash.
+    /// Decides whether the server may execute a request now. Refuses or forwards a request that belongs elsewhere.
+    ///
+    /// `has_journal` says whether the server can remember a forwarded write across a crash.
     pub fn admit(
         &mut self,
         from: NodeId,
         request: &Arc<Request>,
-        is_proxied: bool,
+        source: RequestSource,
         has_journal: bool,
         cx: &mut Cx<'_>,
-    ) -> Admission {
-        match self.place_of_request(request, is_proxied) {
+    ) -> ShardAdmission {
+        match self.request_ownership(request, source) {
             Ownership::Here => {
                 let is_foreign = |key| self.ownership(key) != Ownership::Here;
                 if !self.options.fencing && request.op.keys().iter().any(is_foreign) {
                     cx.mark(UNFENCED, u64::from(request.id.sequence));
                 }
-                Admission::Served
+                ShardAdmission::Execute
             }
             Ownership::Coming => {
                 cx.mark(COMING, u64::from(request.id.sequence));
-                Admission::Waits
+                ShardAdmission::Wait
             }
-            Ownership::Elsewhere if !self.may_forward(request, is_proxied) => {
+            Ownership::Elsewhere if !self.may_forward(request, source) => {
                 cx.mark(WRONG_SHARD, u64::from(request.id.sequence));
-                let (epoch, hint) = (self.refused_until(request), self.newest().view().clone());
+                let epoch = self.refused_until(request);
+                let hint = self.newest_map().view().clone();
                 // Wait for the disk: after a crash, this server must not be back in a view in which it would execute
                 // the request.
                 cx.durably().send_common(from, Message::WrongShard { id: request.id, epoch, hint });
-                Admission::Settled
+                ShardAdmission::Done
             }
-            Ownership::Elsewhere => self.forward(from, request, has_journal && request.op.is_write(), cx),
+            Ownership::Elsewhere => {
+                let is_durable = has_journal && request.op.is_write();
+                self.forward(from, request, is_durable, cx)
+            }
         }
     }
 
     /// Whether this server forwards a request that isn't for its own keys. Otherwise it refuses the request.
-    fn may_forward(&self, request: &Request, is_proxied: bool) -> bool {
+    fn may_forward(&self, request: &Request, source: RequestSource) -> bool {
         // A read of several keys may have no single owner. After a refusal, its client divides it among the shards.
-        self.options.misrouted == Misrouted::Forwarded && !is_proxied && !request.op.is_asked_in_parts()
+        self.options.misrouted == Misrouted::Forwarded
+            && source == RequestSource::Client
+            && !request.op.is_asked_in_parts()
     }
 
-    /// Forwards a request to an owner of its key. A retry goes to the same server as the first copy; with `is_kept`,
-    /// even after a crash.
-    fn forward(&mut self, from: NodeId, request: &Arc<Request>, is_kept: bool, cx: &mut Cx<'_>) -> Admission {
-        let known = self.forwarded_as(request.id).cloned();
+    /// Forwards a request to an owner of its key. A retry goes to the same server as the first copy. If `is_durable`,
+    /// that holds even after a crash.
+    fn forward(&mut self, from: NodeId, request: &Arc<Request>, is_durable: bool, cx: &mut Cx<'_>) -> ShardAdmission {
+        let known = self.find_forwarded(request.id).cloned();
         let is_new = known.is_none();
-        let Some(forwarded) = known.or_else(|| self.choose_owner(from, request)) else { return Admission::Settled };
+        let Some(forwarded) = known.or_else(|| self.choose_owner(from, request)) else { return ShardAdmission::Done };
+
         cx.mark(FORWARDED, u64::from(request.id.sequence));
-        cx.durably_if(is_kept).send_common(forwarded.to, Message::Proxy(forwarded.request.clone()));
+        cx.durably_if(is_durable).send_common(forwarded.to, Message::Proxy(forwarded.request.clone()));
         if is_new {
             self.forwarded.insert(request.id.client, forwarded.clone());
         }
-        if is_new && is_kept { Admission::Forwarded(forwarded) } else { Admission::Settled }
+        if is_new && is_durable { ShardAdmission::Persist(forwarded) } else { ShardAdmission::Done }
     }
 
-    pub(crate) fn is_coming(&self, request: &Request, is_proxied: bool) -> bool {
-        self.place_of_request(request, is_proxied) == Ownership::Coming
+    /// Whether a request must wait for keys that have not been handed over yet.
+    pub(crate) fn awaits_handoff(&self, request: &Request, source: RequestSource) -> bool {
+        self.request_ownership(request, source) == Ownership::Coming
     }
 
     /// Handles a refusal from a server to which a request was forwarded. Returns the request if the refusal is final.
@@ -93,39 +117,49 @@ impl Sharding {
     ) -> Option<Forwarded> {
         host.is_changed |= self.learn_views(core::slice::from_ref(hint));
         self.ask_if_newer(from, hint.epoch, cx);
-        // Ignore the refusal if the request is newer than the server's shard map: the server may still become the owner
-        // and execute a late copy.
-        self.forwarded_as(id).filter(|known| known.to == from && known.request.epoch <= epoch)?;
+
+        let forwarded = self.find_forwarded(id)?;
+        // If the request is newer than the refusing server's shard map, that server may still become the owner and
+        // execute a late copy.
+        let is_final = forwarded.to == from && forwarded.request.epoch <= epoch;
+        if !is_final {
+            return None;
+        }
         self.forwarded.remove(&id.client)
     }
 
-    /// Returns the client whose request was forwarded to a server that now responds.
+    /// Returns the client that waits for the response to `id`, if this server has forwarded that request to `from`.
     pub fn client_of(&self, from: NodeId, id: RequestId) -> Option<NodeId> {
-        self.forwarded_as(id).filter(|known| known.to == from).map(|known| known.client)
+        self.find_forwarded(id).filter(|known| known.to == from).map(|known| known.client)
     }
 
-    fn place_of_request(&self, request: &Request, is_proxied: bool) -> Ownership {
+    /// Returns where a request belongs, considering all its keys and its epoch.
+    fn request_ownership(&self, request: &Request, source: RequestSource) -> Ownership {
         if !self.options.fencing {
             return Ownership::Here;
         }
+
         let keys = request.op.keys();
-        let is_current = if self.may_forward(request, is_proxied) {
+        let is_responsible = if self.may_forward(request, source) {
             // All copies of the request come through this server, so it would know if one had been forwarded. The epoch
             // doesn't matter.
-            self.forwarded_as(request.id).is_none()
+            self.find_forwarded(request.id).is_none()
         } else {
             request.epoch >= self.epoch() || keys.iter().all(|key| self.has_owned_since(key, request.epoch))
         };
-        let is_of_shard = self.map.view().shard_of(self.me).is_some();
-        let ownerships = || keys.iter().map(|key| self.ownership(key));
-        if !is_of_shard || !is_current || ownerships().any(|it| it == Ownership::Elsewhere) {
+        let has_shard = self.map.view().shard_of(self.me).is_some();
+        let any_key_is = |ownership| keys.iter().any(|key| self.ownership(key) == ownership);
+        if !has_shard || !is_responsible || any_key_is(Ownership::Elsewhere) {
             return Ownership::Elsewhere;
         }
-        let waits = match request.op {
-            KVSOperation::GetAll => !self.waiting_for.is_empty(),
+
+        let waits = if matches!(request.op, KVSOperation::GetAll) {
+            !self.waiting_for.is_empty()
+        } else if self.merges && request.op.is_write() {
             // Values that can be merged may be written before the handoff arrives. They are merged with it later.
-            _ if self.merges && request.op.is_write() => false,
-            _ => ownerships().any(|it| it == Ownership::Coming),
+            false
+        } else {
+            any_key_is(Ownership::Coming)
         };
         if waits { Ownership::Coming } else { Ownership::Here }
     }
@@ -141,22 +175,24 @@ impl Sharding {
     /// was sent in this epoch or before. If the server owns the keys, it refused the request only because its epoch is
     /// too old, and will execute a newer copy.
     fn refused_until(&self, request: &Request) -> u32 {
-        let are_mine = request.op.keys().iter().all(|key| self.ownership(key) != Ownership::Elsewhere);
-        let is_too_old = are_mine && self.map.view().shard_of(self.me).is_some();
+        let owns_keys = request.op.keys().iter().all(|key| self.ownership(key) != Ownership::Elsewhere);
+        let is_too_old = owns_keys && self.map.view().shard_of(self.me).is_some();
         if is_too_old { request.epoch.min(self.epoch()) } else { self.epoch() }
     }
 
     /// Whether a later request of the same client has been forwarded.
-    pub(crate) fn has_passed_on_after(&self, id: RequestId) -> bool {
+    pub(crate) fn has_forwarded_after(&self, id: RequestId) -> bool {
         self.forwarded.get(&id.client).is_some_and(|known| known.request.id.sequence > id.sequence)
     }
 
-    fn forwarded_as(&self, id: RequestId) -> Option<&Forwarded> {
+    fn find_forwarded(&self, id: RequestId) -> Option<&Forwarded> {
         self.forwarded.get(&id.client).filter(|known| known.request.id == id)
     }
 
+    /// Picks the server to forward a request to: the key's owner at this site, by the newest known shard map. None if
+    /// there is no such server other than this one.
     fn choose_owner(&self, from: NodeId, request: &Arc<Request>) -> Option<Forwarded> {
-        let newest = self.newest();
+        let newest = self.newest_map();
         let to = self.server_at_site(newest.shard_of(request.op.key()?))?;
         let request = Arc::new(Request { epoch: newest.view().epoch, ..(**request).clone() });
         (to != self.me).then_some(Forwarded { request, to, client: from })

@@ -3,6 +3,7 @@
 //! A node handles one event in a *step*. It can't send messages or set timers itself, so it requests them as
 //! [`Effect`]s, which the world carries out in order once the step has ended.
 
+use alloc::string::ToString;
 use alloc::sync::Arc;
 use core::mem;
 
@@ -135,8 +136,8 @@ impl World {
                 process.step(event, host);
             }
         };
-        if let Err(message) = guard.catch(context, &mut step) {
-            self.first_panic.get_or_insert((node, message));
+        if let Err(panic) = guard.catch(context, &mut step) {
+            self.first_panic.get_or_insert((node, panic.to_string()));
             return StepExit::Panicked;
         }
         StepExit::Returned

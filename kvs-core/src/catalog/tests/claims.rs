@@ -1,3 +1,5 @@
+//! Tests that the description and the promise of a store stay true when its options change.
+
 use crate::catalog;
 use kvs_process::store::Introduction;
 
@@ -5,15 +7,15 @@ use kvs_process::store::Introduction;
 #[test]
 fn promise_of_a_store_with_leases_is_about_clocks() {
     let mut with_leases = 0;
-    for info in catalog::built_in().stores() {
+    for store in catalog::built_in().stores() {
         for option in ["reads", "primary-reads"] {
-            let mut config = info.config();
+            let mut config = store.config();
             if config.set(option, "lease").is_err() || config.validate().is_err() {
                 continue;
             }
             let promise = config.promise();
-            assert!(promise.contains("as long as"), "{}: {promise}", info.name);
-            assert!(promise.contains("clocks run at the same speed"), "{}: {promise}", info.name);
+            assert!(promise.contains("as long as"), "{}: {promise}", store.name);
+            assert!(promise.contains("clocks run at the same speed"), "{}: {promise}", store.name);
             with_leases += 1;
         }
     }
@@ -31,17 +33,17 @@ fn shards_with_another_protocol_are_not_described_as_raft() {
 
 #[test]
 fn promise_is_the_catalogs_only_if_options_change_no_guarantee() {
-    for info in catalog::built_in().stores() {
-        assert_eq!(info.config().promise(), info.promise);
+    for store in catalog::built_in().stores() {
+        assert_eq!(store.config().promise(), store.promise);
     }
-    let of = |name, option, value| {
+    let promise_with = |name, option, value| {
         let mut config = catalog::built_in().find(name).expect("a store").config();
         config.set(option, value).expect("an option");
         config.promise()
     };
     let with_journal = "With these options: Linearizable, as long as no disk is lost. Durable, as long as no disk \
         is lost and no disk is damaged.";
-    assert_eq!(of("local", "journal", "on"), with_journal);
-    assert_eq!(of("raft", "heartbeat", "50ms"), catalog::built_in().find("raft").expect("a store").promise);
-    assert_eq!(of("raft", "reads", "local"), "With these options: Durable, as long as no disk is lost.");
+    assert_eq!(promise_with("local", "journal", "on"), with_journal);
+    assert_eq!(promise_with("raft", "heartbeat", "50ms"), catalog::built_in().find("raft").expect("a store").promise);
+    assert_eq!(promise_with("raft", "reads", "local"), "With these options: Durable, as long as no disk is lost.");
 }

@@ -1,8 +1,10 @@
+//! Tests of which guarantees are gained and lost by switching from one store to another.
+
 use kvs_process::store::{ClaimChange, ClusterConfig, Fault, Guarantee};
 
 use crate::catalog;
 
-fn of(name: &str) -> ClusterConfig {
+fn config(name: &str) -> ClusterConfig {
     catalog::built_in().find(name).expect("it is in the catalog").config()
 }
 
@@ -15,23 +17,24 @@ fn equal_configs_have_no_differences() {
 
 #[test]
 fn raft_adds_durability_to_a_single_server() {
-    let changes = of("local").changes_of_claims(&of("raft"));
+    let changes = config("local").changes_of_claims(&config("raft"));
     assert!(changes.contains(&ClaimChange::Secured(Guarantee::Durability, Fault::Crash)), "{changes:?}");
     assert!(changes.iter().all(ClaimChange::is_gain), "{changes:?}");
-    let back = of("raft").changes_of_claims(&of("local"));
+
+    let back = config("raft").changes_of_claims(&config("local"));
     assert_eq!(back.len(), changes.len());
     assert!(!back.iter().any(ClaimChange::is_gain), "{back:?}");
 }
 
 #[test]
 fn implied_guarantees_are_not_listed() {
-    let changes = of("replicated").changes_of_claims(&of("local"));
+    let changes = config("replicated").changes_of_claims(&config("local"));
     assert_eq!(changes, [ClaimChange::Gained(Guarantee::Linearizability), ClaimChange::Lost(Guarantee::Convergence)]);
 }
 
 #[test]
 fn gossip_trades_linearizability_for_convergence() {
-    let changes = of("local").changes_of_claims(&of("replicated"));
+    let changes = config("local").changes_of_claims(&config("replicated"));
     assert!(changes.contains(&ClaimChange::Lost(Guarantee::Linearizability)), "{changes:?}");
     assert!(changes.contains(&ClaimChange::Gained(Guarantee::Convergence)), "{changes:?}");
 }

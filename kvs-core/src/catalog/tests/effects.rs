@@ -1,21 +1,24 @@
-use alloc::string::{String, ToString};
+//! Tests of options that only have an effect together with another option.
+
+use alloc::string::ToString;
 
 use kvs_process::options::Condition;
-use kvs_process::store::{ClusterConfig, DistinctOptions};
+use kvs_process::store::{ClusterConfig, DistinctOptions, OptionError};
 
 use crate::catalog;
 
 /// Builds a store from a text such as `raft reads=lease`.
-fn store(text: &str) -> Result<ClusterConfig, String> {
+fn store(text: &str) -> Result<ClusterConfig, OptionError> {
     let mut words = text.split(' ');
     let mut config = catalog::built_in().get(words.next().expect("a store")).config();
     let mut given = DistinctOptions::default();
-    let result = words
-        .filter_map(|word| word.split_once('='))
-        .try_for_each(|(name, value)| given.take(name, value).and_then(|()| config.set(name, value)))
-        .and_then(|()| given.check_effects(&config))
-        .and_then(|()| config.validate());
-    result.map(|()| config).map_err(|error| error.to_string())
+    for (name, value) in words.filter_map(|word| word.split_once('=')) {
+        given.take(name, value)?;
+        config.set(name, value)?;
+    }
+    given.check_effects(&config)?;
+    config.validate()?;
+    Ok(config)
 }
 
 #[test]
@@ -29,13 +32,16 @@ fn options_without_effect_are_refused() {
         ("raft", "heed-leader=off", "reads=lease"),
         ("replicated", "heed-causes=off", "delivery=causal"),
     ] {
-        let (alone, _) = option.split_once('=').expect("a value");
-        let sentence = format!("`{alone}` has no effect without `{needs}`: set that too, or leave `{alone}` out");
-        assert_eq!(store(&format!("{name} {option}")), Err(sentence));
+        let (option_name, _) = option.split_once('=').expect("a value");
+        let sentence =
+            format!("`{option_name}` has no effect without `{needs}`: set that too, or leave `{option_name}` out");
+        assert_eq!(store(&format!("{name} {option}")).unwrap_err().to_string(), sentence);
+
         let in_order = store(&format!("{name} {needs} {option}"));
         assert!(in_order.is_ok(), "{in_order:?}");
         assert_eq!(store(&format!("{name} {option} {needs}")), in_order);
     }
+
     for text in [
         "sharded-raft ordering=multi-paxos leases-bind=off",
         "versioned disk=lying",
@@ -43,8 +49,9 @@ fn options_without_effect_are_refused() {
         "replicated rumor-identity=key rumors=off",
         "replicated rumors=off rumor-identity=key",
     ] {
-        assert!(store(text).is_err_and(|error| error.contains("has no effect")), "{text}");
+        assert!(store(text).is_err_and(|error| error.to_string().contains("has no effect")), "{text}");
     }
+
     for text in ["raft disk=lying", "primary-backup disk=lying", "transactions ordering=chain replicas=2 disk=lying"] {
         assert_eq!(store(text).err(), None, "{text}");
     }

@@ -1,20 +1,25 @@
+//! Tests of the names of nodes. A node has an ID (`n0`) and a standard name (`S1`). The playground shows a plain name
+//! (`Berlin`) instead, unless the option `names` gives the node another name.
+
 use alloc::vec::Vec;
 
 use kvs_process::process::NodeId;
 use kvs_process::store::{GivenNames, Names};
 
+use crate::catalog;
+
 #[test]
 fn ids_are_replaced_only_where_they_name_a_node() {
-    let config = crate::catalog::built_in().get("replicated").config();
+    let config = catalog::built_in().get("replicated").config();
     let names = Names::new(&config);
     let text = "n0 has request 1 of n3, session 2, but n2 lacks it: n9, in3, n, no “n1”";
     assert_eq!(names.replace_ids(text), "R1 has request 1 of C1, session 2, but R3 lacks it: n9, in3, n, no “R2”");
 }
 
-/// Returns the names on the page for a text such as `raft replicas=5`.
-fn on_page(text: &str) -> Names {
+/// Returns the names that the playground shows for a store such as `raft replicas=5`.
+fn playground_names(text: &str) -> Names {
     let mut words = text.split(' ');
-    let mut config = crate::catalog::built_in().get(words.next().expect("a store")).with_plain_names().config();
+    let mut config = catalog::built_in().get(words.next().expect("a store")).with_plain_names().config();
     for (option, value) in words.filter_map(|word| word.split_once('=')) {
         assert_eq!(config.set(option, value), Ok(()));
     }
@@ -36,7 +41,7 @@ fn plain_names_fill_in_for_the_given_ones() {
         ),
         ("gossip replicas=13", "R1 R2 R3 R4 R5 R6 R7 R8 R9 R10 R11 R12 R13 Alice Bob"),
     ] {
-        assert_eq!(on_page(store).iter().collect::<Vec<_>>().join(" "), names, "{store}");
+        assert_eq!(playground_names(store).iter().collect::<Vec<_>>().join(" "), names, "{store}");
     }
 }
 
@@ -48,8 +53,8 @@ fn looks_standard(word: &str) -> bool {
 }
 
 #[test]
-fn every_store_has_plain_names_on_the_page() {
-    for store in crate::catalog::built_in().stores() {
+fn every_store_has_plain_names_in_the_playground() {
+    for store in catalog::built_in().stores() {
         let names = Names::new(&store.with_plain_names().page_config());
         let try_this = names.replace_standard(store.try_this);
         let mut words = names.iter().chain(try_this.split(|character: char| !character.is_alphanumeric()));
@@ -59,13 +64,16 @@ fn every_store_has_plain_names_on_the_page() {
 
 #[test]
 fn each_name_of_a_node_finds_it_whichever_is_shown() {
-    for names in [on_page("raft"), Names::new(&crate::catalog::built_in().get("raft").config())] {
-        assert_eq!(
-            ["s2", "Tokyo", "Oslo", ""].map(|name| names.node(name)),
-            [Some(NodeId(1)), Some(NodeId(1)), None, None]
-        );
+    for names in [playground_names("raft"), Names::new(&catalog::built_in().get("raft").config())] {
+        assert_eq!(names.node("s2"), Some(NodeId(1)));
+        assert_eq!(names.node("Tokyo"), Some(NodeId(1)));
+        assert_eq!(names.node("Oslo"), None);
+        assert_eq!(names.node(""), None);
     }
-    assert_eq!(on_page("raft").replace_standard("Crash S1, then S12 (S2)."), "Crash Berlin, then S12 (Tokyo).");
+    assert_eq!(
+        playground_names("raft").replace_standard("Crash S1, then S12 (S2)."),
+        "Crash Berlin, then S12 (Tokyo)."
+    );
 }
 
 #[test]

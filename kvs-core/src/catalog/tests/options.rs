@@ -1,3 +1,5 @@
+//! Tests that the options of every built-in store can be set and read back as text, in any order.
+
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
@@ -10,7 +12,7 @@ use crate::catalog;
 fn option_values_round_trip() {
     for store in catalog::built_in().stores() {
         let mut config = store.config();
-        // Other stores can have another option with the same name.
+        // Use this store's own options, because another store may have a different option with the same name.
         for (option, _) in store.config().options() {
             let Some(value) = config.option(option.name) else {
                 continue;
@@ -18,6 +20,7 @@ fn option_values_round_trip() {
             let before = config.clone();
             assert_eq!(config.set(option.name, &value.to_string()), Ok(()));
             assert_eq!(config, before, "setting {} to its current value changed something", option.name);
+
             let OptionKind::Choice(names) = option.kind else {
                 continue;
             };
@@ -40,19 +43,46 @@ fn some_values(option: &OptionSpec) -> Vec<String> {
     }
 }
 
+/// Returns settings to try for a store: each of its options with some values.
+fn some_settings(config: &ClusterConfig) -> Vec<(&'static OptionSpec, String)> {
+    let mut settings = Vec::new();
+    for (option, _) in config.options() {
+        for value in some_values(option) {
+            settings.push((option, value));
+        }
+    }
+    settings
+}
+
+/// Applies two settings in order. None if the store refuses them.
+fn with_settings(mut config: ClusterConfig, settings: [(&str, &str); 2]) -> Option<ClusterConfig> {
+    let mut given = DistinctOptions::default();
+    for (name, value) in settings {
+        given.take(name, value).ok()?;
+        config.set(name, value).ok()?;
+    }
+    given.check_effects(&config).ok()?;
+    Some(config)
+}
+
+/// Whether an option can add, remove or replace parts of a store.
+fn changes_parts(option: &OptionSpec) -> bool {
+    option.group == "Cluster" || matches!(option.kind, OptionKind::Choice(_))
+}
+
 #[test]
 fn any_two_changes_round_trip_as_text() {
     for store in catalog::built_in().stores() {
         let first = store.config();
-        for (option, value) in
-            first.options().flat_map(|(option, _)| some_values(option).into_iter().map(move |value| (option, value)))
-        {
+        for (option, value) in some_settings(&first) {
             let mut changed = first.clone();
             assert_eq!(changed.set(option.name, &value), Ok(()));
+
             for (other, _) in changed.options().filter(|(option, _)| matches!(option.kind, OptionKind::Choice(_))) {
                 for other_value in some_values(other) {
                     let mut changed = changed.clone();
                     assert_eq!(changed.set(other.name, &other_value), Ok(()));
+
                     let mut again = first.clone();
                     for (option, value) in changed.changes() {
                         assert_eq!(again.set(option.name, &value.to_string()), Ok(()));
@@ -66,26 +96,16 @@ fn any_two_changes_round_trip_as_text() {
 
 #[test]
 fn order_of_settings_never_changes_the_store() {
-    let settings = |config: &ClusterConfig| -> Vec<(&OptionSpec, String)> {
-        let of = |option| some_values(option).into_iter().map(move |value| (option, value));
-        config.options().flat_map(|(option, _)| of(option)).collect()
-    };
-    for info in catalog::built_in().stores() {
-        let build = |settings: [(&str, &str); 2]| {
-            let (mut config, mut given) = (info.config(), DistinctOptions::default());
-            for (name, value) in settings {
-                given.take(name, value).and_then(|()| config.set(name, value)).ok()?;
-            }
-            given.check_effects(&config).ok().map(|()| config)
-        };
-        let all = settings(&info.config());
-        // These are the options that can add, remove or replace parts.
-        let shapes = |option: &OptionSpec| option.group == "Cluster" || matches!(option.kind, OptionKind::Choice(_));
-        for (first, value) in all.iter().filter(|(option, _)| shapes(option)) {
-            for (second, other) in &all {
-                let (a, b) = ((first.name, value.as_str()), (second.name, other.as_str()));
-                if let (Some(one), Some(reversed)) = (build([a, b]), build([b, a])) {
-                    assert_eq!(one, reversed, "{}: {a:?}, {b:?}", info.name);
+    for store in catalog::built_in().stores() {
+        let settings = some_settings(&store.config());
+        for (option, value) in settings.iter().filter(|(option, _)| changes_parts(option)) {
+            for (other, other_value) in &settings {
+                let first = (option.name, value.as_str());
+                let second = (other.name, other_value.as_str());
+                let in_order = with_settings(store.config(), [first, second]);
+                let reversed = with_settings(store.config(), [second, first]);
+                if in_order.is_some() && reversed.is_some() {
+                    assert_eq!(in_order, reversed, "{}: {first:?}, {second:?}", store.name);
                 }
             }
         }

@@ -1,4 +1,8 @@
 //! The journal: what a server writes to its disk, and what it recovers from there.
+//!
+//! The journal is a [`Checkpoint`] followed by [`Record`]s. A plain store logs each write operation, and executes it
+//! again during recovery. A lattice store, whose values also change by gossip, logs the new values instead. If the
+//! option `journal` is off, only the state of sharding is saved.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -13,52 +17,61 @@ use kvs_process::process::{Context, NodeId, StoreContext};
 use serde::{Deserialize, Serialize};
 
 use super::DirectServer;
+use crate::crdt::certificate_of;
 use crate::gossip::Dormant;
 use crate::server::RECOVERED;
 use crate::sharding;
 use crate::sharding::Forwarded;
 use crate::storage::{Entries, KVSCore, LatticeKVSCore, Sessions};
 
+/// How many records the journal collects before a checkpoint may replace them.
 const CHECKPOINT_AFTER_RECORDS: u32 = 64;
 
+/// A change since the last checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Record {
-    Write {
-        id: RequestId,
-        op: KVSOperation,
-    },
+    /// In a plain store: a client's write.
+    Write { id: RequestId, op: KVSOperation },
+    /// A write was forwarded to another shard. Its retries must go to the same server.
     Forwarded(Forwarded),
-    /// In lattice stores: the new content of each changed key (None if the key is no longer stored), and the response
-    /// to the write that has changed them. In one record: if a crash could lose the response alone, the client's retry
-    /// would become a second write, newer than any write made since. `clock`: the store's clock after the changes,
-    /// which can be ahead of all timestamps in the store.
+    /// In a lattice store: keys have changed.
     Changed {
+        /// The new value of each changed key, or None if the key is no longer stored.
         entries: Vec<(Key, Option<Stored>)>,
+        /// The response to the write that caused the change. It must be in the same record: if a crash lost only the
+        /// response, the client's retry would become a second write, newer than any write made since.
         response: Option<Arc<Response>>,
+        /// The store's clock after the change, which can be ahead of all timestamps in the store.
         clock: HybridTimestamp,
     },
 }
 
+/// Everything that survives a crash. The fields that a server doesn't use stay empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Checkpoint {
+    /// The values of a plain store.
     core: KVSCore,
+    /// The values of a lattice store.
     entries: SortedMap<Key, Stored>,
     dormant: Dormant,
     clock: HybridTimestamp,
+    /// The last response to each client.
     served: Sessions,
     sharding: Option<sharding::Durable>,
 }
 
 impl DirectServer {
-    /// Recovers the values from the journal, and the state of sharding, which is on disk even without a journal. Fails
-    /// if some are damaged. This may be the only server that has them, because it confirms writes on its own, so it
-    /// must not begin without them.
+    /// Recovers the values and the state of sharding from disk.
+    ///
+    /// Fails if the journal is damaged. The server confirms writes on its own and may have had their only copy, so it
+    /// must not start without them.
     pub(super) fn recover(&mut self, cx: &mut Context<'_, Self>) -> Result<(), StorageFault> {
         if !self.options.journal && self.sharding.is_none() {
             return Ok(());
         }
         let recovered = self.journal.recover(cx.disk()).map_err(|damaged| damaged.fault)?;
-        let Checkpoint { core, entries, dormant, clock, served, sharding } = replayed(recovered);
+        let Checkpoint { core, entries, dormant, clock, served, sharding } = apply_records(recovered);
+
         if self.options.journal {
             if served.iter().len() > 0 {
                 cx.mark(RECOVERED, served.iter().len() as u64);
@@ -68,7 +81,7 @@ impl DirectServer {
                 gossip.restore_dormant(dormant);
             }
             match &mut self.entries {
-                Entries::Core(mine) => *mine = core,
+                Entries::Core(store) => *store = core,
                 Entries::Lattice(store) => {
                     store.advance_clock(clock);
                     for (key, stored) in &entries {
@@ -77,7 +90,10 @@ impl DirectServer {
                 }
             }
         }
-        if let (Some(sharding), Some(durable)) = (&mut self.sharding, sharding) {
+
+        if let Some(durable) = sharding
+            && let Some(sharding) = &mut self.sharding
+        {
             sharding.recover(durable, self.options.journal);
         }
         Ok(())
@@ -87,31 +103,31 @@ impl DirectServer {
     /// sharding.
     pub(super) fn checkpoint(&mut self, cx: &mut Context<'_, Self>) {
         if let Entries::Lattice(store) = &mut self.entries {
-            // The checkpoint contains these changes, so they need no records. A record could even lose data: if it said
-            // that a key was removed for a handoff, and a crash kept the record but lost the checkpoint, which has the
-            // keys to hand over, the key would be lost.
+            // Discard the pending changes, because the checkpoint contains them. Logging them could even lose a key
+            // that is being handed over: a crash might keep the record of its removal, but lose the checkpoint that has
+            // the copy to hand over.
             store.take_changes();
         }
-        let keeps_values = self.options.journal;
-        let (core, entries, clock) = match &self.entries {
-            Entries::Core(core) if keeps_values => (core.clone(), SortedMap::new(), HybridTimestamp::default()),
-            Entries::Lattice(store) if keeps_values => {
-                let entries = store.iter().map(|(key, stored)| (key.clone(), stored.clone())).collect();
-                (KVSCore::default(), entries, store.clock())
+
+        let mut checkpoint = Checkpoint::default();
+        if self.options.journal {
+            match &self.entries {
+                Entries::Core(core) => checkpoint.core = core.clone(),
+                Entries::Lattice(store) => {
+                    checkpoint.entries = store.iter().map(|(key, stored)| (key.clone(), stored.clone())).collect();
+                    checkpoint.clock = store.clock();
+                }
             }
-            _ => (KVSCore::default(), SortedMap::new(), HybridTimestamp::default()),
-        };
-        let dormant = match &self.gossip {
-            Some(gossip) if keeps_values => gossip.dormant().clone(),
-            _ => Default::default(),
-        };
-        let served = if keeps_values { self.served.clone() } else { Sessions::default() };
-        let sharding = self.sharding.as_ref().map(|sharding| sharding.durable(keeps_values));
-        let snapshot = Checkpoint { core, entries, dormant, clock, served, sharding };
-        self.journal.checkpoint(cx.disk(), &snapshot);
+            if let Some(gossip) = &self.gossip {
+                checkpoint.dormant = gossip.dormant().clone();
+            }
+            checkpoint.served = self.served.clone();
+        }
+        checkpoint.sharding = self.sharding.as_ref().map(|sharding| sharding.durable(self.options.journal));
+        self.journal.checkpoint(cx.disk(), &checkpoint);
     }
 
-    /// Appends a client's write to the journal. `response`: what a retry gets.
+    /// Appends a client's write to the journal. `response` is the saved answer for retries, if the server keeps one.
     pub(super) fn log_write(
         &mut self,
         request: &Request,
@@ -137,6 +153,7 @@ impl DirectServer {
         }
     }
 
+    /// Appends a record, and writes a checkpoint if the journal has grown too long.
     pub(super) fn log(&mut self, record: &Record, cx: &mut Context<'_, Self>) {
         self.journal.append(cx.disk(), record);
         if self.journal.is_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk()) {
@@ -146,43 +163,43 @@ impl DirectServer {
 
     /// Returns the values that a recovery from this disk would restore. Always empty for lattice stores.
     pub fn replay(&self, disk: &Disk) -> KVSCore {
-        replayed(Journal::<_, _>::look(disk)).core
+        apply_records(Journal::<_, _>::look(disk)).core
     }
 
-    /// Whether the server `me` will protect the deletion of a key after a recovery from this disk: it has the dormant
-    /// death certificate, or will have it. `store` knows the type of the values.
+    /// Whether the server `me`, after recovering from `disk`, would have a dormant death certificate for `key`, or an
+    /// active one that it must later keep dormant. `store` is only used to decode the values.
     pub(crate) fn replays_certificate(store: &LatticeKVSCore, disk: &Disk, key: &Key, me: NodeId) -> bool {
-        let Checkpoint { entries, dormant, .. } = replayed(Journal::<_, _>::look(disk));
+        let Checkpoint { entries, dormant, .. } = apply_records(Journal::<_, _>::look(disk));
         let stored = entries.get(key).and_then(|stored| store.decoded(stored));
-        let certificate = stored.as_ref().and_then(crate::crdt::certificate_of);
+        let certificate = stored.as_ref().and_then(certificate_of);
         let sites = certificate.and_then(|certificate| certificate.retained_by.as_deref());
-        dormant.keys().any(|it| it == key) || sites.is_some_and(|sites| sites.contains(&me))
+        dormant.keys().any(|deleted| deleted == key) || sites.is_some_and(|sites| sites.contains(&me))
     }
 }
 
-/// Applies the records of a recovered journal to its snapshot.
-fn replayed(recovered: Option<(Checkpoint, Vec<Record>)>) -> Checkpoint {
-    let (mut snapshot, records) = recovered.unwrap_or_default();
+/// Applies the records of a recovered journal to its checkpoint.
+fn apply_records(recovered: Option<(Checkpoint, Vec<Record>)>) -> Checkpoint {
+    let (mut checkpoint, records) = recovered.unwrap_or_default();
     for record in records {
         match record {
             Record::Write { id, op } => {
-                let result = snapshot.core.apply_command(&op);
-                snapshot.served.remember(Response { id, result, seen: Seen::default() }.into());
+                let result = checkpoint.core.apply_command(&op);
+                checkpoint.served.remember(Response { id, result, seen: Seen::default() }.into());
             }
             Record::Changed { entries, response, clock } => {
-                snapshot.clock = snapshot.clock.max(clock);
+                checkpoint.clock = checkpoint.clock.max(clock);
                 for (key, stored) in entries {
                     match stored {
-                        Some(stored) => snapshot.entries.insert(key, stored),
-                        None => snapshot.entries.remove(&key),
+                        Some(stored) => checkpoint.entries.insert(key, stored),
+                        None => checkpoint.entries.remove(&key),
                     };
                 }
                 if let Some(response) = response {
-                    snapshot.served.remember(response);
+                    checkpoint.served.remember(response);
                 }
             }
-            Record::Forwarded(forwarded) => snapshot.sharding.get_or_insert_default().remember(forwarded),
+            Record::Forwarded(forwarded) => checkpoint.sharding.get_or_insert_default().remember(forwarded),
         }
     }
-    snapshot
+    checkpoint
 }

@@ -1,55 +1,43 @@
 //! The server of stores without agreement: a single server, a replica that gossips, or a server of one shard.
 //!
-//! [`serve`](DirectServer::serve) handles a request in these steps. A retry is answered from memory. A request for
-//! another server's key is refused or forwarded. If the client's session has seen updates that the server lacks, the
-//! request waits for them. Then the server executes the request, gossips the change and replies.
+//! This file has the server's state, and dispatches events to its optional components, gossip and sharding. The rest is
+//! in the submodules:
+//!
+//! - `requests` takes a client's request from its arrival to the reply.
+//! - `seen` makes a request wait until the server has the updates that its client has already seen.
+//! - `visibility` hides a write from readers until its dependencies have arrived.
+//! - `durable` writes the journal, and recovers from it.
 
 mod durable;
+mod requests;
 mod seen;
 mod visibility;
 
-use alloc::borrow::Cow;
 use alloc::boxed::Box;
 use alloc::sync::Arc;
-use alloc::vec::Vec;
-use core::time::Duration;
 
 use kvs_process::data::SortedMap;
 use kvs_process::disk::journal::Journal;
 use kvs_process::message::{Label, Message, sharding};
-use kvs_process::model::{
-    ClientId, Clocks, KVSOperation, KVSResponse, KVStoreError, Keyless, Replica, ReplicaId, Request, Response, Stored,
-    VectorClock,
-};
-use kvs_process::process::{Context, Event, Inspect, Mark, NodeId, Process, StoreContext, SyncContext};
+use kvs_process::model::{ClientId, Request};
+use kvs_process::process::{Context, Event, Inspect, NodeId, Process, StoreContext, SyncContext};
 use kvs_process::status::{ServerStatus, ServerValues};
-use kvs_process::store::component::server::{
-    CONFIRMED_EARLY, KEPT_APART, Pipeline, READ_SNAPSHOT, ReplicatedInto, ServerOptions, ServerRule,
-};
+use kvs_process::store::component::server::{KEPT_APART, Pipeline, ReplicatedInto, ServerOptions};
 use kvs_process::time::Span;
 use serde::Serialize;
 
 use self::durable::{Checkpoint, Record};
+pub use self::requests::PARKED;
+use self::requests::ParkedRequest;
 pub use self::visibility::HELD_BACK;
 use self::visibility::Visibility;
-use super::{OUTDATED, REPEATED};
 use crate::gossip;
 use crate::gossip::EpidemicGossip;
-use crate::sharding::{Admission, Forwarded, HostState, Sharding};
-use crate::storage::{Entries, LatticeKVSCore, RequestStatus, Sessions, WriteOutcome};
-
-/// A request waits until the replica has the updates that the client's session has seen.
-pub const PARKED: Mark = Mark("request waits: its client has seen updates that this replica lacks");
+use crate::sharding::{Forwarded, HostState, RequestSource, Sharding};
+use crate::storage::{Entries, LatticeKVSCore, Sessions};
 
 /// With [`Pipeline::Split`]: how often the snapshot that answers reads is taken.
 const SNAPSHOT_INTERVAL: Span = Span::from_ms(100);
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-struct ParkedRequest {
-    from: NodeId,
-    request: Arc<Request>,
-    is_proxied: bool,
-}
 
 /// A server that executes requests as they arrive. A crash loses everything but what is in the journal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -67,7 +55,7 @@ pub struct DirectServer {
     journal: Journal<Checkpoint, Record>,
     /// With [`Pipeline::Split`]: the snapshot that answers reads.
     snapshot: Option<Box<Entries>>,
-    /// With [`ReplicatedInto::SecondStore`]: the second store.
+    /// With [`ReplicatedInto::SecondStore`], a deliberate bug: the store that gossip updates, and that reads never use.
     second_store: Option<Box<LatticeKVSCore>>,
     /// If values have dependencies: which of the stored versions readers get.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -111,17 +99,17 @@ impl Process for DirectServer {
     }
 
     fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
-        self.serve(request.id.client.node, &Arc::new(request), false, cx);
+        self.serve(request.id.client.node, &Arc::new(request), RequestSource::Client, cx);
         self.end_step(cx);
     }
 
     fn on_message(&mut self, from: NodeId, message: gossip::Message, cx: &mut Context<'_, Self>) {
         let message = match &mut self.sharding {
-            Some(sharding) => sharding.sort_gossip(from, message, &mut cx.part()),
+            Some(sharding) => sharding.filter_gossip(from, message, &mut cx.part()),
             None => Some(message),
         };
         if let Some(message) = message {
-            self.replicate(Event::Receive { from, message }, cx);
+            self.step_gossip(Event::Receive { from, message }, cx);
         }
         self.end_step(cx);
     }
@@ -129,19 +117,21 @@ impl Process for DirectServer {
     fn on_timer(&mut self, timer: DirectTimer, cx: &mut Context<'_, Self>) {
         match timer {
             DirectTimer::Snapshot => self.take_snapshot(cx),
-            DirectTimer::Gossip(timer) => self.replicate(Event::Timer(timer), cx),
-            DirectTimer::Sharding(sharding::Timer::DepCheck) => self.ask_site(cx),
-            DirectTimer::Sharding(timer) => self.shard(Event::Timer(timer), cx),
+            DirectTimer::Gossip(timer) => self.step_gossip(Event::Timer(timer), cx),
+            DirectTimer::Sharding(sharding::Timer::DepCheck) => self.request_inventories(cx),
+            DirectTimer::Sharding(timer) => self.step_sharding(Event::Timer(timer), cx),
         }
         self.end_step(cx);
     }
 
     fn on_common_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
         match message {
-            Message::Sharding(sharding::Message::Proxy(request)) => self.serve(from, &request, true, cx),
+            Message::Sharding(sharding::Message::Proxy(request)) => {
+                self.serve(from, &request, RequestSource::Proxy, cx)
+            }
             Message::Sharding(sharding::Message::DepCheck) => self.on_dep_check(from, cx),
             Message::Sharding(sharding::Message::DepReply(inventory)) => self.on_dep_reply(from, inventory, cx),
-            Message::Sharding(message) => self.shard(Event::Receive { from, message }, cx),
+            Message::Sharding(message) => self.step_sharding(Event::Receive { from, message }, cx),
             Message::Response(response) => self.return_response(from, response, cx),
             _ => {}
         }
@@ -161,7 +151,7 @@ impl Process for DirectServer {
         }
         if let Some(gossip) = &self.gossip {
             status.waiting += gossip.updates().map_or(0, gossip::Updates::waiting);
-            status.spreading = gossip.hot();
+            status.spreading = gossip.hot_count();
             status.tombstones = gossip.dormant().keys().collect();
             status = status.with_fields(|| gossip.fields());
         }
@@ -224,22 +214,12 @@ impl DirectServer {
     }
 
     /// Makes the server hold writes back until their dependencies are at its site. `empty` is an empty store.
-    pub(super) fn checking_dependencies(self, empty: LatticeKVSCore) -> Self {
+    pub(super) fn with_dependency_checks(self, empty: LatticeKVSCore) -> Self {
         Self { visibility: Some(Visibility::new(empty).into()), ..self }
     }
 
     pub(crate) fn visibility(&self) -> Option<&Visibility> {
         self.visibility.as_deref()
-    }
-
-    /// Returns the values that a request sees. A write sees all that are stored.
-    fn entries_for(&self, request: &Request) -> Cow<'_, Entries> {
-        match &self.visibility {
-            Some(visibility) if !request.op.is_write() => {
-                Cow::Owned(Entries::Lattice(visibility.shown_to(&request.seen)))
-            }
-            _ => Cow::Borrowed(&self.entries),
-        }
     }
 
     pub(crate) fn gossip(&self) -> Option<&EpidemicGossip> {
@@ -256,6 +236,7 @@ impl DirectServer {
         &self.served
     }
 
+    /// Journals the keys that this step has changed and not yet logged, such as those that gossip has merged.
     fn end_step(&mut self, cx: &mut Context<'_, Self>) {
         if self.options.journal {
             self.log_changes(None, cx);
@@ -266,15 +247,16 @@ impl DirectServer {
         if let Err(fault) = self.recover(cx) {
             return cx.refuse_to_start(fault);
         }
+
         self.show_new_versions(cx);
-        self.shard(Event::Boot, cx);
+        self.step_sharding(Event::Boot, cx);
         if self.options.journal {
             self.checkpoint(cx);
         }
         if self.snapshot.is_some() {
             self.take_snapshot(cx);
         }
-        self.replicate(Event::Boot, cx);
+        self.step_gossip(Event::Boot, cx);
     }
 
     /// With [`Pipeline::Split`]: takes the snapshot that answers reads from now on.
@@ -283,181 +265,25 @@ impl DirectServer {
         cx.set_timer(DirectTimer::Snapshot, SNAPSHOT_INTERVAL);
     }
 
-    /// Handles a client's request. `is_proxied`: another server has forwarded it.
-    fn serve(&mut self, from: NodeId, request: &Arc<Request>, is_proxied: bool, cx: &mut Context<'_, Self>) {
-        // The parts of a multi-key read have the same request ID, so they can't be told from retries.
-        let remembers = self.options.dedupe && !request.op.is_asked_in_parts();
-        match self.served.status(request.id) {
-            RequestStatus::Outdated if remembers => return cx.mark(OUTDATED, u64::from(request.id.sequence)),
-            RequestStatus::Repeated(response) if remembers => {
-                cx.mark(REPEATED, u64::from(request.id.sequence));
-                return self.reply(from, response, cx);
-            }
-            _ => {}
-        }
-        if !self.admits(from, request, is_proxied, cx) {
-            return;
-        }
-        if !self.has_seen_updates(request, cx) {
-            cx.mark(PARKED, u64::from(request.id.sequence));
-            return self.park(from, request, is_proxied);
-        }
-        let result = self.execute(request, cx);
-        let response = Arc::new(Response { id: request.id, result, seen: self.seen_with(request, cx) });
-        if remembers {
-            self.served.remember(response.clone());
-        }
-        if self.options.journal && request.op.is_write() {
-            self.log_write(request, remembers.then_some(&response), cx);
-            if !self.options.sync_before_reply {
-                cx.mark(CONFIRMED_EARLY, u64::from(request.id.sequence));
-            }
-        }
-        self.reply(from, response, cx);
-    }
-
-    /// Whether the server may execute a request now, as one of several shards. If not, the request waits, or was
-    /// refused or forwarded.
-    fn admits(&mut self, from: NodeId, request: &Arc<Request>, is_proxied: bool, cx: &mut Context<'_, Self>) -> bool {
-        let Some(sharding) = &mut self.sharding else { return true };
-        if !is_proxied && sharding.has_passed_on_after(request.id) {
-            cx.mark(OUTDATED, u64::from(request.id.sequence));
-            return false;
-        }
-        match sharding.admit(from, request, is_proxied, self.options.journal, &mut cx.part()) {
-            Admission::Served => return true,
-            Admission::Waits => self.park(from, request, is_proxied),
-            Admission::Settled => {}
-            Admission::Forwarded(forwarded) => self.log(&Record::Forwarded(forwarded), cx),
-        }
-        false
-    }
-
-    /// Passes the response to a forwarded request back to its client.
-    fn return_response(&self, from: NodeId, response: Arc<Response>, cx: &mut Context<'_, Self>) {
-        let client = self.sharding.as_ref().and_then(|sharding| sharding.client_of(from, response.id));
-        if let Some(client) = client {
-            cx.send_common(client, Message::Response(response));
-        }
-    }
-
-    /// Executes a request, and gossips the change.
-    fn execute(&mut self, request: &Request, cx: &mut Context<'_, Self>) -> KVSResponse {
-        let entries = self.entries_for(request);
-        match &request.op {
-            KVSOperation::Get(key) => {
-                let response = self.snapshot.as_deref().unwrap_or(&entries).as_storage().read(key);
-                if self.snapshot.is_some() && response != self.entries.as_storage().read(key) {
-                    cx.mark(READ_SNAPSHOT, u64::from(request.id.sequence));
-                }
-                response
-            }
-            KVSOperation::Keyless(Keyless::Read) => self.total(),
-            KVSOperation::Custom(op)
-                if !op.is_write
-                    && let Entries::Lattice(store) = &*entries =>
-            {
-                store.get(&op.key).map_or_else(KVSResponse::nothing, Stored::read_whole)
-            }
-            KVSOperation::MGet(keys) => entries.as_storage().read_several(keys),
-            KVSOperation::GetAll => {
-                let map = self.sharding.as_ref().map(|sharding| sharding.map());
-                let shard = map.and_then(|map| map.view().shard_of(cx.me())).map_or("all", |shard| shard.name.as_str());
-                let epoch = map.map_or(1, |map| map.view().epoch);
-                KVSResponse::All { shard: shard.into(), epoch, items: entries.as_storage().all() }
-            }
-            _ => self.write(request, cx),
-        }
-    }
-
-    fn write(&mut self, request: &Request, cx: &mut Context<'_, Self>) -> KVSResponse {
-        let retained_by = match &request.op {
-            KVSOperation::Delete(_) => {
-                self.gossip.as_ref().and_then(|gossip| gossip.draw_retention_sites(&mut cx.part()))
-            }
-            _ => None,
-        };
-        let epoch = self.sharding.as_ref().map_or(0, |sharding| sharding.map().view().epoch);
-        let crashes = cx.incarnation();
-        let incarnation = if cx.rule(ServerRule::NewIncarnation, crashes > 0) { crashes } else { 0 };
-        let me = ReplicaId { node: cx.me(), incarnation, epoch };
-        let read = self.context_of(request);
-        let replica = Replica {
-            id: me,
-            wall_clock: Duration::from_micros(cx.wall_clock().as_us()),
-            context: &read,
-            request: if cx.rule(ServerRule::OwnWrites, true) { Some(request.id) } else { None },
-            seen: &request.seen,
-            retained_by: retained_by.as_deref(),
-            // The store has them.
-            clocks: Clocks::default(),
-        };
-        let WriteOutcome { response, has_changed } = self.entries.write(&request.op, replica);
-        if let (true, Entries::Lattice(store), Some(gossip)) = (has_changed, &self.entries, &mut self.gossip)
-            && let Some(key) = store.key_of(&request.op)
+    /// Passes an event to gossip, and then serves the parked requests whose updates have now arrived.
+    fn step_gossip(&mut self, event: Event<gossip::Message, gossip::Timer>, cx: &mut Context<'_, Self>) {
+        if let Entries::Lattice(store) = &mut self.entries
+            && let Some(gossip) = &mut self.gossip
         {
-            if let (Some(second), Some(stored)) = (&mut self.second_store, store.get(&key)) {
-                second.merge(&key, stored);
-            }
-            gossip.on_local_change(me, &key, store, &mut cx.durably_if(self.options.syncs_first()).part());
-        }
-        self.check_new_versions(cx);
-        response
-    }
+            let dormant_before = self.options.journal.then(|| gossip.dormant().clone());
 
-    /// Reads the set or the counter.
-    fn total(&self) -> KVSResponse {
-        let total = match self.snapshot.as_deref().unwrap_or(&self.entries) {
-            Entries::Lattice(store) => store.object_values(),
-            Entries::Core(_) => None,
-        };
-        total.map_or(KVSResponse::Refused(KVStoreError::Unsupported), |values| KVSResponse::GetResult {
-            values,
-            context: VectorClock::default(),
-        })
-    }
-
-    fn park(&mut self, from: NodeId, request: &Arc<Request>, is_proxied: bool) {
-        self.parked.insert(request.id.client, ParkedRequest { from, request: request.clone(), is_proxied });
-    }
-
-    /// Serves the waiting requests that no longer need to wait.
-    fn serve_parked(&mut self, cx: &mut Context<'_, Self>) {
-        let mut ready = Vec::new();
-        for (client, ParkedRequest { request, is_proxied, .. }) in &self.parked {
-            let is_coming = self.sharding.as_ref().is_some_and(|sharding| sharding.is_coming(request, *is_proxied));
-            if !is_coming && self.has_seen_updates(request, cx) {
-                ready.push(*client);
-            }
-        }
-        for client in ready {
-            if let Some(ParkedRequest { from, request, is_proxied }) = self.parked.remove(&client) {
-                self.serve(from, &request, is_proxied, cx);
-            }
-        }
-    }
-
-    /// Sends a response. If needed, waits until the disk is synced: a crash must not undo a write that the response
-    /// confirms or shows.
-    #[track_caller]
-    fn reply(&self, to: NodeId, response: Arc<Response>, cx: &mut Context<'_, Self>) {
-        cx.durably_if(self.options.syncs_first()).send_common(to, Message::Response(response));
-    }
-
-    /// Passes an event to gossip. Then serves the requests that have waited for the values that it brought.
-    fn replicate(&mut self, event: Event<gossip::Message, gossip::Timer>, cx: &mut Context<'_, Self>) {
-        if let (Entries::Lattice(store), Some(gossip)) = (&mut self.entries, &mut self.gossip) {
             // Sync before gossiping. Otherwise a crash could undo a write that others have received, and the client's
             // retry would become a second write, newer than any write made since.
-            let dormant = self.options.journal.then(|| gossip.dormant().clone());
             let mut outgoing = cx.durably_if(self.options.syncs_first());
-            if self.second_store.is_some()
-                && matches!(&event, Event::Receive { message, .. } if !message.items().is_empty())
-            {
+            let brings_values = matches!(&event, Event::Receive { message, .. } if !message.items().is_empty());
+            if self.second_store.is_some() && brings_values {
                 outgoing.mark(KEPT_APART, 0);
             }
-            gossip.step(event, self.second_store.as_deref_mut().unwrap_or(store), &mut outgoing.part());
-            if dormant.is_some_and(|dormant| *gossip.dormant() != dormant) {
+            let store = self.second_store.as_deref_mut().unwrap_or(store);
+            gossip.step(event, store, &mut outgoing.part());
+
+            // There is no journal record for dormant tombstones, so only a checkpoint can save them.
+            if dormant_before.is_some_and(|before| *gossip.dormant() != before) {
                 self.checkpoint(cx);
             }
         }
@@ -465,8 +291,8 @@ impl DirectServer {
         self.serve_parked(cx);
     }
 
-    /// Passes an event to sharding. Then serves the requests that have waited for the keys that it brought.
-    fn shard(&mut self, event: Event<sharding::Message, sharding::Timer>, cx: &mut Context<'_, Self>) {
+    /// Passes an event to sharding, and then serves the parked requests whose keys have now arrived.
+    fn step_sharding(&mut self, event: Event<sharding::Message, sharding::Timer>, cx: &mut Context<'_, Self>) {
         let Some(sharding) = &mut self.sharding else { return };
         let mut host = HostState::new(&mut self.entries, self.gossip.as_mut());
         let refused = sharding.step(event, &mut host, &mut cx.part());
@@ -474,8 +300,10 @@ impl DirectServer {
             self.show_new_versions(cx);
             self.checkpoint(cx);
         }
+
+        // If another server has refused a request that this server forwarded, route the request again.
         if let Some(Forwarded { request, client, .. }) = refused {
-            self.serve(client, &request, false, cx);
+            self.serve(client, &request, RequestSource::Client, cx);
         }
         self.serve_parked(cx);
     }

@@ -1,16 +1,22 @@
-//! Sessions: a request waits until the server has the updates that its client's session has seen. In stores that track
-//! dependencies, only reads wait, and [for another site](super::visibility) only if their client has changed sites.
+//! Session guarantees: a request waits until the server has everything that its client has already seen.
+//!
+//! Each response says what it reveals in a [`Seen`], which the client merges and sends with its later requests. With
+//! causal delivery, that is a vector clock of updates, and all requests wait for them. In stores that track
+//! dependencies, it is a version for each key, and only reads wait. Thanks to [dependency checks](super::visibility),
+//! such a read normally waits for another site only if its client has changed sites.
 
 use alloc::sync::Arc;
 
-use kvs_process::model::{Dependencies, HybridTimestamp, KVSOperation, Key, Merge, Request, Seen, Stored, VectorClock};
+use kvs_process::model::{
+    CausalVersion, Dependencies, HybridTimestamp, KVSOperation, Key, Merge, Request, Seen, Stored, VectorClock,
+};
 use kvs_process::process::Context;
 use kvs_process::store::component::server::ServerRule;
 
 use super::DirectServer;
 use crate::gossip;
 use crate::sharding::Ownership;
-use crate::storage::Entries;
+use crate::storage::{Entries, LatticeKVSCore};
 
 impl DirectServer {
     fn updates(&self) -> Option<&gossip::Updates> {
@@ -18,51 +24,62 @@ impl DirectServer {
     }
 
     /// Returns the versions of the written key that a write replaces.
-    pub(super) fn context_of(&self, request: &Request) -> VectorClock {
-        let mut read = request.context.clone();
-        if let Some((updates, key)) = self.updates().zip(request.op.written()) {
-            // With causal delivery, a session has seen all updates that its clock covers, so a write replaces this
-            // key's values among them. The request's own context still counts: it includes reads of the client's
-            // earlier sessions.
-            read.merge(&updates.context_of(key, &request.seen.updates));
+    pub(super) fn write_context(&self, request: &Request) -> VectorClock {
+        let mut context = request.context.clone();
+        if let Some(updates) = self.updates()
+            && let Some(key) = request.op.written()
+        {
+            // With causal delivery, the write also replaces every update of this key that the session's clock covers.
+            // The request's own context is still needed, because it includes reads from the client's earlier sessions.
+            context.merge(&updates.context_of(key, &request.seen.updates));
         }
-        read
+        context
     }
 
     /// Whether this server has all updates that the request's session has seen.
     pub(super) fn has_seen_updates(&self, request: &Request, cx: &mut Context<'_, Self>) -> bool {
-        let has_applied = self.updates().is_none_or(|updates| {
+        if let Some(gossip) = &self.gossip
+            && let Some(updates) = gossip.updates()
+        {
             // Updates of other shards never arrive here, so don't wait for them.
-            let meets = |node| self.gossip.as_ref().is_some_and(|gossip| gossip.meets(node));
-            updates.applied().has_seen(&request.seen.updates.only(|replica| meets(replica.node)))
-        });
-        has_applied && self.has_dependencies(request, cx)
+            let needed = request.seen.updates.only(|replica| gossip.has_replica(replica.node));
+            if !updates.applied().has_seen(&needed) {
+                return false;
+            }
+        }
+        self.has_dependencies(request, cx)
     }
 
     /// Whether this server has the versions that a read must not miss.
     fn has_dependencies(&self, request: &Request, cx: &mut Context<'_, Self>) -> bool {
         let Entries::Lattice(store) = &*self.entries_for(request) else { return true };
-        let has = |key: &Key, version| store.get(key).and_then(Stored::version) >= Some(version);
-        let owns =
-            |key: &Key| self.sharding.as_ref().is_none_or(|sharding| sharding.ownership(key) != Ownership::Elsewhere);
         let seen = request.seen.versions.as_deref();
-        let is_there = |key: &Key| seen.and_then(|seen| seen.0.get(key)).is_none_or(|version| has(key, *version));
-        match &request.op {
-            KVSOperation::Get(_) | KVSOperation::MGet(_) => {
-                !cx.rule(ServerRule::WaitForCauses, !request.op.keys().iter().all(is_there))
-            }
+        let is_behind = match &request.op {
+            KVSOperation::Get(_) | KVSOperation::MGet(_) => request.op.keys().iter().any(|key| {
+                let seen_version = seen.and_then(|seen| seen.0.get(key));
+                seen_version.is_some_and(|version| !has_version(store, key, *version))
+            }),
             KVSOperation::GetAll => {
-                let lacks =
-                    |needed: &Dependencies| needed.0.iter().any(|(key, version)| owns(key) && !has(key, *version));
-                let mut of_values = store.iter().filter_map(|(_, stored)| stored.dependencies());
-                !cx.rule(ServerRule::WaitForCauses, seen.is_some_and(lacks) || of_values.any(lacks))
+                // The response shows all values together, so it must also include their own dependencies.
+                let value_dependencies = store.iter().filter_map(|(_, stored)| stored.dependencies());
+                seen.into_iter().chain(value_dependencies).any(|needed| self.lacks_any(store, needed))
             }
-            _ => true,
-        }
+            _ => false,
+        };
+        !cx.rule(ServerRule::WaitForCauses, is_behind)
     }
 
-    /// Returns what the response to an operation depends on. The client's session has seen this from then on.
-    pub(super) fn seen_with(&self, request: &Request, cx: &mut Context<'_, Self>) -> Seen {
+    /// Whether `store` lacks any of the `needed` versions. Keys of other shards are ignored.
+    fn lacks_any(&self, store: &LatticeKVSCore, needed: &Dependencies) -> bool {
+        needed.0.iter().any(|(key, version)| {
+            let owns_key =
+                self.sharding.as_ref().is_none_or(|sharding| sharding.ownership(key) != Ownership::Elsewhere);
+            owns_key && !has_version(store, key, *version)
+        })
+    }
+
+    /// Returns what the client will have seen once it gets the response to `request`.
+    pub(super) fn seen_in_response(&self, request: &Request, cx: &mut Context<'_, Self>) -> Seen {
         let updates = self.updates().map(|updates| updates.applied().clone()).unwrap_or_default();
         let time = match &self.entries {
             Entries::Lattice(store) => store.client_timestamp(),
@@ -76,20 +93,35 @@ impl DirectServer {
         let Entries::Lattice(store) = &*self.entries_for(request) else { return None };
         let op = &request.op;
         let mut dependencies = Dependencies::default();
-        // A read of all keys also depends on deletions: it shows that these keys are gone.
-        let all = store.iter().map(|(key, _)| key).filter(|_| *op == KVSOperation::GetAll);
-        let keys = op.keys().iter().chain(all);
-        for key in keys {
-            let Some(stored) = store.get(key) else { continue };
-            let (Some(version), Some(causes)) = (stored.version(), stored.dependencies()) else { continue };
-            if !op.is_write() && stored.values().is_empty() && !cx.rule(ServerRule::NameDeletions, true) {
-                continue;
+        let mut depend_on = |key: &Key, stored: &Stored| {
+            let Some(version) = stored.version() else { return };
+            let Some(causes) = stored.dependencies() else { return };
+            let reads_deletion = !op.is_write() && stored.values().is_empty();
+            if reads_deletion && !cx.rule(ServerRule::NameDeletions, true) {
+                return;
             }
             dependencies.merge(&Dependencies::on(key, version));
             if !op.is_write() {
                 dependencies.merge(causes);
             }
+        };
+
+        for key in op.keys() {
+            if let Some(stored) = store.get(key) {
+                depend_on(key, stored);
+            }
+        }
+        if *op == KVSOperation::GetAll {
+            // This includes deleted keys, because the response shows that they are gone.
+            for (key, stored) in store.iter() {
+                depend_on(key, stored);
+            }
         }
         if dependencies.0.is_empty() { None } else { Some(dependencies.into()) }
     }
+}
+
+/// Whether `store` has this version of `key`, or a newer one.
+fn has_version(store: &LatticeKVSCore, key: &Key, version: CausalVersion) -> bool {
+    store.get(key).and_then(Stored::version) >= Some(version)
 }

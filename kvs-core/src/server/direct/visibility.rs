@@ -66,8 +66,8 @@ impl Visibility {
         &self.held
     }
 
-    /// Returns the values that a session reads. They include the held versions that it has seen, such as its own
-    /// writes: it already depends on all that those depend on.
+    /// Returns the values that a session reads. They include the held versions that the session has already seen, such
+    /// as its own writes. That is safe, because the session already tracks the dependencies of these versions.
     pub(super) fn shown_to(&self, seen: &Seen) -> LatticeKVSCore {
         let mut shown = self.visible.clone();
         for (key, stored) in &self.held {
@@ -78,25 +78,34 @@ impl Visibility {
         shown
     }
 
+    /// Lists the visible and the held versions, for the other servers of the site.
     pub(super) fn inventory(&self) -> Inventory {
         let mut inventory = Inventory::default();
         for (key, stored) in self.visible.iter() {
             inventory.visible.0.insert(key.clone(), stored.version().unwrap_or_default());
         }
         for (key, stored) in &self.held {
-            let value = stored.get::<Causal>();
-            inventory.held.extend(value.map(|value| (key.clone(), value.version, value.dependencies.clone())));
+            if let Some(value) = stored.get::<Causal>() {
+                inventory.held.push((key.clone(), value.version, value.dependencies.clone()));
+            }
         }
         inventory
     }
 
     /// Returns the versions in the store that are neither visible nor held.
-    fn new_in(&self, store: &LatticeKVSCore) -> Vec<(Key, Stored)> {
-        let is_new = |(key, stored): &(&Key, &Stored)| {
-            self.visible.get(key).and_then(Stored::version) < stored.version()
-                && !self.held.iter().any(|(other, held)| other == *key && held.version() == stored.version())
-        };
-        store.iter().filter(is_new).map(|(key, stored)| (key.clone(), stored.clone())).collect()
+    fn new_versions_in(&self, store: &LatticeKVSCore) -> Vec<(Key, Stored)> {
+        let mut new = Vec::new();
+        for (key, stored) in store.iter() {
+            let is_newer = self.visible.get(key).and_then(Stored::version) < stored.version();
+            if is_newer && !self.is_held(key, stored) {
+                new.push((key.clone(), stored.clone()));
+            }
+        }
+        new
+    }
+
+    fn is_held(&self, key: &Key, stored: &Stored) -> bool {
+        self.held.iter().any(|(other, held)| other == key && held.version() == stored.version())
     }
 
     /// Shows the held versions whose dependencies are at this site.
@@ -106,26 +115,34 @@ impl Visibility {
             site.visible.merge(&other.visible);
             site.held.extend_from_slice(&other.held);
         }
+
         let complete = complete_versions(site);
         for (key, stored) in &self.held {
-            let is_complete = complete.iter().any(|(it, version, _)| it == key && Some(*version) == stored.version());
-            if !cx.rule(ServerRule::CheckDependencies, !is_complete) {
+            let is_complete =
+                complete.iter().any(|(other, version, _)| other == key && Some(*version) == stored.version());
+            let must_wait = cx.rule(ServerRule::CheckDependencies, !is_complete);
+            if !must_wait {
                 self.visible.merge(key, stored);
             }
         }
+        // Drop the released versions, and any older versions that they have overtaken.
         self.held.retain(|(key, held)| self.visible.get(key).and_then(Stored::version) < held.version());
     }
 }
 
-/// Returns the largest set of held versions in which each dependency is met by a visible version or by one of the set.
+/// Returns the held versions that can be shown together: each of their dependencies is met by a visible version or by
+/// another version in the result.
+///
+/// It starts from all held versions and removes the incomplete ones until nothing changes, so versions that depend on
+/// each other stay in the result.
 fn complete_versions(Inventory { visible, mut held }: Inventory) -> Vec<(Key, CausalVersion, Arc<Dependencies>)> {
     loop {
-        let mut present = visible.clone();
+        let mut available = visible.clone();
         for (key, version, _) in &held {
-            present.merge(&Dependencies::on(key, *version));
+            available.merge(&Dependencies::on(key, *version));
         }
         let count = held.len();
-        held.retain(|(_, _, needed)| needed.0.iter().all(|(key, version)| present.0.get(key) >= Some(version)));
+        held.retain(|(_, _, needed)| needed.0.iter().all(|(key, version)| available.0.get(key) >= Some(version)));
         if held.len() == count {
             return held;
         }
@@ -135,27 +152,32 @@ fn complete_versions(Inventory { visible, mut held }: Inventory) -> Vec<(Key, Ca
 impl DirectServer {
     /// Shows or holds back the versions that a client or gossip has just added to the store.
     pub(super) fn check_new_versions(&mut self, cx: &mut Cx<'_>) {
-        let (Some(visibility), Entries::Lattice(store)) = (&mut self.visibility, &self.entries) else { return };
-        let new = visibility.new_in(store);
+        let Some(visibility) = &mut self.visibility else { return };
+        let Entries::Lattice(store) = &self.entries else { return };
+        let new = visibility.new_versions_in(store);
         if new.is_empty() {
             return;
         }
+
         visibility.held.extend_from_slice(&new);
         visibility.release(cx);
+        // The new versions were appended, so if any of them is still held, the last entry is one of them.
         if visibility.held.last().is_some_and(|last| new.contains(last)) {
             cx.mark(HELD_BACK, visibility.held.len() as u64);
         }
         if !visibility.is_checking {
-            self.ask_site(cx);
+            self.request_inventories(cx);
         }
     }
 
     /// Shows the versions that a recovery or a handoff has just added to the store, and drops the keys that have left.
     pub(super) fn show_new_versions(&mut self, cx: &mut Cx<'_>) {
-        let (Some(visibility), Entries::Lattice(store)) = (&mut self.visibility, &self.entries) else { return };
-        for (key, stored) in visibility.new_in(store) {
+        let Some(visibility) = &mut self.visibility else { return };
+        let Entries::Lattice(store) = &self.entries else { return };
+        for (key, stored) in visibility.new_versions_in(store) {
             visibility.visible.merge(&key, &stored);
         }
+
         for key in visibility.as_storage().keys().iter().filter(|key| store.get(key).is_none()) {
             visibility.visible.forget(key);
         }
@@ -164,8 +186,9 @@ impl DirectServer {
     }
 
     /// Asks the other servers of the site for their versions. Repeats this as long as a version is held back.
-    pub(super) fn ask_site(&mut self, cx: &mut Cx<'_>) {
-        let (Some(visibility), Some(sharding)) = (&mut self.visibility, &self.sharding) else { return };
+    pub(super) fn request_inventories(&mut self, cx: &mut Cx<'_>) {
+        let Some(visibility) = &mut self.visibility else { return };
+        let Some(sharding) = &self.sharding else { return };
         visibility.is_checking = !visibility.held.is_empty();
         if visibility.is_checking {
             for server in sharding.others_at_site() {
@@ -181,6 +204,7 @@ impl DirectServer {
         }
     }
 
+    /// Records another server's versions, and releases the writes and the requests that were waiting for them.
     pub(super) fn on_dep_reply(&mut self, from: NodeId, inventory: Arc<Inventory>, cx: &mut Cx<'_>) {
         let Some(visibility) = &mut self.visibility else { return };
         visibility.inventories.insert(from, inventory);

@@ -15,7 +15,7 @@ use kvs_process::process::{Context, Event, Inspect, NodeId, Process, StoreContex
 use kvs_process::status::{ServerStatus, ServerValues, ShardStatus};
 use serde::Serialize;
 
-use self::mover::Mover;
+use self::mover::{MoveAttempt, Mover};
 use super::{OUTDATED, REPEATED};
 use crate::consensus::{Agreement, AgreementProgress, ReplicaContext, Reply, ReplyRoute};
 use crate::sharding::WRONG_SHARD;
@@ -28,7 +28,9 @@ pub struct ReplicatedLog<A: ?Sized = dyn AgreementProgress> {
     machine: Machine,
     /// For each client, the pending request and the node that gets the reply.
     asked: SortedMap<ClientId, (RequestId, NodeId)>,
+    /// The clients that have subscribed to changes at this server.
     subscribers: Notifier,
+    /// The progress in moving keys between shards.
     #[serde(skip_serializing_if = "Mover::is_idle")]
     mover: Mover,
     agreement: A,
@@ -39,7 +41,7 @@ pub struct ReplicatedLog<A: ?Sized = dyn AgreementProgress> {
 pub enum LogTimer<T> {
     /// A timer of the protocol.
     Protocol(T),
-    /// The steps that move keys must be repeated.
+    /// Time to retry the unfinished steps of moving keys between shards.
     Handoff,
 }
 
@@ -74,7 +76,7 @@ impl<A: Agreement> Process for ReplicatedLog<A> {
         match timer {
             LogTimer::Protocol(timer) => self.step(Event::Timer(timer), cx),
             LogTimer::Handoff => {
-                self.move_keys(true, cx);
+                self.move_keys(MoveAttempt::Retry, cx);
                 self.end_step(cx);
             }
         }
@@ -82,6 +84,7 @@ impl<A: Agreement> Process for ReplicatedLog<A> {
 
     fn on_common_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
         match message {
+            // A message from a subscriber.
             Message::Library(_) => {
                 if let Some(message) = message.to_library()
                     && let Some(store) = self.machine.state.get_mut()
@@ -92,10 +95,12 @@ impl<A: Agreement> Process for ReplicatedLog<A> {
             Message::Sharding(sharding::Message::View { views }) if self.machine.group().is_some() => {
                 self.mover.learn(&views);
             }
+            // Without shards, an administrator's view changes the members of the protocol.
             Message::Sharding(sharding::Message::View { views }) if from == NodeId::OUTSIDE => {
                 self.run(cx, |agreement, cx| agreement.announce(&views, cx));
             }
-            Message::Response(response) => self.on_handed_over(from, &response, cx),
+            // This server gets responses and redirects when it acts as a client to move keys.
+            Message::Response(response) => self.on_step_response(from, &response, cx),
             Message::Redirect { to: Some(to), .. } => self.on_redirect(from, to, cx),
             _ => {}
         }
@@ -158,9 +163,9 @@ impl<A: Agreement> ReplicatedLog<A> {
         self.end_step(cx);
     }
 
-    /// Acts on what the machine has executed in this step.
+    /// Follows up on the requests that this step has executed: moves keys, and notifies subscribers.
     fn end_step(&mut self, cx: &mut Context<'_, Self>) {
-        self.move_keys(false, cx);
+        self.move_keys(MoveAttempt::First, cx);
         if !self.subscribers.is_empty()
             && let Some(undecided) = self.agreement.undecided()
             && let Some(store) = self.machine.state.get_mut()
@@ -169,14 +174,18 @@ impl<A: Agreement> ReplicatedLog<A> {
         }
     }
 
+    /// Answers a retry from the client table, and submits any other request to the protocol.
     fn serve(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Self>) {
         let from = request.id.client.node;
+        // Only servers may move keys between shards.
         let is_server = self.machine.group().is_some_and(|group| group.is_server(from));
         if matches!(request.op, KVSOperation::Move(_)) && !is_server {
             return cx.reply(request.id, KVSResponse::UNSUPPORTED);
         }
-        // The parts of a multi-key read have the same request ID, so they can't be told from retries. And if requests
-        // are executed before they are decided, only the protocol knows which ones it may answer again.
+
+        // Skip the client table in two cases. The parts of a multi-key read share a request ID, so they would be
+        // mistaken for retries. And if the protocol executes requests before they are decided, only the protocol knows
+        // which saved responses are safe to send.
         if !request.op.is_asked_in_parts() && self.agreement.applied().is_some() {
             match self.machine.request_status(request) {
                 RequestStatus::New => {}
@@ -187,23 +196,26 @@ impl<A: Agreement> ReplicatedLog<A> {
                 }
             }
         }
+
         self.asked.insert(request.id.client, (request.id, from));
         self.submit(request, cx);
     }
 
-    /// Has a request ordered.
+    /// Asks the protocol to order a request.
     fn submit(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Self>) {
         self.run(cx, |agreement, cx| agreement.submit(request, cx));
     }
 
     /// Lets the protocol act on the machine, and sends its replies.
     fn run(&mut self, cx: &mut Context<'_, Self>, act: impl FnOnce(&mut A, &mut ReplicaContext<'_, A>)) {
-        for reply in ReplicaContext::run(cx.part(), &mut self.machine, |cx| act(&mut self.agreement, cx)) {
+        let replies = ReplicaContext::run(cx.part(), &mut self.machine, |cx| act(&mut self.agreement, cx));
+        for reply in replies {
             self.reply(reply, cx);
         }
     }
 
-    /// Replies to the client if it has asked this server. With most protocols, only that server replies.
+    /// Sends a reply to the client if the client has contacted this server. Otherwise the protocol's [`ReplyRoute`]
+    /// decides where the reply goes.
     fn reply(&mut self, reply: Reply, cx: &mut Context<'_, Self>) {
         let (Reply::Answer(_, line) | Reply::Redirect { line, .. }) = reply;
         let (id, message) = match reply {
@@ -212,6 +224,7 @@ impl<A: Agreement> ReplicatedLog<A> {
                     debug_assert!(false, "only the machine of a shard refuses a key");
                     return;
                 };
+                // Send the current shard map along, so that the client can find the right shard.
                 let view = group.map().view().clone();
                 cx.mark(WRONG_SHARD, u64::from(response.id.sequence));
                 (response.id, sharding::Message::WrongShard { id: response.id, epoch: view.epoch, hint: view }.into())
@@ -219,7 +232,10 @@ impl<A: Agreement> ReplicatedLog<A> {
             Reply::Answer(response, _) => (response.id, Message::Response(response)),
             Reply::Redirect { id, to, .. } => (id, Message::Redirect { id, to }),
         };
-        if let Some((_, to)) = self.asked.get(&id.client).copied().filter(|(asked, _)| *asked == id) {
+
+        if let Some(&(pending, to)) = self.asked.get(&id.client)
+            && pending == id
+        {
             self.asked.remove(&id.client);
             // Wait for the disk: a crash must not undo what the reply shows.
             cx.durably().send_common_for(line, to, message);

@@ -1,14 +1,17 @@
-//! The servers' part in moving keys between groups: they submit the [steps](crate::storage::Group), and repeat them
-//! until they are done.
+//! Moves keys between shards that are replica [groups](crate::storage::Group), each with its own log.
 //!
-//! In each group, the server that orders requests does this. It hands keys over as if it were a client of the other
-//! group. In a chain, the tail hands them over, because the head executes requests that a crash can still undo.
+//! A move has three *steps*, each of which is a request in a log. A group *enters* the next shard map. It then asks
+//! each new owner to *install* the keys, as if it were a client of that group. Once the owner has confirmed, the group
+//! *forgets* its own copy. A timer retries the steps until they are done.
+//!
+//! In each group, the server that orders requests drives the move. In a chain, the tail sends the keys instead, because
+//! the head executes requests that a crash can still undo.
 
 use alloc::sync::Arc;
 
 use kvs_process::message::{Message, sharding};
 use kvs_process::model::{ClientId, KVSOperation, KVSResponse, Request, RequestId, Response, Seen};
-use kvs_process::process::{Context, NodeId, StoreContext};
+use kvs_process::process::{Context, Mark, NodeId, StoreContext};
 use kvs_process::routing::view::{ShardName, ShardView};
 use kvs_process::store::component::group::MoveRule;
 use serde::Serialize;
@@ -18,18 +21,42 @@ use crate::consensus::{Agreement, AgreementProgress};
 use crate::sharding::{HANDED_OVER, INSTALLED};
 use crate::storage::{Group, Machine};
 
-/// A server's progress in moving keys. A crash may erase it, because the machine knows which steps remain.
+// The sequence numbers of the steps within an epoch. There is a forget step for each receiving shard, so these are
+// numbered by the shard's position in the map.
+const ENTER_SEQUENCE: u32 = 0;
+const INSTALL_SEQUENCE: u32 = 1;
+const FIRST_FORGET_SEQUENCE: u32 = 2;
+
+/// Whether to repeat steps that the server has already started.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum MoveAttempt {
+    /// Only start steps that are new.
+    First,
+    /// The timer has fired, so repeat the unfinished steps.
+    Retry,
+}
+
+/// How far a group has come in moving its keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct GroupProgress {
+    epoch: u32,
+    /// How many other groups may not have received their keys yet.
+    receivers: usize,
+}
+
+/// A server's progress in moving keys. It needn't survive a crash, because the machine knows which steps remain.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub(super) struct Mover {
     /// All announced shard maps that the server knows, oldest first.
     views: Arc<[Arc<ShardView>]>,
-    /// The last steps that the server has taken: the epoch, and whether all keys had moved.
+    /// The group's epoch, and whether all its keys had moved, when the server last started steps. As long as both stay
+    /// the same, only the timer starts those steps again.
     tried: Option<(u32, bool)>,
     /// How often the server has repeated steps.
     repeated: u32,
-    /// After the last event: the epoch, and how many groups may not have received their keys yet.
+    /// The group's progress after the previous event, to detect changes for the event log.
     #[serde(skip)]
-    seen: Option<(u32, usize)>,
+    seen: Option<GroupProgress>,
 }
 
 impl Mover {
@@ -38,79 +65,109 @@ impl Mover {
         *self == Self::default()
     }
 
-    /// Learns shard maps, if they are newer.
+    /// Replaces the known shard maps if `views` reaches a later epoch.
     pub(super) fn learn(&mut self, views: &Arc<[Arc<ShardView>]>) {
         if views.last().map(|view| view.epoch) > self.views.last().map(|view| view.epoch) {
             self.views = views.clone();
         }
     }
 
-    /// Returns the server to which keys for a shard are sent. Each attempt asks another one.
+    /// Returns the server of `shard` to send keys to. Retries rotate through the shard's servers.
     fn contact(&self, group: &Group, shard: &ShardName) -> Option<NodeId> {
         let servers = group.servers_of(shard);
         servers.get(self.repeated as usize % servers.len().max(1)).copied()
+    }
+
+    /// Returns the shard map to enter next. None if it is unknown, or if keys of the current epoch are still moving.
+    fn next_view(&self, group: &Group) -> Option<Arc<ShardView>> {
+        if !group.is_settled() {
+            return None;
+        }
+        self.views.iter().find(|view| view.epoch == group.epoch() + 1).cloned()
+    }
+
+    /// Records the group's progress. Returns a mark for the event log if the group has advanced since the last call.
+    fn observe(&mut self, group: &Group) -> Option<Mark> {
+        let now = GroupProgress { epoch: group.epoch(), receivers: group.leaving().len() };
+        let before = self.seen.replace(now)?;
+        if now.epoch > before.epoch {
+            Some(INSTALLED)
+        } else if now.receivers < before.receivers {
+            Some(HANDED_OVER)
+        } else {
+            None
+        }
     }
 }
 
 impl<A: AgreementProgress + ?Sized> ReplicatedLog<A> {
     /// Whether keys are moving between groups, or will move because the server knows a later shard map.
     pub fn is_moving_keys(&self) -> bool {
-        let is_behind = |group: &Group| self.mover.views.last().is_some_and(|newest| newest.epoch > group.epoch());
-        !self.agreement.is_idle() && self.machine.group().is_some_and(|group| !group.is_settled() || is_behind(group))
+        let Some(group) = self.machine.group() else { return false };
+        let is_behind = self.mover.views.last().is_some_and(|newest| newest.epoch > group.epoch());
+        !self.agreement.is_idle() && (!group.is_settled() || is_behind)
     }
 }
 
 impl<A: Agreement> ReplicatedLog<A> {
-    /// Takes the next steps, unless the server has taken them already. `is_late`: repeats them.
-    pub(super) fn move_keys(&mut self, is_late: bool, cx: &mut Context<'_, Self>) {
+    /// Starts the steps that are due: hands over the keys of the current epoch, or else enters the next shard map.
+    pub(super) fn move_keys(&mut self, attempt: MoveAttempt, cx: &mut Context<'_, Self>) {
         let Some(group) = self.machine.group() else { return };
         if self.agreement.is_idle() {
             self.mover.tried = None;
             return;
         }
-        let (epoch, is_settled, leaving) = (group.epoch(), group.is_settled(), group.leaving().len());
-        match self.mover.seen.replace((epoch, leaving)) {
-            Some((before, _)) if before < epoch => cx.mark(INSTALLED, u64::from(epoch)),
-            Some((_, before)) if before > leaving => cx.mark(HANDED_OVER, u64::from(epoch)),
-            _ => {}
+        if let Some(mark) = self.mover.observe(group) {
+            cx.mark(mark, u64::from(group.epoch()));
         }
-        let next =
-            if is_settled { self.mover.views.iter().find(|view| view.epoch == epoch + 1).cloned() } else { None };
-        let now = Some((epoch, is_settled));
-        if (is_settled && next.is_none()) || (self.mover.tried == now && !is_late) {
+
+        let next_view = self.mover.next_view(group);
+        if group.is_settled() && next_view.is_none() {
             return;
         }
-        self.mover.tried = now;
-        cx.set_timer(LogTimer::Handoff, sharding::RESEND);
-        let group = group.clone();
-        if is_late {
-            self.mover.repeated += 1;
-            self.spread_views(&group, cx);
+        let phase = (group.epoch(), group.is_settled());
+        if attempt == MoveAttempt::First && self.mover.tried == Some(phase) {
+            return;
         }
-        let Some(next) = next else {
+        self.mover.tried = Some(phase);
+        cx.set_timer(LogTimer::Handoff, sharding::RESEND);
+
+        if attempt == MoveAttempt::Retry {
+            self.mover.repeated += 1;
+            self.spread_views(group, cx);
+        }
+        if let Some(view) = next_view {
+            self.enter_view(&view, cx);
+        } else {
             for receiver in group.leaving() {
-                if let Some(contact) = self.mover.contact(&group, receiver) {
+                if let Some(contact) = self.mover.contact(group, receiver) {
                     self.hand_over(receiver, contact, cx);
                 }
             }
-            return;
-        };
-        let step = self.request(Machine::step_to_enter(&next), 0, cx);
+        }
+    }
+
+    /// Submits the step that enters a shard map, so that all replicas switch at the same point in their log.
+    fn enter_view(&mut self, view: &Arc<ShardView>, cx: &mut Context<'_, Self>) {
+        let step = self.step_request(Machine::step_to_enter(view), ENTER_SEQUENCE, cx);
         if !cx.rule(MoveRule::MapInLog, true) {
+            // The safety rule is switched off, so each replica bypasses the log and switches on its own.
             self.machine.execute(&step);
         } else if self.agreement.orders_requests() {
             self.submit(&step, cx);
         }
     }
 
-    /// Sends the shard maps to servers that may have missed the announcement: those of this group, or of the groups on
-    /// which it waits.
+    /// Sends the shard maps to servers that may have missed the announcement. While keys are moving, these are the
+    /// groups that send or receive them. Otherwise they are the servers of this group.
     fn spread_views(&self, group: &Group, cx: &mut Context<'_, Self>) {
-        if self.mover.views.is_empty() || !(group.is_settled() || self.agreement.orders_requests()) {
+        let is_responsible = group.is_settled() || self.agreement.orders_requests();
+        if self.mover.views.is_empty() || !is_responsible {
             return;
         }
-        let own = group.is_settled().then_some(group.name());
-        for shard in group.waiting_for().iter().chain(group.leaving()).chain(own) {
+
+        let own_shard = group.is_settled().then_some(group.name());
+        for shard in group.waiting_for().iter().chain(group.leaving()).chain(own_shard) {
             for server in group.servers_of(shard) {
                 cx.send_common(*server, sharding::Message::View { views: self.mover.views.clone() });
             }
@@ -122,33 +179,37 @@ impl<A: Agreement> ReplicatedLog<A> {
         if self.agreement.hands_over()
             && let Some(step) = self.machine.step_to_install(receiver)
         {
-            let request = self.request(step, 1, cx);
+            let request = self.step_request(step, INSTALL_SEQUENCE, cx);
             // Wait for the disk: a crash must not undo what the other group learns.
             cx.durably().send_common(to, Message::Request(request));
         }
     }
 
-    /// Another server has answered a request of this one. If it has stored the keys, this group deletes its copy.
-    pub(super) fn on_handed_over(&mut self, from: NodeId, response: &Response, cx: &mut Context<'_, Self>) {
+    /// Handles the response to a step. If another group confirms that it has stored its keys, this group forgets them.
+    pub(super) fn on_step_response(&mut self, from: NodeId, response: &Response, cx: &mut Context<'_, Self>) {
         let Some(group) = self.machine.group() else { return };
-        let view = group.map().view();
-        let is_current = response.id.client.session == group.epoch() && response.result == KVSResponse::PutOk;
+        let is_current_epoch = response.id.client.session == group.epoch();
+        if !is_current_epoch || response.result != KVSResponse::PutOk {
+            return;
+        }
+
+        let mut shards = group.map().view().shards.iter().zip(FIRST_FORGET_SEQUENCE..);
+        let Some((shard, sequence)) = shards.find(|(shard, _)| shard.nodes.contains(&from)) else { return };
         // With some protocols, a server also gets replies to the steps of its own group.
-        if is_current
-            && let Some((shard, sequence)) = view.shards.iter().zip(2..).find(|(shard, _)| shard.nodes.contains(&from))
-            && shard.name != *group.name()
-            && let Some(step) = self.machine.step_to_forget(&shard.name)
-        {
-            let step = self.request(step, sequence, cx);
-            match self.agreement.head() {
-                Some(head) => cx.send_common(head, Message::Request(step)),
-                None => self.submit(&step, cx),
-            }
+        if shard.name == *group.name() {
+            return;
+        }
+
+        let Some(step) = self.machine.step_to_forget(&shard.name) else { return };
+        let request = self.step_request(step, sequence, cx);
+        match self.agreement.head() {
+            Some(head) => cx.send_common(head, Message::Request(request)),
+            None => self.submit(&request, cx),
         }
     }
 
-    /// The server that was asked to store keys doesn't order requests. Follows one redirect; the next attempt asks
-    /// another server.
+    /// Sends keys again after the contacted server has redirected to another one. Only the first redirect is followed;
+    /// if that fails too, the next retry contacts a different server.
     pub(super) fn on_redirect(&self, from: NodeId, to: NodeId, cx: &mut Context<'_, Self>) {
         let Some(group) = self.machine.group() else { return };
         let receiver = group.leaving().iter().find(|shard| self.mover.contact(group, shard) == Some(from));
@@ -157,8 +218,8 @@ impl<A: Agreement> ReplicatedLog<A> {
         }
     }
 
-    /// Makes a request of this server. Each step of an epoch has its own sequence number.
-    fn request(&self, op: KVSOperation, sequence: u32, cx: &Context<'_, Self>) -> Arc<Request> {
+    /// Wraps a step in a request, with this server as the client and the current epoch as its session.
+    fn step_request(&self, op: KVSOperation, sequence: u32, cx: &Context<'_, Self>) -> Arc<Request> {
         debug_assert!(self.machine.group().is_some(), "only the servers of shards move keys");
         let epoch = self.machine.group().map_or(0, Group::epoch);
         let id = RequestId { client: ClientId { node: cx.me(), session: epoch }, sequence };

@@ -291,7 +291,7 @@ impl ShardingInvariants {
         let Some(forwarded) = &self.forwarded else { return Ok(()) };
         for (_, &id) in forwarded.iter().filter(|((server, _), _)| *server == node) {
             let preceding = RequestId { sequence: id.sequence.saturating_sub(1), ..id };
-            if !sharding.has_passed_on_after(preceding) {
+            if !sharding.has_forwarded_after(preceding) {
                 return violated(
                     "durable forwarding",
                     format!("it has forwarded {id}, and has forgotten that in a crash"),

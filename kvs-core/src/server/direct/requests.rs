@@ -1,0 +1,252 @@
+//! How a [`DirectServer`] handles a client's request.
+//!
+//! A retry is answered from memory. A request for another shard's key is refused or forwarded. A request is *parked* if
+//! its key is still being handed over, or if its client has seen updates that the server lacks. Otherwise the server
+//! executes the request, gossips and journals the change, and replies.
+
+use alloc::borrow::Cow;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::time::Duration;
+
+use kvs_process::message::Message;
+use kvs_process::model::{
+    Clocks, KVSOperation, KVSResponse, KVStoreError, Keyless, Replica, ReplicaId, Request, Response, Stored,
+    VectorClock,
+};
+use kvs_process::process::{Context, Mark, NodeId, StoreContext, SyncContext};
+use kvs_process::store::component::server::{CONFIRMED_EARLY, READ_SNAPSHOT, ServerRule};
+use serde::Serialize;
+
+use super::DirectServer;
+use super::durable::Record;
+use crate::server::{OUTDATED, REPEATED};
+use crate::sharding::{RequestSource, ShardAdmission};
+use crate::storage::{Entries, RequestStatus, WriteOutcome};
+
+/// A request waits until the replica has the updates that the client's session has seen.
+pub const PARKED: Mark = Mark("request waits: its client has seen updates that this replica lacks");
+
+/// A request that can't be executed yet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(super) struct ParkedRequest {
+    /// The node that gets the reply.
+    from: NodeId,
+    request: Arc<Request>,
+    /// Whether `from` has forwarded the request for a client.
+    is_proxied: bool,
+}
+
+impl ParkedRequest {
+    fn source(&self) -> RequestSource {
+        if self.is_proxied { RequestSource::Proxy } else { RequestSource::Client }
+    }
+}
+
+impl DirectServer {
+    /// Handles a client's request. The reply goes to `from`.
+    pub(super) fn serve(
+        &mut self,
+        from: NodeId,
+        request: &Arc<Request>,
+        source: RequestSource,
+        cx: &mut Context<'_, Self>,
+    ) {
+        // The parts of a multi-key read have the same request ID, so they would be mistaken for retries.
+        let dedupes = self.options.dedupe && !request.op.is_asked_in_parts();
+        match self.served.status(request.id) {
+            RequestStatus::Outdated if dedupes => return cx.mark(OUTDATED, u64::from(request.id.sequence)),
+            RequestStatus::Repeated(response) if dedupes => {
+                cx.mark(REPEATED, u64::from(request.id.sequence));
+                return self.reply(from, response, cx);
+            }
+            _ => {}
+        }
+
+        let may_execute = self.check_shard(from, request, source, cx);
+        if !may_execute {
+            return;
+        }
+        if !self.has_seen_updates(request, cx) {
+            cx.mark(PARKED, u64::from(request.id.sequence));
+            return self.park(from, request, source);
+        }
+
+        let result = self.execute(request, cx);
+        let response = Arc::new(Response { id: request.id, result, seen: self.seen_in_response(request, cx) });
+        if dedupes {
+            self.served.remember(response.clone());
+        }
+        if self.options.journal && request.op.is_write() {
+            self.log_write(request, dedupes.then_some(&response), cx);
+            if !self.options.sync_before_reply {
+                cx.mark(CONFIRMED_EARLY, u64::from(request.id.sequence));
+            }
+        }
+        self.reply(from, response, cx);
+    }
+
+    /// Returns true if sharding allows the server to execute a request now. Otherwise parks, refuses or forwards the
+    /// request, or drops it if it is outdated.
+    fn check_shard(
+        &mut self,
+        from: NodeId,
+        request: &Arc<Request>,
+        source: RequestSource,
+        cx: &mut Context<'_, Self>,
+    ) -> bool {
+        let Some(sharding) = &mut self.sharding else { return true };
+        if source == RequestSource::Client && sharding.has_forwarded_after(request.id) {
+            cx.mark(OUTDATED, u64::from(request.id.sequence));
+            return false;
+        }
+
+        match sharding.admit(from, request, source, self.options.journal, &mut cx.part()) {
+            ShardAdmission::Execute => return true,
+            ShardAdmission::Wait => self.park(from, request, source),
+            ShardAdmission::Done => {}
+            ShardAdmission::Persist(forwarded) => self.log(&Record::Forwarded(forwarded), cx),
+        }
+        false
+    }
+
+    fn park(&mut self, from: NodeId, request: &Arc<Request>, source: RequestSource) {
+        let is_proxied = source == RequestSource::Proxy;
+        self.parked.insert(request.id.client, ParkedRequest { from, request: request.clone(), is_proxied });
+    }
+
+    /// Serves the parked requests that no longer need to wait.
+    pub(super) fn serve_parked(&mut self, cx: &mut Context<'_, Self>) {
+        let mut ready = Vec::new();
+        for (client, parked) in &self.parked {
+            let awaits_handoff = self
+                .sharding
+                .as_ref()
+                .is_some_and(|sharding| sharding.awaits_handoff(&parked.request, parked.source()));
+            if !awaits_handoff && self.has_seen_updates(&parked.request, cx) {
+                ready.push(*client);
+            }
+        }
+
+        for client in ready {
+            if let Some(parked) = self.parked.remove(&client) {
+                self.serve(parked.from, &parked.request, parked.source(), cx);
+            }
+        }
+    }
+
+    /// Executes a request, and gossips the change.
+    fn execute(&mut self, request: &Request, cx: &mut Context<'_, Self>) -> KVSResponse {
+        let entries = self.entries_for(request);
+        match &request.op {
+            KVSOperation::Get(key) => {
+                let response = self.snapshot.as_deref().unwrap_or(&entries).as_storage().read(key);
+                if self.snapshot.is_some() && response != self.entries.as_storage().read(key) {
+                    cx.mark(READ_SNAPSHOT, u64::from(request.id.sequence));
+                }
+                response
+            }
+            KVSOperation::Keyless(Keyless::Read) => self.read_object(),
+            KVSOperation::Custom(op)
+                if !op.is_write
+                    && let Entries::Lattice(store) = &*entries =>
+            {
+                store.get(&op.key).map_or_else(KVSResponse::nothing, Stored::read_whole)
+            }
+            KVSOperation::MGet(keys) => entries.as_storage().read_several(keys),
+            KVSOperation::GetAll => {
+                // An unsharded store answers as a single shard named "all", in the first epoch.
+                let map = self.sharding.as_ref().map(|sharding| sharding.map());
+                let shard = map.and_then(|map| map.view().shard_of(cx.me())).map_or("all", |shard| shard.name.as_str());
+                let epoch = map.map_or(1, |map| map.view().epoch);
+                KVSResponse::All { shard: shard.into(), epoch, items: entries.as_storage().all() }
+            }
+            _ => self.write(request, cx),
+        }
+    }
+
+    /// Returns the values that a request sees. Reads don't see versions that are held back, but writes do.
+    pub(super) fn entries_for(&self, request: &Request) -> Cow<'_, Entries> {
+        match &self.visibility {
+            Some(visibility) if !request.op.is_write() => {
+                Cow::Owned(Entries::Lattice(visibility.shown_to(&request.seen)))
+            }
+            _ => Cow::Borrowed(&self.entries),
+        }
+    }
+
+    /// Reads the single object of a store without keys, such as a set or a counter.
+    fn read_object(&self) -> KVSResponse {
+        let total = match self.snapshot.as_deref().unwrap_or(&self.entries) {
+            Entries::Lattice(store) => store.object_values(),
+            Entries::Core(_) => None,
+        };
+        match total {
+            Some(values) => KVSResponse::GetResult { values, context: VectorClock::default() },
+            None => KVSResponse::Refused(KVStoreError::Unsupported),
+        }
+    }
+
+    fn write(&mut self, request: &Request, cx: &mut Context<'_, Self>) -> KVSResponse {
+        let retained_by = match &request.op {
+            KVSOperation::Delete(_) => {
+                self.gossip.as_ref().and_then(|gossip| gossip.draw_retention_sites(&mut cx.part()))
+            }
+            _ => None,
+        };
+        let me = self.replica_id(cx);
+        let context = self.write_context(request);
+        let replaces_own_writes = cx.rule(ServerRule::OwnWrites, true);
+        let replica = Replica {
+            id: me,
+            wall_clock: Duration::from_micros(cx.wall_clock().as_us()),
+            context: &context,
+            request: replaces_own_writes.then_some(request.id),
+            seen: &request.seen,
+            retained_by: retained_by.as_deref(),
+            // A placeholder: the store fills in its own clocks.
+            clocks: Clocks::default(),
+        };
+        let WriteOutcome { response, has_changed } = self.entries.write(&request.op, replica);
+
+        if has_changed
+            && let Entries::Lattice(store) = &self.entries
+            && let Some(gossip) = &mut self.gossip
+            && let Some(key) = store.key_of(&request.op)
+        {
+            // Gossip reads from the second store if there is one, so that store needs local writes, too.
+            if let Some(second) = &mut self.second_store
+                && let Some(stored) = store.get(&key)
+            {
+                second.merge(&key, stored);
+            }
+            gossip.on_local_change(me, &key, store, &mut cx.durably_if(self.options.syncs_first()).part());
+        }
+        self.check_new_versions(cx);
+        response
+    }
+
+    /// Returns the ID under which this server numbers its writes. The ID changes after a crash, because the server may
+    /// have forgotten which numbers it has used.
+    fn replica_id(&self, cx: &mut Context<'_, Self>) -> ReplicaId {
+        let epoch = self.sharding.as_ref().map_or(0, |sharding| sharding.map().view().epoch);
+        let crashes = cx.incarnation();
+        let incarnation = if cx.rule(ServerRule::NewIncarnation, crashes > 0) { crashes } else { 0 };
+        ReplicaId { node: cx.me(), incarnation, epoch }
+    }
+
+    /// Sends a response. If needed, waits until the disk is synced: a crash must not undo a write that the response
+    /// confirms or shows.
+    #[track_caller]
+    fn reply(&self, to: NodeId, response: Arc<Response>, cx: &mut Context<'_, Self>) {
+        cx.durably_if(self.options.syncs_first()).send_common(to, Message::Response(response));
+    }
+
+    /// Passes the response to a forwarded request back to its client.
+    pub(super) fn return_response(&self, from: NodeId, response: Arc<Response>, cx: &mut Context<'_, Self>) {
+        let client = self.sharding.as_ref().and_then(|sharding| sharding.client_of(from, response.id));
+        if let Some(client) = client {
+            cx.send_common(client, Message::Response(response));
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! Saves and restores the state of sharding, as a part of the server's checkpoint.
+//!
+//! Even a server that keeps its values only in memory saves its epoch and its shard maps. Otherwise it would restart
+//! with the first shard map, and serve keys that it has already handed over to another shard.
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use kvs_process::data::{SortedMap, SortedSet};
+use kvs_process::message::sharding::Parcel;
+use kvs_process::model::{ClientId, Key};
+use kvs_process::process::NodeId;
+use kvs_process::routing::view::{ShardName, ShardView};
+use serde::{Deserialize, Serialize};
+
+use super::{Forwarded, Sharding};
+
+/// The state that survives a crash. See [`Sharding`] for the fields of the same names.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Durable {
+    /// The epoch of the shard map that the server has entered.
+    epoch: u32,
+    known: Vec<Arc<ShardView>>,
+    waiting_for: SortedSet<ShardName>,
+    unacknowledged: Vec<NodeId>,
+    leaving: Vec<(Key, Parcel)>,
+    lost: SortedMap<ShardName, u32>,
+    forwarded: SortedMap<ClientId, Forwarded>,
+}
+
+impl Durable {
+    /// Adds a request that was forwarded after the checkpoint was written.
+    pub(crate) fn remember(&mut self, forwarded: Forwarded) {
+        self.forwarded.insert(forwarded.request.id.client, forwarded);
+    }
+}
+
+impl Sharding {
+    /// Returns the state that must survive a crash. The keys to hand over and the forwarded requests are included only
+    /// if `keeps_values`.
+    pub fn durable(&self, keeps_values: bool) -> Durable {
+        Durable {
+            epoch: self.epoch(),
+            known: self.known.iter().map(|map| map.view().clone()).collect(),
+            waiting_for: self.waiting_for.clone(),
+            unacknowledged: self.unacknowledged.keys().copied().collect(),
+            leaving: if keeps_values { self.parcels(|_| true) } else { Vec::new() },
+            lost: self.lost.clone(),
+            forwarded: if keeps_values { self.forwarded.clone() } else { SortedMap::new() },
+        }
+    }
+
+    /// Restores the state after a crash. If the values were lost, the server asks for all handoffs of this view again.
+    pub fn recover(&mut self, durable: Durable, keeps_values: bool) {
+        self.forwarded = durable.forwarded;
+        self.learn_views(&durable.known);
+
+        let Some(map) = self.map_of(durable.epoch) else { return };
+        self.map = map.clone();
+        self.lost = durable.lost;
+        self.waiting_for = if keeps_values { durable.waiting_for } else { self.sources() };
+        // The count of attempts to send each handoff starts again at 0.
+        self.unacknowledged = durable.unacknowledged.into_iter().map(|node| (node, 0)).collect();
+        for (key, parcel) in &durable.leaving {
+            self.leaving.unpack(key, parcel);
+        }
+    }
+}
