@@ -1,4 +1,7 @@
-//! Translates inputs for a cluster with other nodes.
+//! Translates the node IDs in an input, so that the input can be applied to a different cluster.
+//!
+//! A node may have no counterpart there. It is then removed from lists, such as one side of a partition. An input that
+//! makes no sense without the node, such as its crash, can't be translated.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -7,31 +10,27 @@ use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::routing::view::Shard;
 
+use super::step::Step;
 use crate::{Input, Links, Pattern};
 
-/// Returns the ID of a node in the other cluster, if it exists there.
+/// Maps a node to its ID in the other cluster, or to `None` if it doesn't exist there.
 pub(crate) type Renumbering<'a> = &'a dyn Fn(NodeId) -> Option<NodeId>;
 
-/// Returns an input with the IDs of another cluster. None if it needs a node that doesn't exist there.
-pub fn renumbered(input: &Input, same: Renumbering<'_>) -> Option<Input> {
-    let all = |nodes: &[NodeId]| -> Vec<NodeId> { nodes.iter().copied().filter_map(same).collect() };
+/// Returns a copy of `input` with its node IDs mapped by `new_id`, or `None` if a node that it needs has no new ID.
+pub fn renumbered(input: &Input, new_id: Renumbering<'_>) -> Option<Input> {
     let mut input = input.clone();
     match &mut input {
         Input::Call { client, call } => {
-            *client = same(*client)?;
-            *call = Call { op: call.op.clone(), to: call.to.and_then(same) }.into();
+            *client = new_id(*client)?;
+            // If the chosen server is gone, the client's router picks another one.
+            *call = Call { op: call.op.clone(), to: call.to.and_then(new_id) }.into();
         }
         Input::Watch { client, watch } => {
-            *client = same(*client)?;
-            Arc::make_mut(watch).server = same(watch.server)?;
+            *client = new_id(*client)?;
+            Arc::make_mut(watch).server = new_id(watch.server)?;
         }
         Input::Cut(links) | Input::Heal(links) | Input::LinksBetween(links, _) => {
-            match links {
-                Links::Between(groups) => {
-                    *groups = groups.iter().map(|group| all(group)).filter(|group| !group.is_empty()).collect();
-                }
-                Links::OneWay { from, to } => (*from, *to) = (all(from), all(to)),
-            }
+            *links = renumber_links(links, new_id);
             if links.directions().is_empty() {
                 return None;
             }
@@ -46,12 +45,16 @@ pub fn renumbered(input: &Input, same: Renumbering<'_>) -> Option<Input> {
         | Input::Slow { node, .. }
         | Input::Fire { node, .. }
         | Input::FlipBit { node, .. }
-        | Input::DamageFile { node, .. } => *node = same(*node)?,
-        Input::Hold(pattern) | Input::Release(pattern) | Input::DropNext(pattern) => renumber_pattern(pattern, same)?,
+        | Input::DamageFile { node, .. } => *node = new_id(*node)?,
+        Input::Hold(pattern) | Input::Release(pattern) | Input::DropNext(pattern) => renumber_pattern(pattern, new_id)?,
         Input::View { view, to } => {
-            let shards = view.shards.iter().map(|it| Shard { name: it.name.clone(), nodes: all(&it.nodes).into() });
-            view.shards = shards.filter(|shard| !shard.nodes.is_empty()).collect();
-            *to = all(to);
+            view.shards = view
+                .shards
+                .iter()
+                .map(|shard| Shard { name: shard.name.clone(), nodes: renumber_nodes(&shard.nodes, new_id).into() })
+                .filter(|shard| !shard.nodes.is_empty())
+                .collect();
+            *to = renumber_nodes(to, new_id);
         }
         Input::Traffic(_)
         | Input::OpenTraffic(_)
@@ -65,10 +68,34 @@ pub fn renumbered(input: &Input, same: Renumbering<'_>) -> Option<Input> {
     Some(input)
 }
 
-/// Gives a pattern the IDs of another cluster. None if one of its nodes doesn't exist there.
-pub(super) fn renumber_pattern(pattern: &mut Pattern, same: Renumbering<'_>) -> Option<()> {
+/// Translates the sender and the receiver of a pattern in place. Returns `None` if either has no new ID.
+pub(super) fn renumber_pattern(pattern: &mut Pattern, new_id: Renumbering<'_>) -> Option<()> {
     for node in pattern.from.iter_mut().chain(&mut pattern.to) {
-        *node = same(*node)?;
+        *node = new_id(*node)?;
     }
     Some(())
+}
+
+/// Translates the input of a step, and the description of its message. Returns `None` if either can't be translated.
+pub(super) fn renumber_step(mut step: Step, new_id: Renumbering<'_>) -> Option<Step> {
+    step.input = renumbered(&step.input, new_id)?;
+    if let Some(message) = &mut step.message {
+        renumber_pattern(&mut message.pattern, new_id)?;
+    }
+    Some(step)
+}
+
+fn renumber_links(links: &Links, new_id: Renumbering<'_>) -> Links {
+    match links {
+        Links::Between(groups) => Links::Between(
+            groups.iter().map(|group| renumber_nodes(group, new_id)).filter(|group| !group.is_empty()).collect(),
+        ),
+        Links::OneWay { from, to } => {
+            Links::OneWay { from: renumber_nodes(from, new_id), to: renumber_nodes(to, new_id) }
+        }
+    }
+}
+
+fn renumber_nodes(nodes: &[NodeId], new_id: Renumbering<'_>) -> Vec<NodeId> {
+    nodes.iter().copied().filter_map(new_id).collect()
 }

@@ -1,4 +1,8 @@
-//! Replaces random traffic by the requests that it makes.
+//! Replaces random traffic with explicit calls, so that shrinking can remove its requests one by one.
+//!
+//! A recording stores traffic as a single input, and the clients draw their requests during the run. This module
+//! replays the run to find out what they drew. In closed-loop traffic, a client waits for each reply before it sends
+//! its next request. In open-loop traffic, it sends requests regardless of replies.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -8,43 +12,57 @@ use kvs_process::data::SortedMap;
 use kvs_process::message::{Call, Message};
 use kvs_process::model::{Request, RequestId};
 use kvs_process::process::NodeId;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
 
-use super::is_open;
+use super::step::is_open;
 use crate::world::{Moment, Observer};
 use crate::{Input, Recording, Replay, Runner};
 
-/// Returns a run up to an instant, with calls in place of random traffic.
-///
-/// Requests of open traffic overlap, and the calls of a client wait for each other. So further clients make these
-/// calls, as far as there are enough of them.
+/// The number of clients up to which a cluster is enlarged to take over the requests of open-loop traffic.
+const CLIENTS_MAX: u32 = 8;
+
+/// Returns the recording up to `until`, with explicit calls in place of random traffic.
 pub(crate) fn without_traffic(recording: &Recording, until: Time) -> Recording {
-    const CLIENTS_MAX: u32 = 8;
-    let mut inputs = inputs_with_calls(recording, until);
+    let mut inputs = inputs_with_closed_loop_calls(recording, until);
     inputs.retain(|(at, input)| at.time <= until && !matches!(input, Input::Traffic(_) | Input::OpenTraffic(_)));
-    let (mut store, mut servers) = (recording.config.clone(), FirstServers::default());
-    let mut runner = Runner::new(recording.clone(), &mut servers);
-    runner.advance_to(until, &mut servers);
-    // By further client: when its last call ends.
-    let mut busy_until = vec![Time::ZERO; CLIENTS_MAX.saturating_sub(store.clients) as usize];
-    let first = store.servers + store.clients;
-    for operation in runner.history().operations().iter().filter(|it| is_open(it)) {
-        let Some((client, end)) = (first..).zip(&mut busy_until).find(|(_, end)| **end <= operation.called) else {
-            continue;
-        };
+    let config = insert_open_loop_calls(&mut inputs, recording, until);
+
+    let mut explicit = Recording::new(config, recording.seed);
+    explicit.swap_tail(0, inputs);
+    explicit
+}
+
+/// Inserts a call for each request of open-loop traffic, and returns a configuration with the clients that they need.
+///
+/// These requests overlap, but a client executes explicit calls one at a time. So each request goes to an additional
+/// client that is idle at the time. If all additional clients are busy, the request is left out.
+fn insert_open_loop_calls(inputs: &mut Vec<(Moment, Input)>, recording: &Recording, until: Time) -> ClusterConfig {
+    let mut first_servers = FirstServers::default();
+    let mut runner = Runner::new(recording.clone(), &mut first_servers);
+    runner.advance_to(until, &mut first_servers);
+
+    let mut config = recording.config.clone();
+    let first_extra_id = config.servers + config.clients;
+    // For each additional client, the time at which its last call ends.
+    let mut busy_until = vec![Time::ZERO; CLIENTS_MAX.saturating_sub(config.clients) as usize];
+
+    for operation in runner.history().operations().iter().filter(|operation| is_open(operation)) {
+        let idle_client = (first_extra_id..).zip(&mut busy_until).find(|(_, end)| **end <= operation.called);
+        let Some((client, end)) = idle_client else { continue };
         *end = operation.ended.as_ref().map_or(Time::MAX, |ended| ended.at);
-        store.clients = store.clients.max(client + 1 - store.servers);
-        let call = Call { op: operation.op().clone(), to: servers.0.get(&operation.id).copied() };
+        config.clients = config.clients.max(client + 1 - config.servers);
+
+        let call = Call { op: operation.op().clone(), to: first_servers.0.get(&operation.id).copied() };
         let at = Moment::from(operation.called);
         let index = inputs.partition_point(|(other, _)| *other <= at);
         inputs.insert(index, (at, Input::Call { client: NodeId(client), call: call.into() }));
     }
-    let mut calls = Recording::new(store, recording.seed);
-    calls.swap_tail(0, inputs);
-    calls
+    config
 }
 
+/// Records the first server that each request reaches, so that its replacement can be sent to the same server.
 #[derive(Default)]
 struct FirstServers(SortedMap<RequestId, NodeId>);
 
@@ -58,38 +76,48 @@ impl Observer for FirstServers {
     }
 }
 
-/// Returns the inputs up to an instant, and a call for each request of random traffic.
-fn inputs_with_calls(recording: &Recording, until: Time) -> Vec<(Moment, Input)> {
-    let given = &recording.inputs()[..recording.inputs().partition_point(|(at, _)| at.time <= until)];
-    if !given.iter().any(|(_, input)| matches!(input, Input::Traffic(_))) {
-        return given.to_vec();
+/// Returns the recorded inputs up to `until`, merged with a call for each request of closed-loop traffic.
+fn inputs_with_closed_loop_calls(recording: &Recording, until: Time) -> Vec<(Moment, Input)> {
+    let count = recording.inputs().partition_point(|(at, _)| at.time <= until);
+    let recorded = &recording.inputs()[..count];
+    if !recorded.iter().any(|(_, input)| matches!(input, Input::Traffic(_))) {
+        return recorded.to_vec();
     }
-    let (mut replay, mut inputs) = (Replay::new(recording, &mut ()), Vec::new());
+
+    let mut replay = Replay::new(recording, &mut ());
+    let mut inputs = Vec::new();
     while replay.next_moment(recording).is_some_and(|next| next.time <= until) {
-        inputs.extend(replay.next_input(recording).cloned());
-        let mut seen = TrafficRequest::default();
-        replay.step(recording, &mut seen);
+        if let Some(input) = replay.next_input(recording) {
+            inputs.push(input.clone());
+        }
+        let mut traffic = TrafficRequests::default();
+        replay.step(recording, &mut traffic);
+
+        // The calls take the place of the timer event that has just generated them, so they go before that event.
         let Moment { time, events } = replay.moment();
-        for call in replay.sim().calls_of_traffic(&seen.requests) {
-            inputs.push((Moment { time, events: events.saturating_sub(1) }, call));
+        let at = Moment { time, events: events.saturating_sub(1) };
+        for call in replay.sim().calls_of_traffic(&traffic.requests) {
+            inputs.push((at, call));
         }
     }
     inputs
 }
 
+/// Watches a single event, and collects the requests that a client generates if the event is its traffic timer.
 #[derive(Default)]
-struct TrafficRequest {
-    fired: Option<NodeId>,
+struct TrafficRequests {
+    /// The client whose traffic timer has fired.
+    client: Option<NodeId>,
     requests: Vec<Arc<Request>>,
 }
 
-impl Observer for TrafficRequest {
+impl Observer for TrafficRequests {
     fn saw(&mut self, _: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Fired { node, timer } if timer.get() == Some(&ClientTimer::NextRequest) => {
-                self.fired = Some(node);
+                self.client = Some(node);
             }
-            WorldEvent::Told { node, message: Message::Called(request) } if self.fired == Some(node) => {
+            WorldEvent::Told { node, message: Message::Called(request) } if self.client == Some(node) => {
                 self.requests.push(request.clone());
             }
             _ => {}
@@ -103,8 +131,8 @@ mod tests {
     use kvs_process::model::transaction::TransactionOp;
 
     use super::*;
+    use crate::History;
     use crate::schedule::Schedule;
-    use crate::{History, Operation};
 
     #[test]
     fn random_transfers_are_replaced_by_the_same_transactions() {
@@ -113,15 +141,21 @@ mod tests {
             &kvs_core::catalog::built_in(),
         )
         .expect("it parses");
-        let (recording, until) = (schedule.run(&mut ()).recording, Time::from_us(3_000_000));
+        let recording = schedule.run(&mut ()).recording;
+        let until = Time::from_us(3_000_000);
         let operations = |recording: &Recording| {
             let mut history = History::default();
             Replay::new(recording, &mut history).advance_to(until, recording, &mut history);
-            let operation = |operation: &Operation| (operation.client(), operation.called, operation.op().clone());
-            history.operations().iter().map(operation).collect::<Vec<_>>()
+            history
+                .operations()
+                .iter()
+                .map(|operation| (operation.client(), operation.called, operation.op().clone()))
+                .collect::<Vec<_>>()
         };
+
         let calls = without_traffic(&recording, until);
         assert_eq!(operations(&calls), operations(&recording));
+
         let is_transfer = |input: &Input| {
             matches!(input, Input::Call { call, .. }
                 if matches!(call.op, KVSOperation::Transaction(TransactionOp::Transfer { .. })))

@@ -1,3 +1,5 @@
+//! The errors of the schedule parser. Their messages are written for the schedule's author.
+
 use alloc::string::String;
 
 use kvs_process::model::TooLong;
@@ -7,12 +9,19 @@ use kvs_process::store::OptionError;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("line {line}, column {column}: {problem}")]
 pub struct ParseError {
-    /// The line, from 1.
+    /// The line number, counting from 1.
     pub line: u32,
-    /// The column, from 1, in characters.
+    /// The column, counting characters from 1.
     pub column: u32,
-    /// The problem.
+    /// What is wrong at that position.
     pub problem: ParseProblem,
+}
+
+impl ParseError {
+    /// Creates an error about a line as a whole, rather than one of its tokens.
+    pub(super) fn at_line_start(line: u32, problem: ParseProblem) -> Self {
+        Self { line, column: 1, problem }
+    }
 }
 
 /// A problem in the text of a schedule.
@@ -40,10 +49,10 @@ pub enum ParseProblem {
     BadEscape,
     /// A header line comes after the first statement.
     #[error("`{0}` belongs to the header, which must come before the first statement")]
-    LateHead(String),
-    /// The schedule already has a line of this kind.
+    LateHeader(String),
+    /// A line or parameter that may appear only once is repeated.
     #[error("`{0}` is given twice")]
-    Twice(String),
+    Duplicate(String),
     /// The schedule already has a second part.
     #[error("a schedule has at most two parts: only one `fix` or `instead`")]
     ThirdPart,
@@ -56,25 +65,25 @@ pub enum ParseProblem {
     /// A task has no goal.
     #[error("this task needs at least one `goal` below it, such as `goal Bob none`")]
     NoGoal,
-    /// A text comes after a task, and is not its one question.
+    /// A task is followed by a caption, by another task, or by more than one question.
     #[error("a task ends its part: it can be followed only by its solution, one `ask`, and then `fix`")]
     AfterTask,
-    /// A `set` is not part of a solution, or the reader has no such setting.
+    /// A `set` is outside the solution of a task, or chooses a value that no `setting` offers to the reader.
     #[error("`set` must be in the solution of a task, and choose a value that a `setting` offers")]
     StraySet,
-    /// There are too many settings and dials.
+    /// The scene has too many settings and sliders.
     #[error("a scene can have at most two `setting` or `dial` lines in total")]
     TooManyControls,
     /// A question does not have exactly one right answer and at least one wrong one.
     #[error("this line needs one `right` answer and at least one `wrong` one below it")]
-    Answers,
-    /// A line of a puzzle is no move.
+    InvalidAnswers,
+    /// A puzzle has a second part, or a statement that the reader couldn't play as a move.
     #[error(
         "time stands still in a puzzle, and it has only one part: use a request without `expect`, deliver, exchange, \
          duplicate, drop, fire, reboot, crash, restart, wipe, clock, say or expect"
     )]
-    NoMove,
-    /// A schedule says which moves are allowed, and has no puzzle.
+    NotAMove,
+    /// The header has lines that apply only to puzzles, but the schedule is not a puzzle.
     #[error("`allow`, `auto` and `finish` need a `puzzle` below them")]
     NoPuzzle,
     /// `zoo` comes after a line that depends on the store.

@@ -1,4 +1,8 @@
-//! Converts a recording to a schedule.
+//! Converts a recording to a schedule that repeats it exactly.
+//!
+//! A recording refers to a message by its ID, whereas a schedule uses the message's kind, its link and its position
+//! among similar messages. That position depends on what else is in flight, so the conversion replays the recording and
+//! translates each input in the state in which it was applied.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -7,43 +11,47 @@ use kvs_process::message::PacketLoss;
 use kvs_process::options::OptionValue;
 use kvs_process::store::LinkOptions;
 
-use super::run::movable;
+use super::run::selectable_messages;
 use super::{Line, Schedule, Statement};
 use crate::world::{Moment, World};
 use crate::{Fate, Input, Pattern, Recording, Replay};
 
-/// Returns a schedule that repeats the recording exactly.
+/// The line number of the first statement in the printed schedule, which begins with a `zoo` and a `seed` line.
+const FIRST_STATEMENT_LINE: u32 = 3;
+
 pub(super) fn from_recording(recording: &Recording) -> Schedule {
     let mut replay = Replay::new(recording, &mut ());
     let mut statements = Vec::new();
     for (moment, input) in recording.inputs() {
-        statements.extend(advance_statement(&replay, *moment));
-        // Executes all events before the input, but not the input.
+        if replay.moment() != *moment {
+            statements.push(advance_statement(&replay, *moment));
+        }
+
+        // Stop right before the input, to translate it against the messages that are in flight at that point.
         while replay.next_input(recording).is_none() && replay.step(recording, &mut ()) {}
-        statements.extend(statement(input, replay.sim().world()));
+        if let Some(statement) = input_statement(input, replay.sim().world()) {
+            statements.push(statement);
+        }
         replay.step(recording, &mut ());
     }
-    let lines = (3..).zip(statements).map(|(number, statement)| Line { number, statement });
+
+    let lines = (FIRST_STATEMENT_LINE..).zip(statements).map(|(number, statement)| Line { number, statement });
     Schedule { lines: lines.collect(), ..Schedule::new(recording.config.clone(), recording.seed) }
 }
 
-/// Returns the statement that advances the run to the moment of its next input; None if it is already there.
-fn advance_statement(replay: &Replay, moment: Moment) -> Option<Statement> {
-    if replay.moment() == moment {
-        return None;
-    }
-    // Tests whether the input comes after all events of its time.
-    let mut whole = replay.sim().clone();
-    whole.advance_to(moment.time, &mut ());
-    Some(if whole.world().moment() == moment {
-        Statement::At { time: moment.time, events: None }
-    } else {
-        super::at(moment)
-    })
+/// Returns the `at` statement that advances the run to `moment`.
+fn advance_statement(replay: &Replay, moment: Moment) -> Statement {
+    // A plain `at` executes all events of its instant. Try that on a copy, to see if the number of events is needed.
+    let mut sim = replay.sim().clone();
+    sim.advance_to(moment.time, &mut ());
+    let is_end_of_instant = sim.world().moment() == moment;
+
+    let events = if is_end_of_instant { None } else { Some(moment.events) };
+    Statement::At { time: moment.time, events }
 }
 
-/// Converts an input to a statement. Returns None if the input refers to a message that does not exist.
-pub(super) fn statement(input: &Input, world: &World) -> Option<Statement> {
+/// Translates an input that is about to be applied to `world`. Returns `None` if its message is not in flight.
+fn input_statement(input: &Input, world: &World) -> Option<Statement> {
     Some(match input.clone() {
         Input::Call { client, call } => Statement::Call { client, call, expect: None },
         Input::View { view, to } => Statement::View { epoch: Some(view.epoch), shards: view.shards.to_vec(), to },
@@ -51,9 +59,9 @@ pub(super) fn statement(input: &Input, world: &World) -> Option<Statement> {
         Input::Release(pattern) => Statement::Message { fate: Fate::Release, pattern, index: None },
         Input::Message { id, fate } => {
             let envelopes = world.in_flight();
-            let (_, _, envelope) = envelopes.iter().find(|(each, _, _)| *each == id)?;
+            let (_, _, envelope) = envelopes.iter().find(|(other, _, _)| *other == id)?;
             let pattern = Pattern::of(envelope);
-            let index = movable(&pattern, world).position(|each| each == id)?;
+            let index = selectable_messages(&pattern, world).position(|other| other == id)?;
             Statement::Message { fate, pattern, index: u32::try_from(index + 1).ok() }
         }
         Input::PacketLoss(PacketLoss { requests, replies }) => {
@@ -65,16 +73,13 @@ pub(super) fn statement(input: &Input, world: &World) -> Option<Statement> {
     })
 }
 
-/// Converts link options to settings by name.
+/// Lists all link options as the names and values that a `links` statement takes.
 fn link_changes(options: &LinkOptions) -> Vec<(String, String)> {
-    let percent = |probability| OptionValue::Percent(probability).to_string();
-    let switch = OptionValue::Switch(options.fifo).to_string();
-    let changes = vec![
-        ("latency-min", options.latency_min.to_string()),
-        ("latency-max", options.latency_max.to_string()),
-        ("loss", percent(options.loss)),
-        ("duplication", percent(options.duplication)),
-        ("fifo", switch),
-    ];
-    changes.into_iter().map(|(name, value)| (name.into(), value)).collect()
+    vec![
+        ("latency-min".into(), options.latency_min.to_string()),
+        ("latency-max".into(), options.latency_max.to_string()),
+        ("loss".into(), OptionValue::Percent(options.loss).to_string()),
+        ("duplication".into(), OptionValue::Percent(options.duplication).to_string()),
+        ("fifo".into(), OptionValue::Switch(options.fifo).to_string()),
+    ]
 }

@@ -1,4 +1,8 @@
-//! The header lines of a scene in which replicas climb a lattice.
+//! The description of a scene about a mergeable value, such as a CRDT.
+//!
+//! The reader writes the value's code, and then updates and merges replicas by hand. A figure draws the states as a
+//! lattice, in which a correct merge moves a replica up to the join (⊔) of two states. A search tests the reader's code
+//! against the scene's [`LatticeCheck`]s.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -6,32 +10,42 @@ use core::fmt;
 
 use kvs_process::data::quotes::in_quotes;
 
-/// A scene whose listing is a value that merges. Its moves are updates and merges, and it has no statements.
+/// The settings of a lattice scene. Such a scene consists only of header lines, which `Display` prints.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LatticeScene {
-    /// The search tries each run with at most this many updates.
+    /// The depth of the search, which tries every run with up to this many updates.
     pub searched: u8,
-    /// Besides the states of the run, the figure has those that this many updates of each replica lead to.
+    /// The size of the figure. In addition to the states of the run, it draws those that are reachable with this many
+    /// updates per replica.
     pub drawn: u8,
-    /// Whether the figure shows all parts of a state below its label.
+    /// Whether the figure shows the full contents of each state below the state's label.
     pub shows_contents: bool,
-    /// The instruction.
+    /// The instruction for the reader.
     pub text: String,
-    /// For each replica, the names of the updates that have buttons: at most [`Self::REPLICAS_MAX`] lists.
+    /// For each replica, the names of the updates that it offers as buttons.
     pub replicas: Vec<Vec<String>>,
-    /// The demands on the reader's code. A verdict names the first that fails.
+    /// The properties that the reader's code must have. The first one that fails is reported.
     pub checks: Vec<LatticeCheck>,
-    /// The check that the puzzle is to break, and the text for when it has.
-    pub goal: Option<(LatticeCheck, String)>,
+    /// The reader's goal, if the scene is a puzzle.
+    pub goal: Option<LatticeGoal>,
 }
 
 impl LatticeScene {
-    /// Three states are enough for each law.
+    /// The maximum number of replicas. Three are enough, because no law involves more than three states.
     pub const REPLICAS_MAX: usize = 3;
 }
 
-/// A demand on a value that merges. The first five are those of Shapiro et al., *Conflict-free Replicated Data Types*,
-/// 2011, §2.
+/// The goal of a lattice puzzle, which is to find updates and merges that make a check fail.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LatticeGoal {
+    /// The check to break.
+    pub check: LatticeCheck,
+    /// The message that is shown once the puzzle is solved.
+    pub done: String,
+}
+
+/// A property that a mergeable value should have. The first five are from Shapiro et al., *Conflict-free Replicated
+/// Data Types*, 2011, §2.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LatticeCheck {
     /// a ⊔ b = b ⊔ a.
@@ -40,19 +54,19 @@ pub enum LatticeCheck {
     Idempotent,
     /// (a ⊔ b) ⊔ c = a ⊔ (b ⊔ c).
     Associative,
-    /// An update leads to a state that is at least as high.
+    /// An update never moves a state down the lattice: a ⊑ update(a).
     Inflationary,
-    /// Replicas that the same updates have reached are equal.
+    /// Replicas that have received the same updates are in the same state.
     Convergent,
-    /// Some states have an answer, and some have none.
+    /// The value's `answer` method returns `Some` for some states, and `None` for others.
     Nontrivial,
-    /// A replica never changes or withdraws its answer.
+    /// Once `answer` returns `Some` at a replica, the result never changes.
     Monotonic,
-    /// A method of the value accepts each state.
+    /// A custom check, written as a method of the value, passes in every state.
     Method {
         /// The name of the method.
         name: String,
-        /// The demand, in a few words.
+        /// A short description of the property, for the reader.
         title: String,
     },
 }
@@ -68,17 +82,17 @@ impl LatticeCheck {
         Self::Monotonic,
     ];
 
-    /// Returns its name in a schedule.
+    /// Returns the name by which a schedule refers to this check.
     pub fn name(&self) -> &str {
-        self.words().0
+        self.name_and_title().0
     }
 
-    /// Returns the demand, in a few words.
+    /// Returns a short description of the property, for the reader.
     pub fn title(&self) -> &str {
-        self.words().1
+        self.name_and_title().1
     }
 
-    fn words(&self) -> (&str, &str) {
+    fn name_and_title(&self) -> (&str, &str) {
         match self {
             Self::Commutative => ("commutative", "Commutative"),
             Self::Idempotent => ("idempotent", "Idempotent"),
@@ -96,8 +110,13 @@ impl fmt::Display for LatticeScene {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let contents = if self.shows_contents { " contents" } else { "" };
         writeln!(f, "lattice search {} draw {}{contents}: {}", self.searched, self.drawn, in_quotes(&self.text))?;
+
         for updates in &self.replicas {
-            writeln!(f, "{}", updates.iter().fold(String::from("replica"), |line, it| line + " " + &in_quotes(it)))?;
+            f.write_str("replica")?;
+            for update in updates {
+                write!(f, " {}", in_quotes(update))?;
+            }
+            writeln!(f)?;
         }
         for check in &self.checks {
             match check {
@@ -105,6 +124,9 @@ impl fmt::Display for LatticeScene {
                 _ => writeln!(f, "check {}", check.name())?,
             }
         }
-        self.goal.iter().try_for_each(|(check, done)| writeln!(f, "break {}: {}", check.name(), in_quotes(done)))
+        if let Some(LatticeGoal { check, done }) = &self.goal {
+            writeln!(f, "break {}: {}", check.name(), in_quotes(done))?;
+        }
+        Ok(())
     }
 }

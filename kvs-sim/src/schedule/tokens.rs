@@ -1,4 +1,7 @@
-//! The tokenizer: splits a line into words, quoted texts and signs.
+//! The tokenizer, which splits a line of a schedule into words, quoted texts and signs.
+//!
+//! The rules for signs and word boundaries are in [`kvs_process::data::quotes`], because the code that prints keys and
+//! values needs them, too, to decide when to quote.
 
 use alloc::borrow::{Cow, ToOwned};
 use alloc::string::String;
@@ -9,15 +12,28 @@ use kvs_process::data::quotes::{SIGNS, in_quotes, word_length};
 use super::{ParseError, ParseProblem};
 use crate::Fate;
 
+/// The keywords of the statements that decide what happens to a message.
+const FATE_KEYWORDS: [(&str, Fate); 5] = [
+    ("drop", Fate::Drop),
+    ("hold", Fate::Hold),
+    ("release", Fate::Release),
+    ("deliver", Fate::Deliver),
+    ("duplicate", Fate::Duplicate),
+];
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Token {
+    /// A keyword, name, number or unquoted value.
     Word(String),
+    /// The text between two quotation marks, with its escapes resolved.
     Quoted(String),
+    /// Punctuation, such as `=` or `->`.
     Sign(&'static str),
 }
 
 impl Token {
-    pub(super) fn show(&self) -> String {
+    /// Formats the token for an error message.
+    pub(super) fn describe(&self) -> String {
         match self {
             Self::Word(text) => format!("`{}`", shortened(text)),
             Self::Quoted(text) => in_quotes(&shortened(text)),
@@ -26,109 +42,117 @@ impl Token {
     }
 }
 
-/// Shortens a text for use in an error message.
-fn shortened(text: &str) -> Cow<'_, str> {
-    const CHARS_MAX: usize = 40;
-    match text.char_indices().nth(CHARS_MAX) {
-        Some((index, _)) => format!("{}…", &text[..index]).into(),
-        None => text.into(),
-    }
+#[derive(Clone)]
+pub(super) struct LocatedToken {
+    pub(super) token: Token,
+    /// The column at which the token starts, counting characters from 1.
+    pub(super) column: u32,
 }
 
-/// The statements about messages. Only in these, `#2` is the number of a message instead of a comment.
-const FATES: [(&str, Fate); 5] = [
-    ("drop", Fate::Drop),
-    ("hold", Fate::Hold),
-    ("release", Fate::Release),
-    ("deliver", Fate::Deliver),
-    ("duplicate", Fate::Duplicate),
-];
-
-pub(super) fn fate(word: &str) -> Option<Fate> {
-    FATES.iter().find(|(name, _)| *name == word).map(|(_, fate)| *fate)
-}
-
-pub(super) fn fate_word(fate: Fate) -> &'static str {
-    FATES.iter().find(|(_, known)| *known == fate).map_or("drop", |(name, _)| name)
-}
-
-/// Returns the tokens of a line with their columns, without comments.
-pub(super) fn tokens(line: &str, number: u32) -> Result<Vec<(u32, Token)>, ParseError> {
-    let mut tokens: Vec<(u32, Token)> = Vec::new();
+/// Splits a line into tokens, up to the start of a comment. Fails if a quoted text is malformed.
+pub(super) fn tokenize(line: &str, line_number: u32) -> Result<Vec<LocatedToken>, ParseError> {
+    let mut tokens = Vec::new();
     let mut rest = line;
     let mut column: u32 = 1;
+
     while let Some(first) = rest.chars().next() {
-        let may_name_a_place = matches!(tokens.first(), Some((_, Token::Word(word))) if fate(word).is_some());
-        let (token, length) = if first.is_whitespace() {
-            (None, first.len_utf8())
-        } else if first == '#' {
-            let is_place = may_name_a_place
-                && rest[1..].starts_with(|next: char| next.is_ascii_digit())
-                && !tokens.iter().any(|(_, token)| *token == Token::Sign("#"));
-            if !is_place {
-                return Ok(tokens);
-            }
-            (Some(Token::Sign("#")), 1)
-        } else if first == '"' {
-            let read = quotation(rest);
-            let (text, length) = read.map_err(|(characters, problem)| ParseError {
-                line: number,
-                column: column.saturating_add(characters),
-                problem,
-            })?;
-            (Some(Token::Quoted(text)), length)
-        } else if let Some(sign) = SIGNS.iter().find(|sign| rest.starts_with(**sign)) {
-            (Some(Token::Sign(sign)), sign.len())
-        } else {
-            let length = word_length(rest, may_name_a_place);
-            (Some(Token::Word(rest[..length].to_owned())), length)
-        };
-        tokens.extend(token.map(|token| (column, token)));
-        column = column.saturating_add(characters(&rest[..length]));
+        if first == '#' && !starts_message_number(rest, &tokens) {
+            break;
+        }
+        if first.is_whitespace() {
+            column = column.saturating_add(1);
+            rest = &rest[first.len_utf8()..];
+            continue;
+        }
+
+        let (token, length) = read_token(rest, &tokens).map_err(|error| ParseError {
+            line: line_number,
+            column: column.saturating_add(error.offset),
+            problem: error.problem,
+        })?;
+        tokens.push(LocatedToken { token, column });
+        column = column.saturating_add(char_count(&rest[..length]));
         rest = &rest[length..];
     }
     Ok(tokens)
 }
 
-fn characters(text: &str) -> u32 {
-    u32::try_from(text.chars().count()).unwrap_or(u32::MAX)
+/// Whether the `#` at the start of `rest` selects a message, as in `drop Rumor #2`. Any other `#` starts a comment.
+fn starts_message_number(rest: &str, previous: &[LocatedToken]) -> bool {
+    is_message_statement(previous)
+        && rest[1..].starts_with(|next: char| next.is_ascii_digit())
+        && !previous.iter().any(|located| located.token == Token::Sign("#"))
 }
 
-/// Parses the quoted text at the front. Returns its content and its length including the quotes; on an error, the
-/// offset in characters.
-fn quotation(text: &str) -> Result<(String, usize), (u32, ParseProblem)> {
-    let mut out = String::new();
+fn is_message_statement(tokens: &[LocatedToken]) -> bool {
+    matches!(tokens.first(), Some(LocatedToken { token: Token::Word(word), .. }) if parse_fate(word).is_some())
+}
+
+/// Reads the token at the start of `rest`, and returns it with its length in bytes.
+fn read_token(rest: &str, previous: &[LocatedToken]) -> Result<(Token, usize), QuoteError> {
+    if rest.starts_with('#') {
+        return Ok((Token::Sign("#"), 1));
+    }
+    if rest.starts_with('"') {
+        return read_quoted(rest);
+    }
+    if let Some(sign) = SIGNS.iter().find(|sign| rest.starts_with(**sign)) {
+        return Ok((Token::Sign(sign), sign.len()));
+    }
+
+    let length = word_length(rest, is_message_statement(previous));
+    Ok((Token::Word(rest[..length].to_owned()), length))
+}
+
+/// A mistake in a quoted text.
+struct QuoteError {
+    /// The distance from the opening quotation mark, in characters.
+    offset: u32,
+    problem: ParseProblem,
+}
+
+/// Reads the quoted text at the start of `text`, and returns it with its length in bytes, including the quotes.
+fn read_quoted(text: &str) -> Result<(Token, usize), QuoteError> {
+    let mut content = String::new();
     let mut rest = text.char_indices().skip(1);
     while let Some((index, character)) = rest.next() {
-        let (escape, plain) = match character {
-            '"' => return Ok((out, index + 1)),
-            '\\' => (index, rest.next().ok_or((0, ParseProblem::OpenQuote))?.1),
-            plain => {
-                out.push(plain);
-                continue;
+        match character {
+            '"' => return Ok((Token::Quoted(content), index + 1)),
+            '\\' => {
+                let Some((_, escaped)) = rest.next() else { break };
+                let Some(unescaped) = unescape(escaped, &mut rest) else {
+                    return Err(QuoteError { offset: char_count(&text[..index]), problem: ParseProblem::BadEscape });
+                };
+                content.push(unescaped);
             }
-        };
-        let meant = match plain {
-            'n' => Some('\n'),
-            't' => Some('\t'),
-            '"' | '\\' => Some(plain),
-            'u' => code_point(&mut rest),
-            _ => None,
-        };
-        out.push(meant.ok_or_else(|| (characters(&text[..escape]), ParseProblem::BadEscape))?);
+            _ => content.push(character),
+        }
     }
-    Err((0, ParseProblem::OpenQuote))
+    Err(QuoteError { offset: 0, problem: ParseProblem::OpenQuote })
 }
 
-/// Parses the rest of an escape like `\u{1f993}`, from the opening brace on.
-fn code_point(rest: &mut impl Iterator<Item = (usize, char)>) -> Option<char> {
+/// Resolves an escape sequence, given the character after the backslash. Returns `None` if the sequence is invalid.
+fn unescape(escaped: char, rest: &mut impl Iterator<Item = (usize, char)>) -> Option<char> {
+    match escaped {
+        'n' => Some('\n'),
+        't' => Some('\t'),
+        '"' | '\\' => Some(escaped),
+        'u' => read_code_point(rest.map(|(_, character)| character)),
+        _ => None,
+    }
+}
+
+/// Reads the rest of an escape such as `\u{1f993}`, starting at the opening brace.
+fn read_code_point(mut rest: impl Iterator<Item = char>) -> Option<char> {
     const DIGITS_MAX: usize = 6;
-    if rest.next()?.1 != '{' {
+    if rest.next()? != '{' {
         return None;
     }
-    let (mut code, mut digits) = (0, 0);
+
+    let mut code = 0;
+    let mut digits = 0;
     loop {
-        match rest.next()?.1 {
+        match rest.next()? {
             '}' if digits > 0 => return char::from_u32(code),
             digit if digits < DIGITS_MAX => {
                 code = code * 16 + digit.to_digit(16)?;
@@ -136,5 +160,26 @@ fn code_point(rest: &mut impl Iterator<Item = (usize, char)>) -> Option<char> {
             }
             _ => return None,
         }
+    }
+}
+
+pub(super) fn parse_fate(word: &str) -> Option<Fate> {
+    FATE_KEYWORDS.iter().find(|(keyword, _)| *keyword == word).map(|(_, fate)| *fate)
+}
+
+pub(super) fn fate_keyword(fate: Fate) -> &'static str {
+    FATE_KEYWORDS.iter().find(|(_, known)| *known == fate).map_or("drop", |(keyword, _)| keyword)
+}
+
+pub(super) fn char_count(text: &str) -> u32 {
+    u32::try_from(text.chars().count()).unwrap_or(u32::MAX)
+}
+
+/// Shortens a text for use in an error message.
+fn shortened(text: &str) -> Cow<'_, str> {
+    const CHARS_MAX: usize = 40;
+    match text.char_indices().nth(CHARS_MAX) {
+        Some((index, _)) => format!("{}…", &text[..index]).into(),
+        None => text.into(),
     }
 }

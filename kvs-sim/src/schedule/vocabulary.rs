@@ -1,4 +1,6 @@
-//! The messages and timers of a store, as schedules name them.
+//! The names by which a schedule refers to a store's messages and timers, as in `drop Rumor` or `fire Election R1`.
+//!
+//! These lists are shown to authors, in error messages and by `kvs stores`.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -6,29 +8,29 @@ use alloc::vec::Vec;
 use kvs_process::message::{Message, MessageKind};
 use kvs_process::store::ClusterConfig;
 
-/// The words of a statement about messages that can't be the kind of a message.
-pub(super) const PATTERN_WORDS: [&str; 4] = ["all", "from", "next", "to"];
+/// The timer on which a client resends an unanswered request.
+const RETRY_TIMER: &str = "Retry";
 
-/// Returns the kinds of a store's messages: those between clients and servers, those of its shards, and those that its
-/// protocol lists.
+/// Returns the kinds of messages that a store can send: first the common kinds that it uses, then its own.
 pub fn message_kinds(config: &ClusterConfig) -> Vec<MessageKind> {
     let is_used = |kind: &&MessageKind| match kind.name {
         "Request" | "Response" | "Redirect" => true,
+        // The remaining common kinds belong to sharding.
         _ => config.sharding.is_some(),
     };
     Message::common_kinds().iter().filter(is_used).chain(config.own_message_kinds()).copied().collect()
 }
 
-/// Returns the timers that a store's protocol lists, and the one with which a client retries.
+/// Returns the names of the protocol's timers, and the name of the clients' retry timer.
 pub fn timer_names(config: &ClusterConfig) -> Vec<&'static str> {
     let mut names = config.protocol.vocabulary().timers.to_vec();
-    if !names.contains(&"Retry") {
-        names.push("Retry");
+    if !names.contains(&RETRY_TIMER) {
+        names.push(RETRY_TIMER);
     }
     names
 }
 
-/// Lists the kinds of a store's messages, for an error.
-pub(super) fn kind_names(config: &ClusterConfig) -> String {
+/// Formats a store's message kinds as a comma-separated list, for an error message.
+pub(super) fn list_message_kinds(config: &ClusterConfig) -> String {
     message_kinds(config).iter().map(|kind| kind.name).collect::<Vec<_>>().join(", ")
 }

@@ -1,144 +1,197 @@
-//! Parses the reader's controls: buttons, settings and dials.
+//! Parses the header lines that give the reader controls: buttons, settings and sliders.
+//!
+//! A `button` executes fixed statements, a `setting` changes an option of the store, and a `dial` line defines a slider
+//! that inserts its number into a statement. Every value that a control offers is parsed here, so that the author
+//! learns about a mistake before a reader picks that value.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use kvs_process::options::OptionKind;
 
-use super::super::tokens::{Token, tokens};
-use super::super::{Control, OptionControl, SceneButton, Slider, Statement};
-use super::ParseError;
 use super::cursor::{Cursor, Parsed};
+use crate::schedule::tokens::{LocatedToken, Token, tokenize};
+use crate::schedule::{Control, OptionControl, ParseError, SceneButton, Slider, Statement};
 
-/// The most positions of a slider.
+/// The maximum number of positions on a slider, which is enough for the range `0 to 100`.
 const POSITIONS_MAX: usize = 101;
 
+/// Whether a range may specify a step, as in `50 to 600 by 50`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RangeStep {
+    Allowed,
+    Forbidden,
+}
+
 impl Cursor<'_> {
-    /// Parses `Alice: get x` or `"Reboot" crash S1; restart S1`.
+    /// Parses the rest of a line such as `button Alice: get x` or `button "Reboot" crash S1; restart S1`.
     pub(super) fn button(&mut self) -> Parsed<SceneButton> {
         let has_label = matches!(self.peek(), Some(Token::Quoted(_)));
-        let label = if has_label { Some(self.words("a label")?) } else { None };
-        let (mut statements, mut group) = (Vec::new(), Vec::new());
-        for (column, token) in &self.tokens[self.index..] {
-            match token {
-                Token::Word(word) if let Some(last) = word.strip_suffix(';') => {
-                    if !last.is_empty() {
-                        group.push((*column, Token::Word(last.into())));
-                    }
-                    statements.extend(self.actions(&core::mem::take(&mut group))?);
-                }
-                _ => group.push((*column, token.clone())),
-            }
+        let label = if has_label { Some(self.prose("a label")?) } else { None };
+
+        let mut statements = Vec::new();
+        for tokens in split_at_semicolons(self.remaining()) {
+            statements.extend(self.control_statements(&tokens)?);
         }
-        statements.extend(self.actions(&group)?);
         if !has_label && !matches!(statements[..], [Statement::Call { .. }]) {
             return self.expected("a label in quotes, because this button doesn't send a single request");
         }
-        self.index = self.tokens.len();
+        self.skip_to_end();
         Ok(SceneButton { label, statements })
     }
 
-    /// Parses `Alice: get seat`.
-    pub(super) fn finish(&mut self) -> Parsed<SceneButton> {
-        let statements = self.actions(&self.tokens[self.index..])?;
+    /// Parses the rest of a line such as `finish Alice: get seat`.
+    pub(super) fn finishing_request(&mut self) -> Parsed<SceneButton> {
+        let statements = self.control_statements(self.remaining())?;
         if !matches!(statements[..], [Statement::Call { .. }]) {
             return self.expected("a request, such as `Alice: get seat`");
         }
-        self.index = self.tokens.len();
+        self.skip_to_end();
         Ok(SceneButton { label: None, statements })
     }
 
-    /// Parses tokens as a statement that the reader executes.
-    fn actions(&self, tokens: &[(u32, Token)]) -> Parsed<Vec<Statement>> {
-        use Statement::{Ask, Highlight, Note, Say, Set, Task};
-        let mut cursor = Cursor { tokens, index: 0, ..*self };
+    /// Parses `tokens` as the statements that a control executes. Doesn't move this cursor.
+    fn control_statements(&self, tokens: &[LocatedToken]) -> Parsed<Vec<Statement>> {
+        let mut cursor = self.nested(tokens);
         let statements = cursor.statements()?;
-        cursor.end_of_line()?;
-        let is_for_author = |statement: &Statement| {
-            statement.expects()
-                || matches!(statement, Say(_) | Ask { .. } | Task(_) | Set { .. } | Note { .. } | Highlight(_))
-        };
-        if statements.iter().any(is_for_author) {
-            cursor.index = 0;
+        cursor.expect_end()?;
+
+        if !statements.iter().all(is_allowed_in_control) {
+            cursor.rewind_to(0);
             return cursor.expected("a request or a fault, without `expect`");
         }
         Ok(statements)
     }
 
-    /// Parses `w "W" 1 to 5`, `router "Keys" modulo ring` or `dedupe "Request IDs"`.
+    /// Parses the rest of a line such as `setting w "W" 1 to 5` or `setting router "Keys" modulo ring`.
     pub(super) fn setting_control(&mut self) -> Parsed<Control> {
-        let config = &self.schedule.config;
-        let named = |word: &str| config.options().map(|(option, _)| option).find(|option| option.name == word);
-        let option = self.meaning("an option of this store, such as replicas", named)?;
-        let label = self.words("a label")?;
+        let config = self.config();
+        let option = self.parse_word("an option of this store, such as replicas", |word| {
+            config.options().map(|(option, _)| option).find(|option| option.name == word)
+        })?;
+        let label = self.prose("a label")?;
+
         let column = self.column();
-        let is_range = matches!(self.tokens.get(self.index + 1), Some((_, Token::Word(word))) if word == "to");
-        let mut words: Vec<String> = match option.kind {
-            _ if is_range => self.range(false)?.iter().map(i32::to_string).collect(),
-            OptionKind::Switch if self.peek().is_none() => ["off", "on"].map(String::from).into(),
-            OptionKind::Choice(names) if self.peek().is_none() => {
-                names.iter().map(|(name, _)| (*name).into()).collect()
-            }
-            _ => Vec::new(),
+        let is_range = matches!(self.peek_nth(1), Some(Token::Word(word)) if word == "to");
+        let words = if is_range {
+            self.range(RangeStep::Forbidden)?.iter().map(i32::to_string).collect()
+        } else {
+            self.choices(option.kind)?
         };
-        while words.len() < 2 || (!is_range && self.peek().is_some()) {
-            words.push(self.text("at least two values, or a range such as `1 to 5`")?);
-        }
+
         let mut values = Vec::new();
         for word in words {
-            // Whether the value suits the other options depends on the other setting.
-            let set = config.clone().set(option.name, &word);
-            set.map_err(|error| ParseError { line: self.line, column, problem: error.into() })?;
-            values.push(option.kind.parse(&word).map_or(word, |value| value.to_string()));
+            // Check only the value itself. Whether it conflicts with other options can't be known yet, because the
+            // reader may change those with another setting.
+            config.clone().set(option.name, &word).map_err(|error| self.error_at(column, error))?;
+            let normalized = option.kind.parse(&word).map_or(word, |value| value.to_string());
+            values.push(normalized);
         }
         Ok(Control::Setting(OptionControl { option: option.name, label, values, is_range }))
     }
 
-    /// Parses `"Requests" 50 to 600 by 50 from 100: open-traffic {}/s`. `line` is the text of the whole line.
-    pub(super) fn dial(&mut self, line: &str) -> Parsed<Control> {
-        let label = self.words("a label")?;
-        let numbers = self.range(true)?;
+    /// Parses the list of values that a setting offers. Without a list, a switch or a choice offers all of its values.
+    fn choices(&mut self, kind: OptionKind) -> Parsed<Vec<String>> {
+        let mut choices = match kind {
+            OptionKind::Switch if self.is_at_end() => vec!["off".into(), "on".into()],
+            OptionKind::Choice(names) if self.is_at_end() => names.iter().map(|(name, _)| (*name).into()).collect(),
+            _ => Vec::new(),
+        };
+        while choices.len() < 2 || !self.is_at_end() {
+            choices.push(self.text("at least two values, or a range such as `1 to 5`")?);
+        }
+        Ok(choices)
+    }
+
+    /// Parses the rest of a line such as `dial "Requests" 50 to 600 by 50 from 100: open-traffic {}/s`.
+    pub(super) fn slider(&mut self) -> Parsed<Control> {
+        let label = self.prose("a label")?;
+        let numbers = self.range(RangeStep::Allowed)?;
         let mut start = 0;
         if self.take_word("from") {
-            let position = |word: &str| numbers.iter().position(|number| word.parse() == Ok(*number));
-            start = self.meaning("one of the dial's numbers", position)?;
+            start = self.parse_word("one of the dial's numbers", |word| {
+                numbers.iter().position(|number| word.parse() == Ok(*number))
+            })?;
         }
-        self.sign(":")?;
-        let column = self.column();
-        let template: String = line.trim_end().chars().skip(column as usize - 1).collect();
+        self.expect_sign(":")?;
+
+        let template = self.remaining_text();
         if !template.contains("{}") {
             return self.expected("a statement with `{}` in place of a number");
         }
         let mut positions = Vec::new();
         for number in numbers {
-            let parsed = tokens(&template.replace("{}", &number.to_string()), self.line);
-            match parsed.and_then(|tokens| self.actions(&tokens)).as_deref() {
-                Ok([statement]) => positions.push((number, statement.clone())),
-                Ok(_) => return self.expected("a single statement"),
-                Err(error) => return Err(ParseError { column, ..error.clone() }),
-            }
+            positions.push((number, self.fill_template(&template, number)?));
         }
-        self.index = self.tokens.len();
+
+        self.skip_to_end();
         Ok(Control::Dial(Slider { label, positions, start, template }))
     }
 
-    /// Parses `1 to 5`, or `50 to 600 by 50` if it may have a step. Returns the numbers.
-    fn range(&mut self, may_step: bool) -> Parsed<Vec<i32>> {
-        let before = self.index;
-        let first: i32 = self.number("a range, such as `1 to 5`")?;
-        if !self.take_word("to") {
-            return self.expected("`to`");
+    /// Parses a slider's statement, with `number` in place of `{}`.
+    fn fill_template(&self, template: &str, number: i32) -> Parsed<Statement> {
+        let text = template.replace("{}", &number.to_string());
+
+        // Columns in the filled-in text don't match those in the line, so errors point at the start of the template.
+        let statements = tokenize(&text, self.line_number())
+            .and_then(|tokens| self.control_statements(&tokens))
+            .map_err(|error| ParseError { column: self.column(), ..error })?;
+        match statements.as_slice() {
+            [statement] => Ok(statement.clone()),
+            _ => self.expected("a single statement"),
         }
+    }
+
+    /// Parses an inclusive range such as `1 to 5`, and returns all of its numbers.
+    fn range(&mut self, range_step: RangeStep) -> Parsed<Vec<i32>> {
+        let start = self.position();
+        let first: i32 = self.number("a range, such as `1 to 5`")?;
+        self.expect_word("to")?;
         let last: i32 = self.number("the last number of the range")?;
         let mut step = 1;
-        if may_step && self.take_word("by") {
-            step = self.meaning("a step above 0", |word| word.parse().ok().filter(|step| *step > 0))?;
+        if range_step == RangeStep::Allowed && self.take_word("by") {
+            step = self.parse_word("a step above 0", |word| word.parse().ok().filter(|step| *step > 0))?;
         }
+
+        // One extra number is enough to detect a range that is too long, without allocating all of it.
         let numbers: Vec<i32> = (first..=last).step_by(step).take(POSITIONS_MAX + 1).collect();
         if !(2..=POSITIONS_MAX).contains(&numbers.len()) {
-            self.index = before;
+            self.rewind_to(start);
             return self.expected(format!("a range of 2 to {POSITIONS_MAX} numbers"));
         }
         Ok(numbers)
+    }
+}
+
+/// Splits a button's tokens into one group per statement. The tokenizer doesn't treat `;` as a sign, so each semicolon
+/// arrives as the end of a word.
+fn split_at_semicolons(tokens: &[LocatedToken]) -> Vec<Vec<LocatedToken>> {
+    let mut groups = Vec::new();
+    let mut group = Vec::new();
+    for located in tokens {
+        if let Token::Word(word) = &located.token
+            && let Some(last_word) = word.strip_suffix(';')
+        {
+            if !last_word.is_empty() {
+                group.push(LocatedToken { token: Token::Word(last_word.into()), column: located.column });
+            }
+            groups.push(core::mem::take(&mut group));
+        } else {
+            group.push(located.clone());
+        }
+    }
+    groups.push(group);
+    groups
+}
+
+fn is_allowed_in_control(statement: &Statement) -> bool {
+    match statement {
+        Statement::Say(_)
+        | Statement::Ask { .. }
+        | Statement::Task(_)
+        | Statement::Set { .. }
+        | Statement::Note { .. }
+        | Statement::Highlight(_) => false,
+        _ => !statement.expects(),
     }
 }

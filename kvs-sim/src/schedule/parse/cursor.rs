@@ -1,245 +1,211 @@
-//! A position in a line, and parsers for the common elements of statements.
+//! A cursor over the tokens of one line, with the primitives from which the grammar rules are built.
+//!
+//! `peek` methods only look at the next token. `take` methods consume the token if it matches, and return whether it
+//! did. `expect` methods fail if it doesn't match. An error points at the next token, so a rule that rejects tokens
+//! after consuming them moves the cursor back before it fails.
 
 use alloc::borrow::ToOwned;
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::str::FromStr;
 
 use kvs_process::model::{Key, Value};
 use kvs_process::options::parse_span;
-use kvs_process::process::NodeId;
-use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, Names};
+use kvs_process::store::{ClusterConfig, Names};
 use kvs_process::time::Span;
 
-use super::super::Schedule;
-use super::super::tokens::Token;
-use super::{ParseError, ParseProblem};
-use crate::Links;
-
-pub(super) struct Cursor<'a> {
-    pub(super) tokens: &'a [(u32, Token)],
-    pub(super) index: usize,
-    pub(super) line: u32,
-    pub(super) end: u32,
-    pub(super) names: &'a Names,
-    pub(super) schedule: &'a Schedule,
-}
+use crate::schedule::tokens::{LocatedToken, Token, char_count, tokenize};
+use crate::schedule::{ParseError, ParseProblem, Schedule};
 
 pub(super) type Parsed<T> = Result<T, ParseError>;
 
-impl Cursor<'_> {
-    pub(super) fn peek(&self) -> Option<&Token> {
-        self.tokens.get(self.index).map(|(_, token)| token)
+pub(super) struct TokenizedLine<'a> {
+    text: &'a str,
+    number: u32,
+    tokens: Vec<LocatedToken>,
+}
+
+impl<'a> TokenizedLine<'a> {
+    pub(super) fn new(text: &'a str, number: u32) -> Parsed<Self> {
+        let tokens = tokenize(text, number)?;
+        Ok(Self { text: text.trim_end(), number, tokens })
+    }
+}
+
+/// A position in a line, with the context that is needed to resolve names.
+pub(super) struct Cursor<'a> {
+    line: &'a TokenizedLine<'a>,
+    /// The tokens to parse: those of the whole line, or those of a statement that is nested in it.
+    tokens: &'a [LocatedToken],
+    /// The index of the next token.
+    position: usize,
+    pub(super) names: &'a Names,
+    /// The current part of the schedule, up to the previous line.
+    pub(super) schedule: &'a Schedule,
+}
+
+impl<'a> Cursor<'a> {
+    pub(super) fn new(line: &'a TokenizedLine<'a>, names: &'a Names, schedule: &'a Schedule) -> Self {
+        Self { line, tokens: &line.tokens, position: 0, names, schedule }
     }
 
+    /// Returns a cursor for a statement that is nested in this line, such as the statement of a button.
+    pub(super) fn nested(&self, tokens: &'a [LocatedToken]) -> Self {
+        Self { tokens, position: 0, ..*self }
+    }
+
+    pub(super) fn config(&self) -> &'a ClusterConfig {
+        &self.schedule.config
+    }
+
+    pub(super) fn line_number(&self) -> u32 {
+        self.line.number
+    }
+
+    /// Returns the column of the next token, or the column after the end of the line if no token is left.
     pub(super) fn column(&self) -> u32 {
-        self.tokens.get(self.index).map_or(self.end, |(column, _)| *column)
+        match self.remaining().first() {
+            Some(next) => next.column,
+            None => char_count(self.line.text).saturating_add(1),
+        }
     }
 
-    pub(super) fn fail<T>(&self, problem: impl Into<ParseProblem>) -> Parsed<T> {
-        Err(ParseError { line: self.line, column: self.column(), problem: problem.into() })
+    pub(super) fn remaining(&self) -> &'a [LocatedToken] {
+        self.tokens.get(self.position..).unwrap_or_default()
     }
 
-    pub(super) fn expected<T>(&self, expected: impl Into<String>) -> Parsed<T> {
-        let found = self.peek().map_or_else(|| "the end of the line".to_owned(), Token::show);
-        self.fail(ParseProblem::Expected { expected: expected.into(), found })
+    /// Returns the rest of the line as it was written, starting at the next token.
+    pub(super) fn remaining_text(&self) -> String {
+        self.line.text.chars().skip(self.column() as usize - 1).collect()
     }
 
-    pub(super) fn end_of_line(&self) -> Parsed<()> {
-        if self.peek().is_none() { Ok(()) } else { self.expected("the end of the line") }
+    pub(super) fn is_at_end(&self) -> bool {
+        self.remaining().is_empty()
     }
 
-    pub(super) fn word(&self) -> Option<&str> {
+    pub(super) fn peek(&self) -> Option<&'a Token> {
+        self.peek_nth(0)
+    }
+
+    pub(super) fn peek_nth(&self, n: usize) -> Option<&'a Token> {
+        self.remaining().get(n).map(|located| &located.token)
+    }
+
+    pub(super) fn peek_word(&self) -> Option<&'a str> {
         match self.peek() {
             Some(Token::Word(word)) => Some(word),
             _ => None,
         }
     }
 
+    /// Whether the token after the next one is `sign`.
+    pub(super) fn is_followed_by(&self, sign: &str) -> bool {
+        matches!(self.peek_nth(1), Some(Token::Sign(found)) if *found == sign)
+    }
+
+    pub(super) fn position(&self) -> usize {
+        self.position
+    }
+
+    pub(super) fn rewind_to(&mut self, position: usize) {
+        self.position = position;
+    }
+
+    pub(super) fn advance(&mut self) {
+        self.position += 1;
+    }
+
+    pub(super) fn step_back(&mut self) {
+        self.position -= 1;
+    }
+
+    pub(super) fn skip_to_end(&mut self) {
+        self.position = self.tokens.len();
+    }
+
+    pub(super) fn error_at(&self, column: u32, problem: impl Into<ParseProblem>) -> ParseError {
+        ParseError { line: self.line.number, column, problem: problem.into() }
+    }
+
+    /// Fails with an error that points at the next token.
+    pub(super) fn fail<T>(&self, problem: impl Into<ParseProblem>) -> Parsed<T> {
+        Err(self.error_at(self.column(), problem))
+    }
+
+    /// Fails with an error that says what was expected in place of the next token.
+    pub(super) fn expected<T>(&self, expected: impl Into<String>) -> Parsed<T> {
+        let found = self.peek().map_or_else(|| "the end of the line".to_owned(), Token::describe);
+        self.fail(ParseProblem::Expected { expected: expected.into(), found })
+    }
+
     pub(super) fn take_sign(&mut self, sign: &str) -> bool {
-        let is_it = matches!(self.peek(), Some(Token::Sign(found)) if *found == sign);
-        self.index += usize::from(is_it);
-        is_it
+        let is_match = matches!(self.peek(), Some(Token::Sign(found)) if *found == sign);
+        if is_match {
+            self.advance();
+        }
+        is_match
     }
 
     pub(super) fn take_word(&mut self, word: &str) -> bool {
-        let is_it = self.word() == Some(word);
-        self.index += usize::from(is_it);
-        is_it
+        let is_match = self.peek_word() == Some(word);
+        if is_match {
+            self.advance();
+        }
+        is_match
     }
 
-    pub(super) fn sign(&mut self, sign: &str) -> Parsed<()> {
+    pub(super) fn expect_sign(&mut self, sign: &str) -> Parsed<()> {
         if self.take_sign(sign) { Ok(()) } else { self.expected(format!("`{sign}`")) }
     }
 
-    /// Parses a word with `mean`. `expected` describes the word for the error message.
-    pub(super) fn meaning<T>(&mut self, expected: &str, mean: impl FnOnce(&str) -> Option<T>) -> Parsed<T> {
-        match self.word().and_then(mean) {
-            Some(value) => {
-                self.index += 1;
-                Ok(value)
-            }
-            None => self.expected(expected),
-        }
+    pub(super) fn expect_word(&mut self, word: &str) -> Parsed<()> {
+        if self.take_word(word) { Ok(()) } else { self.expected(format!("`{word}`")) }
     }
 
-    pub(super) fn number<T: core::str::FromStr>(&mut self, expected: &str) -> Parsed<T> {
-        self.meaning(expected, |word| word.parse().ok())
+    pub(super) fn expect_end(&self) -> Parsed<()> {
+        if self.is_at_end() { Ok(()) } else { self.expected("the end of the line") }
+    }
+
+    /// Converts the next word with `parse`, and consumes it. `expected` describes a valid word for the error message.
+    pub(super) fn parse_word<T>(&mut self, expected: &str, parse: impl FnOnce(&str) -> Option<T>) -> Parsed<T> {
+        let Some(value) = self.peek_word().and_then(parse) else { return self.expected(expected) };
+        self.advance();
+        Ok(value)
+    }
+
+    /// Parses one or more items, up to the end of the line.
+    pub(super) fn one_or_more<T>(&mut self, parse_item: impl Fn(&mut Self) -> Parsed<T>) -> Parsed<Vec<T>> {
+        let mut items = Vec::new();
+        while items.is_empty() || !self.is_at_end() {
+            items.push(parse_item(self)?);
+        }
+        Ok(items)
+    }
+
+    pub(super) fn number<T: FromStr>(&mut self, expected: &str) -> Parsed<T> {
+        self.parse_word(expected, |word| word.parse().ok())
     }
 
     pub(super) fn span(&mut self) -> Parsed<Span> {
-        self.meaning("a time, such as 200ms or 1.5s", parse_span)
+        self.parse_word("a time, such as 200ms or 1.5s", parse_span)
     }
 
-    // ---- Header
-
-    pub(super) fn zoo(&mut self, catalog: &Catalog) -> Parsed<ClusterConfig> {
-        let store = match self.peek() {
-            Some(Token::Word(name) | Token::Quoted(name)) => catalog.find(name),
-            _ => None,
-        };
-        let Some(store) = store else {
-            let known = catalog.stores().iter().map(|store| store.name).collect::<Vec<_>>().join(", ");
-            return self.expected(format!("a store ({known})"));
-        };
-        self.index += 1;
-        let mut config = store.config();
-        self.settings(&mut config)?;
-        config.validate().map_err(|error| ParseError { line: self.line, column: 1, problem: error.into() })?;
-        Ok(config)
-    }
-
-    /// Parses the options after `fix`, such as `dedupe=on`. Returns the store with these options changed.
-    pub(super) fn fix(&mut self) -> Parsed<ClusterConfig> {
-        let mut config = self.schedule.config.clone();
-        let column = self.column();
-        self.settings(&mut config)?;
-        if config == self.schedule.config {
-            self.setting()?;
-        }
-        config.validate().map_err(|error| ParseError { line: self.line, column, problem: error.into() })?;
-        Ok(config)
-    }
-
-    /// Applies all settings up to the end of the line.
-    fn settings(&mut self, config: &mut ClusterConfig) -> Parsed<()> {
-        let (mut given, first) = (DistinctOptions::default(), self.column());
-        while self.peek().is_some() {
-            let column = self.column();
-            let (name, value) = self.setting()?;
-            let set = given.take(&name, &value).and_then(|()| config.set(&name, &value));
-            set.map_err(|error| ParseError { line: self.line, column, problem: error.into() })?;
-        }
-        given.check_effects(config).map_err(|error| ParseError {
-            line: self.line,
-            column: first,
-            problem: error.into(),
-        })
-    }
-
-    /// Parses `name=value`.
-    pub(super) fn setting(&mut self) -> Parsed<(String, String)> {
-        let name = self.meaning("an option, such as replicas=5", |word| (word.len() <= 40).then(|| word.to_owned()))?;
-        self.sign("=")?;
-        // No valid value is longer, and the error message quotes it.
-        let value = self.meaning("its value", |word| (word.len() <= 40).then(|| word.to_owned()))?;
-        Ok((name, value))
-    }
-
-    // ---- Names
-
-    pub(super) fn node(&mut self) -> Parsed<NodeId> {
-        self.node_among("node", |_| true)
-    }
-
-    pub(super) fn server(&mut self) -> Parsed<NodeId> {
-        let config = &self.schedule.config;
-        self.node_among("server", |node| config.is_server(node))
-    }
-
-    pub(super) fn client(&mut self) -> Parsed<NodeId> {
-        let config = &self.schedule.config;
-        self.node_among("client", |node| !config.is_server(node))
-    }
-
-    pub(super) fn node_among(&mut self, what: &str, is_meant: impl Fn(NodeId) -> bool) -> Parsed<NodeId> {
-        let node = self.word().and_then(|word| self.names.node(word)).filter(|node| is_meant(*node));
-        match node {
-            Some(node) => {
-                self.index += 1;
-                Ok(node)
-            }
-            None => self.expected(format!("a {what} ({})", self.list(is_meant))),
-        }
-    }
-
-    /// Lists the names of some nodes. Abbreviates a long list.
-    pub(super) fn list(&self, is_meant: impl Fn(NodeId) -> bool) -> String {
-        let config = &self.schedule.config;
-        let nodes = config.server_ids().chain(config.client_ids()).filter(|node| is_meant(*node));
-        let names: Vec<&str> = nodes.map(|node| self.names.name(node)).collect();
-        match names.as_slice() {
-            [first, second, .., last] if names.len() > 10 => format!("{first}, {second}, …, {last}"),
-            _ => names.join(", "),
-        }
-    }
-
-    /// Parses one or more nodes, with or without commas between them.
-    pub(super) fn nodes(&mut self) -> Parsed<Vec<NodeId>> {
-        let mut nodes = vec![self.node()?];
-        loop {
-            let has_comma = self.take_sign(",");
-            // In `links`, an option can follow the nodes.
-            let is_option = matches!(self.tokens.get(self.index + 1), Some((_, Token::Sign("="))));
-            if has_comma || (self.word().is_some() && !is_option) {
-                nodes.push(self.node()?);
-            } else {
-                return Ok(nodes);
-            }
-        }
-    }
-
-    /// Parses `R1 | R2 R3` or `R1 -> R2 R3`.
-    pub(super) fn links(&mut self) -> Parsed<Links> {
-        let first = self.nodes()?;
-        if self.take_sign("->") {
-            return Ok(Links::OneWay { from: first, to: self.nodes()? });
-        }
-        if !self.take_sign("|") {
-            return self.expected("`|` or `->`");
-        }
-        let mut groups = vec![first, self.nodes()?];
-        while self.take_sign("|") {
-            groups.push(self.nodes()?);
-        }
-        Ok(Links::Between(groups))
-    }
-
+    /// Parses a word or a quoted text.
     pub(super) fn text(&mut self, expected: &str) -> Parsed<String> {
-        match self.peek() {
-            Some(Token::Word(text) | Token::Quoted(text)) => {
-                let text = text.clone();
-                self.index += 1;
-                Ok(text)
-            }
-            _ => self.expected(expected),
-        }
+        let Some(Token::Word(text) | Token::Quoted(text)) = self.peek() else { return self.expected(expected) };
+        self.advance();
+        Ok(text.clone())
     }
 
     pub(super) fn key(&mut self) -> Parsed<Key> {
-        let before = self.index;
+        let column = self.column();
         let text = self.text("a key")?;
-        Key::new(&text).or_else(|error| {
-            self.index = before;
-            self.fail(error)
-        })
+        Key::new(&text).map_err(|error| self.error_at(column, error))
     }
 
     pub(super) fn value(&mut self) -> Parsed<Value> {
-        let before = self.index;
+        let column = self.column();
         let text = self.text("a value")?;
-        Value::new(&text).or_else(|error| {
-            self.index = before;
-            self.fail(error)
-        })
+        Value::new(&text).map_err(|error| self.error_at(column, error))
     }
 }

@@ -1,208 +1,205 @@
-//! The parser. Errors name the line, the column, and what was expected there.
+//! The parser of schedules. Its errors give the line and the column, and say what was expected there.
+//!
+//! [`ScheduleParser`] reads a schedule line by line, and keeps the state that spans lines. The grammar within a line is
+//! parsed by recursive descent: each rule is a method of [`Cursor`], and the submodules group the rules by topic.
+//! Finally, [`validate`] checks the constraints that need the whole schedule.
 
+mod config;
 mod controls;
 mod cursor;
 mod expectations;
-mod front;
+mod faults;
+mod header;
 mod lattice;
+mod listing;
+mod messages;
+mod narration;
+mod nodes;
 mod operations;
 mod statements;
+mod traffic;
+mod validate;
 
-use alloc::string::String;
+use kvs_process::store::{Catalog, ClusterConfig, Names};
 
-use kvs_process::store::{Catalog, ClusterConfig, Names, OptionError};
+use self::config::UnknownNodes;
+use self::cursor::{Cursor, Parsed, TokenizedLine};
+use self::header::HEADER_KEYWORDS;
+use super::{Line, ParseError, ParseProblem, SceneHeader, Schedule};
 
-use self::cursor::Cursor;
-use super::tokens::{Token, tokens};
-use super::{Control, Line, ParseError, ParseProblem, SceneHeader, Schedule, Statement};
-use crate::{Fate, Input, ManualNetwork};
+/// The seed of a schedule without a `seed` line.
+const DEFAULT_SEED: u64 = 1;
 
 /// Where a schedule gets its store from.
+#[derive(Clone, Copy)]
 pub(super) enum StoreSource<'a> {
-    /// Its `zoo` line names one of these stores. Without that line, it is the default one.
+    /// The `zoo` line names a store in this catalog. Without that line, the catalog's default store is used.
     Catalog(&'a Catalog),
-    /// It is this one, and the `zoo` line is skipped.
+    /// The caller has chosen the store, and the `zoo` line is ignored.
     Given(&'a ClusterConfig),
 }
 
-pub(super) fn parse(text: &str, source: &StoreSource<'_>) -> Result<Schedule, ParseError> {
-    let config = match source {
-        StoreSource::Catalog(catalog) => catalog.default_store().config(),
-        StoreSource::Given(config) => (*config).clone(),
-    };
-    let mut schedule = Schedule::new(config, 1);
-    let mut front = SceneHeader::default();
-    // The first part if there was a `fix` or an `instead`.
-    let mut first = None::<Schedule>;
-    let mut names = Names::new(&schedule.config);
-    let (mut has_zoo, mut has_seed, mut has_names) = (false, false, false);
+pub(super) fn parse(text: &str, source: StoreSource<'_>) -> Result<Schedule, ParseError> {
     // Some editors begin every file with a byte order mark.
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+
+    let mut parser = ScheduleParser::new(source);
     for (number, line) in (1..).zip(text.lines()) {
-        let is_head = schedule.lines.is_empty() && first.is_none();
-        if is_head && front::add_code(&mut front, line) {
-            continue;
-        }
-        let tokens = tokens(line, number)?;
-        if tokens.is_empty() {
-            continue;
-        }
-        let mut cursor =
-            Cursor { tokens: &tokens, index: 0, line: number, end: columns(line), names: &names, schedule: &schedule };
-        let error = |problem| ParseError { line: number, column: 1, problem };
-        if let Some(detail) = cursor.detail()? {
-            detail.add_to(schedule.lines.last_mut().map(|line| &mut line.statement)).map_err(error)?;
-            continue;
-        }
-        if is_head && cursor.front(&mut front, line)? {
-            continue;
-        }
-        let needs_store = !(front.hidden.is_empty()
-            && front.buttons.is_empty()
-            && front.controls.is_empty()
-            && front.card.is_empty())
-            || has_moves(&front);
-        match cursor.peek() {
-            Some(Token::Word(word)) if is_head && word == "zoo" && needs_store => {
-                return cursor.fail(ParseProblem::LateZoo);
-            }
-            Some(Token::Word(word)) if is_head && word == "zoo" => {
-                if core::mem::replace(&mut has_zoo, true) {
-                    return cursor.fail(ParseProblem::Twice(word.clone()));
-                }
-                if let StoreSource::Catalog(catalog) = source {
-                    cursor.index += 1;
-                    let config = cursor.zoo(catalog)?;
-                    cursor.end_of_line()?;
-                    schedule.config = ClusterConfig { names: schedule.config.names, ..config };
-                    names = Names::new(&schedule.config);
-                }
-            }
-            Some(Token::Word(word)) if is_head && word == "names" => {
-                if core::mem::replace(&mut has_names, true) {
-                    return cursor.fail(ParseProblem::Twice(word.clone()));
-                }
-                cursor.index += 1;
-                schedule.config.names = cursor.given_names(matches!(source, StoreSource::Given(_)))?;
-                names = Names::new(&schedule.config);
-            }
-            Some(Token::Word(word)) if is_head && word == "seed" => {
-                if core::mem::replace(&mut has_seed, true) {
-                    return cursor.fail(ParseProblem::Twice(word.clone()));
-                }
-                cursor.index += 1;
-                let seed = cursor.number("a seed, such as 42")?;
-                cursor.end_of_line()?;
-                schedule.seed = seed;
-            }
-            Some(Token::Word(word)) if !is_head && word == "fix" => {
-                if first.is_some() {
-                    return cursor.fail(ParseProblem::ThirdPart);
-                }
-                cursor.index += 1;
-                let config = cursor.fix()?;
-                names = Names::new(&config);
-                let seed = schedule.seed;
-                first = Some(core::mem::replace(&mut schedule, Schedule::new(config, seed)));
-            }
-            Some(Token::Word(word)) if !is_head && word == "instead" => {
-                if first.is_some() {
-                    return cursor.fail(ParseProblem::ThirdPart);
-                }
-                cursor.index += 1;
-                cursor.end_of_line()?;
-                let lines = schedule.before_last_text();
-                let other = Schedule { lines, ..Schedule::new(schedule.config.clone(), schedule.seed) };
-                first = Some(core::mem::replace(&mut schedule, other));
-            }
-            _ => {
-                let statements = cursor.statements()?;
-                cursor.end_of_line()?;
-                schedule.lines.extend(statements.into_iter().map(|statement| Line { number, statement }));
-            }
-        }
+        parser.parse_line(line, number)?;
     }
-    if let Some(mut first) = first {
-        first.fixed = Some(schedule.into());
-        schedule = first;
-    }
-    for part in schedule.halves() {
-        check_texts(&part.lines, &front)?;
-    }
-    check_puzzle(&schedule, &front)?;
-    schedule.header = front;
+
+    let schedule = parser.finish();
+    validate::check_schedule(&schedule)?;
     Ok(schedule)
 }
 
-/// Checks the answers of each question, and the place of each text and each `set` in a part.
-fn check_texts(lines: &[Line], front: &SceneHeader) -> Result<(), ParseError> {
-    let (mut has_task, mut has_last_question) = (false, false);
-    for Line { number, statement } in lines {
-        let problem = match statement {
-            Statement::Say(_) | Statement::Task(_) if has_task => Some(ParseProblem::AfterTask),
-            Statement::Ask { .. } if has_last_question => Some(ParseProblem::AfterTask),
-            Statement::Ask { answers, .. } => {
-                has_last_question = has_task;
-                let right = answers.iter().filter(|answer| answer.is_right).count();
-                (right != 1 || answers.len() < 2).then_some(ParseProblem::Answers)
-            }
-            Statement::Task(task) => {
-                has_task = true;
-                task.goals.is_empty().then_some(ParseProblem::NoGoal)
-            }
-            Statement::Set { option, value } => {
-                let offers = |control: &Control| match control {
-                    Control::Setting(setting) => setting.option == option && setting.values.contains(value),
-                    Control::Dial(_) => false,
-                };
-                (!has_task || !front.controls.iter().any(offers)).then_some(ParseProblem::StraySet)
-            }
-            _ => None,
+struct ScheduleParser<'a> {
+    source: StoreSource<'a>,
+    header: SceneHeader,
+    /// The part of the schedule to which new statements are added.
+    part: Schedule,
+    /// The finished first part, once `fix` or `instead` has started a second part.
+    first_part: Option<Schedule>,
+    /// The node names of `part`. They must be rebuilt whenever its configuration changes.
+    names: Names,
+    has_zoo_line: bool,
+    has_seed_line: bool,
+    has_names_line: bool,
+}
+
+impl<'a> ScheduleParser<'a> {
+    fn new(source: StoreSource<'a>) -> Self {
+        let config = match source {
+            StoreSource::Catalog(catalog) => catalog.default_store().config(),
+            StoreSource::Given(config) => config.clone(),
         };
-        if let Some(problem) = problem {
-            return Err(ParseError { line: *number, column: 1, problem });
+        Self {
+            source,
+            header: SceneHeader::default(),
+            names: Names::new(&config),
+            part: Schedule::new(config, DEFAULT_SEED),
+            first_part: None,
+            has_zoo_line: false,
+            has_seed_line: false,
+            has_names_line: false,
         }
     }
+
+    fn parse_line(&mut self, text: &str, number: u32) -> Parsed<()> {
+        let is_in_header = self.part.lines.is_empty() && self.first_part.is_none();
+
+        // A line that starts with `|` contains Rust code, so it bypasses the tokenizer.
+        if is_in_header
+            && let Some(code) = text.trim_start().strip_prefix('|')
+            && let Some(hole) = self.header.hole_mut()
+        {
+            listing::add_code(hole, code);
+            return Ok(());
+        }
+
+        let line = TokenizedLine::new(text, number)?;
+        let mut cursor = Cursor::new(&line, &self.names, &self.part);
+        if cursor.is_at_end() {
+            return Ok(());
+        }
+        if let Some(continuation) = cursor.continuation_line()? {
+            let previous = self.part.lines.last_mut().map(|line| &mut line.statement);
+            return continuation.add_to(previous).map_err(|problem| ParseError::at_line_start(number, problem));
+        }
+
+        match cursor.peek_word() {
+            Some("zoo") if is_in_header => self.parse_zoo(&line),
+            Some("names") if is_in_header => self.parse_names(&line),
+            Some("seed") if is_in_header => self.parse_seed(&line),
+            Some(keyword) if is_in_header && HEADER_KEYWORDS.contains(&keyword) => {
+                cursor.scene_header_line(keyword, &mut self.header)
+            }
+            Some("fix" | "instead") if !is_in_header => self.start_second_part(&line),
+            _ => {
+                let statements = cursor.statements()?;
+                cursor.expect_end()?;
+                self.part.lines.extend(statements.into_iter().map(|statement| Line { number, statement }));
+                Ok(())
+            }
+        }
+    }
+
+    fn parse_zoo(&mut self, line: &TokenizedLine<'_>) -> Parsed<()> {
+        let mut cursor = Cursor::new(line, &self.names, &self.part);
+        if self.header.depends_on_store() {
+            return cursor.fail(ParseProblem::LateZoo);
+        }
+        take_keyword_once(&mut cursor, &mut self.has_zoo_line)?;
+        let StoreSource::Catalog(catalog) = self.source else { return Ok(()) };
+
+        let mut config = cursor.store_config(catalog)?;
+        cursor.expect_end()?;
+
+        // Keep the names from an earlier `names` line.
+        config.names = core::mem::take(&mut self.part.config.names);
+        self.part.config = config;
+        self.names = self.part.names();
+        Ok(())
+    }
+
+    fn parse_names(&mut self, line: &TokenizedLine<'_>) -> Parsed<()> {
+        let mut cursor = Cursor::new(line, &self.names, &self.part);
+        take_keyword_once(&mut cursor, &mut self.has_names_line)?;
+
+        let unknown_nodes = match self.source {
+            StoreSource::Catalog(_) => UnknownNodes::Reject,
+            StoreSource::Given(_) => UnknownNodes::Accept,
+        };
+        self.part.config.names = cursor.given_names(unknown_nodes)?;
+        self.names = self.part.names();
+        Ok(())
+    }
+
+    fn parse_seed(&mut self, line: &TokenizedLine<'_>) -> Parsed<()> {
+        let mut cursor = Cursor::new(line, &self.names, &self.part);
+        take_keyword_once(&mut cursor, &mut self.has_seed_line)?;
+
+        let seed = cursor.number("a seed, such as 42")?;
+        cursor.expect_end()?;
+        self.part.seed = seed;
+        Ok(())
+    }
+
+    /// Parses a `fix` or `instead` line, which ends the first part.
+    fn start_second_part(&mut self, line: &TokenizedLine<'_>) -> Parsed<()> {
+        let mut cursor = Cursor::new(line, &self.names, &self.part);
+        if self.first_part.is_some() {
+            return cursor.fail(ParseProblem::ThirdPart);
+        }
+
+        let second_part = if cursor.take_word("fix") {
+            Schedule::new(cursor.fixed_config()?, self.part.seed)
+        } else {
+            cursor.expect_word("instead")?;
+            cursor.expect_end()?;
+            let lines = self.part.setup_for_alternative_ending();
+            Schedule { lines, ..Schedule::new(self.part.config.clone(), self.part.seed) }
+        };
+        self.names = second_part.names();
+        self.first_part = Some(core::mem::replace(&mut self.part, second_part));
+        Ok(())
+    }
+
+    fn finish(self) -> Schedule {
+        match self.first_part {
+            Some(first_part) => Schedule { header: self.header, fixed: Some(self.part.into()), ..first_part },
+            None => Schedule { header: self.header, ..self.part },
+        }
+    }
+}
+
+/// Consumes the keyword of a line that may appear only once. Sets `was_seen`, or fails if it is already set.
+fn take_keyword_once(cursor: &mut Cursor<'_>, was_seen: &mut bool) -> Parsed<()> {
+    if *was_seen {
+        let keyword = cursor.peek_word().unwrap_or_default();
+        return cursor.fail(ParseProblem::Duplicate(keyword.into()));
+    }
+    *was_seen = true;
+    cursor.advance();
     Ok(())
-}
-
-/// Whether a header has `allow`, `auto` or `finish`.
-fn has_moves(front: &SceneHeader) -> bool {
-    !front.allowed.is_empty() || front.network != ManualNetwork::default() || front.finish.is_some()
-}
-
-/// Checks that a puzzle consists of moves, and that only a puzzle says which are allowed.
-fn check_puzzle(schedule: &Schedule, front: &SceneHeader) -> Result<(), ParseError> {
-    let fail =
-        |line: Option<&Line>, problem| Err(ParseError { line: line.map_or(1, |it| it.number), column: 1, problem });
-    if schedule.halves().all(|part| part.puzzle().is_none()) {
-        return if has_moves(front) { fail(schedule.lines.first(), ParseProblem::NoPuzzle) } else { Ok(()) };
-    }
-    let needs_time = |line: &&Line| match &line.statement {
-        Statement::Act(input) => !matches!(
-            input,
-            Input::Fire { .. } | Input::Crash(_) | Input::Restart(_) | Input::Wipe(_) | Input::Clock { .. }
-        ),
-        Statement::Message { fate, .. } => matches!(fate, Fate::Hold | Fate::Release),
-        Statement::Call { expect, .. } => expect.is_some(),
-        Statement::Say(_) | Statement::Task(_) | Statement::View { .. } | Statement::Join(_) | Statement::Leave(_) => {
-            false
-        }
-        other => !other.expects(),
-    };
-    match (schedule.lines.iter().find(needs_time), &schedule.fixed) {
-        (None, None) => Ok(()),
-        (None, Some(second)) => fail(second.lines.first(), ParseProblem::NoMove),
-        (line, _) => fail(line, ParseProblem::NoMove),
-    }
-}
-
-fn columns(line: &str) -> u32 {
-    u32::try_from(line.trim_end().chars().count()).unwrap_or(u32::MAX).saturating_add(1)
-}
-
-/// Applies settings of link options, and validates the result.
-pub(super) fn set_link_options(config: &mut ClusterConfig, changes: &[(String, String)]) -> Result<(), OptionError> {
-    changes.iter().try_for_each(|(name, value)| config.set(name, value))?;
-    config.validate()
 }

@@ -1,4 +1,4 @@
-//! The outcome of a schedule.
+//! What running a schedule produces: the recorded run, the texts for the reader, and an error if a line has failed.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -6,19 +6,20 @@ use alloc::vec::Vec;
 use kvs_process::store::{Guarantee, OptionError};
 use kvs_process::time::{Span, Time};
 
-use super::super::QuizAnswer;
+use crate::schedule::QuizAnswer;
 use crate::{History, Recording, Refusal};
 
-/// The outcome of a schedule.
+/// The result of running a schedule, whether or not all of its lines have succeeded.
 #[derive(Clone, Debug)]
 pub struct ScheduleOutcome {
     /// The recorded run, up to the end or the failure.
     pub recording: Recording,
-    /// The time at which it ended.
+    /// The simulated time at which the run ended.
     pub end: Time,
-    /// The history of all clients.
+    /// The operations that the clients have called, with their outcomes.
     pub history: History,
-    /// The expected verdicts. The run does not check them; [`check::play`](crate::check::play) does.
+    /// The schedule's expectations about guarantees. The interpreter only collects them, and
+    /// [`check::play`](crate::check::play) checks them.
     pub verdicts: Vec<ExpectedVerdict>,
     /// The captions and questions, with their times.
     pub words: Vec<(Time, Narration)>,
@@ -37,7 +38,7 @@ pub enum Narration {
         question: String,
         /// The possible answers, in display order.
         answers: Vec<QuizAnswer>,
-        /// The expectation that shows the right answer.
+        /// The first expectation after the question, which reveals the right answer.
         shown: Option<MetExpectation>,
     },
 }
@@ -45,30 +46,30 @@ pub enum Narration {
 /// An expectation that held during the run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MetExpectation {
-    /// The time.
+    /// The simulated time at which the expectation was checked.
     pub at: Time,
-    /// The text of its line.
+    /// The expectation, printed as a line of a schedule.
     pub line: String,
 }
 
-/// An expected verdict on a guarantee.
+/// An expectation about a guarantee, such as `expect linearizable holds`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ExpectedVerdict {
-    /// The number of its line.
+    /// The line number of the expectation.
     pub line: u32,
-    /// The guarantee.
+    /// The guarantee to check.
     pub guarantee: Guarantee,
     /// Whether the guarantee is expected to hold. If not, it is expected to be broken.
     pub holds: bool,
 }
 
-/// The failure of a line.
+/// An error in executing a line of a schedule.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("line {line}: {problem}")]
 pub struct LineError {
     /// The line number in the text, from 1.
     pub line: u32,
-    /// The reason.
+    /// What went wrong.
     pub problem: Problem,
 }
 
@@ -92,71 +93,75 @@ pub enum Problem {
     /// An invariant or a guarantee of the store is broken, and no line expects that.
     #[error("{what}; if this is intended, add the line `{expectation}`")]
     Unexpected {
-        /// The violation.
+        /// A description of the violation.
         what: String,
-        /// The line that would expect it.
+        /// The `expect` line that would declare the violation as intended.
         expectation: String,
     },
-    /// No message matches.
-    #[error("no message matches; in flight: {on_their_way}")]
+    /// No message in flight matches the statement's pattern.
+    #[error("no message matches; in flight: {in_flight}")]
     NoSuchMessage {
         /// A list of the messages in flight.
-        on_their_way: String,
+        in_flight: String,
     },
-    /// The kind of message is one of another store.
+    /// The statement names a kind of message that this store never sends.
     #[error("this store sends no {kind}; its messages are {known}")]
     NoSuchKind {
-        /// The kind.
+        /// The kind that the statement names.
         kind: String,
-        /// A list of the store's kinds.
+        /// A list of the kinds that the store does send.
         known: String,
     },
-    /// The timer is not set.
+    /// `fire` names a timer that is not set.
     #[error("that timer isn't set; set at {node}: {set}")]
     NoSuchTimer {
         /// The name of the node.
         node: String,
-        /// A list of its timers.
+        /// A list of the timers that are set at the node.
         set: String,
     },
-    /// No expectation follows the question.
+    /// A question is not followed by an expectation that reveals its answer.
     #[error("this question needs an `expect` before the next `say`, `ask` or `task`, to show the answer")]
-    NothingShown,
-    /// The time has already passed.
+    UnansweredQuestion,
+    /// `at` names a time in the past. The field is the current time.
     #[error("it is already {0}: choose a later time")]
     Past(Time),
     /// The simulation has no more events.
     #[error("no more events will happen")]
-    NothingToCome,
-    /// The servers did not get equal data in time.
+    NoMoreEvents,
+    /// `settle` has timed out because the replicas still differ.
     #[error("servers still have different data after {0}")]
     DoesNotSettle(Span),
-    /// There was always a pending operation.
+    /// `settle` has timed out because operations are still pending.
     #[error("clients are still waiting for replies after {0}")]
     NeverIdle(Span),
-    /// The operation did not end in time.
+    /// An operation with an expected outcome has not ended within the client's retry budget.
     #[error("the operation does not end within {0}")]
     DoesNotEnd(Span),
     /// The run exceeds the maximum number of events.
-    #[error("{most} events have happened by {by}, which is the maximum for a schedule: let less time pass")]
+    #[error("{max} events have happened by {by}, which is the maximum for a schedule: let less time pass")]
     TooManyEvents {
         /// The time at which the maximum was reached.
         by: Time,
-        /// The maximum.
-        most: u64,
+        /// The limit on the number of events.
+        max: u64,
     },
     /// The run exceeds the maximum simulated time.
-    #[error("this runs until {until}, but a schedule can last {most} at most: let less time pass")]
+    #[error("this runs until {until}, but a schedule can last {max} at most: let less time pass")]
     TooLong {
         /// The time up to which the line would run.
         until: Time,
-        /// The maximum.
-        most: Time,
+        /// The limit on simulated time.
+        max: Time,
     },
 }
 
 impl Problem {
-    /// Whether the schedule exceeds its limits. Then its results are of no use.
+    pub(super) fn mismatch(expected: impl Into<String>, found: impl Into<String>) -> Self {
+        Self::Expected { expected: expected.into(), found: found.into() }
+    }
+
+    /// Whether the run was stopped for exceeding its limit on time or events.
     pub fn is_limit(&self) -> bool {
         matches!(self, Self::TooManyEvents { .. } | Self::TooLong { .. })
     }

@@ -1,0 +1,70 @@
+//! Transcribes a whole run into a script of independent steps, and plays such a script.
+//!
+//! Shrinking uses this to remove inputs from a failing run. The store under test may be broken, so each function stops
+//! early if the store produces events without end.
+
+use alloc::vec::Vec;
+
+use kvs_process::store::ClusterConfig;
+use kvs_process::time::Time;
+
+use super::rerun::Rerun;
+use super::step::Step;
+use crate::{Input, Recording};
+
+/// Transcribes the inputs of a run up to `until`. No step waits for a reply, so any of them can be removed.
+///
+/// A busy client queues new calls. The step of such a call gets the moment at which the client actually begins it, so
+/// that its timing doesn't change when an earlier call is removed.
+pub(crate) fn script(recording: &Recording, until: Time) -> Vec<Step> {
+    let mut run = Rerun::guarded(recording.clone());
+    let mut steps = Vec::new();
+    let mut queued_calls = Vec::new();
+
+    while run.runner.has_step_by(until) && !run.is_cut_short() {
+        let already_begun = run.operations().len();
+        match run.transcribe(&mut Vec::new(), &mut ()) {
+            Some(step) if matches!(step.input, Input::Call { .. }) => queued_calls.push(step),
+            Some(step) => steps.push(step),
+            None => {}
+        }
+
+        for operation in &run.operations()[already_begun..] {
+            if let Some(index) = queued_calls.iter().position(|step| step.is_call_of(operation)) {
+                let call = queued_calls.remove(index);
+                steps.push(Step { at: run.world().moment(), ..call });
+            }
+        }
+    }
+
+    // The remaining calls keep their recorded moments. Either they never began, or they expand into several other
+    // operations, as a transfer does.
+    for call in queued_calls {
+        let index = steps.partition_point(|step| step.at <= call.at);
+        steps.insert(index, call);
+    }
+    steps
+}
+
+/// Plays `steps` in a new run, and returns its recording.
+///
+/// A step that refers to a message waits briefly for the message to be sent. Steps that are impossible in the new run
+/// are skipped.
+pub(crate) fn play(steps: &[Step], config: &ClusterConfig, seed: u64) -> Recording {
+    let mut run = Rerun::guarded(Recording::new(config.clone(), seed));
+    for step in steps {
+        run.advance(step.at, &step.after);
+        if run.is_cut_short() {
+            break;
+        }
+        run.apply_when_ready(step);
+    }
+    run.into_recording()
+}
+
+/// Counts the events of a run up to `until`, or up to the point at which the run is stopped for having too many.
+pub(crate) fn events(recording: &Recording, until: Time) -> u64 {
+    let mut run = Rerun::guarded(recording.clone());
+    while run.step(until.into()) {}
+    run.world().events()
+}

@@ -1,0 +1,113 @@
+//! Parses the lines that address the reader of a scene: captions, questions, tasks and highlights.
+//!
+//! A question or a task spans several lines. Its first line creates the statement, and each [`ContinuationLine`] below
+//! adds an answer, a goal or the success message.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use super::cursor::{Cursor, Parsed};
+use crate::schedule::tokens::Token;
+use crate::schedule::{ParseProblem, QuizAnswer, Statement};
+
+/// The maximum length of a caption, label or other text for the reader, in characters.
+const PROSE_CHARS_MAX: usize = 300;
+
+/// A line that belongs to the statement above it.
+pub(super) enum ContinuationLine {
+    Answer(QuizAnswer),
+    Goal(Statement),
+    Done(String),
+}
+
+impl ContinuationLine {
+    /// Adds this line to the preceding statement. Fails if there is no such statement, or if it is of the wrong kind.
+    pub(super) fn add_to(self, statement: Option<&mut Statement>) -> Result<(), ParseProblem> {
+        match (self, statement) {
+            (Self::Answer(answer), Some(Statement::Ask { answers, .. })) => answers.push(answer),
+            (Self::Answer(_), _) => return Err(ParseProblem::StrayAnswer),
+            (Self::Goal(goal), Some(Statement::Task(task))) => task.goals.push(goal),
+            (Self::Done(text), Some(Statement::Task(task))) => {
+                if task.done.is_some() {
+                    return Err(ParseProblem::Duplicate("done".into()));
+                }
+                task.done = Some(text);
+            }
+            (Self::Goal(_) | Self::Done(_), _) => return Err(ParseProblem::StrayGoal),
+        }
+        Ok(())
+    }
+}
+
+impl Cursor<'_> {
+    /// Parses a line that starts with `right`, `wrong`, `goal` or `done`. For any other line, returns `None` and
+    /// consumes nothing.
+    pub(super) fn continuation_line(&mut self) -> Parsed<Option<ContinuationLine>> {
+        let continuation = if let Some(answer) = self.quiz_answer()? {
+            ContinuationLine::Answer(answer)
+        } else if self.take_word("goal") {
+            if self.peek_word() == Some("invariant") && self.schedule.puzzle().is_none() {
+                return self.expected("a goal that the reader can see, such as `linearizable broken`");
+            }
+            ContinuationLine::Goal(self.expectation()?)
+        } else if self.take_word("done") {
+            ContinuationLine::Done(self.prose("what the reader has shown")?)
+        } else {
+            return Ok(None);
+        };
+        self.expect_end()?;
+        Ok(Some(continuation))
+    }
+
+    /// Parses an answer such as `right "No value": "Why."`. Returns `None` unless the next word is `right` or `wrong`.
+    pub(super) fn quiz_answer(&mut self) -> Parsed<Option<QuizAnswer>> {
+        let is_right = self.take_word("right");
+        if !is_right && !self.take_word("wrong") {
+            return Ok(None);
+        }
+
+        let text = self.prose("an answer")?;
+        self.expect_sign(":")?;
+        let why = self.prose("an explanation")?;
+        Ok(Some(QuizAnswer { text, why, is_right }))
+    }
+
+    /// Parses the rest of a `highlight` line: a node, a link such as `R1-R2`, or a message pattern.
+    pub(super) fn highlight(&mut self) -> Parsed<Statement> {
+        let start = self.position();
+        let tokens = self.remaining();
+        if tokens.len() == 1 && self.peek_word().is_some_and(|word| self.is_node_or_link(word)) {
+            self.advance();
+        } else if self.pattern().is_err() {
+            self.rewind_to(start);
+            return self.expected("a node, a link such as R1-R2, or messages such as `Rumor R1->R2`");
+        }
+
+        // The target was parsed only to validate it. The statement stores it as text.
+        let consumed = &tokens[..self.position() - start];
+        let words: Vec<&str> = consumed
+            .iter()
+            .map(|located| match &located.token {
+                Token::Word(word) | Token::Quoted(word) => word.as_str(),
+                Token::Sign(sign) => sign,
+            })
+            .collect();
+        Ok(Statement::Highlight(words.join(" ")))
+    }
+
+    fn is_node_or_link(&self, word: &str) -> bool {
+        word.splitn(2, '-').all(|name| self.names.node(name).is_some())
+    }
+
+    /// Parses a quoted text for the reader. If the store shows its nodes under names such as Berlin, IDs such as `R1`
+    /// in the text are replaced by those names.
+    pub(super) fn prose(&mut self, expected: &str) -> Parsed<String> {
+        let text = match self.peek() {
+            Some(Token::Quoted(text)) if text.chars().count() <= PROSE_CHARS_MAX => text,
+            _ => return self.expected(format!("{expected}, in quotes and with at most {PROSE_CHARS_MAX} characters")),
+        };
+        self.advance();
+
+        if self.config().info().has_plain_names { Ok(self.names.replace_standard(text)) } else { Ok(text.clone()) }
+    }
+}

@@ -1,0 +1,101 @@
+//! Checks the constraints that span several lines, once the whole schedule is parsed.
+//!
+//! They all concern scenes, the interactive schedules of the book: questions need answers, tasks need goals, and a
+//! puzzle, in which time stands still, may contain only statements that the reader could play as moves.
+
+use crate::schedule::{Control, Line, ParseError, ParseProblem, QuizAnswer, SceneHeader, Schedule, Statement};
+use crate::{Fate, Input};
+
+pub(super) fn check_schedule(schedule: &Schedule) -> Result<(), ParseError> {
+    for part in schedule.halves() {
+        check_questions_and_tasks(&part.lines, &schedule.header)?;
+    }
+
+    if schedule.halves().any(|part| part.puzzle().is_some()) {
+        return check_puzzle(schedule);
+    }
+    if schedule.header.has_puzzle_lines() {
+        return Err(error_at_first_statement(schedule, ParseProblem::NoPuzzle));
+    }
+    Ok(())
+}
+
+/// Checks that the questions and the task of a part are complete, and that the task is followed only by its solution
+/// and at most one question.
+fn check_questions_and_tasks(lines: &[Line], header: &SceneHeader) -> Result<(), ParseError> {
+    let mut is_after_task = false;
+    let mut has_question_after_task = false;
+
+    for line in lines {
+        let fail = |problem| Err(ParseError::at_line_start(line.number, problem));
+        match &line.statement {
+            Statement::Say(_) | Statement::Task(_) if is_after_task => return fail(ParseProblem::AfterTask),
+            Statement::Ask { answers, .. } => {
+                if has_question_after_task {
+                    return fail(ParseProblem::AfterTask);
+                }
+                if !is_valid_quiz(answers) {
+                    return fail(ParseProblem::InvalidAnswers);
+                }
+                has_question_after_task = is_after_task;
+            }
+            Statement::Task(task) => {
+                if task.goals.is_empty() {
+                    return fail(ParseProblem::NoGoal);
+                }
+                is_after_task = true;
+            }
+            Statement::Set { option, value } if !is_after_task || !offers_value(header, option, value) => {
+                return fail(ParseProblem::StraySet);
+            }
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+/// Whether exactly one answer is right, and at least one is wrong.
+fn is_valid_quiz(answers: &[QuizAnswer]) -> bool {
+    let right_count = answers.iter().filter(|answer| answer.is_right).count();
+    right_count == 1 && answers.len() > 1
+}
+
+/// Whether the scene has a control with which the reader can set `option` to `value`.
+fn offers_value(header: &SceneHeader, option: &str, value: &str) -> bool {
+    header.controls.iter().any(|control| match control {
+        Control::Setting(setting) => setting.option == option && setting.values.iter().any(|offered| offered == value),
+        Control::Dial(_) => false,
+    })
+}
+
+/// Checks that a puzzle has only one part, which consists of moves, captions and expectations.
+fn check_puzzle(schedule: &Schedule) -> Result<(), ParseError> {
+    if let Some(line) = schedule.lines.iter().find(|line| !is_allowed_in_puzzle(&line.statement)) {
+        return Err(ParseError::at_line_start(line.number, ParseProblem::NotAMove));
+    }
+    if let Some(second_part) = &schedule.fixed {
+        return Err(error_at_first_statement(second_part, ParseProblem::NotAMove));
+    }
+    Ok(())
+}
+
+fn is_allowed_in_puzzle(statement: &Statement) -> bool {
+    match statement {
+        Statement::Act(input) => matches!(
+            input,
+            Input::Fire { .. } | Input::Crash(_) | Input::Restart(_) | Input::Wipe(_) | Input::Clock { .. }
+        ),
+        Statement::Message { fate, .. } => !matches!(fate, Fate::Hold | Fate::Release),
+        // A request with `expect` would let time pass until the reply arrives.
+        Statement::Call { expect, .. } => expect.is_none(),
+        Statement::Say(_) | Statement::Task(_) | Statement::View { .. } | Statement::Join(_) | Statement::Leave(_) => {
+            true
+        }
+        _ => statement.expects(),
+    }
+}
+
+fn error_at_first_statement(part: &Schedule, problem: ParseProblem) -> ParseError {
+    let line_number = part.lines.first().map_or(1, |line| line.number);
+    ParseError::at_line_start(line_number, problem)
+}

@@ -1,0 +1,186 @@
+//! Prints the header lines that describe a scene.
+//!
+//! Some lines add to an earlier line, as `hole` adds to `listing`, so they are written in an order that the parser
+//! accepts.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::fmt;
+
+use kvs_process::data::quotes::in_quotes;
+use kvs_process::store::Names;
+
+use super::statement::pattern_text;
+use crate::schedule::{
+    AllowedMove, ChapterRole, CodeReplacement, Control, Excerpt, FoldedLines, Hole, OptionControl, OrderTask,
+    SceneButton, SceneHeader, ShownCode, Slider, Suggestion, TimerButton,
+};
+
+/// Writes all of `header` except `title` and `rule`, which go at the very top of the schedule.
+pub(super) fn write_scene_header(f: &mut fmt::Formatter<'_>, header: &SceneHeader, names: &Names) -> fmt::Result {
+    if let Some(figure) = header.figure {
+        writeln!(f, "figure {}", figure.name())?;
+    }
+    if !header.hidden.is_empty() {
+        writeln!(f, "hide {}", header.hidden.join(" "))?;
+    }
+    if !header.card.is_empty() {
+        writeln!(f, "card {}", header.card.join(" "))?;
+    }
+    write_puzzle_lines(f, header, names)?;
+    write_show_lines(f, header)?;
+    if let Some(speed) = header.speed {
+        writeln!(f, "speed {speed}")?;
+    }
+    write_listing_lines(f, header)?;
+
+    for OrderTask { guarantee, text, done } in &header.orders {
+        writeln!(f, "order {} {}: {}", guarantee.name(), in_quotes(text), in_quotes(done))?;
+    }
+    for button in &header.buttons {
+        write_button(f, button, names)?;
+    }
+    for control in &header.controls {
+        match control {
+            Control::Setting(setting) => write_setting(f, setting)?,
+            Control::Dial(slider) => write_slider(f, slider)?,
+        }
+    }
+    Ok(())
+}
+
+/// Writes the `allow`, `finish` and `auto` lines, which define the moves of a puzzle.
+fn write_puzzle_lines(f: &mut fmt::Formatter<'_>, header: &SceneHeader, names: &Names) -> fmt::Result {
+    for AllowedMove { timer, nodes } in &header.allowed {
+        match timer {
+            Some(TimerButton { name, label }) => write!(f, "allow fire {name} {}", in_quotes(label))?,
+            None => write!(f, "allow reboot")?,
+        }
+        for node in nodes {
+            write!(f, " {}", names.name(*node))?;
+        }
+        writeln!(f)?;
+    }
+    for pattern in &header.network.manual {
+        writeln!(f, "allow deliver {}", pattern_text(pattern, names))?;
+    }
+    for request in header.finish.iter().flat_map(|finish| &finish.statements) {
+        writeln!(f, "finish {}", request.text(names))?;
+    }
+    for automatic in &header.network.automatic {
+        write!(f, "auto {}", pattern_text(&automatic.pattern, names))?;
+        if let Some(timer) = &automatic.timer {
+            write!(f, ": fire {timer}")?;
+        }
+        writeln!(f)?;
+    }
+    Ok(())
+}
+
+fn write_show_lines(f: &mut fmt::Formatter<'_>, header: &SceneHeader) -> fmt::Result {
+    let flags = [
+        ("quorums", header.shows_quorums),
+        ("clocks", header.shows_clocks),
+        ("people", header.shows_people),
+        ("path", header.shows_path),
+    ];
+    for (name, is_shown) in flags {
+        if is_shown {
+            writeln!(f, "show {name}")?;
+        }
+    }
+    Ok(())
+}
+
+/// Writes the `listing` line and the lines that build on it.
+fn write_listing_lines(f: &mut fmt::Formatter<'_>, header: &SceneHeader) -> fmt::Result {
+    if let Some(ShownCode { file, functions, hole }) = &header.listing {
+        writeln!(f, "listing {} {}", in_quotes(file), functions.join(" "))?;
+        if let Some(hole) = hole {
+            write!(f, "{hole}")?;
+        }
+    }
+    match &header.carry {
+        Some(ChapterRole::Rule { number, topic }) => writeln!(f, "carry {number} {}", in_quotes(topic))?,
+        Some(ChapterRole::All) => writeln!(f, "carry all")?,
+        None => {}
+    }
+    if let Some(lattice) = &header.lattice {
+        write!(f, "{lattice}")?;
+    }
+    Ok(())
+}
+
+fn write_button(f: &mut fmt::Formatter<'_>, button: &SceneButton, names: &Names) -> fmt::Result {
+    f.write_str("button ")?;
+    if let Some(label) = &button.label {
+        write!(f, "{} ", in_quotes(label))?;
+    }
+    let statements: Vec<String> = button.statements.iter().map(|statement| statement.text(names)).collect();
+    writeln!(f, "{}", statements.join("; "))
+}
+
+fn write_setting(f: &mut fmt::Formatter<'_>, setting: &OptionControl) -> fmt::Result {
+    write!(f, "setting {} {} ", setting.option, in_quotes(&setting.label))?;
+    match setting.values.as_slice() {
+        [first, .., last] if setting.is_range => writeln!(f, "{first} to {last}"),
+        values => writeln!(f, "{}", values.join(" ")),
+    }
+}
+
+fn write_slider(f: &mut fmt::Formatter<'_>, slider: &Slider) -> fmt::Result {
+    // A slider has at least two positions, and they are evenly spaced.
+    let number_at = |index: usize| slider.positions[index].0;
+    let first = number_at(0);
+    let step = number_at(1).abs_diff(first);
+    let last = number_at(slider.positions.len() - 1);
+    let start = number_at(slider.start);
+    writeln!(f, "dial {} {first} to {last} by {step} from {start}: {}", in_quotes(&slider.label), slider.template)
+}
+
+impl fmt::Display for Excerpt {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.function)?;
+        if let Some(from) = &self.from {
+            write!(f, " from {}", in_quotes(from))?;
+        }
+        if let Some(until) = &self.until {
+            write!(f, " until {}", in_quotes(until))?;
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Display for Hole {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "hole {}: {}", self.lines, in_quotes(&self.text))?;
+        for FoldedLines { lines, label } in &self.folds {
+            writeln!(f, "fold {lines}: {}", in_quotes(label))?;
+        }
+        for path in &self.attacks {
+            writeln!(f, "attack {}", in_quotes(path))?;
+        }
+        if !self.sizes.is_empty() {
+            f.write_str("servers")?;
+            for size in &self.sizes {
+                write!(f, " {size}")?;
+            }
+            writeln!(f)?;
+        }
+
+        // The starting code must come first, because the parser adds code below a suggestion to that suggestion.
+        for line in &self.code {
+            writeln!(f, "| {line}")?;
+        }
+        for Suggestion { answer, code, changes } in &self.suggestions {
+            writeln!(f, "suggestion {answer}")?;
+            for line in code {
+                writeln!(f, "| {line}")?;
+            }
+            for CodeReplacement { old, new } in changes {
+                writeln!(f, "also {} -> {}", in_quotes(old), in_quotes(new))?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,75 @@
+//! Executes the statements that address the reader: captions and questions.
+//!
+//! A question asks the reader to predict what happens next, and the first expectation after it reveals the answer.
+//! Until then, the question is *open*. The run fails if it reaches another text, or its end, with an open question.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use kvs_process::time::Span;
+
+use super::{Interpreter, LineError, MetExpectation, Narration, Problem};
+use crate::schedule::{QuizAnswer, Statement};
+use crate::world::Observer;
+
+/// The simulated time that passes after a question and after its answer. Without this gap, a picture of that instant
+/// would already show the effects of the following lines.
+pub(crate) const QUESTION_DURATION: Span = Span::from_ms(1);
+
+/// A question whose answer no expectation has revealed yet.
+pub(super) struct OpenQuestion {
+    /// The question's index in the interpreter's `narration`.
+    index: usize,
+    line_number: u32,
+}
+
+impl Interpreter<'_> {
+    pub(super) fn show_caption(&mut self, text: String, observer: &mut dyn Observer) -> Result<(), Problem> {
+        self.fail_if_question_is_open();
+        self.advance_past_answer(observer)?;
+        self.narration.push((self.world().now(), Narration::Caption(text)));
+        Ok(())
+    }
+
+    pub(super) fn ask(
+        &mut self,
+        question: String,
+        answers: Vec<QuizAnswer>,
+        line_number: u32,
+        observer: &mut dyn Observer,
+    ) -> Result<(), Problem> {
+        self.fail_if_question_is_open();
+
+        // A question after a task appears once the task is done, so no expectation has to reveal its answer.
+        if !self.is_in_solution {
+            self.open_question = Some(OpenQuestion { index: self.narration.len(), line_number });
+        }
+        self.narration.push((self.world().now(), Narration::Question { question, answers, shown: None }));
+        self.run_for(QUESTION_DURATION, observer)
+    }
+
+    /// Records an expectation that has just held as the answer to the open question, if there is such a question.
+    pub(super) fn reveal_answer(&mut self, expectation: &Statement) {
+        let Some(question) = self.open_question.take() else { return };
+        if let Some((_, Narration::Question { shown, .. })) = self.narration.get_mut(question.index) {
+            *shown = Some(MetExpectation { at: self.runner.now(), line: expectation.text(&self.names) });
+        }
+    }
+
+    /// Records a failure at the line of the open question, unless the run has already failed.
+    pub(super) fn fail_if_question_is_open(&mut self) {
+        if let Some(question) = self.open_question.take() {
+            self.failure.get_or_insert(LineError { line: question.line_number, problem: Problem::UnansweredQuestion });
+        }
+    }
+
+    /// Lets [`QUESTION_DURATION`] pass if an answer was revealed at the current instant.
+    pub(super) fn advance_past_answer(&mut self, observer: &mut dyn Observer) -> Result<(), Problem> {
+        if let Some((_, Narration::Question { shown: Some(answer), .. })) = self.narration.last()
+            && answer.at == self.world().now()
+        {
+            self.run_for(QUESTION_DURATION, observer)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,200 @@
+//! Executes the statements about messages and links.
+//!
+//! These statements are relative to the state of the run: `drop Rumor` means the oldest rumor in flight, and
+//! `links loss=10%` keeps all other options as they are. This module resolves them into inputs that carry a message ID
+//! or a complete set of options.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use kvs_process::message::PacketLoss;
+use kvs_process::random::Probability;
+use kvs_process::store::invariant::Sequence;
+use kvs_process::store::{ClusterConfig, LinkOptions, OptionError};
+use kvs_process::time::Span;
+
+use super::{Interpreter, Problem};
+use crate::schedule::vocabulary::{list_message_kinds, message_kinds};
+use crate::world::{MessageStatus, Observer, World};
+use crate::{Fate, Input, Links, Pattern, Refusal};
+
+/// How long `deliver` waits for its message to be sent.
+const DELIVER_TIMEOUT: Span = Span::from_secs(10);
+
+/// The maximum number of messages that an error lists.
+const LISTED_MESSAGES_MAX: usize = 8;
+
+impl Interpreter<'_> {
+    /// Executes a statement such as `drop Rumor #2`. `number` counts the matching messages from 1, oldest first.
+    pub(super) fn apply_fate(
+        &mut self,
+        fate: Fate,
+        pattern: Pattern,
+        number: Option<u32>,
+        observer: &mut dyn Observer,
+    ) -> Result<(), Problem> {
+        // Without a number, `hold`, `release` and `drop all` apply to every matching message.
+        if number.is_none() {
+            match fate {
+                Fate::Hold => return self.act(Input::Hold(pattern), observer),
+                Fate::Release => return self.act(Input::Release(pattern), observer),
+                Fate::Drop if pattern == Pattern::default() => return self.drop_all(observer),
+                _ => {}
+            }
+        }
+
+        let index = number.map(|number| number as usize - 1);
+        let input = if self.manual_network.is_some() {
+            Input::Message { id: self.find_in_puzzle(&pattern, index)?, fate }
+        } else {
+            self.message_input(fate, pattern, index.unwrap_or(0), observer)?
+        };
+        self.act(input, observer)
+    }
+
+    fn drop_all(&mut self, observer: &mut dyn Observer) -> Result<(), Problem> {
+        for id in selectable_messages(&Pattern::default(), self.world()) {
+            self.act(Input::Message { id, fate: Fate::Drop }, observer)?;
+        }
+        Ok(())
+    }
+
+    /// Finds the message that a statement selects in a puzzle. The default is the newest match, because old messages
+    /// that the reader never delivers stay in flight.
+    fn find_in_puzzle(&self, pattern: &Pattern, index: Option<usize>) -> Result<Sequence, Problem> {
+        let mut matches = selectable_messages(pattern, self.world());
+        let id = match index {
+            Some(index) => matches.nth(index),
+            None => matches.last(),
+        };
+        id.ok_or_else(|| Problem::NoSuchMessage { in_flight: self.list_messages_in_flight() })
+    }
+
+    /// Returns the input that applies `fate` to the matching message at `index`. If nothing matches yet, `drop` applies
+    /// to the next match, and `deliver` runs the simulation until the message is sent.
+    fn message_input(
+        &mut self,
+        fate: Fate,
+        pattern: Pattern,
+        index: usize,
+        observer: &mut dyn Observer,
+    ) -> Result<Input, Problem> {
+        let find = |interpreter: &Self| selectable_messages(&pattern, interpreter.world()).nth(index);
+        if let Some(id) = find(self) {
+            return Ok(Input::Message { id, fate });
+        }
+        if fate == Fate::Drop && index == 0 {
+            return Ok(Input::DropNext(pattern));
+        }
+
+        // List the messages before waiting, so that an error shows what was in flight when the line was reached.
+        let in_flight = self.list_messages_in_flight();
+        if fate == Fate::Deliver {
+            self.advance_past_answer(observer)?;
+            if let Some(id) = self.step_until(DELIVER_TIMEOUT, observer, find)? {
+                return Ok(Input::Message { id, fate });
+            }
+        }
+
+        let config = self.runner.config();
+        if let Some(kind) = pattern.kind.as_deref()
+            && !config.protocol.vocabulary().messages.is_empty()
+            && !message_kinds(config).iter().any(|known| known.name == kind)
+        {
+            return Err(Problem::NoSuchKind { kind: kind.into(), known: list_message_kinds(config) });
+        }
+        Err(Problem::NoSuchMessage { in_flight })
+    }
+
+    fn list_messages_in_flight(&self) -> String {
+        let messages = self.world().in_flight();
+        let mut listed = Vec::new();
+        for (_, status, envelope) in messages.iter().take(LISTED_MESSAGES_MAX) {
+            let from = self.names.name(envelope.from);
+            let to = self.names.name(envelope.to);
+            let remark = match status {
+                MessageStatus::Travelling(_) => "",
+                MessageStatus::Held => " (held)",
+                MessageStatus::Parked => " (waits for its sender's disk)",
+            };
+            listed.push(format!("{} {from}->{to}{remark}", envelope.message.kind()));
+        }
+
+        match messages.len() {
+            0 => "none".into(),
+            1..=LISTED_MESSAGES_MAX => listed.join(", "),
+            count => format!("{} and {} more", listed.join(", "), count - LISTED_MESSAGES_MAX),
+        }
+    }
+
+    pub(super) fn change_all_links(
+        &mut self,
+        changes: &[(String, String)],
+        observer: &mut dyn Observer,
+    ) -> Result<(), Problem> {
+        set_options(&mut self.link_defaults, changes)?;
+        self.act(Input::LinksEverywhere(self.link_defaults.links), observer)
+    }
+
+    /// Applies `changes` to the given links. Each link keeps its other options, even if they differ between the links.
+    pub(super) fn change_links(
+        &mut self,
+        links: Links,
+        changes: &[(String, String)],
+        observer: &mut dyn Observer,
+    ) -> Result<(), Problem> {
+        let directions = links.directions();
+        let mut new_options = Vec::new();
+        for &(from, to) in &directions {
+            new_options.push(self.changed_options(*self.world().link_options(from, to), changes)?);
+        }
+
+        // A single input is enough if all links end up with the same options.
+        let first = match new_options.first() {
+            Some(first) => *first,
+            None => self.changed_options(self.link_defaults.links, changes)?,
+        };
+        if new_options.iter().all(|options| *options == first) {
+            return self.act(Input::LinksBetween(links, first), observer);
+        }
+
+        for ((from, to), options) in directions.into_iter().zip(new_options) {
+            let link = Links::OneWay { from: vec![from], to: vec![to] };
+            self.act(Input::LinksBetween(link, options), observer)?;
+        }
+        Ok(())
+    }
+
+    fn changed_options(&self, options: LinkOptions, changes: &[(String, String)]) -> Result<LinkOptions, OptionError> {
+        let mut config = ClusterConfig { links: options, ..self.link_defaults.clone() };
+        set_options(&mut config, changes)?;
+        Ok(config.links)
+    }
+
+    /// Sets how often requests and replies are lost. A rate that is `None` keeps its current value.
+    pub(super) fn set_packet_loss(
+        &mut self,
+        requests: Option<Probability>,
+        replies: Option<Probability>,
+        observer: &mut dyn Observer,
+    ) -> Result<(), Problem> {
+        let current = self.runner.sim().packet_loss().ok_or(Refusal::NoPacketLoss)?;
+        let requests = requests.unwrap_or(current.requests);
+        let replies = replies.unwrap_or(current.replies);
+        self.act(Input::PacketLoss(PacketLoss { requests, replies }), observer)
+    }
+}
+
+/// Returns the IDs of the messages that a statement with this pattern can select, oldest first. A message that is still
+/// waiting for its sender's disk to sync has not been sent yet, so it doesn't count.
+pub(crate) fn selectable_messages(pattern: &Pattern, world: &World) -> impl Iterator<Item = Sequence> + use<> {
+    pattern.find(world).into_iter().filter(|(_, status)| *status != MessageStatus::Parked).map(|(id, _)| id)
+}
+
+/// Sets options by name, and validates the resulting configuration.
+fn set_options(config: &mut ClusterConfig, changes: &[(String, String)]) -> Result<(), OptionError> {
+    for (name, value) in changes {
+        config.set(name, value)?;
+    }
+    config.validate()
+}
