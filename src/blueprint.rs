@@ -77,7 +77,7 @@ impl ErasedStore {
         }
         let info = StoreInfo { letter: self.config.info().letter, ..StoreInfo::named(UNNAMED) };
         let store = Store::new(info, ClusterConfig { clients, ..self.config.clone() });
-        store.with_options(&self.options).map_err(Error::Invalid)
+        store.with_options(&self.options).map_err(|error| Error::Invalid(error.to_string()))
     }
 }
 

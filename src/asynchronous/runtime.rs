@@ -93,7 +93,7 @@ impl SteppedRuntime {
             run_ready_tasks().await;
         };
         if let Err(panic) = catch_first(|| self.runtime.block_on(step)) {
-            fail(panic);
+            fail(panic.to_string());
         }
         if self.has_started_thread.load(Ordering::Relaxed) {
             fail("it uses `spawn_blocking` or `tokio::fs`, whose threads can't be simulated".into());

@@ -7,7 +7,7 @@
 use std::iter::zip;
 
 use kvs_interpreter::Error;
-use kvs_sim::schedule::{Hole, ShownCode};
+use kvs_sim::schedule::{CodeReplacement, Hole, ShownCode};
 
 use super::lines::{CODE_PREFIX, keyword_lines, line_number};
 use super::{Mistake, Review};
@@ -67,8 +67,8 @@ fn is_defined(name: &str, listing: &ShownCode, code: &str) -> bool {
 fn check_hole_references(hole: &Hole, scene: &Scene, text: &str) -> Result<(), Mistake> {
     let mut folds = Vec::new();
     if let Some(source) = SourceFile::from_scene(scene) {
-        for (line, (excerpt, _label)) in zip(keyword_lines("fold", text), &hole.folds) {
-            let code = source.excerpt(excerpt).map_err(|error| Mistake::new(line.number, error))?;
+        for (line, fold) in zip(keyword_lines("fold", text), &hole.folds) {
+            let code = source.excerpt(&fold.lines).map_err(|error| Mistake::new(line.number, error))?;
             folds.push((line, code));
         }
     }
@@ -85,7 +85,7 @@ fn check_hole_references(hole: &Hole, scene: &Scene, text: &str) -> Result<(), M
     }
 
     let changes = hole.suggestions.iter().flat_map(|suggestion| &suggestion.changes);
-    for (line, (old, _new)) in zip(keyword_lines("also", text), changes) {
+    for (line, CodeReplacement { old, .. }) in zip(keyword_lines("also", text), changes) {
         if count_outside_hole(old) == 0 {
             return Err(Mistake::new(line.number, format!("the file has no `{old}` outside of the hole")));
         }

@@ -99,8 +99,8 @@ fn check_names(schedule: &Schedule, file: &AuthorFile, text: &str) -> Result<(),
         check_name("hide", name)?;
     }
     for allowed in &header.allowed {
-        if let Some((timer, _)) = &allowed.timer {
-            check_name("allow", timer)?;
+        if let Some(timer) = &allowed.timer {
+            check_name("allow", &timer.name)?;
         }
     }
     for pattern in &header.network.manual {

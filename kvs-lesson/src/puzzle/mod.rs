@@ -20,7 +20,7 @@ use kvs_sim::explore::{RunCheck, first_found};
 use kvs_sim::moves::{Move, MoveInput, Play};
 use kvs_sim::schedule::{
     AllowedMove, Interpreter, LineError, Problem, RunLimits, RunState, SceneButton, SceneHeader, Schedule, Statement,
-    Task,
+    Task, TimerButton,
 };
 use kvs_sim::{Input, Runner};
 
@@ -197,12 +197,12 @@ fn allowed_moves(attack: &Play, scene_moves: &[AllowedMove]) -> Vec<AllowedMove>
         let label = scene_moves
             .iter()
             .filter_map(|allowed| allowed.timer.as_ref())
-            .find(|(name, _)| name == timer)
-            .map_or_else(|| timer.to_lowercase(), |(_, label)| label.clone());
+            .find(|button| button.name == *timer)
+            .map_or_else(|| timer.to_lowercase(), |button| button.label.clone());
         // An empty list stands for all servers.
         let nodes = if attack.runner().config().is_server(*node) { Vec::new() } else { vec![*node] };
 
-        let allowed = AllowedMove { timer: Some((timer.clone(), label)), nodes };
+        let allowed = AllowedMove { timer: Some(TimerButton { name: timer.clone(), label }), nodes };
         if !moves.contains(&allowed) {
             moves.push(allowed);
         }

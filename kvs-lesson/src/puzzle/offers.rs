@@ -8,7 +8,7 @@ use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::Sequence;
 use kvs_sim::moves::{MessageInfo, MessageName, MoveInput, Play};
-use kvs_sim::schedule::{AllowedMove, SceneButton, Statement};
+use kvs_sim::schedule::{AllowedMove, SceneButton, Statement, TimerButton};
 use kvs_sim::world::Envelope;
 use kvs_sim::{Fate, Input};
 
@@ -117,7 +117,7 @@ fn node_offer(allowed: &AllowedMove, node: NodeId, play: &Play) -> Option<Offer>
     if !is_allowed || !world.is_up(node) {
         return None;
     }
-    let Some((name, label)) = &allowed.timer else {
+    let Some(TimerButton { name, label }) = &allowed.timer else {
         return Some(Offer { node: Some(node), label: "reboot".into(), action: MoveInput::Reboot(node) });
     };
 

@@ -10,7 +10,7 @@ use std::slice;
 
 use diffy::{DiffOptions, Line, Patch};
 use kvs_process::store::{Catalog, ClusterConfig};
-use kvs_sim::schedule::{Hole, ShownCode, Suggestion};
+use kvs_sim::schedule::{CodeReplacement, FoldedLines, Hole, ShownCode, Suggestion};
 use serde::{Deserialize, Serialize};
 
 use super::excerpt::{find_excerpt, indent_of, line_number};
@@ -135,7 +135,7 @@ impl Exercise {
             Draft::fill_placeholder(&text, indented(&hole.code, indent)).ok_or(ExerciseError::UnreachableHole)?;
 
         let mut folds = Vec::new();
-        for (lines, label) in &hole.folds {
+        for FoldedLines { lines, label } in &hole.folds {
             folds.push((source.excerpt(lines)?, label.clone()));
         }
         for index in (0..rules.len()).filter(|index| *index != chapter.open) {
@@ -155,7 +155,7 @@ impl Exercise {
     /// Returns the file with one of the author's suggestions applied.
     pub fn with_suggestion(&self, suggestion: &Suggestion) -> Draft {
         let mut draft = self.with_code(&suggestion.code);
-        for (old, new) in &suggestion.changes {
+        for CodeReplacement { old, new } in &suggestion.changes {
             let part = if draft.before.contains(old) { &mut draft.before } else { &mut draft.after };
             *part = part.replacen(old, new, 1);
         }

@@ -33,7 +33,7 @@ impl LatticeModel {
     /// Returns the reader's `moves` plus a hint, or a complete solution. Returns `None` if no short run wins the
     /// puzzle.
     pub(crate) fn solve(&mut self, moves: &[LatticeMove], help: Help) -> Option<Vec<LatticeMove>> {
-        let (goal, _) = self.scene.goal.clone()?;
+        let goal = self.scene.goal.clone()?.check;
         match help {
             Help::Solution => self.shortest_failure(&[], self.scene.searched.into(), &goal),
             // If the reader's moves lead to a dead end, the hint starts over.

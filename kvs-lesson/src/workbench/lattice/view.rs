@@ -105,8 +105,8 @@ impl LatticeModel {
 
     /// Returns a violation of the check that the puzzle asks the reader to break.
     fn goal_violation(&mut self, cluster: &LatticeCluster) -> Result<Option<LatticeViolation>, Error> {
-        let Some((goal, _)) = self.scene.goal.clone() else { return Ok(None) };
-        self.violation(&goal, cluster)
+        let Some(goal) = self.scene.goal.clone() else { return Ok(None) };
+        self.violation(&goal.check, cluster)
     }
 
     /// Returns a violation that the reader can see by looking at the replicas, which excludes the algebraic laws.

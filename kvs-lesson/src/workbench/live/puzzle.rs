@@ -11,7 +11,7 @@ use kvs_process::store::Names;
 use kvs_sim::ManualNetwork;
 use kvs_sim::explore::{Counterexample, first_violation};
 use kvs_sim::moves::{Move, Play};
-use kvs_sim::schedule::{AllowedMove, SceneButton, SceneHeader, Statement};
+use kvs_sim::schedule::{AllowedMove, SceneButton, SceneHeader, Statement, TimerButton};
 
 use super::{Click, ClientControls, FrameRequest, LiveFrame, LiveStatus, SEED, lattice_updates};
 use crate::puzzle::{Attempt, Puzzle, Turn};
@@ -154,7 +154,7 @@ fn allowed_moves(play: &Play) -> Vec<AllowedMove> {
         let pending = world.timers(server).into_iter().map(|(timer, _)| timer);
         for timer in pending.chain(world.node(server).actions()) {
             let label = timer.name().to_lowercase();
-            let fire = AllowedMove { timer: Some((timer.name().into(), label)), nodes: Vec::new() };
+            let fire = AllowedMove { timer: Some(TimerButton { name: timer.name().into(), label }), nodes: Vec::new() };
             if allowed.len() < TIMER_BUTTONS_MAX && !allowed.contains(&fire) {
                 allowed.push(fire);
             }
